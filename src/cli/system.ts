@@ -60,7 +60,7 @@ export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => 
   ['consul', makeConsulTarget],
   ['redis', makeRedisTarget],
 ]);
-const NODES_DEFAULT = '5';
+const NODES_DEFAULT = 5;
 const NODES_MAX = 15;
 
 /**
@@ -87,6 +87,7 @@ export async function readSystem(
   const settings = target.resolveSettings(settingsOf(flags.set));
   const promise = target.promises({ readMode, settings });
   const fitting = fittingWorkload(target, promise, workload);
+  const nodes = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
   // A store that Gong did not start from nothing may know keys of an earlier run.
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
@@ -94,7 +95,7 @@ export async function readSystem(
     ...fitting,
     target: withBug(keyPrefix === undefined ? target : withKeyPrefix(target, keyPrefix), defect),
     defect,
-    nodes: endpoints?.length ?? integerFlag('--nodes', flags.nodes ?? NODES_DEFAULT, NODES_BOUNDS),
+    nodes: endpoints?.length ?? integerFlag('--nodes', nodes, NODES_BOUNDS),
     endpoints,
     isInContainers: endpoints === undefined && flags.cluster === 'docker',
     capabilities: capabilitiesOf(

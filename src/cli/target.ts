@@ -1,4 +1,4 @@
-import { type Program, PROGRAMS } from '../programs/catalog.ts';
+import { type Program, programOf, PROGRAMS, versionsOf } from '../programs/catalog.ts';
 import { fetchProgram } from '../programs/fetch.ts';
 import { findProgram } from '../programs/find.ts';
 import { aligned } from './columns.ts';
@@ -37,12 +37,15 @@ export async function targetFetchVerb(
   flags: { readonly dryRun?: boolean } = {},
 ): Promise<ExitCode> {
   const programs = names.map((name) => {
-    const program = PROGRAMS.get(name);
+    const [target = '', version] = name.split('@');
+    const program = programOf(target, version);
     if (program !== undefined) return program;
     throw usageError({
       code: 'GONG-E401',
       what: `nothing can be fetched for ${name}`,
-      why: `packages are known for ${[...PROGRAMS.keys()].join(', ')}`,
+      why: PROGRAMS.has(target)
+        ? `packages of ${target} are known for ${versionsOf(target).join(' and ')}`
+        : `packages are known for ${[...PROGRAMS.keys()].join(', ')}`,
       fix: 'gong target lists all systems, and which of them need a program',
     });
   });

@@ -1,4 +1,4 @@
-import type { Json } from '../../checker/index.ts';
+import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { Client, Invocation, Served } from './client.ts';
 import type { AdminOutcome, Members, NodeFiles } from './cluster.ts';
 import type { NodeId } from './names.ts';
@@ -37,6 +37,8 @@ export interface LaunchRequest {
   readonly initial: readonly NodeId[];
   /** `--set` values, validated by the target. */
   readonly settings: Readonly<Record<string, string>>;
+  /** The version to start, in a run with `--from` and `--to`. The data directory stays the same. */
+  readonly version?: string;
 }
 
 /**
@@ -123,6 +125,8 @@ export type ConsistencyPromise = (
 ) & {
   /** Models of the checker that describe it; by default every one whose operations its clients know. */
   readonly models?: readonly string[] | undefined;
+  /** What it promises of transactions over several keys; by default `strict-serializable`. */
+  readonly isolation?: IsolationLevel | undefined;
 };
 
 /** A request of HTTP. A body is JSON unless its headers say otherwise. */
@@ -175,6 +179,14 @@ export type Damage =
 /** What a node that is down has stored. */
 export type StoredFiles = Pick<NodeFiles, 'list' | 'read'>;
 
+/** The isolation levels that a store's clients can ask for. */
+export interface TargetIsolation {
+  /** The setting that holds the level, and that `--isolation` sets: `postgres.isolation`. */
+  readonly setting: string;
+  /** Its values, in the store's own words: `read-committed`, `repeatable-read`. */
+  readonly levels: readonly string[];
+}
+
 /** A system under test: how to launch it, ask it how it is, and talk to it. */
 export interface Target {
   readonly name: string;
@@ -189,6 +201,12 @@ export interface Target {
   readonly hasLeader?: boolean;
   /** True when its clients can do what `ConnectOptions.inSessions` asks. */
   readonly hasSessions?: boolean;
+  /** Absent: its transactions have one level, the one that it promises. */
+  readonly isolation?: TargetIsolation;
+  /** How many nodes run when `--nodes` is not given; by default five. */
+  nodesDefault?(settings: Readonly<Record<string, string>>): number;
+  /** A node that logs a line which matches one of these counts as crashed, even if its process lives on. */
+  readonly fatalPatterns?: readonly RegExp[];
   promises(context: PromiseContext): ConsistencyPromise;
   /**
    * How to start one node. Absent: Gong cannot start it, and `--endpoints` says where it runs.

@@ -10,6 +10,7 @@ import { directoryOf, findProgram, requireProgram } from './find.ts';
 
 const STORE: Program = {
   target: 'store',
+  version: '1.0',
   command: 'gong-test-store',
   packages: ['store', 'libstore1'],
   suite: 'bullseye',
@@ -83,6 +84,7 @@ describe.runIf((await debianMirror()) !== undefined)('on a machine with Debian p
       file,
       env: { LD_LIBRARY_PATH: libraries },
       isFetched: true,
+      root: directoryOf(STORE),
     });
     expect(await fetchProgram(STORE)).toBe(file);
     expect(asked(), 'the second call asks nobody').toHaveLength(2);

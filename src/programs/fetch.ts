@@ -3,9 +3,11 @@ import { glob, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { output } from '../clusters/docker/images/command.ts';
 import { debianMirror } from '../clusters/docker/images/debian-packages.ts';
+import { defined } from '../lib/assert.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { Program } from './catalog.ts';
-import { directoryOf, findProgram } from './find.ts';
+import { directoryOf, fileIn, findProgram } from './find.ts';
+import { relocate } from './relocate.ts';
 
 export interface FetchOptions {
   readonly signal?: AbortSignal | undefined;
@@ -23,6 +25,7 @@ const ARCHIVE = 'http://archive.debian.org/debian';
  * @throws UserError (`infrastructure`, GONG-E400) when a package cannot be had
  */
 export async function fetchProgram(program: Program, options: FetchOptions = {}): Promise<string> {
+  if (program.runtime !== undefined) await fetchProgram(program.runtime, options);
   const found = findProgram(program);
   if (found !== undefined) return found.file;
   const to = directoryOf(program);
@@ -34,12 +37,15 @@ export async function fetchProgram(program: Program, options: FetchOptions = {})
     for await (const file of glob(path.join(scratch, 'packages/*.deb'))) {
       await output('dpkg-deb', ['--extract', file, root], options.signal);
     }
-    const file = path.join('usr/bin', program.command);
-    if (!existsSync(path.join(root, file))) throw new Error(`the packages have no ${file}`);
-    // An unfinished one of before, or one that somebody else has just made.
-    await rm(to, { recursive: true, force: true });
-    await rename(root, to);
-    return path.join(to, file);
+    const file = fileIn(root, program);
+    if (file === undefined) throw new Error(`the packages have no ${program.command}`);
+    await relocate(root, file);
+    // Another process may have fetched it meanwhile, and may be running it.
+    if (findProgram(program) === undefined) {
+      await rm(to, { recursive: true, force: true });
+      await rename(root, to);
+    }
+    return defined(findProgram(program), 'a program that was unpacked is found').file;
   } catch (cause) {
     options.signal?.throwIfAborted();
     throw notToBeHad(program, cause);
@@ -65,6 +71,8 @@ async function download(
     'Dir::Etc::sourceparts=-',
     `Dir::State::Lists=${scratch}/lists`,
     `Dir::Cache=${scratch}`,
+    // As if nothing were installed, so that every dependency is named.
+    'Dir::State::status=/dev/null',
     'Debug::NoLocking=1',
     'APT::Sandbox::User=',
     'Acquire::Retries=2',
@@ -75,8 +83,9 @@ async function download(
     const options = `[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg${more}]`;
     await writeFile(list, `deb ${options} ${uri} ${program.suite} main\n`);
     await output('apt-get', ['update', '--error-on=any', ...flags], signal);
+    const names = new Set([...program.packages, ...(await dependenciesOf(program, flags, signal))]);
     // It downloads into the directory that it runs in.
-    const get = ['apt-get', 'download', ...flags, ...program.packages];
+    const get = ['apt-get', 'download', ...flags, ...names];
     await output('env', [`--chdir=${packages}`, ...get], signal);
   };
   try {
@@ -89,6 +98,22 @@ async function download(
     // What is in the archive is not signed anew.
     await from(ARCHIVE, ' check-valid-until=no');
   }
+}
+
+/** The packages that a program needs beside its own. The C library is among them if the machine's is older. */
+async function dependenciesOf(
+  { packages, dependencies }: Program,
+  flags: readonly string[],
+  signal: AbortSignal | undefined,
+): Promise<readonly string[]> {
+  if (dependencies === undefined) return [];
+  const simulate = ['install', '--simulate', '--no-install-recommends', ...flags, ...packages];
+  const plan = await output('apt-get', simulate, signal);
+  const [, ownLibc] = (await output('getconf', ['GNU_LIBC_VERSION'], signal)).split('.');
+  return Array.from(plan.matchAll(/^Inst (\S+) \((?:2\.(\d+))?/gm))
+    .filter(([, name, minor]) => name !== 'libc6' || Number(minor) > Number(ownLibc))
+    .map(([, name = '']) => name)
+    .filter((name) => dependencies.test(name));
 }
 
 function notToBeHad({ target, packages, suite }: Program, cause: unknown): UserError {

@@ -8,7 +8,19 @@ import { PROGRAMS } from '../programs/catalog.ts';
 import { findProgram } from '../programs/find.ts';
 
 /** What some tests and programs need of the machine, and do without where it is not there. */
-export type Need = 'corpus' | 'cases' | 'etcd' | 'consul' | 'redis' | 'docker' | 'chromium';
+export type Need =
+  | 'corpus'
+  | 'cases'
+  | 'etcd'
+  | 'consul'
+  | 'zookeeper'
+  | 'nats'
+  | 'redis'
+  | 'valkey'
+  | 'postgres'
+  | 'mariadb'
+  | 'docker'
+  | 'chromium';
 
 /** Histories with known verdicts, beside the repository: too many to keep in it. */
 export const CORPUS: string = fileURLToPath(new URL('../../../shared/corpus/', import.meta.url));
@@ -32,7 +44,12 @@ const PROBES: Readonly<Record<Need, () => string | undefined | Promise<string | 
       ? undefined
       : 'etcd is not installed (Debian: etcd-server)',
   consul: () => whyNoProgram('consul'),
+  zookeeper: () => whyNoProgram('zookeeper'),
+  nats: () => whyNoProgram('nats'),
   redis: () => whyNoProgram('redis'),
+  valkey: () => whyNoProgram('valkey'),
+  postgres: () => whyNoProgram('postgres'),
+  mariadb: () => whyNoProgram('mariadb'),
   docker: whyNoEngine,
   chromium: () =>
     chromiumPath() === undefined ? 'chromium is not installed (Debian: chromium)' : undefined,

@@ -173,30 +173,20 @@ export const WALLS: readonly Wall[] = [
     ],
     isShell: true,
   },
-  {
-    room: 'src/targets/consul',
+  ...['consul', 'zookeeper', 'nats', 'redis', 'sql', 'postgres', 'mariadb'].map((system) => ({
+    room: `src/targets/${system}`,
     imports: [
       'src/contracts',
       'src/lib',
       'src/programs',
+      'checker',
       // What the operations of a history mean.
       'src/raft/client',
       'src/targets',
+      'src/targets/sql',
     ],
     isShell: true,
-  },
-  {
-    room: 'src/targets/redis',
-    imports: [
-      'src/contracts',
-      'src/lib',
-      'src/programs',
-      // What the operations of a history mean.
-      'src/raft/client',
-      'src/targets',
-    ],
-    isShell: true,
-  },
+  })),
   {
     room: 'src/harness/interpreter',
     imports: ['src/contracts', 'src/generator', 'checker', 'src/lib'],

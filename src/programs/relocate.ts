@@ -1,0 +1,45 @@
+import { globSync } from 'node:fs';
+import { mkdir, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { LAUNCHERS, librariesIn } from './find.ts';
+
+/**
+ * Makes unpacked packages work where they are, and wherever their folder is moved to.
+ *
+ * @param file - the program, as a path below `root`
+ */
+export async function relocate(root: string, file: string): Promise<void> {
+  await makeLinksRelative(root);
+  const [loader] = globSync('{usr/,}lib/*/ld-linux*.so.*', { cwd: root });
+  if (loader !== undefined) await writeLauncher({ root, file, loader });
+}
+
+/** Packages expect to lie at `/`: their absolute links would lead to this machine's files. */
+async function makeLinksRelative(root: string): Promise<void> {
+  for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
+    if (!entry.isSymbolicLink()) continue;
+    const link = path.join(entry.parentPath, entry.name);
+    const target = await readlink(link);
+    if (!path.isAbsolute(target)) continue;
+    await rm(link);
+    await symlink(path.relative(entry.parentPath, path.join(root, target)), link);
+  }
+}
+
+/** A C library works only with its own loader, so a script starts the program through that. */
+async function writeLauncher(parts: {
+  readonly root: string;
+  readonly file: string;
+  readonly loader: string;
+}): Promise<void> {
+  const { root, file, loader } = parts;
+  const libraries = librariesIn(root).map((folder) => `$root/${path.relative(root, folder)}`);
+  const lines = [
+    '#!/bin/sh',
+    'root=${0%/*}/..',
+    `exec "$root/${loader}" --library-path "${libraries.join(':')}" "$root/${file}" "$@"`,
+  ];
+  await mkdir(path.join(root, LAUNCHERS));
+  const launcher = path.join(root, LAUNCHERS, path.basename(file));
+  await writeFile(launcher, `${lines.join('\n')}\n`, { mode: 0o755 });
+}
