@@ -155,6 +155,8 @@ function addRun(
       USUAL_FLAGS.hookTimeout,
     )
     .option('--schedule <file>', 'repeat the faults of a run directory, or those that a file names')
+    .option('--from <version>', 'the version that nodes start with, for --nemesis rolling:upgrade')
+    .option('--to <version>', 'the version that rolling:upgrade or rolling:downgrade gives them')
     .addOption(
       new Option(
         '--threshold <condition>',
@@ -352,7 +354,7 @@ function addTarget(program: Command, setExit: (code: ExitCode) => void): void {
   target
     .command('fetch')
     .description("unpack Debian's packages of a system into your cache: no root, nothing installed")
-    .argument('<names...>', 'such as consul')
+    .argument('<names...>', 'such as consul, or etcd@3.4 for one version')
     .option('--dry-run', 'say what would be fetched, and fetch nothing')
     .action(async (names: string[], flags: { readonly dryRun?: boolean }) => {
       const { targetFetchVerb } = await import('./target.ts');

@@ -17,6 +17,8 @@ export interface TargetsJson {
     readonly program: string | null;
     /** True when `gong target fetch` can get it. */
     readonly canBeFetched: boolean;
+    /** What `--from` and `--to` may name: these versions, or any commit of Gong. */
+    readonly versions: readonly string[] | 'commits';
   }[];
 }
 
@@ -77,9 +79,11 @@ function targetsAsJson(): TargetsJson {
   const targets = [...TARGETS].map(([name, make]) => {
     const program = PROGRAMS.get(name);
     const found = program === undefined ? undefined : findProgram(program);
+    const { readModes, versions } = make();
     return {
       name,
-      readModes: make().readModes,
+      readModes,
+      versions: versions === undefined ? [] : (versions.known ?? ('commits' as const)),
       program: found?.file ?? null,
       canBeFetched: program !== undefined,
     };
@@ -88,10 +92,11 @@ function targetsAsJson(): TargetsJson {
 }
 
 function targetsText({ targets }: TargetsJson): string {
-  const rows = targets.map(({ name, readModes, program, canBeFetched }) => [
+  const rows = targets.map(({ name, readModes, versions, program, canBeFetched }) => [
     name,
     readModes.join(', '),
+    [versions].flat().join(', '),
     program ?? (canBeFetched ? `not there: npx gong target fetch ${name}` : 'comes with Gong'),
   ]);
-  return `${aligned([['TARGET', 'READ MODES', 'PROGRAM'], ...rows]).join('\n')}\n`;
+  return `${aligned([['TARGET', 'READ MODES', 'UPGRADES', 'PROGRAM'], ...rows]).join('\n')}\n`;
 }

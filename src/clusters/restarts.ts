@@ -1,8 +1,9 @@
 import type { Clock } from '../contracts/clock.ts';
 import type { Cluster, ProcessControl } from '../contracts/cluster.ts';
-import type { RestartControl, RestartLook, SeenFault } from '../contracts/machine.ts';
+import type { RestartControl, RestartKind, RestartLook, SeenFault } from '../contracts/machine.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Target } from '../contracts/target.ts';
+import { defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { extended } from './extended.ts';
 
@@ -48,7 +49,7 @@ class Restarts implements RestartControl {
     this.#parts = parts;
   }
 
-  inTurn(nodes: readonly NodeId[], how: 'stop' | 'kill'): SeenFault {
+  inTurn(nodes: readonly NodeId[], how: RestartKind): SeenFault {
     const seen: RestartLook[] = [];
     const ended = new AbortController();
     const all = this.#restartAll({ nodes, how, seen, signal: ended.signal });
@@ -71,39 +72,68 @@ class Restarts implements RestartControl {
 
   async #restartAll(round: {
     readonly nodes: readonly NodeId[];
-    readonly how: 'stop' | 'kill';
+    readonly how: RestartKind;
     readonly seen: RestartLook[];
     readonly signal: AbortSignal;
   }): Promise<void> {
     const { nodes, how, seen, signal } = round;
+    // A step of an upgrade restarts only some nodes, and waits for the others too.
+    const all = how === 'stop' || how === 'kill' ? nodes : this.#parts.cluster.nodes;
     // The first one waits as well: who was elected a moment ago is not known to all yet.
-    let areServing = await this.#untilAllServe(nodes, signal);
+    let areServing = await this.#untilAllServe(all, signal);
     for (const node of nodes) {
       if (!areServing || signal.aborted) return;
-      const look = await this.#restart(node, how, nodes);
+      const look = await this.#restartAs(node, how, all);
       seen.push(look);
       areServing = look.servesNs !== null;
     }
   }
 
-  async #restart(node: NodeId, how: 'stop' | 'kill', all: readonly NodeId[]): Promise<RestartLook> {
+  async #restartAs(node: NodeId, how: RestartKind, all: readonly NodeId[]): Promise<RestartLook> {
+    if (how === 'stop' || how === 'kill') return (await this.#restart(node, how, all)).look;
+    const versions = defined(this.#parts.cluster.versions, 'the run has two versions');
+    const reportedBefore = await this.#reportedVersion(node);
+    const names = versions.install(node, how === 'upgrade' ? 'newer' : 'older');
+    const { look, downNs } = await this.#restart(node, 'stop', all);
+    const reportedAfter = await this.#reportedVersion(node);
+    return { ...look, version: { ...names, atNs: downNs, reportedBefore, reportedAfter } };
+  }
+
+  async #reportedVersion(node: NodeId): Promise<string | null> {
+    const { cluster, target } = this.#parts;
+    const status = await target.probe(cluster.url(node), LOOK_NS_MAX);
+    return status === undefined || 'failure' in status ? null : (status.version ?? null);
+  }
+
+  async #restart(
+    node: NodeId,
+    how: 'stop' | 'kill',
+    all: readonly NodeId[],
+  ): Promise<{ readonly look: RestartLook; readonly downNs: number }> {
     const { clock, processes, end } = this.#parts;
     const pidBefore = processes.pid(node) ?? null;
     const endedNs = clock.now();
     const endedByItself = await end[how](node);
+    const downNs = clock.now();
     await processes.start(node);
     const pidAfter = processes.pid(node) ?? null;
     const servesNs = (await this.#untilAllServe(all)) ? clock.now() : null;
-    return { type: 'restart', node, pidBefore, pidAfter, endedByItself, endedNs, servesNs };
+    return {
+      look: { type: 'restart', node, pidBefore, pidAfter, endedByItself, endedNs, servesNs },
+      downNs,
+    };
   }
 
   /** False when they did not in time, or one of the signals came first. */
   async #untilAllServe(nodes: readonly NodeId[], ended?: AbortSignal): Promise<boolean> {
-    const { clock } = this.#parts;
+    const { clock, processes } = this.#parts;
     const signal = AbortSignal.any([this.#parts.signal, ...(ended === undefined ? [] : [ended])]);
-    const deadlineNs = clock.now() + SERVICE_NS_MAX;
-    while (!signal.aborted && clock.now() < deadlineNs) {
+    const beganNs = clock.now();
+    while (!signal.aborted && clock.now() - beganNs < SERVICE_NS_MAX) {
       if ((await this.#outOfService(nodes)).length === 0) return true;
+      // A node that stays down has ended by itself, and does not come back.
+      const isDown = nodes.some((node) => processes.pid(node) === undefined);
+      if (isDown && clock.now() - beganNs > GRACE_NS) return false;
       await clock.sleep(LOOK_STEP_NS, signal);
     }
     return false;

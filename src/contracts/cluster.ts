@@ -1,5 +1,5 @@
 import type { Json } from '../../checker/index.ts';
-import type { ClockControl, ResourceControl, RestartControl } from './machine.ts';
+import type { ClockControl, ResourceControl, RestartControl, VersionControl } from './machine.ts';
 import type { Link, NodeId } from './names.ts';
 
 /** Killing, stopping and starting a node's process. */
@@ -327,6 +327,8 @@ export interface Cluster extends AsyncDisposable {
   readonly clocks?: ClockControl;
   readonly resources?: ResourceControl;
   readonly restarts?: RestartControl;
+  /** For `restarts`, in a run with two versions. */
+  readonly versions?: VersionControl;
   /** Called for every exit that was not asked for, at most once per exit. */
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void;
 }

@@ -36,7 +36,38 @@ export interface RestartLook {
   readonly endedNs: number;
   /** When all were back in service; null when they were not in time. */
   readonly servesNs: number | null;
+  /** Present when it was started with another version. */
+  readonly version?: VersionLook;
 }
+
+/** A node's change of version. */
+export interface VersionLook {
+  /** As `--from` and `--to` name them. */
+  readonly before: string;
+  readonly after: string;
+  /** A moment between the end of the old process and the start of the new one. */
+  readonly atNs: number;
+  /** As the node itself named them; null where it does not. */
+  readonly reportedBefore: string | null;
+  readonly reportedAfter: string | null;
+}
+
+/** The two versions of a run with an upgrade or a downgrade. */
+export interface VersionChange {
+  readonly older: string;
+  readonly newer: string;
+  /** The one of them that all nodes start with. */
+  readonly first: string;
+}
+
+/** Which version of its program a node runs. */
+export interface VersionControl {
+  /** Chooses the version for all later starts of the node. */
+  install(node: NodeId, age: 'older' | 'newer'): Pick<VersionLook, 'before' | 'after'>;
+}
+
+/** `kill` sends SIGKILL and the others SIGTERM. The last two start the node with another version. */
+export type RestartKind = 'stop' | 'kill' | 'upgrade' | 'downgrade';
 
 /** What was seen of a node from outside of it. */
 export type NodeLook = ClockLook | ShortageLook | RestartLook;
@@ -83,10 +114,8 @@ export interface RestartControl {
   /**
    * Ends each of the nodes, in this order, and starts it again; the next one only when all are back in
    * service. Resolves at once. Disposal ends it after the node whose turn it is.
-   *
-   * @param how - asks it to end (SIGTERM), or kills it
    */
-  inTurn(nodes: readonly NodeId[], how: 'stop' | 'kill'): SeenFault;
+  inTurn(nodes: readonly NodeId[], how: RestartKind): SeenFault;
   /** Starts whoever is down. */
   healAll(): Promise<void>;
 }

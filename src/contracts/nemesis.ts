@@ -20,6 +20,8 @@ export interface PlannedFault {
   readonly word?: string;
   /** Given by `--schedule`: these victims, at exactly `atNs`, for exactly `durationNs`. */
   readonly resolved?: ResolvedFault;
+  /** Of a step of an upgrade or a downgrade: the nodes whose turn it is, in order. */
+  readonly assigned?: readonly NodeId[];
 }
 
 /** What the observer knows when a fault is to be resolved. */
@@ -62,7 +64,7 @@ export interface Nemesis {
   /** One line for `gong nemeses`. */
   readonly about: string;
   readonly band: BandStyle;
-  /** All shapes; asked for without a shape, a plan draws from all of them. */
+  /** All shapes; asked for without a shape, a plan draws from all but those that must be named. */
   readonly shapes: readonly NemesisShape[];
   /** For a kind whose shapes are the user's own words, such as the path of a script; `shapes` is empty then. */
   shapeNamed?(word: string): NemesisShape;
@@ -94,6 +96,8 @@ export interface NemesisShape {
   readonly about: string;
   /** True when the leader is a victim because it leads: such a fault is held until an election. */
   readonly hitsLeader: boolean;
+  /** True when a plan has it only if `--nemesis` names it: its kind alone does not draw it. */
+  readonly isOnlyByName?: boolean;
   /** Fewest nodes for which the shape makes sense. */
   readonly nodesMin: number;
   /** Fewest nodes beside the members with which it can be done; by default none are needed. */
@@ -101,7 +105,11 @@ export interface NemesisShape {
   /** All of it must be seen to say that the fault bit. */
   readonly evidence: readonly Evidence[];
   /** Undefined when no victims can be named now (no leader known): ask again later. */
-  resolve(view: ClusterView, random: Random): ResolvedFault | undefined;
+  resolve(
+    view: ClusterView,
+    random: Random,
+    assigned?: readonly NodeId[],
+  ): ResolvedFault | undefined;
   /**
    * The `value` of a fault of this shape that hits just these victims, for a schedule written by hand.
    * Absent when the victims alone do not say what is done.

@@ -89,6 +89,8 @@ export interface NodeStatus {
   readonly commitIndex?: number | undefined;
   readonly lastApplied?: number | undefined;
   readonly pid?: number | undefined;
+  /** The version of its program. An upgrade counts only if this changes. */
+  readonly version?: string | undefined;
 }
 
 /** Why a node gave no status: shown when the cluster does not come up. */
@@ -187,6 +189,23 @@ export interface TargetIsolation {
   readonly levels: readonly string[];
 }
 
+/** The versions that `--from` and `--to` may name. `launch` is told which one to start. */
+export interface TargetVersions {
+  /** Oldest first. Absent: any word may name a version. */
+  readonly known?: readonly string[];
+  /** Why nodes cannot go back to an older version; absent where they may try. */
+  readonly whyNoDowngrade?: string;
+  /**
+   * Gets the program of a version, before any node starts.
+   *
+   * @throws UserError when it cannot be had
+   */
+  prepare?(
+    version: string,
+    options: { readonly signal: AbortSignal; readonly onProgress: (line: string) => void },
+  ): Promise<void>;
+}
+
 /** A system under test: how to launch it, ask it how it is, and talk to it. */
 export interface Target {
   readonly name: string;
@@ -214,6 +233,8 @@ export interface Target {
    * @throws UserError (`usage`) when a setting is unknown or out of bounds
    */
   launch?(request: LaunchRequest): LaunchSpec;
+  /** Absent: only one version of it can be started. */
+  readonly versions?: TargetVersions;
   /** What was odd about its launches, each in a sentence: shown when the cluster does not come up. */
   launchNotes?(): readonly string[];
   /** Absent: it does not run in containers that Gong starts. */
@@ -271,6 +292,8 @@ export interface TargetDefinition {
   promises(context: PromiseContext): ConsistencyPromise;
   /** The command for one node, for `--cluster local`. Without it a run needs `--endpoints`. */
   launch?(request: LaunchRequest): LaunchDefinition;
+  /** See `Target.fatalPatterns`. Of use with `launch` only. */
+  readonly fatalPatterns?: readonly RegExp[];
   /** Checks `--set` values and adds defaults; what it throws is shown. Without it there are none. */
   resolveSettings?(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
   /** See `Target.electionTimeoutNsMax`. By default 5 s are allowed. */

@@ -4,6 +4,7 @@ import {
   isCapableOf,
   type UnexpectedExit,
 } from '../contracts/cluster.ts';
+import { nodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
 import type { Generator } from '../contracts/workload.ts';
 import { firstError } from '../lib/first-error.ts';
@@ -16,6 +17,7 @@ import {
   NODE_CRASHED,
   type NodeExit,
 } from '../rundir/cluster-log.ts';
+import { nodeLogPath } from '../rundir/paths.ts';
 import { describePlantedBug, PLANTED_BUG } from '../rundir/planted-bug.ts';
 import { writeSummaryCsv } from '../rundir/summary.ts';
 import { writeJson } from '../rundir/whole-file.ts';
@@ -24,6 +26,7 @@ import type { StalenessReport } from '../staleness/report.ts';
 import type { RunStatisticsSnapshot } from '../statistics/run-statistics.ts';
 import { ClientStage } from './client-stage.ts';
 import { EarlyEndWatch } from './early-end.ts';
+import { FatalLineWatch } from './fatal-lines.ts';
 import { FinishedKeys } from './finished-keys.ts';
 import { checkGates } from './gates/gates.ts';
 import { gatesKept } from './gates/asked.ts';
@@ -88,6 +91,7 @@ class RunSession {
   /** Nodes that have answered at least once. */
   readonly #ready = new Set<string>();
   #clients: ClientStage | undefined;
+  #fatalLines: FatalLineWatch | undefined;
   #firstUnusedProcess = 0;
   #isHealed = false;
 
@@ -205,6 +209,7 @@ class RunSession {
     this.#owned.use(cluster);
     // Heals the faults of a run that fails before its regular heal.
     this.#owned.defer(() => this.#healAll(cluster));
+    this.#watchLogs(cluster);
     cluster.onUnexpectedExit((exit) => this.#noteExit(exit));
     for (const { kind } of plan) {
       const requires = nemeses.get(kind)?.requires;
@@ -226,15 +231,36 @@ class RunSession {
       probe: (node, timeoutNs) => target.probe(cluster.url(node), timeoutNs),
       record: (event) => this.#note(event),
     });
+    this.#runInBackground((signal) => observer.run(signal));
+    return observer;
+  }
+
+  /** Fatal lines are reported before the cluster stops: what nodes log while all of them end does not count. */
+  #watchLogs({ nodes }: Cluster): void {
+    const { clock, target, paths } = this.#options;
+    const logs = new Map(nodes.map((node) => [node, nodeLogPath(paths, node)]));
+    const watch = new FatalLineWatch({ clock, logs, patterns: target.fatalPatterns ?? [] });
+    this.#fatalLines = watch;
+    this.#runInBackground((signal) => watch.run(signal));
+    this.#owned.defer(() => {
+      for (const { node, text, atNs } of watch.unexplained(this.#clients?.faults() ?? [])) {
+        if (!this.#ready.has(node)) continue;
+        const logged = { fatalLine: text, isLoggedOnly: true, finding: NODE_CRASHED };
+        this.#recordExit({ node: nodeId(node), code: null, signal: null, ...logged, atNs });
+      }
+    });
+  }
+
+  /** Runs a task until the run ends. An error in it fails the run. */
+  #runInBackground(task: (signal: AbortSignal) => Promise<void>): void {
     const ended = new AbortController();
-    const observing = observer
-      .run(AbortSignal.any([ended.signal, this.#failed.signal]))
-      .catch((error: unknown) => this.#fail(error));
+    const running = task(AbortSignal.any([ended.signal, this.#failed.signal])).catch(
+      (error: unknown) => this.#fail(error),
+    );
     this.#owned.defer(async () => {
       ended.abort();
-      await observing;
+      await running;
     });
-    return observer;
   }
 
   async #settle(cluster: Cluster, observer: Observer): Promise<void> {
@@ -395,14 +421,24 @@ class RunSession {
     const { node, code, signal, explainedBy } = ended;
     const wasSeen = code !== null || signal !== null;
     const isFinding = this.#ready.has(node) && wasSeen && explainedBy === undefined;
-    const event = isFinding ? { ...ended, finding: NODE_CRASHED } : ended;
-    const atNs = this.#options.clock.now();
-    const exit = { ...event, atNs };
+    const fatalLine = this.#fatalLines?.takeCauseOfExit(node);
+    this.#recordExit({
+      ...ended,
+      ...(isFinding ? { finding: NODE_CRASHED } : {}),
+      ...(fatalLine === undefined ? {} : { fatalLine }),
+      atNs: this.#options.clock.now(),
+    });
+  }
+
+  #recordExit(exit: UnexpectedExit & NodeExit): void {
+    const { atNs, ...event } = exit;
+    const { node, code, signal, isLoggedOnly = false } = exit;
     this.#exits.push(exit);
     this.#options.onNodeExit?.(exit);
     try {
       this.#files.cluster.append({ time: atNs, type: 'unexpected-exit', ...event });
-      this.#files.log.line(`${node} ended by itself (code ${code}, signal ${signal})`);
+      const ended = `ended by itself (code ${code}, signal ${signal})`;
+      this.#files.log.line(`${node} ${isLoggedOnly ? 'logged a fatal error' : ended}`);
     } catch (error) {
       // The cluster calls this function, and can do nothing about an error such as a full disk.
       this.#fail(error);

@@ -20,11 +20,15 @@ export interface FoundProgram {
 /** The folder, below a program's own, for scripts that start it with a newer C library than the machine's. */
 export const LAUNCHERS = 'launchers';
 
+/** The folder that holds all programs which Gong has fetched or built. */
+export function programsCache(): string {
+  const cache = process.env['XDG_CACHE_HOME'] ?? '';
+  return path.join(cache === '' ? path.join(homedir(), '.cache') : cache, 'gong', 'programs');
+}
+
 /** Where the packages of a program are unpacked: a root file system of its own. */
 export function directoryOf({ target, suite }: Program): string {
-  const cache = process.env['XDG_CACHE_HOME'] ?? '';
-  const own = cache === '' ? path.join(homedir(), '.cache') : cache;
-  return path.join(own, 'gong', 'programs', `${target}-${suite}`);
+  return path.join(programsCache(), `${target}-${suite}`);
 }
 
 /** Looks in PATH first, then at what was fetched. Undefined when it or its runtime is missing. */

@@ -19,10 +19,10 @@ export function withoutDefect<T extends Pick<Manifest, 'argv'>>(run: T): T {
 /** The same run, with nothing broken. */
 export function withoutFaults<T extends Pick<Manifest, 'argv'>>(run: T): T {
   const isFault = (word: string | undefined): boolean =>
-    word !== undefined && /^--(nemesis|schedule)$/.test(word);
+    word !== undefined && /^--(nemesis|schedule|from|to)$/.test(word);
   const argv = run.argv.filter(
     (word, i) =>
-      !isFault(word) && !/^--(nemesis|schedule)=/.test(word) && !isFault(run.argv[i - 1]),
+      !isFault(word) && !/^--(nemesis|schedule|from|to)=/.test(word) && !isFault(run.argv[i - 1]),
   );
   // Said, not left out: with a planted bug come the faults that show it.
   return { ...run, argv: [...argv, '--nemesis', 'none'] };

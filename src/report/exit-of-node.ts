@@ -12,17 +12,21 @@ export function hasCrashed({ finding }: NodeExit): boolean {
 }
 
 /** One line: which node, when, and how. */
-export function describeExit({ node, atNs, signal, code, explainedBy }: NodeExit): string {
+export function describeExit(exit: NodeExit): string {
+  const { node, atNs, signal, code, explainedBy, fatalLine, isLoggedOnly } = exit;
+  const at = formatInstant(atNs);
+  if (isLoggedOnly === true) return `node ${node} logged a fatal error at ${at}: ${fatalLine}`;
   const how = signal ?? (code === null ? 'nobody saw how' : `exit ${code}`);
   const during = explainedBy === undefined ? '' : `, while ${explainedBy} was in force`;
-  return `node ${node} ended by itself at ${formatInstant(atNs)}: ${how}${during}`;
+  const said = fatalLine === undefined ? '' : `; it logged: ${fatalLine}`;
+  return `node ${node} ended by itself at ${at}: ${how}${during}${said}`;
 }
 
 /** A node that crashed, for people: the sentence, and what it said last. */
 export interface CrashText {
   readonly node: string;
   readonly sentence: string;
-  /** Undefined where they are left out, for there are too many. */
+  /** Undefined where they are left out: too many nodes crashed, or this one lived on. */
   readonly lastLines: readonly string[] | undefined;
 }
 
@@ -36,7 +40,8 @@ export function crashesOf(exits: readonly NodeExit[]): {
     const hint = exit.signal === 'SIGKILL' ? ' (not by Gong: the system may lack memory)' : '';
     const { node, lastLines = [] } = exit;
     const sentence = `${describeExit(exit)}${hint}`;
-    return { node, sentence, lastLines: i < TOLD_MAX ? lastLines : undefined };
+    const areTold = i < TOLD_MAX && exit.isLoggedOnly !== true;
+    return { node, sentence, lastLines: areTold ? lastLines : undefined };
   });
   return { told, more: crashed.length - told.length };
 }

@@ -39,6 +39,10 @@ export interface NodeEnd {
   readonly explainedBy?: string;
   /** What it said last, line by line: bounded, and harmless on a terminal. */
   readonly lastLines?: readonly string[];
+  /** The line of its log that says what went wrong, such as a failed assertion. */
+  readonly fatalLine?: string;
+  /** True when it only logged what its target calls fatal, and its process did not end by itself. */
+  readonly isLoggedOnly?: boolean;
 }
 
 /** The finding that a node ended by itself after it was ready. */

@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { onOneLine } from '../lib/one-line.ts';
 
@@ -33,7 +33,38 @@ export function lastLines(logFile: string, fromByte = 0): readonly string[] {
     .map((line) => stripVTControlCharacters(line).replaceAll('\t', '  ').trimEnd())
     .filter((line) => line !== '' && !STACK_FRAME.test(line))
     .slice(-LINES_MAX)
-    .map((line) => onOneLine(shortened(line)));
+    .map(readable);
+}
+
+/** A line of a log, short and harmless enough for a terminal. */
+export function readable(line: string): string {
+  return onOneLine(shortened(line.trimEnd()));
+}
+
+/** Reads a log while it grows. A log that is not there yet has no lines. */
+export class LogFollower {
+  readonly #file: string;
+  readonly #buffer = Buffer.alloc(BYTES_MAX);
+  #position = 0;
+
+  constructor(file: string) {
+    this.#file = file;
+  }
+
+  /** The whole lines that were written since the last call, without colours. Very long ones come in pieces. */
+  *newLines(): Generator<string> {
+    const length = statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0;
+    while (this.#position < length) {
+      const read = (file: number) => readSync(file, this.#buffer, { position: this.#position });
+      const bytes = this.#buffer.subarray(0, withFile(this.#file, read) ?? 0);
+      const whole = bytes.lastIndexOf('\n') + 1;
+      if (whole === 0 && bytes.length < BYTES_MAX) return;
+      const used = whole === 0 ? BYTES_MAX : whole;
+      this.#position += used;
+      const text = stripVTControlCharacters(bytes.toString('utf8', 0, used));
+      yield* text.split(/[\r\n]+/).filter((line) => line !== '');
+    }
+  }
 }
 
 function shortened(line: string): string {

@@ -43,6 +43,12 @@ export interface ReportedOperation {
   readonly servedBy: string | null;
 }
 
+/** The version that a node ran, as `--from` and `--to` name it. */
+export interface ServedVersion {
+  readonly node: string;
+  readonly version: string;
+}
+
 export interface ReportedStaleRead {
   readonly read: ReportedOperation;
   readonly value: Json;
@@ -52,6 +58,8 @@ export interface ReportedStaleRead {
   readonly staleByNs: number | null;
   /** What happened, from the evidence alone. */
   readonly sentence: string;
+  /** In a run with two versions: those that served its operations. */
+  readonly versions?: readonly ServedVersion[];
   /** Faults in force while the read was under way. */
   readonly duringFaults: readonly FaultWindow[];
 }
@@ -104,6 +112,8 @@ export interface ReportedFailure {
       readonly rejection: string | null;
     }[];
   };
+  /** In a run with two versions: those that served its operations. */
+  readonly versions?: readonly ServedVersion[];
   /** Faults in force while `couldNotPlace` was under way. */
   readonly duringFaults: readonly FaultWindow[];
   /** Digits of seconds that tell its instants apart, or a unit in which they are whole; 3 when absent. */

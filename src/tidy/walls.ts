@@ -138,6 +138,8 @@ export const WALLS: readonly Wall[] = [
   {
     room: 'src/programs',
     imports: [
+      'src/contracts',
+      'src/clusters/docker/images/bundle.ts',
       'src/clusters/docker/images/command.ts',
       'src/clusters/docker/images/debian-packages.ts',
       'src/lib',
@@ -151,6 +153,7 @@ export const WALLS: readonly Wall[] = [
       'src/contracts',
       'src/lib',
       'checker',
+      'src/programs',
       'src/raft/client',
       'src/raft/node/config.ts',
       // What a node stores, for those who damage it on purpose.

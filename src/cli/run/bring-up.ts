@@ -88,6 +88,10 @@ async function withoutHooks(parts: BringUpParts): Promise<Cluster> {
     });
   }
   const directory = defined(dataDir, 'a local cluster has a directory for its data');
+  const { versions } = config;
+  for (const version of versions === undefined ? [] : [versions.older, versions.newer]) {
+    await target.versions?.prepare?.(version, { signal, onProgress: (line) => say(`${line}\n`) });
+  }
   return launchLocalCluster({
     target: {
       launch: (request) => defined(target.launch?.(request), 'its launch was asked for before'),
@@ -97,6 +101,7 @@ async function withoutHooks(parts: BringUpParts): Promise<Cluster> {
     dataDir: directory,
     logDir: paths.logsDir,
     settings,
+    versions,
     hasDirectLinks: config.hasDirectLinks,
     clusterId: `gong-${seed}-${process.pid}`,
     basePort,

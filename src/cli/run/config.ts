@@ -1,4 +1,5 @@
 import { randomInt } from 'node:crypto';
+import type { VersionChange } from '../../contracts/machine.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
@@ -6,6 +7,7 @@ import { READ_FROM, type ReadFrom } from '../../harness/interpreter/placement.ts
 import { planFaults } from '../../harness/faults/plan.ts';
 import { readSchedule } from '../../harness/faults/schedule.ts';
 import { readScheduleFile } from '../../harness/faults/schedule-file.ts';
+import { assignNodes, spreadVersionSteps } from '../../harness/faults/version-steps.ts';
 import type { Load, RunLimits } from '../../harness/run-options.ts';
 import type { Threshold } from '../../harness/threshold.ts';
 import { SECOND } from '../../lib/duration.ts';
@@ -25,9 +27,10 @@ import { isOfWorkload, loadFlags, operationTimeoutFlag } from './load-flags.ts';
 import { scriptsOf } from './scripts.ts';
 import { fittingNemeses, modelOf, readSystem, type System, type SystemFlags } from '../system.ts';
 import { thresholdFlags } from './threshold-flags.ts';
+import { type VersionFlags, versionFlags } from './version-flags.ts';
 
 /** The options of `gong run` as the parser gives them. */
-export interface RunFlags extends SystemFlags {
+export interface RunFlags extends SystemFlags, VersionFlags {
   readonly nemesis: string;
   /** Undefined: the default, or what the target can do. */
   readonly workload?: string;
@@ -77,6 +80,8 @@ export interface RunConfig extends System {
   readonly isMeasuring?: () => boolean;
   readonly seed: string;
   readonly plan: readonly PlannedFault[];
+  /** Undefined in a run of one version. */
+  readonly versions?: VersionChange | undefined;
   /** The fault scripts of the plan. */
   readonly scripts: readonly string[];
   readonly thresholds: readonly Threshold[];
@@ -124,6 +129,7 @@ export async function readRunConfig(flags: RunFlags): Promise<RunConfig> {
     stopOnViolation: flags.stopOnViolation === true,
     maxDiskBytes: flags.maxDisk === undefined ? undefined : sizeFlag('--max-disk', flags.maxDisk),
     plan,
+    versions: versionFlags(flags, { ...system, spares, plan }),
     scripts,
     thresholds: thresholdFlags(flags.threshold, {
       functions: workload.functions,
@@ -179,8 +185,9 @@ function readPlan(
   const { capabilities, spares, seed, durationNs, target } = run;
   const fitting = fittingNemeses(target, nemeses, nemesis);
   const intervalNs = durationFlag('--nemesis-interval', nemesisInterval);
+  const nodes = Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
   if (schedule === undefined) {
-    return planFaults({
+    const drawn = planFaults({
       words: nemesis,
       nemeses: fitting,
       capabilities,
@@ -190,6 +197,7 @@ function readPlan(
       durationNs,
       intervalNs,
     });
+    return assignNodes(spreadVersionSteps(drawn, run), nodes);
   }
   if (nemesis !== 'none') {
     throw usageError({
@@ -199,8 +207,7 @@ function readPlan(
       fix: 'pass one of them',
     });
   }
-  const nodes = Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
-  return readSchedule({
+  const scheduled = readSchedule({
     path: schedule,
     nemeses: fitting,
     capabilities,
@@ -209,6 +216,7 @@ function readPlan(
     seed,
     durationNs,
   });
+  return assignNodes(scheduled, nodes);
 }
 
 const SPARES_DEFAULT = 2;

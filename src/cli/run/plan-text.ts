@@ -15,7 +15,7 @@ export function describeFaults(plan: readonly PlannedFault[]): readonly string[]
 
 function describePlanned(fault: PlannedFault, position: number): string {
   const at = formatInstant(fault.atNs);
-  const on = fault.resolved === undefined ? '' : onVictims(fault.resolved.victims);
+  const on = onVictims(fault.resolved?.victims ?? fault.assigned ?? []);
   const name = `${fault.kind}:${fault.shape}${on}`;
   return `    ${position + 1}. ${name} at ${at} for ${formatDuration(fault.durationNs)}`;
 }

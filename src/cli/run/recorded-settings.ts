@@ -17,6 +17,7 @@ export function recordedSettings(flags: RunFlags, config: RunConfig): Manifest['
     nemesis: flags.nemesis,
     nemesisInterval: flags.nemesisInterval,
     schedule: flags.schedule ?? null,
+    ...(flags.from === undefined ? {} : { from: flags.from, to: flags.to ?? null }),
     thresholds: flags.threshold,
     readMode: config.readMode,
     readFrom: config.readFrom,

@@ -21,6 +21,7 @@ import type { RunPaths } from '../../rundir/paths.ts';
 
 import { describePlantedBug } from '../../rundir/planted-bug.ts';
 import { RunLog } from '../../rundir/run-log.ts';
+import { withVersions } from '../../rundir/served-versions.ts';
 import { writeJson } from '../../rundir/whole-file.ts';
 import { coloured } from '../coloured.ts';
 import { exitOfVerdict } from '../check/check.ts';
@@ -175,6 +176,10 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
       parts.view.stage('judge');
       parts.hooks.onStage?.('judge');
       verdict = { ...(await judge(parts, background)), nodeCrashes: exits.filter(hasCrashed) };
+      const first = parts.config.versions?.first;
+      if (first !== undefined && result !== undefined) {
+        verdict = withVersions(verdict, { first, faults: result.faults });
+      }
       parts.hooks.onStage?.('report');
       // A disk that is full now must not take the verdict with it.
       const plantedBug = parts.config.defect?.name;

@@ -21,6 +21,7 @@ export function describePlan(config: RunConfig): string {
   return [
     `gong run  seed ${config.seed}`,
     `  cluster   ${describeCluster(config)}`,
+    ...describeVersions(config),
     `  workload  ${config.workload.name}, ${pace}, ${describeReads(config)}, ${formatDuration(config.durationNs)}`,
     ...remarksOfRun(config).map((remark) => `  note      ${remark}`),
     ...(promise === undefined ? [] : [`  promise   ${promise}`]),
@@ -48,6 +49,12 @@ export function describeDefect({ defect, seed }: RunConfig, argv: readonly strin
     '*'.repeat(72),
     '',
   ].join('\n');
+}
+
+function describeVersions({ versions }: RunConfig): readonly string[] {
+  if (versions === undefined) return [];
+  const { first, older, newer } = versions;
+  return [`  versions  from ${first} to ${first === older ? newer : older}, node by node`];
 }
 
 function describeReads({ readMode, readFrom }: RunConfig): string {

@@ -1,10 +1,12 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { VersionChange } from '../../contracts/machine.ts';
 import { nodeId, type NodeId } from '../../contracts/names.ts';
 import type { LaunchableTarget, LaunchSpec } from '../../contracts/target.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { LocalCluster } from './local-cluster.ts';
+import { nodeCommands } from './node-commands.ts';
 import { filesIn } from './node-files.ts';
 import {
   type ClaimedPorts,
@@ -34,6 +36,8 @@ export interface LocalClusterOptions {
    * can be disturbed then. By default false.
    */
   readonly hasDirectLinks?: boolean | undefined;
+  /** The two versions of an upgrade or a downgrade; by default the target chooses one. */
+  readonly versions?: VersionChange | undefined;
   readonly clusterId: string;
   /** Fixes all ports, see `portsFrom`. Without it free ones are found. */
   readonly basePort?: number | undefined;
@@ -96,7 +100,10 @@ async function launch(
   await using opening = new AsyncDisposableStack();
   opening.use(claimed);
   // Before anything starts: a setting that the target refuses is a usage error.
-  const specs = launchSpecs(options, layout);
+  const commands = nodeCommands(
+    (version) => launchSpecs(options, layout, version),
+    options.versions,
+  );
   mkdirSync(options.logDir, { recursive: true });
   for (const { node } of layout.nodes) {
     mkdirSync(join(options.dataDir, node), { recursive: true });
@@ -106,7 +113,7 @@ async function launch(
     await LocalCluster.open({
       layout: options.hasDirectLinks === true ? { ...layout, links: [] } : layout,
       spares: layout.nodes.slice(options.nodes).map(({ node }) => node),
-      specs,
+      ...commands,
       logDir: options.logDir,
       removeOnExit: options.removeOnExit ?? [],
       claimed,
@@ -123,6 +130,7 @@ async function launch(
 function launchSpecs(
   options: LocalClusterOptions,
   layout: PortLayout,
+  version: string | undefined,
 ): ReadonlyMap<NodeId, LaunchSpec> {
   const names = layout.nodes.map(({ node }) => node);
   const initial = names.slice(0, options.nodes);
@@ -154,6 +162,7 @@ function launchSpecs(
             }),
         initial,
         settings: options.settings,
+        ...(version === undefined ? {} : { version }),
       }),
     ]),
   );

@@ -7,21 +7,21 @@ import type {
   ProcessControl,
   UnexpectedExit,
 } from '../../contracts/cluster.ts';
+import type { VersionControl } from '../../contracts/machine.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
-import type { LaunchSpec } from '../../contracts/target.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
+import type { NodeCommands } from './node-commands.ts';
 import { hasListener } from './port-holder.ts';
 import { commonHost, type PortLayout, portInUse } from './ports.ts';
 import { type DialerSpec, HOST, type NodeEvent } from './protocol.ts';
 import { SupervisorClient, SupervisorFailure } from './supervisor-client.ts';
 
-export interface LocalClusterParts {
+export interface LocalClusterParts extends NodeCommands {
   readonly layout: PortLayout;
   /** Those of its nodes that belong to nobody until they are added; by default none. */
   readonly spares?: readonly NodeId[];
-  readonly specs: ReadonlyMap<NodeId, LaunchSpec>;
   readonly logDir: string;
   readonly removeOnExit: readonly string[];
   /** What keeps its ports for it; released when every node has ended. */
@@ -46,6 +46,7 @@ export class LocalCluster implements Cluster {
   readonly processes: ProcessControl;
   readonly links: LinkControl;
   readonly files: FileControl;
+  readonly versions?: VersionControl;
   readonly #parts: LocalClusterParts;
   readonly #supervisor: SupervisorClient;
   readonly #listeners: ((exit: UnexpectedExit) => void)[];
@@ -66,6 +67,7 @@ export class LocalCluster implements Cluster {
     this.nodes = parts.layout.nodes.map(({ node }) => node);
     this.spares = parts.spares ?? [];
     this.files = parts.files;
+    if (parts.versions !== undefined) this.versions = parts.versions;
     this.processes = {
       pid: (node) => supervisor.pidOf(this.#known(node)),
       kill: (node) => this.#inTurn(node, () => this.#signal('kill', node)),

@@ -199,7 +199,9 @@ export class NemesisRunner {
       const view = observer.view();
       // There are fewer voters than at the beginning if a membership change was not undone.
       const isPossible = view.voters.length >= shape.nodesMin;
-      const resolved = isPossible ? shape.resolve(view, makeRandom(planned.seed)) : undefined;
+      const resolved = isPossible
+        ? shape.resolve(view, makeRandom(planned.seed), planned.assigned)
+        : undefined;
       if (resolved !== undefined) return { resolved, termBefore: observer.termMax };
       const leftNs = deadlineNs - clock.now();
       if (leftNs <= 0) return undefined;

@@ -79,7 +79,10 @@ function select(
       fix: whereDone(nemesis, kind),
     });
   }
-  const shapes = shape === undefined ? nemesis.shapes : named(nemesis, shape);
+  const shapes =
+    shape === undefined
+      ? nemesis.shapes.filter(({ isOnlyByName }) => isOnlyByName !== true)
+      : named(nemesis, shape);
   if (shapes.length === 0) throw noShape(nemesis, shape);
   const fitting = shapes.filter((one) => one.nodesMin <= nodes);
   if (fitting.length === 0) {

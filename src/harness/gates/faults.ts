@@ -3,6 +3,7 @@ import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { assertNever, defined } from '../../lib/assert.ts';
 import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import type { GateFailure } from '../../rundir/cluster-log.ts';
+import { isVersionStep } from '../faults/version-steps.ts';
 
 /** All evidence that the faults of a run may have to leave, by its name. */
 export type EvidenceByName = ReadonlyMap<string, Evidence>;
@@ -63,7 +64,8 @@ function excusedFaults({ faults, promises = [] }: FaultGateInput): ReadonlySet<F
   const excused = new Set<FaultRecord>();
   for (const record of faults.filter(({ outcome }) => outcome === 'skipped')) {
     const promise = promises[record.fault];
-    if (promise === undefined) continue;
+    // Without one of its steps an upgrade is not complete.
+    if (promise === undefined || isVersionStep(record)) continue;
     const isMissed =
       !shown.has(`word ${promise.word}`) || (promise.hitsLeader && !shown.has('leader'));
     if (isMissed) show(promise);

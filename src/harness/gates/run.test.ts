@@ -173,6 +173,7 @@ const UNSHOWN: Readonly<Record<string, readonly [string, Nemesis]>> = {
   'cpu-throttled': ['cpu:one', inert('cpu')],
   'memory-short': ['memory:one', inert('memory')],
   'restarted-in-turn': ['rolling:stop', inert('rolling')],
+  'version-changed': ['rolling:upgrade', inert('rolling')],
 };
 
 test('for every kind of evidence there is a test with a fault that does not show it', () => {

@@ -7,14 +7,19 @@ import {
   hasCrashed,
   type RunFacts,
 } from '../index.ts';
+import { formatInstant } from '../../lib/duration.ts';
 import type { AppliedExpectations } from '../../rundir/expectations.ts';
+import { onVictims } from './faults.ts';
 import { describeLoad } from './load.ts';
 import { describeStatistics } from './statistics.ts';
+
+const FAULTS_BEFORE_CRASH = 3;
 
 /** What a run measured and which faults bit; the verdict stands elsewhere. */
 export function describeResult(facts: RunFacts): string {
   const { statistics, load, outcome } = facts;
-  const lines: string[] = [];
+  // The first crash comes before all figures, so that nobody has to scroll for it.
+  const lines = facts.exits.filter(hasCrashed).slice(0, 1).map(describeExit);
   if (outcome?.endedEarly) lines.push(describeEarlyEnd(outcome.endedEarly));
   if (statistics !== undefined) lines.push(...describeStatistics(statistics));
   if (load !== undefined) lines.push(...describeLoad(load));
@@ -29,12 +34,15 @@ export function describeResult(facts: RunFacts): string {
 }
 
 /** What stands below the verdict: nodes that crashed, gates that failed, and what was known before. */
-export function describeDoubts({ exits, gateFailures, outcome }: RunFacts): string {
+export function describeDoubts({ exits, faults, gateFailures, outcome }: RunFacts): string {
   const failed = gateFailures.map(
     ({ gate, sentence }) => `PROVED NOTHING  ${gate}\n  ${sentence}\n`,
   );
   return (
-    describeCrashes(exits) + failed.join('') + describeKnown(outcome?.expectations ?? undefined)
+    describeCrashes(exits) +
+    describeSchedule(exits, faults) +
+    failed.join('') +
+    describeKnown(outcome?.expectations ?? undefined)
   );
 }
 
@@ -51,6 +59,24 @@ function describeCrashes(exits: RunFacts['exits']): string {
   ]);
   if (more > 0) lines.push(`NODE CRASHED  ${more} more times`);
   return lines.map((line) => `${line}\n`).join('');
+}
+
+/** The last faults before the first crash, and how to repeat them; empty without either. */
+function describeSchedule(exits: RunFacts['exits'], faults: RunFacts['faults']): string {
+  const crash = exits.find(hasCrashed);
+  const before = faults
+    .filter((fault) => fault.outcome === 'injected')
+    .filter(({ startedNs }) => crash !== undefined && startedNs <= crash.atNs)
+    .slice(-FAULTS_BEFORE_CRASH)
+    .map(
+      (one) =>
+        `${one.kind}:${one.shape}${onVictims(one.victims)} at ${formatInstant(one.startedNs)}`,
+    );
+  if (before.length === 0) return '';
+  return (
+    `  last faults before the first crash: ${before.join('; ')}\n` +
+    "  to repeat all faults, replace --nemesis by --schedule and this run's directory\n"
+  );
 }
 
 /** One line for each known failure; empty without `--expect`. */

@@ -9,6 +9,7 @@ import type {
   ProbeFailure,
   Target,
 } from '../../contracts/target.ts';
+import { debianVersions } from '../../programs/versions.ts';
 import { callOf } from '../../raft/client/calls.ts';
 import { readMetric } from '../http/metrics.ts';
 import { type Access, openAccess, readAccess, whyShutOut } from './access.ts';
@@ -42,9 +43,13 @@ export function makeEtcdTarget(): EtcdTarget {
     hasLeader: true,
     promises: ({ readMode }) => promises(readMode),
     launch(request) {
-      const found = requireEtcd();
+      const found = requireEtcd(request.version);
       const spec = etcdNode(request, { nodes, keeper: [process.execPath, KEEPER] });
       return { ...spec, env: { ...spec.env, ...found } };
+    },
+    versions: {
+      ...debianVersions('etcd'),
+      whyNoDowngrade: 'a member of 3.4.23 refuses to start in a cluster whose version is 3.5',
     },
     container: {
       image: (settings) => `etcd:${parseTunables(settings).containerVersion}`,
@@ -150,7 +155,7 @@ async function probe(
     return { id: name, role: 'follower', term: 0 };
   }
   const { member_id: id } = headerOf(answer);
-  const { leader, raftTerm, raftIndex, raftAppliedIndex } = answer;
+  const { leader, raftTerm, raftIndex, raftAppliedIndex, version } = answer;
   if (typeof id !== 'string') return undefined;
   const isKnown = (member: unknown): boolean => names.nameOf(member) !== undefined;
   if (!isKnown(id) || (leader !== undefined && !isKnown(leader))) {
@@ -163,5 +168,6 @@ async function probe(
     leader: names.nameOf(leader),
     commitIndex: numberOf(raftIndex),
     lastApplied: numberOf(raftAppliedIndex),
+    version: typeof version === 'string' ? version : undefined,
   };
 }

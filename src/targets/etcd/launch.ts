@@ -2,7 +2,7 @@ import path from 'node:path';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { PROGRAMS } from '../../programs/catalog.ts';
+import { programOf } from '../../programs/catalog.ts';
 import { findProgram } from '../../programs/find.ts';
 import type { LaunchedNodes } from './launched-nodes.ts';
 import { ACCESS_SETTINGS, parseTunables } from './settings.ts';
@@ -102,8 +102,8 @@ function throughProxy(proxy: string): Readonly<Record<string, string>> {
  * @returns what the environment of a node needs, so that `etcd` leads to it
  * @throws UserError GONG-E225 where it is not installed
  */
-export function requireEtcd(): Readonly<Record<string, string>> {
-  const program = PROGRAMS.get('etcd');
+export function requireEtcd(version?: string): Readonly<Record<string, string>> {
+  const program = programOf('etcd', version);
   const found = program === undefined ? undefined : findProgram(program);
   if (found?.isFetched === true) {
     const folders = [path.dirname(found.file), process.env['PATH'] ?? ''];

@@ -8,6 +8,7 @@ import type {
   Role,
   Target,
   TargetRequests,
+  TargetVersions,
 } from '../../contracts/target.ts';
 import {
   parseTunables,
@@ -25,6 +26,9 @@ import { httpOf } from './requests.ts';
 
 const PRODUCTION_ENTRY = fileURLToPath(new URL('../../raft/node/main.ts', import.meta.url));
 
+/** The version that names this Gong's own node. Every other one is a commit. */
+const CURRENT = 'current';
+
 /** It can be launched, and says everything of itself. */
 export interface RaftTarget extends Target {
   launch(request: LaunchRequest): LaunchSpec;
@@ -41,6 +45,15 @@ export function makeRaftTarget(
   entry: string = PRODUCTION_ENTRY,
   words: readonly string[] = [],
 ): RaftTarget {
+  /** The node's program of each commit that was asked for. */
+  const built = new Map<string | undefined, string>();
+  const versions: TargetVersions = {
+    async prepare(commit, options) {
+      if (commit === CURRENT) return;
+      const { programOfCommit } = await import('../../programs/commit.ts');
+      built.set(commit, await programOfCommit({ entry, commit }, options));
+    },
+  };
   return {
     name: 'raft',
     readModes: ['linearizable', 'lease', 'stale'],
@@ -50,10 +63,10 @@ export function makeRaftTarget(
     promises: ({ readMode }) => promises(readMode),
     launch: (request) => ({
       command: process.execPath,
-      args: [...RUNTIME_FLAGS, entry, ...words, ...argsOf(request)],
+      args: [...RUNTIME_FLAGS, built.get(request.version) ?? entry, ...words, ...argsOf(request)],
       env: {},
     }),
-    ...(entry === PRODUCTION_ENTRY ? { container: IN_CONTAINER } : {}),
+    ...(entry === PRODUCTION_ENTRY ? { container: IN_CONTAINER, versions } : {}),
     resolveSettings,
     remarks: (settings) => remarksOn(parseTunables(settings)),
     electionTimeoutNsMax: (settings) => parseTunables(settings).electionTimeout.maxNs,
@@ -94,8 +107,14 @@ function argsOf(request: LaunchRequest): readonly string[] {
     '--stop-with-stdin',
     ...request.peers.map(({ id, host, port }) => `--peer=${id}=${host}:${port}`),
     ...joining(request),
-    ...Object.entries(request.settings).map(([name, value]) => `--set=${name}=${value}`),
+    ...settingsOf(request).map(([name, value]) => `--set=${name}=${value}`),
   ];
+}
+
+/** An older node refuses settings that it does not know, so a version gets only those that were changed. */
+function settingsOf({ settings, version }: LaunchRequest): readonly (readonly [string, string])[] {
+  const defaults = version === undefined ? {} : resolveSettings({});
+  return Object.entries(settings).filter(([name, value]) => defaults[name] !== value);
 }
 
 /** By default a node begins with all that it knows. */
