@@ -33,6 +33,23 @@ jobs:
           name: night-${{ matrix.shard }}
           path: results
           retention-days: 30
+  # Stored data of the released node must open in today's.
+  upgrade:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with: { persist-credentials: false, fetch-depth: 0 }
+      - uses: actions/setup-node@v6
+        with: { node-version: 24, cache: npm }
+      - run: npm ci
+      - run: node src/cli/gong.mjs run --workload churn --nemesis rolling:upgrade,partition,kill --from c8fea27 --to HEAD --duration 5m --rate 500/s
+      - uses: actions/upload-artifact@v6
+        if: failure()
+        with:
+          name: upgrade
+          path: results
+          retention-days: 30
   # One summary, and one log from which all machines plan the next night.
   summary:
     needs: night

@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { endAll, nothingLeft, signalAll } from './processes.ts';
 import type { Scenario } from './scenario.ts';
+import { assertion } from './scenarios/assertion.ts';
 import { badInputs } from './scenarios/bad-inputs.ts';
 import { bench } from './scenarios/bench.ts';
 import { brokenTargets } from './scenarios/broken-targets.ts';
@@ -51,6 +52,7 @@ import { readModes } from './scenarios/read-modes.ts';
 import { staleRead } from './scenarios/stale-read.ts';
 import { stopOnViolation } from './scenarios/stop-on-violation.ts';
 import { undecided } from './scenarios/undecided.ts';
+import { upgrade } from './scenarios/upgrade.ts';
 import { sweep } from './scenarios/sweep.ts';
 import { thresholds } from './scenarios/thresholds.ts';
 import { workloads } from './scenarios/workloads.ts';
@@ -100,6 +102,7 @@ const SCENARIOS: readonly Scenario[] = [
   membership,
   readAnywhere,
   brokenTargets,
+  assertion,
   openLoop,
   raftCompaction,
   bench,
@@ -107,6 +110,7 @@ const SCENARIOS: readonly Scenario[] = [
   raftFailover,
   etcd,
   etcdRate,
+  upgrade,
   gates,
   installedPackage,
 ];

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 /** Every process that a scenario starts carries this in its environment, and so do its children. */
 const MARK = 'GONG_ACCEPTANCE';
@@ -14,12 +14,22 @@ export interface Left {
 
 /** Processes of this mark that run now, this one left out. */
 export function processesOf(id: string): readonly Left[] {
+  return processesWhere((pid) =>
+    readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0').includes(`${MARK}=${id}`),
+  );
+}
+
+/** Processes that work in this folder. Redis and PostgreSQL write their title over the mark. */
+export function processesIn(folder: string): readonly Left[] {
+  return processesWhere((pid) => readlinkSync(`/proc/${pid}/cwd`).startsWith(folder));
+}
+
+function processesWhere(isMeant: (pid: string) => boolean): readonly Left[] {
   const found: Left[] = [];
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name) || Number(name) === process.pid) continue;
     try {
-      const environment = readFileSync(`/proc/${name}/environ`, 'utf8').split('\0');
-      if (!environment.includes(`${MARK}=${id}`)) continue;
+      if (!isMeant(name)) continue;
       // A zombie has no memory left, and so no command.
       const command = readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' ').trim();
       if (command !== '') found.push({ pid: Number(name), command });

@@ -46,6 +46,8 @@ export interface RunOptions {
   readonly keyOps?: string | number | undefined;
   readonly values?: string | number | undefined;
   readonly nemesisInterval?: string | undefined;
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
   readonly hookTimeout?: string | undefined;
   readonly basePort?: string | number | undefined;
   readonly spares?: string | number | undefined;

@@ -15,6 +15,8 @@ const options = z.strictObject({
   keyOps: number.optional(),
   values: number.optional(),
   nemesisInterval: word.optional(),
+  from: word.optional(),
+  to: word.optional(),
   hookTimeout: word.optional(),
   basePort: number.optional(),
   spares: number.optional(),

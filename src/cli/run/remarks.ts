@@ -1,3 +1,4 @@
+import { isVersionStep, meetsMixedVersions } from '../../harness/faults/version-steps.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { RunConfig } from './config.ts';
 
@@ -31,6 +32,7 @@ export function remarksOfRun(asked: Asked): readonly string[] {
     ...(asked.target.remarks?.(asked.settings) ?? []),
     ...remarksOnClients(asked),
     ...remarksOnTime(asked),
+    ...remarksOnVersions(asked),
     ...(asked.maxDiskBytes !== undefined && asked.maxDiskBytes < LEAST_BYTES
       ? [
           `even a short run writes ${LEAST_BYTES / MEBIBYTE} MiB: --max-disk will end this one early`,
@@ -53,6 +55,13 @@ function remarksOnClients({ load, nodes, plan, spares }: Asked): readonly string
         ]
       : []),
   ];
+}
+
+function remarksOnVersions({ plan, nodes }: Asked): readonly string[] {
+  const hasBoth = plan.some(isVersionStep) && !plan.every(isVersionStep);
+  return hasBoth && nodes > 1 && !meetsMixedVersions(plan)
+    ? ['no other fault comes while versions are mixed: a longer --duration has room for that']
+    : [];
 }
 
 function remarksOnTime({ durationNs, limits, load }: Asked): readonly string[] {

@@ -15,6 +15,7 @@ import {
   type PlannedStep,
 } from './injection.ts';
 import { shapeOf } from './selection.ts';
+import { isVersionStep } from './version-steps.ts';
 
 /** How long a fault waits until its victims can be chosen. */
 const RESOLVE_NS_MAX = 10 * SECOND;
@@ -124,7 +125,9 @@ export class NemesisRunner {
    * Runs a planned fault once its time has come, the cluster has settled and its victims are known.
    */
   async #inTurn(step: PlannedStep, earliestNs: number, signal: AbortSignal): Promise<void> {
-    const { clock, observer, beganNs, latestNs } = this.#options;
+    const { clock, observer, beganNs } = this.#options;
+    // An upgrade is finished however late the plan runs.
+    const latestNs = isVersionStep(step.planned) ? Infinity : this.#options.latestNs;
     const atNs = Math.max(beganNs + step.planned.atNs, earliestNs);
     if (atNs <= latestNs) {
       await clock.sleep(Math.max(0, atNs - clock.now()), signal);

@@ -1,8 +1,10 @@
 import type { NodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 
-/** Versions change within this share of a run. The rest tests the result, and leaves room for late faults. */
+/** Versions change within this share of a run. The rest tests the result. */
 const CHANGING_SHARE = 2 / 3;
+/** A short run goes past that share for so many steps: with a single one, versions are hardly ever mixed. */
+const STEPS_MIN = 2;
 
 /** Whether a fault gives nodes another version. */
 export function isVersionStep({ kind, shape }: Pick<PlannedFault, 'kind' | 'shape'>): boolean {
@@ -20,7 +22,7 @@ export function spreadVersionSteps(
   const drawn = plan.filter(isVersionStep);
   const shapes = ['upgrade', 'downgrade'].filter((one) => drawn.some(({ shape }) => shape === one));
   const early = drawn.filter(
-    ({ atNs }, i) => i < shapes.length || atNs <= CHANGING_SHARE * run.durationNs,
+    ({ atNs }, i) => i < STEPS_MIN * shapes.length || atNs <= CHANGING_SHARE * run.durationNs,
   );
   const spread = divide(early, run.nodes * shapes.length).flatMap((part) => part.slice(-1));
   const stepsByShape = divide(spread, shapes.length);
@@ -54,6 +56,15 @@ export function assignNodes(
     const order = fault.shape === 'upgrade' ? nodes.toReversed() : nodes;
     const assigned = divide(order, round.length)[round.indexOf(fault)];
     return assigned === undefined ? [] : [{ ...fault, assigned }];
+  });
+}
+
+/** Whether another fault comes between two steps of one direction. */
+export function meetsMixedVersions(plan: readonly PlannedFault[]): boolean {
+  const steps = plan.filter(isVersionStep);
+  return steps.some((step, i) => {
+    const next = steps[i + 1];
+    return next?.shape === step.shape && plan.indexOf(next) > plan.indexOf(step) + 1;
   });
 }
 

@@ -1,0 +1,71 @@
+import { copyFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { gong, ROOT, temporary, UNHURRIED } from '../gong.ts';
+import { must, type Scenario } from '../scenario.ts';
+
+const SCREEN = { rows: 24, columns: 80 };
+const WORDS = 'the commit index went backwards';
+
+/** What goes wrong in the store at its 20th write, and what its target calls fatal. */
+const FAILURES = [
+  {
+    name: 'a node that dies by an assertion, followed by a long dump',
+    code: `try { assert.fail('${WORDS}'); } catch (error) {
+      writeSync(2, error.stack + '\\n' + 'thread 7: waiting\\n'.repeat(500));
+      process.exit(2);
+    }`,
+    members: '',
+  },
+  {
+    name: 'a node that logs a fatal line and lives on',
+    code: `writeSync(2, 'CORRUPT: ${WORDS}\\n');`,
+    members: 'fatalPatterns: [/^CORRUPT: /],',
+  },
+];
+
+/** Loaded into the store's process before the store. */
+const saboteur = (code: string): string => `
+import assert from 'node:assert';
+import { subscribe } from 'node:diagnostics_channel';
+import { writeSync } from 'node:fs';
+let writes = 0;
+subscribe('http.server.request.start', ({ request }) => {
+  if (request.method === 'PUT' && ++writes === 20) { ${code} }
+});`;
+
+const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
+
+const targetFile = (members: string): string => `
+import { target as store } from './my-target.ts';
+export const target = {
+  ...store,
+  ${members}
+  launch: ({ clientPort }) => ({
+    command: process.execPath,
+    args: ['--import=./saboteur.mjs', ${JSON.stringify(STORE)}, String(clientPort)],
+  }),
+};`;
+
+/** A crash is a finding about the store, not a problem of the machine. */
+export const assertion: Scenario = {
+  name: 'assertion',
+  promise:
+    'a node that dies by an assertion, or logs what its target calls fatal, ends the run with 6, and ' +
+    'its words stand on the first screen',
+  async run({ id, say }) {
+    for (const { name, code, members } of FAILURES) {
+      await using project = await temporary();
+      const cwd = project.path;
+      await copyFile(path.join(ROOT, 'src/targets/testdata/my-target.ts'), `${cwd}/my-target.ts`);
+      await writeFile(`${cwd}/saboteur.mjs`, saboteur(code));
+      await writeFile(`${cwd}/failing.ts`, targetFile(members));
+      const args = 'run --target ./failing.ts --nodes 1 --duration 4s'.split(' ');
+      const { code: exit, stdout, stderr } = await gong([...args, ...UNHURRIED], { id, cwd });
+      must(exit === 6, `${name} ended the run with ${exit}\n${stdout}${stderr}`);
+      const rows = stdout.match(new RegExp(`.{1,${SCREEN.columns}}`, 'g')) ?? [];
+      const screen = rows.slice(0, SCREEN.rows).join('');
+      must(screen.includes(WORDS), `the first screen does not have its words:\n${stdout}`);
+      say(`${name}: exit 6, ${stdout.split('\n')[0]}`);
+    }
+  },
+};

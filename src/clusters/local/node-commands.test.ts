@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { nodeId } from '../../contracts/names.ts';
+import { nodeCommands } from './node-commands.ts';
+
+const [n1, n2] = [nodeId('n1'), nodeId('n2')];
+const CHANGE = { first: '1', older: '1', newer: '2' };
+const specsOf = (version?: string) =>
+  new Map([n1, n2].map((node) => [node, { command: `store-${version}`, args: [node], env: {} }]));
+
+test('a node keeps its new version for later starts, and the others keep theirs', () => {
+  const { specs, versions } = nodeCommands(specsOf, CHANGE);
+  expect(versions?.install(n2, 'newer')).toEqual({ before: '1', after: '2' });
+  expect(Array.from(specs.values(), ({ command }) => command)).toEqual(['store-1', 'store-2']);
+  expect(versions?.install(n2, 'older')).toEqual({ before: '2', after: '1' });
+});
+
+test('a downgrade starts with the newer version', () => {
+  const { specs } = nodeCommands(specsOf, { ...CHANGE, first: '2' });
+  expect(specs.get(n1)?.command).toBe('store-2');
+});
+
+test('a launch that ignores the version is refused', () => {
+  expect(() => nodeCommands(() => specsOf(), CHANGE)).toThrow('started by the same command');
+});

@@ -1,0 +1,64 @@
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import type { FaultRecord } from '../contracts/fault-record.ts';
+import { SECOND } from '../lib/duration.ts';
+import { FatalLineWatch } from './fatal-lines.ts';
+import { SimulatedClock } from './testing/simulated-clock.ts';
+
+function watched() {
+  const directory = mkdtempSync(path.join(tmpdir(), 'gong-fatal-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const clock = new SimulatedClock();
+  const logs = new Map(['n1', 'n2'].map((node) => [node, path.join(directory, node)]));
+  const watch = new FatalLineWatch({ clock, logs, patterns: [/^PANIC: /g] });
+  return { watch, clock, log: (text: string) => appendFileSync(path.join(directory, 'n1'), text) };
+}
+
+const fault = (kind: string, victim: string) =>
+  ({
+    outcome: 'injected',
+    kind,
+    victims: [victim],
+    startedNs: 0,
+    healedNs: SECOND,
+  }) as unknown as FaultRecord;
+
+test('a fatal line is found once, in colours, in two writes, and behind a very long line', () => {
+  const { watch, log } = watched();
+  log(`${'x'.repeat(100_000)}\n\u001B[31mPAN`);
+  expect(watch.unexplained([])).toEqual([]);
+  log('IC: bad page\u001B[0m\r\nPANIC: again\n');
+  expect(watch.unexplained([])).toMatchObject([{ node: 'n1', text: 'PANIC: bad page' }]);
+});
+
+test('a fatal line that explains an exit is not reported a second time', () => {
+  const { watch, log } = watched();
+  log('PANIC: bad page\n');
+  expect(watch.takeCauseOfExit('n2')).toBeUndefined();
+  expect(watch.takeCauseOfExit('n1')).toBe('PANIC: bad page');
+  expect(watch.unexplained([])).toEqual([]);
+});
+
+test.each([
+  'panic: tocommit(9) is out of range',
+  "store: log.c:12: append: Assertion `term > 0' failed.",
+  'AssertionError [ERR_ASSERTION]: term went back',
+  "thread 'main' panicked at src/log.rs:4:5:",
+])('without a pattern, %j explains an exit but is no finding alone', (line) => {
+  const { watch, log } = watched();
+  log(`${line}\n${'goroutine 7 [select]:\n'.repeat(5_000)}`);
+  expect(watch.unexplained([])).toEqual([]);
+  expect(watch.takeCauseOfExit('n1')).toBe(line);
+});
+
+test('a disk fault explains a fatal line only on its victim, and only at its time', async () => {
+  const { watch, log, clock } = watched();
+  log('PANIC: no space left\n');
+  expect(watch.unexplained([fault('disk', 'n1')])).toEqual([]);
+  expect(watch.unexplained([fault('disk', 'n2'), fault('partition', 'n1')])).toHaveLength(1);
+  await clock.drive(clock.sleep(60 * SECOND));
+  log('PANIC: later\n');
+  expect(watch.unexplained([fault('disk', 'n1')])).toMatchObject([{ text: 'PANIC: later' }]);
+});

@@ -1,0 +1,76 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { nemeses } from '../../../nemesis/index.ts';
+import { nodeId } from '../../contracts/names.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { planFaults } from './plan.ts';
+import {
+  assignNodes,
+  isVersionStep,
+  meetsMixedVersions,
+  spreadVersionSteps,
+} from './version-steps.ts';
+
+const runs = fc.record({
+  seed: fc.string(),
+  nodes: fc.integer({ min: 3, max: 9 }),
+  seconds: fc.integer({ min: 20, max: 300 }),
+});
+
+function planned(words: string, run: { seed: string; nodes: number; seconds: number }) {
+  const request = { ...run, words, nemeses, durationNs: run.seconds * SECOND };
+  const capabilities = new Set(['restarts', 'links'] as const);
+  const drawn = planFaults({ ...request, capabilities, intervalNs: 5 * SECOND });
+  const names = Array.from({ length: run.nodes }, (_, i) => nodeId(`n${i + 1}`));
+  const plan = assignNodes(spreadVersionSteps(drawn, request), names);
+  const changes = plan.flatMap(({ shape, assigned = [] }) => assigned.map((node) => [shape, node]));
+  return { drawn, plan, names, changes };
+}
+
+test('an upgrade takes every node once, the first one last, and leaves other faults alone', () => {
+  fc.assert(
+    fc.property(runs, (run) => {
+      const { drawn, plan, names, changes } = planned('rolling:upgrade,partition', run);
+      expect(changes).toEqual(names.toReversed().map((node) => ['upgrade', node]));
+      const others = drawn.filter((one) => !isVersionStep(one));
+      expect(plan.filter((one) => !isVersionStep(one))).toEqual(others);
+    }),
+  );
+});
+
+test('with both directions all nodes are upgraded before any is downgraded', () => {
+  fc.assert(
+    fc.property(runs, (run) => {
+      const { names, changes } = planned('rolling:downgrade,partition,rolling:upgrade', run);
+      expect(changes).toEqual([
+        ...names.toReversed().map((node) => ['upgrade', node]),
+        ...names.map((node) => ['downgrade', node]),
+      ]);
+    }),
+  );
+});
+
+test('in a run of a minute a partition meets mixed versions', () => {
+  fc.assert(
+    fc.property(runs, (run) => {
+      const { plan } = planned('rolling:upgrade,partition', { ...run, seconds: 60 });
+      expect(meetsMixedVersions(plan)).toBe(true);
+    }),
+  );
+});
+
+test('no fault meets mixed versions when one step takes all nodes', () => {
+  const { plan } = planned('rolling:upgrade,partition', { seed: '1', nodes: 3, seconds: 12 });
+  expect(meetsMixedVersions(plan)).toBe(false);
+});
+
+test('a plan that is repeated from its manifest gives each step the same nodes', () => {
+  const { plan, names } = planned('rolling:upgrade', { seed: '1', nodes: 5, seconds: 30 });
+  const read = plan.map(({ assigned: _assigned, ...fault }) => fault);
+  expect(assignNodes(read, names)).toEqual(plan);
+});
+
+test('the word rolling alone changes no version', () => {
+  const { drawn } = planned('rolling', { seed: '1', nodes: 3, seconds: 100 });
+  expect(new Set(drawn.map(({ shape }) => shape))).toEqual(new Set(['stop', 'kill']));
+});

@@ -1,0 +1,36 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { programOfCommit } from './commit.ts';
+
+/** A clone whose program prints "old" in its only commit, and "new" now. */
+function clone(): string {
+  const cwd = mkdtempSync(path.join(tmpdir(), 'gong-commit-'));
+  vi.stubEnv('XDG_CACHE_HOME', path.join(cwd, 'cache'));
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(cwd, { recursive: true });
+  });
+  const entry = path.join(cwd, 'main.ts');
+  writeFileSync(entry, "console.log('old' as string);");
+  const author = '-c user.name=test -c user.email=test@example.org -c commit.gpgsign=false';
+  for (const words of ['init -q', 'add .', `${author} commit -qm first`]) {
+    execFileSync('git', words.split(' '), { cwd, stdio: 'ignore' });
+  }
+  writeFileSync(entry, "console.log('new');");
+  return entry;
+}
+
+test('a program is built from the commit, not from the files of the clone', async () => {
+  const built = await programOfCommit({ entry: clone(), commit: 'HEAD' });
+  expect(execFileSync(process.execPath, [built], { encoding: 'utf8' })).toBe('old\n');
+});
+
+test.each(['1234567', '--all'])('%s is refused, since it names no commit', async (commit) => {
+  await expect(programOfCommit({ entry: clone(), commit })).rejects.toMatchObject({
+    code: 'GONG-E522',
+    why: 'the clone has no such commit',
+  });
+});

@@ -1,0 +1,30 @@
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { relocate } from './relocate.ts';
+
+test('unpacked packages use their own files and loader, also in a folder with a blank in its name', async () => {
+  const place = fs.mkdtempSync(path.join(tmpdir(), 'gong-relocate-'));
+  onTestFinished(() => fs.rmSync(place, { recursive: true }));
+  const [root, moved] = [`${place}/root`, `${place}/my cache`];
+  const libraries = 'usr/lib/x86_64-linux-gnu';
+  fs.mkdirSync(`${root}/${libraries}`, { recursive: true });
+  const loader = '#!/bin/sh\nprintf "%s\\n" "$@"\n';
+  fs.writeFileSync(`${root}/${libraries}/ld-linux-x86-64.so.2`, loader, { mode: 0o755 });
+  fs.writeFileSync(`${root}/store.conf`, 'own');
+  fs.symlinkSync('/store.conf', `${root}/usr/store.conf`);
+
+  await relocate(root, 'usr/bin/store');
+  fs.renameSync(root, moved);
+
+  expect(fs.readFileSync(`${moved}/usr/store.conf`, 'utf8')).toBe('own');
+  const words = execFileSync(`${moved}/launchers/store`, ['a b'], { encoding: 'utf8' });
+  expect(
+    words
+      .trim()
+      .split('\n')
+      .map((word) => path.normalize(word)),
+  ).toEqual(['--library-path', `${moved}/${libraries}`, `${moved}/usr/bin/store`, 'a b']);
+});
