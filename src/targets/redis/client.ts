@@ -3,9 +3,11 @@ import type { ConnectOptions } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
+import type { Exchange } from '../tcp/connection.ts';
 import { commandOf, MODELS } from './commands.ts';
-import { Connection, type Exchange } from './connection.ts';
+import { Connection } from './connection.ts';
 import { isDefinite } from './errors.ts';
+import type { Reply } from './reply.ts';
 
 /** A client of one server, primary or replica. */
 export function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
@@ -24,7 +26,7 @@ export function connectTo(url: string, { readMode, model }: ConnectOptions): Cli
 }
 
 /** @param isCompared - the answer is whether the value was the expected one */
-function attemptedBy(exchange: Exchange, isCompared: boolean): Attempted {
+function attemptedBy(exchange: Exchange<Reply>, isCompared: boolean): Attempted {
   if (exchange.type === 'never-sent') return { type: 'refused', error: exchange.error };
   if (exchange.type === 'maybe-sent') return { type: 'unknown', error: exchange.error };
   const { reply } = exchange;
