@@ -181,7 +181,7 @@ describe.skipIf(!hasEngine)('with an engine', () => {
         const own = await mkdtemp(path.join(scratch, 'official-'));
         const tag = `gong-test/official:${name.replace(':', '-')}-${tags.length}`;
         tags.push(tag);
-        const programs = new Map([['gong/x.mjs', 'console.log("from the context")']]);
+        const programs = new Map([['gong/x.mjs', 'from the context\n']]);
         const inputs = { name, tag, programs, recipe: { ...RECIPES[name], official } };
         expect(await buildFromOfficial(engine, inputs, { scratch: own }, mirror)).toBeUndefined();
         return tag;
@@ -192,7 +192,8 @@ describe.skipIf(!hasEngine)('with an engine', () => {
           [
             'FROM ours',
             `RUN printf '#!/bin/sh\\necho "$@" >>/asked\\n' >/usr/bin/apt-get && chmod +x /usr/bin/apt-get`,
-            'RUN touch /usr/local/bin/etcd /usr/local/bin/etcdctl',
+            // Empty files stand for the programs, so that copying them takes no time.
+            'RUN cd /usr/local/bin && rm node && touch node etcd etcdctl /bin/consul',
           ],
           () => base.tag,
         );
@@ -204,7 +205,7 @@ describe.skipIf(!hasEngine)('with an engine', () => {
         for (const name of Object.keys(RECIPES).map(imageNamed)) {
           const tag = await build(name, RECIPES[name].official, mirror);
           if (name !== 'raft') continue;
-          const printed = await runInContainer(engine, tag, 'node /gong/x.mjs; cat /asked');
+          const printed = await runInContainer(engine, tag, 'cat /gong/x.mjs /asked');
           expect(printed).toMatch(/^from the context\nupdate\ninstall .* libfaketime\n$/);
         }
         expect(asked).toContain(`node:${process.versions.node}-bookworm-slim`);

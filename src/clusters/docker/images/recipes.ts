@@ -39,11 +39,15 @@ function install(...names: readonly string[]): string {
   ].join(' && ');
 }
 
+const NODE_IMAGE = `node:${process.versions.node}-bookworm-slim`;
+/** A shell, and the libraries that Node needs. */
+const NODE_PACKAGES = ['busybox-static', 'libstdc++6', 'libatomic1'];
+
 /** `etcd` is made of another release of Debian for each version. */
 function etcd(release: string, suite: string): Recipe {
   const programs = '/usr/local/bin/etcd /usr/local/bin/etcdctl';
   const officialOf = (tag: string, ...more: readonly string[]): readonly string[] => [
-    `FROM node:${process.versions.node}-bookworm-slim`,
+    `FROM ${NODE_IMAGE}`,
     install(),
     `COPY --from=quay.io/coreos/etcd:${tag} ${programs} /usr/local/bin/`,
     'COPY gong /gong',
@@ -76,6 +80,18 @@ function etcd(release: string, suite: string): Recipe {
   };
 }
 
+/** A server's official image, with Node and our programs added. */
+function withNode(image: string): readonly string[] {
+  return [
+    `FROM ${image}`,
+    install('libatomic1'),
+    `COPY --from=${NODE_IMAGE} /usr/local/bin/node /usr/local/bin/`,
+    'COPY gong /gong',
+    'ENTRYPOINT []',
+    'CMD ["/bin/sh"]',
+  ];
+}
+
 /** The same for all images with Node: so the engine keeps that once. */
 const NODE = {
   packages: { names: ['busybox-static', 'libfaketime', 'libstdc++6', 'libatomic1'] },
@@ -83,7 +99,7 @@ const NODE = {
   hasNode: true,
 } as const;
 
-export type ImageName = 'raft' | 'tools' | 'etcd:3.4' | 'etcd:3.5' | 'reaper';
+export type ImageName = 'raft' | 'tools' | 'etcd:3.4' | 'etcd:3.5' | 'consul' | 'redis' | 'reaper';
 
 /** By the names that `gong image build` takes. */
 export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
@@ -92,7 +108,7 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
     ...NODE,
     programs: { 'gong/raft.mjs': new URL('../../../raft/node/main.ts', import.meta.url) },
     official: [
-      `FROM node:${process.versions.node}-bookworm-slim`,
+      `FROM ${NODE_IMAGE}`,
       install('libfaketime'),
       'COPY gong /gong',
       'ENTRYPOINT []',
@@ -126,6 +142,25 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
   },
   'etcd:3.4': etcd('3.4.23', 'bookworm'),
   'etcd:3.5': etcd('3.5.16', 'trixie'),
+  consul: {
+    about: 'Consul 1.8',
+    packages: { names: ['busybox-static', 'consul'], suite: 'bullseye' },
+    files: [BUSYBOX, 'usr/bin/consul'],
+    // In a container Consul has an address of its own, so it needs no relay.
+    hasNode: false,
+    programs: {},
+    official: ['FROM debian:bookworm-slim', 'COPY --from=consul:1.8.7 /bin/consul /usr/local/bin/'],
+  },
+  redis: {
+    about: 'Redis 7.0 with Sentinel, redis-cli, Node',
+    packages: { names: [...NODE_PACKAGES, 'redis-server'], suite: 'bookworm' },
+    files: [BUSYBOX, 'usr/bin/redis-{server,cli}'],
+    hasNode: true,
+    programs: {
+      'gong/redis-keeper.mjs': new URL('../../../targets/redis/keeper.ts', import.meta.url),
+    },
+    official: withNode('redis:7.0.15-bookworm'),
+  },
   reaper: {
     about: 'what removes the containers of a Gong that was killed',
     ...NODE,
