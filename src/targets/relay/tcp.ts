@@ -14,7 +14,8 @@ export async function relay(
   place: Place,
   dial: (socket: Socket) => Promise<Socket>,
 ): Promise<Server> {
-  const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, (socket) => {
+  const options = { allowHalfOpen: true, pauseOnConnect: true, noDelay: true };
+  const server = createServer(options, (socket) => {
     socket.on('error', () => socket.destroy());
     dial(socket).then(
       (other) => join(socket, other),
@@ -38,8 +39,8 @@ function join(one: Socket, other: Socket): void {
     [other, one],
   ] as const) {
     from.on('error', () => from.destroy());
-    // Also when it broke: a pipe passes on an orderly end alone.
-    from.on('close', () => to.destroy());
+    // A pipe passes on an orderly end alone. After one, `to` may still have bytes to send.
+    from.on('close', (hadError) => (hadError ? to.destroy() : to.destroySoon()));
     if (from.destroyed) to.destroy();
     from.pipe(to);
   }

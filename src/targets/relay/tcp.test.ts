@@ -1,0 +1,29 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { expect, test } from 'vitest';
+import { open, type Place, relay } from './tcp.ts';
+
+const host = '127.0.0.1';
+const placeOf = (server: Server): Place => ({ host, port: (server.address() as AddressInfo).port });
+
+test('bytes that still wait for a slow caller arrive after the server has closed', async () => {
+  await using server = createServer({ allowHalfOpen: true }, (socket) => {
+    socket.resume().on('end', () => socket.end('last words'));
+  });
+  await once(server.listen(0, host), 'listening');
+  await using between = await relay({ host, port: 0 }, async (caller) => {
+    const upstream = await open(placeOf(server));
+    holdWrites(caller, once(upstream, 'close'));
+    return upstream;
+  });
+  const client = await open(placeOf(between));
+  client.end();
+  expect(await text(client)).toBe('last words');
+});
+
+/** Acts like a full send buffer. */
+function holdWrites(socket: Socket, until: Promise<unknown>): void {
+  const write = socket['_write'].bind(socket);
+  socket['_write'] = (...parts) => void until.then(() => write(...parts));
+}
