@@ -4,6 +4,7 @@ import type { Capability } from '../contracts/cluster.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
 import type { ConsistencyPromise, Target } from '../contracts/target.ts';
 import type { Workload } from '../contracts/workload.ts';
+import { dealRoles } from '../lib/roles.ts';
 import type { UserError } from '../lib/user-error.ts';
 import { type Defect, DEFECTS } from '../raft/defects/index.ts';
 import { makeConsulTarget } from '../targets/consul/index.ts';
@@ -91,11 +92,13 @@ export async function readSystem(
   // A store that Gong did not start from nothing may know keys of an earlier run.
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
+  const count = endpoints?.length ?? integerFlag('--nodes', nodes, NODES_BOUNDS);
+  const ready = forRun(target, { settings, endpoints, nodes: count });
   return {
     ...fitting,
-    target: withBug(keyPrefix === undefined ? target : withKeyPrefix(target, keyPrefix), defect),
+    target: withBug(keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix), defect),
     defect,
-    nodes: endpoints?.length ?? integerFlag('--nodes', nodes, NODES_BOUNDS),
+    nodes: count,
     endpoints,
     isInContainers: endpoints === undefined && flags.cluster === 'docker',
     capabilities: capabilitiesOf(
@@ -109,6 +112,19 @@ export async function readSystem(
     hookTimeoutNs,
     escaped,
   };
+}
+
+/** The target as this run uses it. @throws UserError (`usage`) when its roles need more nodes */
+function forRun(
+  found: Target,
+  { settings, endpoints, nodes }: Pick<System, 'settings' | 'endpoints' | 'nodes'>,
+): Target {
+  const target = found.configured?.(settings, endpoints) ?? found;
+  if (target.roles === undefined) return target;
+  // Endpoints name only the nodes that clients talk to.
+  if (endpoints !== undefined) return { ...target, roles: undefined };
+  dealRoles(target.roles, nodes);
+  return target;
 }
 
 /** What the cluster can do, and of what it can be asked for that of which the target says how. */

@@ -1,4 +1,5 @@
 import type { Json } from '../../checker/index.ts';
+import type { RolesByNode } from '../lib/roles.ts';
 import type { AdminRequest, DiskLook, HookCall } from './cluster.ts';
 import type { NodeLook } from './machine.ts';
 
@@ -100,6 +101,10 @@ export type FaultRecord = FaultName &
         readonly leader: string | null;
         /** Who led when the injection began, as far as that was seen. */
         readonly leaderBefore?: string | null;
+        /** The role of each node, where they differ. */
+        readonly roles?: RolesByNode;
+        /** See `Target.answersAlone`. */
+        readonly answersAlone?: boolean;
         readonly value: Json;
         /**
          * When the injection began, counted from when clients began, and how long after that the heal

@@ -1,5 +1,6 @@
 import type { Json } from '../../checker/index.ts';
 import type { Random } from '../lib/prng.ts';
+import type { RolesByNode } from '../lib/roles.ts';
 import type { Clock } from './clock.ts';
 import type { Capability, Cluster } from './cluster.ts';
 import type { Evidence } from './evidence.ts';
@@ -34,6 +35,7 @@ export interface ClusterView {
   readonly leader: NodeId | undefined;
   /** Whether there is to be one: then an unknown leader will be known again. By default it is not said. */
   readonly hasLeader?: boolean;
+  readonly roles?: RolesByNode;
 }
 
 /** A fault whose victims are known. */

@@ -1,4 +1,5 @@
 import type { IsolationLevel, Json } from '../../checker/index.ts';
+import type { NodeRole } from '../lib/roles.ts';
 import type { Client, Invocation, Served } from './client.ts';
 import type { AdminOutcome, Members, NodeFiles } from './cluster.ts';
 import type { NodeId } from './names.ts';
@@ -35,6 +36,8 @@ export interface LaunchRequest {
    * until it is added.
    */
   readonly initial: readonly NodeId[];
+  /** For a target file with `roles`: the name of each node's role, this node's as well. */
+  readonly roles?: Readonly<Record<string, string>>;
   /** `--set` values, validated by the target. */
   readonly settings: Readonly<Record<string, string>>;
   /** The version to start, in a run with `--from` and `--to`. The data directory stays the same. */
@@ -199,6 +202,20 @@ export interface Target {
    * when every node answers its probe, and faults that hit the leader are refused.
    */
   readonly hasLeader?: boolean;
+  /**
+   * The kinds of nodes that Gong starts, where they differ. Faults hit nodes of every role. A node that takes no
+   * part in elections may leave role and term out of its status.
+   */
+  readonly roles?: readonly NodeRole[] | undefined;
+  /**
+   * True when a node answers without waiting for the others, as with asynchronous replication. Clients need not
+   * notice a cut or slow link then, and only the links show that such a fault worked.
+   */
+  readonly answersAlone?: boolean;
+  /** True when all nodes but the leader refuse this `f`. Such final reads go to the leader only. */
+  needsLeader?(f: string, readMode: string): boolean;
+  /** The target for one run, where its members depend on the resolved settings or on `--endpoints`. */
+  configured?(settings: Readonly<Record<string, string>>, endpoints?: readonly string[]): Target;
   /** True when its clients can do what `ConnectOptions.inSessions` asks. */
   readonly hasSessions?: boolean;
   /** Absent: its transactions have one level, the one that it promises. */
@@ -267,6 +284,10 @@ export interface TargetDefinition {
   readonly readModes?: readonly string[];
   /** See `Target.hasLeader`. By default false. */
   readonly hasLeader?: boolean;
+  /** See `Target.roles`. By default all nodes are alike. */
+  readonly roles?: readonly NodeRole[];
+  /** See `Target.answersAlone`. By default false. */
+  readonly answersAlone?: boolean;
   /** What the store promises, under each of its settings: see `ConsistencyPromise`. */
   promises(context: PromiseContext): ConsistencyPromise;
   /** The command for one node, for `--cluster local`. Without it a run needs `--endpoints`. */
@@ -278,8 +299,10 @@ export interface TargetDefinition {
   /**
    * Asks a node whether it serves. `{}` is enough of an answer; undefined, a rejection, or nothing
    * within `timeoutNs` nanoseconds: it does not.
+   *
+   * @param role - the name of the node's role, where the target has `roles` and Gong started the node
    */
-  probe(url: string, timeoutNs: number): Promise<NodeStatus | undefined>;
+  probe(url: string, timeoutNs: number, role?: string): Promise<NodeStatus | undefined>;
   /**
    * A client of the node at `url`: one connection, for one operation at a time. When a promise is
    * given and rejects, nothing was sent for certain, and the operation is recorded as `fail`.
