@@ -1,6 +1,6 @@
 import type { Evidence, FaultContext, InjectedFault } from '../src/contracts/evidence.ts';
 import { formatDuration } from '../src/lib/duration.ts';
-import { notFelt } from './evidence.ts';
+import { haveNoClients, isHiddenFromClients, notFelt } from './evidence.ts';
 
 /** Of a cut that lasts so many election timeouts both sides have tried to cross it. */
 const ELECTION_TIMEOUTS_HELD = 2;
@@ -34,7 +34,7 @@ export const cutOffSide: Evidence = {
     }
     const missing = missingHold(fault, context, true);
     if (missing !== undefined) return missing;
-    return fail + info + delayed > 0
+    return fail + info + delayed > 0 || (isHiddenFromClients(fault) && fault.links !== undefined)
       ? undefined
       : notFelt('fail, time out or wait until the heal', fault);
   },
@@ -95,13 +95,17 @@ function unaskedSide(
     `operations under way on both sides of the cut, but none was sent to ${side}: ${change}`;
   const partly = partialSides(fault);
   if (partly !== undefined) {
-    const unasked = partly.find((side) => !side.some((node) => fault.asked?.includes(node)));
+    const unasked = partly.find(
+      (side) => !haveNoClients(fault, side) && !side.some((node) => fault.asked?.includes(node)),
+    );
     if (unasked === undefined) return undefined;
     return { isOfVictims: false, sentence: sentence(unasked.join(', ')) };
   }
   const { ok, fail, info, delayed = 0 } = victimOperations;
-  const isOfVictims = victims.length > 0 && ok + fail + info + delayed === 0;
-  if (!isOfVictims && otherOperations !== 0) return undefined;
+  const isOfVictims =
+    victims.length > 0 && ok + fail + info + delayed === 0 && !haveNoClients(fault);
+  const others = (fault.voters ?? []).filter((node) => !victims.includes(node));
+  if (!isOfVictims && (otherOperations !== 0 || haveNoClients(fault, others))) return undefined;
   return { isOfVictims, sentence: sentence(isOfVictims ? victims.join(', ') : 'the other nodes') };
 }
 

@@ -1,5 +1,6 @@
 import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
 import type { Moment, NodeLook } from '../src/contracts/machine.ts';
+import { withClients } from '../src/lib/roles.ts';
 
 /** What to change where too little happened for a fault to be felt. */
 export const MORE_REQUESTS = 'use a higher --rate or more clients (--concurrency)';
@@ -17,9 +18,23 @@ export const election: Evidence = {
   isShown: () => true,
 };
 
-/** Some requests that were sent to the victims failed or were never answered. */
-export function wereRefused({ victimOperations: { fail, info } }: InjectedFault): boolean {
-  return fail + info > 0;
+/** True when all of these nodes, by default the victims, have roles that clients do not talk to. */
+export function haveNoClients(
+  { roles, victims }: InjectedFault,
+  nodes: readonly string[] = victims,
+): boolean {
+  return roles !== undefined && withClients(nodes, roles).length === 0;
+}
+
+/** True when clients need not notice what happens to the links of the victims. */
+export function isHiddenFromClients(fault: InjectedFault): boolean {
+  return fault.answersAlone === true || haveNoClients(fault);
+}
+
+/** Some requests that were sent to the victims failed or were never answered, if they have clients. */
+export function wereRefused(fault: InjectedFault): boolean {
+  const { fail, info } = fault.victimOperations;
+  return fail + info > 0 || haveNoClients(fault);
 }
 
 /** Clients of a victim must have felt it. An answer from elsewhere is what a healthy follower gives. */
@@ -33,9 +48,9 @@ export function notFelt(what: string, { victimOperations, victims }: InjectedFau
 }
 
 /** Somebody must have had reason to wait for the links of the victims. */
-export function unasked({ victimOperations }: InjectedFault): string | undefined {
-  const { ok, fail, info, delayed = 0 } = victimOperations;
-  return ok + fail + info + delayed > 0
+export function unasked(fault: InjectedFault): string | undefined {
+  const { ok, fail, info, delayed = 0 } = fault.victimOperations;
+  return ok + fail + info + delayed > 0 || haveNoClients(fault)
     ? undefined
     : 'an operation to be under way there, but none was: use more clients (--concurrency) than nodes';
 }

@@ -8,6 +8,7 @@ import type {
 } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
+import { leavesMajorities } from '../src/lib/roles.ts';
 import { cutOffSide, linksCut } from './cut-evidence.ts';
 import { election } from './evidence.ts';
 import { eachAlone, linksIn, linksOf, namingLinks } from './fault-value.ts';
@@ -72,9 +73,10 @@ const CUT_OFF: readonly NemesisShape[] = [
     nodesMin: 3,
     evidence: [cutOffSide, election],
     valueOn: sides,
-    resolve({ nodes, voters, leader }, random) {
+    resolve(view, random) {
+      const { nodes, leader } = view;
       if (leader === undefined) return undefined;
-      return together(nodes, [leader, ...companions(voters, leader, random)], leader);
+      return together(nodes, [leader, ...companions(view, leader, random)], leader);
     },
   },
 ];
@@ -160,9 +162,14 @@ async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<Async
 }
 
 /** As many others as go with the leader into the largest minority: 1 of 5 nodes, none of 3. */
-function companions(voters: readonly NodeId[], leader: NodeId, random: Random): NodeId[] {
+function companions({ voters, roles }: ClusterView, leader: NodeId, random: Random): NodeId[] {
   const others = random.shuffle(voters.filter((node) => node !== leader));
-  return others.slice(0, largestMinority(voters.length) - 1);
+  const chosen: NodeId[] = [];
+  for (const node of others) {
+    // An election may need a majority of each role.
+    if (leavesMajorities([leader, ...chosen, node], roles)) chosen.push(node);
+  }
+  return chosen.slice(0, largestMinority(voters.length) - 1);
 }
 
 /** Two sides. Nodes that have no vote stand with the rest: over them nobody reaches the other side. */

@@ -3,7 +3,7 @@ import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { allEnded } from '../src/lib/all-ended.ts';
 import { defined } from '../src/lib/assert.ts';
-import { notFelt } from './evidence.ts';
+import { haveNoClients, notFelt } from './evidence.ts';
 import { victimsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
@@ -19,7 +19,7 @@ const stopped: Evidence = {
         'that were stopped are not those that answer, see pid in cluster.jsonl'
       );
     }
-    return fail + info + delayed > 0
+    return fail + info + delayed > 0 || haveNoClients(fault)
       ? undefined
       : notFelt('fail, time out or wait until it went on', fault);
   },

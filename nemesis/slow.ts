@@ -3,6 +3,7 @@ import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
+import { isHiddenFromClients } from './evidence.ts';
 import { eachAlone, type FaultValue, linksIn, linksOf, nanosecondsIn } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
@@ -18,7 +19,8 @@ const DELAY_NS_MAX = 60 * SECOND;
 const slowed: Evidence = {
   name: 'slowed',
   service: 'slow',
-  missing({ links, victimOperations }) {
+  missing(fault) {
+    const { links, victimOperations } = fault;
     if ((links?.delayedBytes ?? 0) === 0) {
       return (
         'bytes to be delayed on the links, but none were: nodes reach each other by another way than ' +
@@ -26,7 +28,7 @@ const slowed: Evidence = {
       );
     }
     const { ok, fail, info, slowed: felt = 0 } = victimOperations;
-    if (felt > 0) return undefined;
+    if (felt > 0 || isHiddenFromClients(fault)) return undefined;
     const found = ok + fail + info === 0 ? 'none was sent' : `all ${ok + fail + info} took less`;
     return (
       `an operation sent there to take the delay at least, but ${found}: use more clients ` +

@@ -14,7 +14,7 @@ const LOOK_NS_MAX = 500 * MILLISECOND;
 const LOOK_STEP_NS = 20 * MILLISECOND;
 
 export interface RestartParts {
-  readonly target: Pick<Target, 'probe' | 'hasLeader'>;
+  readonly target: Pick<Target, 'probe' | 'hasLeader' | 'roles'>;
   readonly clock: Clock;
   /** Gives up what is under way. */
   readonly signal: AbortSignal;
@@ -122,6 +122,9 @@ class Restarts implements RestartControl {
     if (target.hasLeader !== true) return nodes.filter((_, i) => statuses[i] === undefined);
     const termMax = Math.max(...statuses.map((status) => status?.term ?? 0));
     const isLed = statuses.some((one) => one?.role === 'leader' && one.term === termMax);
-    return nodes.filter((_, i) => !isLed || statuses[i]?.term !== termMax);
+    // Some roles take no part in elections, and tell no term.
+    const untold = target.roles === undefined ? undefined : termMax;
+    const terms = statuses.map((status) => status && (status.term ?? untold));
+    return nodes.filter((_, i) => !isLed || terms[i] !== termMax);
   }
 }

@@ -1,6 +1,7 @@
 import type { Cluster } from '../contracts/cluster.ts';
 import type { Generator } from '../contracts/workload.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
+import { withClients } from '../lib/roles.ts';
 import type { ClusterEvent } from '../rundir/cluster-log.ts';
 import { PhaseTracker } from '../statistics/phase.ts';
 import type { LoadReport } from '../statistics/load.ts';
@@ -130,10 +131,15 @@ export class ClientStage {
 
   #placement(): Placement {
     const { options, cluster, observer } = this.#parts;
+    const { roles } = observer.view();
+    const nodes = withClients(cluster.nodes, roles);
     return placement({
-      nodes: cluster.nodes,
-      members: () => observer.voters,
-      leader: () => observer.leader(),
+      nodes,
+      members: () => withClients(observer.voters, roles),
+      leader: () => {
+        const leader = observer.leader();
+        return nodes.find((node) => node === leader);
+      },
       readFrom: options.readFrom ?? 'any',
       isRead: (f) => !this.#mutations.has(f),
       nowNs: () => options.clock.now(),
@@ -271,6 +277,7 @@ export class ClientStage {
       observer,
       recordEvent: (f, value) => recorder.nemesis(f, value),
       log,
+      answersAlone: target.answersAlone,
       windows: this.#victimOperations,
       electionTimeoutNsMax: target.electionTimeoutNsMax?.(settings) ?? ELECTION_TIMEOUT_NS_MAX,
       phases: this.#phases,

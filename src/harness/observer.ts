@@ -4,6 +4,7 @@ import type { NodeId } from '../contracts/names.ts';
 import type { ClusterView } from '../contracts/nemesis.ts';
 import type { NodeStatus, ProbeFailure, Role } from '../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
+import type { RolesByNode } from '../lib/roles.ts';
 import type { ElectionEvidence } from '../contracts/fault-record.ts';
 import type { ClusterEvent } from '../rundir/cluster-log.ts';
 
@@ -70,6 +71,7 @@ export interface ObserverOptions {
   readonly nodes: readonly NodeId[];
   /** Whether the cluster needs a leader to count as settled. True by default. */
   readonly hasLeader?: boolean;
+  readonly roles?: RolesByNode;
   /** The nodes that vote at the beginning; by default all. */
   readonly first?: readonly NodeId[] | undefined;
   /**
@@ -148,9 +150,16 @@ export class Observer implements ClusterObservations {
   }
 
   view(): ClusterView {
-    const { nodes, hasLeader = true, first } = this.#options;
+    const { nodes, hasLeader = true, first, roles } = this.#options;
     const voters = this.#voters;
-    return { nodes, voters, leader: this.leader(), hasLeader, ...(first && { first }) };
+    return {
+      nodes,
+      voters,
+      leader: this.leader(),
+      hasLeader,
+      ...(first && { first }),
+      ...(roles && { roles }),
+    };
   }
 
   /**
@@ -165,7 +174,7 @@ export class Observer implements ClusterObservations {
   }
 
   isSettled(): boolean {
-    const { nodes, hasLeader = true } = this.#options;
+    const { nodes, hasLeader = true, roles } = this.#options;
     const statuses = nodes.map((node) => this.status(node));
     if (!hasLeader) return statuses.every((status) => status !== undefined);
     const { outgoing = [], isCommitted = true } = this.#members ?? {};
@@ -179,6 +188,8 @@ export class Observer implements ClusterObservations {
     // behind.
     const isBehind = (node: NodeId): boolean => {
       const status = this.status(node);
+      // Some roles take no part in elections.
+      if (roles !== undefined && status?.term === undefined) return false;
       return status?.term !== this.#termMax || (isNamed && status.leader !== leader);
     };
     return !this.#voters.some(isBehind);

@@ -8,6 +8,7 @@ import type { Nemesis } from '../contracts/nemesis.ts';
 import type { Generator } from '../contracts/workload.ts';
 import { firstError } from '../lib/first-error.ts';
 import { makeRandom } from '../lib/prng.ts';
+import { assignRoles, withClients } from '../lib/roles.ts';
 import { UserError } from '../lib/user-error.ts';
 import {
   type ClusterEvent,
@@ -222,6 +223,7 @@ class RunSession {
       first: cluster.nodes.filter((node) => !spares.includes(node)),
       members: this.#isMembershipPlanned ? membership?.members : undefined,
       hasLeader: target.hasLeader ?? false,
+      roles: assignRoles(target.roles, cluster),
       isMeasuring,
       probe: (node, timeoutNs) => target.probe(cluster.url(node), timeoutNs),
       record: (event) => this.#note(event),
@@ -333,13 +335,22 @@ class RunSession {
     await this.#enter('final-reads');
     // The heal may have changed the members since they were last asked for.
     if (this.#isMembershipPlanned) await observer.refresh();
-    const nodes = observer.view().voters;
-    const { clock } = this.#options;
+    const { clock, target, readMode } = this.#options;
+    const { voters, leader, roles } = observer.view();
+    const invocations = generator.finalReads();
+    const needsLeader = invocations.every(({ f }) => target.needsLeader?.(f, readMode) === true);
+    // Followers that are not asked must at least answer their probes.
+    const isAsked = (node: NodeId): boolean =>
+      !needsLeader ||
+      leader === undefined ||
+      node === leader ||
+      observer.status(node) === undefined;
+    const nodes = withClients(voters, roles).filter(isAsked);
     const ended = new AbortController();
     const answered = askEveryNode({
       ...this.#clientPorts(cluster),
       nodes,
-      invocations: generator.finalReads(),
+      invocations,
       firstProcess: this.#firstUnusedProcess,
       signal: AbortSignal.any([ended.signal, this.#stop]),
     }).finally(() => ended.abort());

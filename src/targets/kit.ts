@@ -16,4 +16,5 @@ export type {
   PromiseContext,
   TargetDefinition,
 } from '../contracts/target.ts';
+export type { NodeRole } from '../lib/roles.ts';
 export { type HttpAnswer, HttpClient, NeverSentError } from './http/http-client.ts';

@@ -3,6 +3,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import type { Target } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { assignRoles, withClients } from '../../lib/roles.ts';
 
 const PROBE_NS_MAX = 2 * SECOND;
 
@@ -25,7 +26,7 @@ export class Store {
    * known, the first node.
    */
   async leader(): Promise<NodeId> {
-    const { nodes } = this.#cluster;
+    const nodes = withClients(this.#cluster.nodes, assignRoles(this.target.roles, this.#cluster));
     const first = defined(nodes[0], 'a cluster has a node');
     if (this.target.hasLeader !== true || nodes.length === 1) return first;
     const asked = nodes.map(async (node) => {

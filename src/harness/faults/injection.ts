@@ -63,6 +63,8 @@ export interface InjectionPorts {
   readonly windows: VictimOperationCounter;
   /** Longest time that a healthy cluster needs to notice a dead leader. */
   readonly electionTimeoutNsMax: number;
+  /** See `Target.answersAlone`. */
+  readonly answersAlone?: boolean | undefined;
   /** When the clients began. The times of the plan count from there. */
   readonly beganNs: number;
   /** Told when a fault begins, just before its injection, and when its heal is complete. */
@@ -234,6 +236,8 @@ export class FaultInjection {
       leader: leader ?? null,
       leaderBefore: this.#before.leader ?? null,
       voters: this.#before.voters,
+      ...(this.#before.roles && { roles: this.#before.roles }),
+      ...(this.#ports.answersAlone === true && { answersAlone: true }),
       value,
       atNs: seen.begunNs - this.#ports.beganNs,
       durationNs: seen.releasedNs - seen.begunNs,

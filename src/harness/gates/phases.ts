@@ -1,4 +1,5 @@
 import { formatDuration, SECOND } from '../../lib/duration.ts';
+import { leavesMajorities } from '../../lib/roles.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { GateFailure } from '../../rundir/cluster-log.ts';
@@ -106,6 +107,7 @@ function servingTime(
       if (services.includes('kept')) return phase === 'recovery' ? recoveryNs : steeredNs(record);
       // Without a quorum nobody is served. What a script or a partial cut leaves is not known.
       if (!services.includes('gone') || record.victims.length >= voters / 2) return 0;
+      if (!leavesMajorities(record.victims, record.roles)) return 0;
       // Leave out a fault during which no client asked the nodes that could serve. Another gate
       // reports that.
       if (record.otherOperations === 0) return 0;

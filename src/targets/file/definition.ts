@@ -1,4 +1,5 @@
 import type { ConsistencyPromise, TargetAdmin, TargetDefinition } from '../../contracts/target.ts';
+import type { NodeRole } from '../../lib/roles.ts';
 import { UserError } from '../../lib/user-error.ts';
 
 const SHAPE = 'see docs/own-store.md';
@@ -25,7 +26,7 @@ function unknownMember(file: string, member: string, known: readonly string[]): 
   });
 }
 
-type Kind = 'text' | 'function' | 'boolean' | 'list of texts' | 'object of functions';
+type Kind = 'text' | 'function' | 'boolean' | 'list' | 'list of texts' | 'object of functions';
 
 /** Every member, what it must be, and whether it may be left out. */
 const MEMBERS: readonly (readonly [
@@ -37,6 +38,8 @@ const MEMBERS: readonly (readonly [
   ['functions', 'list of texts', false],
   ['readModes', 'list of texts', true],
   ['hasLeader', 'boolean', true],
+  ['roles', 'list', true],
+  ['answersAlone', 'boolean', true],
   ['promises', 'function', false],
   ['launch', 'function', true],
   ['resolveSettings', 'function', true],
@@ -77,7 +80,37 @@ export function asDefinition(file: string, exported: unknown): TargetDefinition 
   const definition = exported as TargetDefinition;
   const strange = Object.keys(definition.admin ?? {}).find((name) => !isOneOf(name, ADMIN));
   if (strange !== undefined) throw unknownMember(file, `admin.${strange}`, ADMIN);
+  if (definition.roles !== undefined) checkRoles(file, definition.roles);
   return definition;
+}
+
+const ROLE: readonly (keyof NodeRole)[] = ['name', 'nodes', 'servesClients'];
+
+function checkRoles(file: string, list: readonly unknown[]): void {
+  const roles = list.map((role, i) => asRole(file, `roles[${i}]`, role));
+  if (new Set(roles.map(({ name }) => name)).size < roles.length) {
+    throw badMember(file, 'roles', 'has one name twice');
+  }
+  if (roles.filter(({ nodes }) => nodes === undefined).length !== 1) {
+    throw badMember(file, 'roles', 'needs exactly one role without nodes: it gets all other nodes');
+  }
+  if (roles.every(({ servesClients }) => servesClients === false)) {
+    throw badMember(file, 'roles', 'has no role that serves clients');
+  }
+}
+
+function asRole(file: string, member: string, role: unknown): Record<string, unknown> {
+  if (!isRecord(role) || !isOfKind(role['name'], 'text')) {
+    throw badMember(file, member, 'is no object with a name');
+  }
+  const strange = Object.keys(role).find((name) => !isOneOf(name, ROLE));
+  if (strange !== undefined) throw unknownMember(file, `${member}.${strange}`, ROLE);
+  const { nodes = 1, servesClients = true } = role;
+  if (!Number.isInteger(nodes) || Number(nodes) < 1) {
+    throw badMember(file, `${member}.nodes`, 'is no whole number above 0');
+  }
+  if (typeof servesClients === 'boolean') return role;
+  throw badMember(file, `${member}.servesClients`, 'is no boolean');
 }
 
 function isOneOf(name: string, known: readonly string[]): boolean {
@@ -96,6 +129,8 @@ function isOfKind(value: unknown, kind: Kind): boolean {
       return typeof value === 'function';
     case 'boolean':
       return typeof value === 'boolean';
+    case 'list':
+      return Array.isArray(value);
     case 'list of texts':
       return (
         Array.isArray(value) && value.length > 0 && value.every((one) => isOfKind(one, 'text'))

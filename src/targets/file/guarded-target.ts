@@ -13,6 +13,7 @@ import path from 'node:path';
 import type { Client } from '../../contracts/client.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { roleNames } from '../roles.ts';
 import { asPromise, isRecord, isTexts } from './definition.ts';
 import { guardedAdmin } from './guarded-admin.ts';
 import { errorText, oneLine, shown } from './error-text.ts';
@@ -38,18 +39,29 @@ export function guardedTarget(
   const hasLeader = definition.hasLeader ?? false;
   const places = { here: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
   const missing = new Set<string>();
+  const { roles, answersAlone = false } = definition;
+  /** The role of each node that was launched, by its URL. */
+  const roleAt = new Map<string, string | undefined>();
+  const withRoles = (request: LaunchRequest): LaunchRequest => {
+    if (roles === undefined) return request;
+    const names = roleNames(roles, request);
+    roleAt.set(`http://${request.host}:${request.clientPort}`, names[request.node]);
+    return { ...request, roles: names };
+  };
   return {
     name: definition.name ?? parts.name,
     readModes: [...(definition.readModes ?? [DEFAULT_READ_MODE])],
     functions: [...definition.functions],
     hasLeader,
+    roles,
+    answersAlone,
     promises: (context) => promisesOf(definition, code, context),
     resolveSettings: (settings) => resolveSettings(definition, code, settings),
     ...(definition.launch === undefined
       ? {}
       : {
           launch(request: LaunchRequest) {
-            const found = findPaths(launch(definition, code, request), places);
+            const found = findPaths(launch(definition, code, withRoles(request)), places);
             for (const one of found.missing) missing.add(one);
             return found.spec;
           },
@@ -58,7 +70,8 @@ export function guardedTarget(
     ...(definition.electionTimeoutNsMax === undefined
       ? {}
       : { electionTimeoutNsMax: (settings: Settings) => timeoutOf(definition, code, settings) }),
-    probe: (url, timeoutNs) => probe({ definition, code, hasLeader }, url, timeoutNs),
+    probe: (url, timeoutNs) =>
+      probe({ definition, code, hasLeader, role: roleAt.get(url) }, url, timeoutNs),
     connect: (url: string, options: ConnectOptions): Client =>
       new GuardedClient(code, () => definition.connect(url, options), written),
     ...(definition.admin === undefined ? {} : { admin: guardedAdmin(definition.admin, code) }),
@@ -163,16 +176,17 @@ async function probe(
     readonly definition: TargetDefinition;
     readonly code: UserCode;
     readonly hasLeader: boolean;
+    readonly role: string | undefined;
   },
   url: string,
   timeoutNs: number,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
-  const { definition, code, hasLeader } = parts;
+  const { definition, code, hasLeader, role } = parts;
   code.throwEscaped();
   let status: unknown;
   try {
     status = await code.within(timeoutNs / MILLISECOND + PROBE_GRACE_MS, () =>
-      definition.probe(url, timeoutNs),
+      definition.probe(url, timeoutNs, role),
     );
   } catch (error) {
     if (error instanceof Overdue) return { failure: 'its probe had no answer in time' };
@@ -181,7 +195,9 @@ async function probe(
   if (status === undefined) return undefined;
   if (!isRecord(status)) return { failure: 'its probe returned neither an object nor undefined' };
   const read = statusOf(status);
-  if (hasLeader && (read.role === undefined || read.term === undefined)) {
+  const isOutsideElections =
+    role !== undefined && read.role === undefined && read.term === undefined;
+  if (hasLeader && !isOutsideElections && (read.role === undefined || read.term === undefined)) {
     return {
       failure:
         `its probe told ${oneLine(shown(status))}, and of a target with hasLeader it must tell ` +

@@ -1,0 +1,12 @@
+import type { LaunchRequest } from '../contracts/target.ts';
+import { assignRoles, type NodeRole } from '../lib/roles.ts';
+
+/** The name of each node's role, in the cluster of this request. @throws UserError as `assignRoles` */
+export function roleNames(
+  roles: readonly NodeRole[] | undefined,
+  { node, peers, initial }: LaunchRequest,
+): Readonly<Record<string, string>> {
+  const spares = [node, ...peers.map(({ id }) => id)].filter((one) => !initial.includes(one));
+  const assigned = assignRoles(roles, { nodes: [...initial, ...spares], spares }) ?? {};
+  return Object.fromEntries(Object.entries(assigned).map(([id, { name }]) => [id, name]));
+}
