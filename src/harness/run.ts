@@ -4,6 +4,7 @@ import {
   isCapableOf,
   type UnexpectedExit,
 } from '../contracts/cluster.ts';
+import type { NodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
 import type { Generator } from '../contracts/workload.ts';
 import { firstError } from '../lib/first-error.ts';

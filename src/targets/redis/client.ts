@@ -1,16 +1,21 @@
 import type { Client } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
 import type { Exchange } from '../tcp/connection.ts';
 import { commandOf, MODELS } from './commands.ts';
-import { Connection } from './connection.ts';
+import { Connection, countdown } from './connection.ts';
 import { isDefinite } from './errors.ts';
-import type { Reply } from './reply.ts';
+import { isRefusal, type Reply } from './reply.ts';
 
-/** A client of one server, primary or replica. */
-export function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
+/** A client of one server, primary or replica. @param wait - how many replicas must confirm each write */
+export function connectTo(
+  url: string,
+  { readMode, model }: ConnectOptions,
+  wait: number = 0,
+): Client {
   const connection = new Connection(url);
   return {
     async invoke(invocation, deadlineNs) {
@@ -18,11 +23,33 @@ export function connectTo(url: string, { readMode, model }: ConnectOptions): Cli
       const command = call === undefined ? undefined : commandOf(call, readMode);
       if (call === undefined || command === undefined) throw notKnown(invocation.f, model);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
+      const leftNs = countdown(deadlineNs);
       const attempted = attemptedBy(await connection.exchange(command, deadlineNs), isCompared);
+      if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
+        const error = await whyUnconfirmed(connection, wait, leftNs());
+        // The primary has the write. Nothing takes it back, but a failover may lose it.
+        if (error !== undefined) return { type: 'info', error };
+      }
       return completionAs(model, invocation, attempted);
     },
     [Symbol.asyncDispose]: () => connection[Symbol.asyncDispose](),
   };
+}
+
+/** `WAIT` is about the writes of its own socket, so it must follow their answer at once. */
+async function whyUnconfirmed(
+  connection: Connection,
+  replicas: number,
+  leftNs: number,
+): Promise<string | undefined> {
+  // The rest of the time is for the answer. A time-out of 0 would mean none.
+  const timeoutMs = Math.max(1, Math.floor((0.8 * leftNs) / MILLISECOND));
+  const waited = await connection.exchange(['WAIT', String(replicas), String(timeoutMs)], leftNs);
+  if (waited.type !== 'reply') return `WAIT: ${waited.error}`;
+  const { reply } = waited;
+  if (isRefusal(reply)) return `WAIT: ${reply.refusal}`;
+  if (typeof reply === 'number' && reply >= replicas) return undefined;
+  return `WAIT: ${JSON.stringify(reply)} of ${replicas} replicas confirmed`;
 }
 
 /** @param isCompared - the answer is whether the value was the expected one */
@@ -30,10 +57,13 @@ function attemptedBy(exchange: Exchange<Reply>, isCompared: boolean): Attempted 
   if (exchange.type === 'never-sent') return { type: 'refused', error: exchange.error };
   if (exchange.type === 'maybe-sent') return { type: 'unknown', error: exchange.error };
   const { reply } = exchange;
-  if (typeof reply === 'object' && reply !== null) {
+  if (isRefusal(reply)) {
     const { refusal: error } = reply;
     return { type: isDefinite(error) ? 'refused' : 'unknown', error };
   }
+  // No command of a client is answered with a list.
+  if (typeof reply === 'object' && reply !== null)
+    return { type: 'unknown', error: 'an unexpected list' };
   return { type: 'ok', value: reply, applied: !isCompared || reply === 1, served: {} };
 }
 

@@ -1,5 +1,12 @@
+import { MILLISECOND } from '../../lib/duration.ts';
 import { type Exchange, FramedConnection } from '../tcp/connection.ts';
 import { commandText, readReply, type Reply } from './reply.ts';
+
+/** Starts a time limit that several commands share. The result tells how many nanoseconds are left. */
+export function countdown(limitNs: number): () => number {
+  const beganMs = performance.now();
+  return () => Math.max(0, limitNs - (performance.now() - beganMs) * MILLISECOND);
+}
 
 /** A connection to one Redis server or Sentinel. */
 export class Connection extends FramedConnection<Reply> {

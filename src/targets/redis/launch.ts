@@ -1,8 +1,20 @@
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
-import type { FoundProgram } from '../../programs/find.ts';
+import { defined } from '../../lib/assert.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { type FoundProgram, requireProgram } from '../../programs/find.ts';
+import { addressesOf, type RelayPlan } from '../relay/announced.ts';
 import type { KeptProgram } from '../relay/run-to-end.ts';
 import type { Place } from '../relay/tcp.ts';
-import { parseTunables } from './settings.ts';
+import { roleNames } from '../roles.ts';
+import { rolesOf, sentinelConfig, SHORTEN_WAITS, wordsOf } from './sentinel.ts';
+import { type Flavor, parseTunables, type RedisTunables } from './settings.ts';
+
+const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+
+/** A server logs one of these when an assertion fails or it gives up, and never otherwise. */
+export const FATAL_PATTERNS: readonly RegExp[] = [/=== ASSERTION FAILED/, /Guru Meditation/];
 
 /** What `keeper.ts` is told. */
 export interface KeptRedis extends KeptProgram {
@@ -10,42 +22,130 @@ export interface KeptRedis extends KeptProgram {
   readonly server: Place;
   /** Where connections arrive that came through a link: Redis itself has one port for all. */
   readonly behindLinks: Place;
+  /** Needed where nodes on one machine tell each other their addresses. */
+  readonly relay?: RelayPlan | undefined;
+  /** Written at the first start only: the program keeps the results of failovers there. */
+  readonly config?: { readonly file: string; readonly lines: readonly string[] };
+  /** A command to send after every start. */
+  readonly setup?: readonly string[];
 }
 
 export interface RedisNodeParts {
-  readonly program: FoundProgram;
+  readonly program: Pick<FoundProgram, 'file' | 'env'>;
   /** The command for `keeper.ts`. */
   readonly keeper: readonly [command: string, program: string];
+  /** Added to the arguments of the program. */
+  readonly args?: readonly string[];
+}
+
+export const IN_CONTAINER: RedisNodeParts = {
+  program: { file: 'redis-server', env: {} },
+  keeper: ['node', '/gong/redis-keeper.mjs'],
+  // Clients come from outside of the container, through a port that is published on loopback only.
+  args: ['--protected-mode', 'no'],
+};
+
+/** @throws UserError when this machine does not have the program */
+export function onThisMachine(program: string, { version }: LaunchRequest): RedisNodeParts {
+  return { program: requireProgram(program, version), keeper: [process.execPath, KEEPER] };
 }
 
 /**
- * The command of one node. The first one is the primary, for good; all others are its replicas.
+ * The command of one node. The first one begins as the primary, and the last ones may be Sentinels.
  *
- * @throws UserError those of the settings
+ * @throws UserError (`usage`) when the settings are wrong, or do not fit the number of nodes
  */
-export function redisNode(request: LaunchRequest, { program, keeper }: RedisNodeParts): LaunchSpec {
-  const { node, dataDir, host, clientPort, peerPort, peers, initial, settings } = request;
-  const { fsync } = parseTunables(settings);
-  const [first] = initial;
-  const primary = first === node ? undefined : peers.find(({ id }) => id === first);
-  const flags = {
-    bind: host,
-    port: clientPort,
-    dir: dataDir,
-    save: '',
-    appendonly: fsync === 'never' ? 'no' : 'yes',
-    ...(fsync === 'never' ? {} : { appendfsync: fsync }),
-    // Replicas are there a moment after the primary, and not five seconds.
-    'repl-diskless-sync-delay': 0,
-  };
-  const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, String(value)]);
-  const follows = primary === undefined ? [] : ['--replicaof', primary.host, String(primary.port)];
+export function redisNode(
+  request: LaunchRequest,
+  { program, keeper, args = [] }: RedisNodeParts,
+  flavor: Flavor = 'redis',
+): LaunchSpec {
+  const { dataDir, host, clientPort, peerPort, initial, settings } = request;
+  const tunables = parseTunables(flavor, settings);
+  requireReplicas(flavor, tunables, initial.length);
+  const own =
+    tunables.sentinels > 0
+      ? withFailover(request, tunables)
+      : { args: [...serverArgs(tunables), ...(flavor === 'redlock' ? [] : followFirst(request))] };
   const kept: KeptRedis = {
+    ...own,
     command: program.file,
-    args: [...args, ...follows],
+    args: [
+      ...own.args,
+      ...flags({ bind: host, port: clientPort, dir: path.resolve(dataDir) }),
+      ...args,
+    ],
     env: program.env,
     server: { host, port: clientPort },
     behindLinks: { host, port: peerPort },
   };
   return { command: keeper[0], args: [keeper[1], JSON.stringify(kept)], env: {} };
+}
+
+/** The address of a node that Sentinels pass on. It leads every caller through its own link. */
+export function announcedBy(request: LaunchRequest, node: string): Place {
+  const { peers, host, peerPort: port } = request;
+  return (
+    addressesOf(request)?.announcedBy(node) ?? peers.find(({ id }) => id === node) ?? { host, port }
+  );
+}
+
+function withFailover(
+  request: LaunchRequest,
+  tunables: RedisTunables,
+): Pick<KeptRedis, 'args' | 'relay' | 'config' | 'setup'> {
+  const { node, initial, dataDir, host, clientPort } = request;
+  const roles = roleNames(rolesOf(tunables), request);
+  const addresses = addressesOf(request);
+  const relay = addresses?.planFor({ host, port: clientPort });
+  const source = addresses === undefined ? [] : ['--bind-source-addr', addresses.sourceOf(node)];
+  const file = path.resolve(dataDir, 'node.conf');
+  const own = announcedBy(request, node);
+  const primary = announcedBy(request, defined(initial[0], 'a cluster has a node'));
+  if (roles[node] === 'server') {
+    const lines = node === initial[0] ? [] : [`replicaof ${wordsOf(primary)}`];
+    const announce = flags({ 'replica-announce-ip': own.host, 'replica-announce-port': own.port });
+    const args = [file, ...serverArgs(tunables), ...announce, ...source];
+    return { args, relay, config: { file, lines } };
+  }
+  const others = (role: string): readonly Place[] =>
+    initial
+      .slice(1)
+      .filter((one) => one !== node && roles[one] === role)
+      .map((one) => announcedBy(request, one));
+  const watched = { own, primary, replicas: others('server'), otherSentinels: others('sentinel') };
+  const config = { file, lines: sentinelConfig(watched, tunables) };
+  return { args: [file, '--sentinel', ...source], relay, config, setup: SHORTEN_WAITS };
+}
+
+function followFirst({ peers, initial }: LaunchRequest): readonly string[] {
+  const primary = peers.find(({ id }) => id === initial[0]);
+  return primary === undefined ? [] : ['--replicaof', primary.host, String(primary.port)];
+}
+
+function serverArgs({ fsync }: RedisTunables): readonly string[] {
+  return flags({
+    save: '',
+    appendonly: fsync === 'never' ? 'no' : 'yes',
+    ...(fsync === 'never' ? {} : { appendfsync: fsync }),
+    // Replicas are there a moment after the primary, and not five seconds.
+    'repl-diskless-sync-delay': 0,
+  });
+}
+
+function flags(values: Readonly<Record<string, string | number>>): readonly string[] {
+  return Object.entries(values).flatMap(([name, value]) => [`--${name}`, String(value)]);
+}
+
+function requireReplicas(flavor: Flavor, { sentinels, wait }: RedisTunables, nodes: number): void {
+  const replicas = Math.max(wait, sentinels > 0 ? 1 : 0);
+  const nodesMin = 1 + replicas + sentinels;
+  if (nodes >= nodesMin) return;
+  throw new UserError({
+    kind: 'usage',
+    code: 'GONG-E451',
+    what: `--nodes ${nodes} is too few for ${flavor}.${wait > 0 ? `wait=${wait}` : `sentinels=${sentinels}`}`,
+    why: `the run needs 1 as primary, ${replicas} as replica and ${sentinels} as Sentinel`,
+    fix: `pass --nodes ${nodesMin} or more`,
+  });
 }

@@ -1,16 +1,18 @@
-/** What Redis answers (RESP 2), but for lists, which nothing here asks for. */
-export type Reply = string | number | null | RefusedCommand;
+import type { Frame } from '../tcp/connection.ts';
+
+/** What Redis answers (RESP 2). */
+export type Reply = string | number | null | RefusedCommand | readonly Reply[];
 
 /** An error that Redis answered: `READONLY You can't write …`. */
 export interface RefusedCommand {
   readonly refusal: string;
 }
 
-export interface ReadReply {
-  readonly reply: Reply;
-  /** How many bytes it took. */
-  readonly bytes: number;
+export function isRefusal(reply: Reply): reply is RefusedCommand {
+  return typeof reply === 'object' && reply !== null && 'refusal' in reply;
 }
+
+type ReadReply = Frame<Reply>;
 
 /**
  * Reads one answer from the beginning of what has arrived.
@@ -31,6 +33,8 @@ export function readReply(from: Buffer): ReadReply | 'malformed' | undefined {
       return /^-?\d+$/.test(line) ? { reply: Number(line), bytes } : 'malformed';
     case '$':
       return readText(from, line, bytes);
+    case '*':
+      return readList(from, line, bytes);
     default:
       return 'malformed';
   }
@@ -47,6 +51,25 @@ function readText(
   const end = start + Number(length);
   if (from.length < end + 2) return undefined;
   return { reply: from.toString('utf8', start, end), bytes: end + 2 };
+}
+
+/** Nothing here asks for lists within lists. */
+function readList(
+  from: Buffer,
+  length: string,
+  start: number,
+): ReadReply | 'malformed' | undefined {
+  if (!/^\d+$/.test(length)) return 'malformed';
+  const reply: Reply[] = [];
+  let bytes = start;
+  while (reply.length < Number(length)) {
+    if (from.toString('latin1', bytes, bytes + 1) === '*') return 'malformed';
+    const element = readReply(from.subarray(bytes));
+    if (element === undefined || element === 'malformed') return element;
+    reply.push(element.reply);
+    bytes += element.bytes;
+  }
+  return { reply, bytes };
 }
 
 export function commandText(words: readonly string[]): string {

@@ -1,0 +1,84 @@
+import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
+import type { Place } from '../relay/tcp.ts';
+import { Connection, countdown } from './connection.ts';
+import { isRefusal, type Reply } from './reply.ts';
+import { GROUP, wordsOf } from './sentinel.ts';
+
+type Fields = ReadonlyMap<string, string>;
+/** Null when there is no answer. */
+type Ask = (...words: readonly string[]) => Promise<Reply>;
+
+/**
+ * Asks the nodes of one cluster how they are. Servers know no terms, but Sentinels number their failovers. So the
+ * term of a server is the last epoch in which a Sentinel named it, or the server that it follows, as the primary.
+ */
+export class Prober {
+  /** Nodes by the address that they announce. Empty without Sentinels. */
+  readonly #names = new Map<string, string>();
+  /** The last epoch in which each node was the primary. */
+  readonly #epochs = new Map<string | undefined, number>();
+
+  /** Tells it of a node in a cluster with Sentinels. */
+  add(node: string, announced: Place): void {
+    this.#names.set(wordsOf(announced), node);
+  }
+
+  async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined> {
+    await using connection = new Connection(url);
+    const leftNs = countdown(timeoutNs);
+    const ask: Ask = async (...words) => {
+      const result = await connection.exchange(words, leftNs());
+      return result.type === 'reply' ? result.reply : null;
+    };
+    // While a server reads its data from the disk it tells its state, and refuses this.
+    const pong = await ask('PING');
+    if (pong !== 'PONG') return isRefusal(pong) ? { failure: pong.refusal } : undefined;
+    const text = await ask('INFO', 'replication');
+    if (typeof text !== 'string') return undefined;
+    const info = fieldsOf(text.split('\r\n').flatMap((line) => `${line}:`.split(':', 2)));
+    return await (info.has('role') ? this.#ofServer(info, ask) : this.#ofSentinel(ask));
+  }
+
+  async #ofServer(info: Fields, ask: Ask): Promise<NodeStatus | undefined> {
+    const isPrimary = info.get('role') === 'master';
+    const isLinked = info.get('master_link_status') === 'up';
+    // A replica counts from 1 while it has never heard from its primary. It has nothing to serve then.
+    const hasData = Number(info.get('slave_repl_offset')) > 1;
+    if (!isPrimary && !isLinked && !hasData) return undefined;
+    if (this.#names.size === 0) return { role: isPrimary ? 'leader' : 'follower', term: 0 };
+    if (!isPrimary) {
+      const leader = this.#nodeAt(info, 'master_host', 'master_port');
+      const term = this.#epochs.get(leader) ?? 0;
+      return { role: 'follower', term, leader: isLinked ? leader : undefined };
+    }
+    const config = fieldsOf(await ask('CONFIG', 'GET', 'replica-announce-*'));
+    const leader = this.#nodeAt(config, 'replica-announce-ip', 'replica-announce-port');
+    if (leader === undefined) return undefined;
+    const term = this.#epochs.get(leader);
+    return term === undefined ? { role: 'candidate', term: 0 } : { role: 'leader', term, leader };
+  }
+
+  async #ofSentinel(ask: Ask): Promise<NodeStatus | ProbeFailure | undefined> {
+    if (this.#names.size === 0) return { failure: 'it holds no data: name servers, not Sentinels' };
+    const primary = fieldsOf(await ask('SENTINEL', 'MASTER', GROUP));
+    const leader = this.#nodeAt(primary, 'ip', 'port');
+    if (leader === undefined) return undefined;
+    const term = Number(primary.get('config-epoch'));
+    const flags = primary.get('flags') ?? '';
+    // The Sentinel that runs a failover tells the new epoch with the old address.
+    if (flags.includes('failover_in_progress')) return { role: 'follower', term };
+    this.#epochs.set(leader, Math.max(term, this.#epochs.get(leader) ?? 0));
+    // Any other flag says that it doubts the primary.
+    return { role: 'follower', term, leader: flags === 'master' ? leader : undefined };
+  }
+
+  #nodeAt(fields: Fields, host: string, port: string): string | undefined {
+    return this.#names.get(`${fields.get(host)} ${fields.get(port)}`);
+  }
+}
+
+/** Reads a list of names and values in turn. */
+function fieldsOf(reply: Reply): Fields {
+  const words = Array.isArray(reply) ? reply.map(String) : [];
+  return new Map(words.flatMap((name, i) => (i % 2 === 0 ? [[name, words[i + 1] ?? '']] : [])));
+}

@@ -1,0 +1,44 @@
+import type { LaunchableTarget, Target } from '../../../contracts/target.ts';
+import { defined } from '../../../lib/assert.ts';
+import { FATAL_PATTERNS, onThisMachine, redisNode } from '../launch.ts';
+import { Prober } from '../probe.ts';
+import { parseTunables, resolveSettings } from '../settings.ts';
+import { LockClient } from './client.ts';
+import { Grants } from './grants.ts';
+
+const models = ['lease-lock'];
+
+/** The npm package `redlock`, over Redis servers that know nothing of each other. */
+export function makeRedlockTarget(endpoints: readonly string[] = []): Target & LaunchableTarget {
+  /** For the URL of each node: where its clients reach the other servers. */
+  const others = new Map(endpoints.map((url) => [url, endpoints.filter((one) => one !== url)]));
+  const grants = new Grants();
+  const prober = new Prober();
+  return {
+    name: 'redlock',
+    readModes: ['default'],
+    functions: ['acquire', 'renew', 'release'],
+    fatalPatterns: FATAL_PATTERNS,
+    configured: (_, urls) => makeRedlockTarget(urls),
+    nodesDefault: () => 3,
+    promises: ({ settings }) =>
+      parseTunables('redlock', settings).fsync === 'always'
+        ? { consistency: 'linearizable', models }
+        : { consistency: 'weaker', models, note: 'a server that restarts may forget its locks' },
+    launch(request) {
+      const links = request.peers.map(({ host, port }) => `redis://${host}:${port}`);
+      others.set(`http://${request.host}:${request.clientPort}`, links);
+      return redisNode(request, onThisMachine('redis', request), 'redlock');
+    },
+    resolveSettings: (settings) => resolveSettings('redlock', settings),
+    async probe(url, timeoutNs) {
+      const status = await prober.probe(url, timeoutNs);
+      if (status === undefined || 'failure' in status) return status;
+      return status.role === 'leader'
+        ? {}
+        : { failure: 'it is a replica: Redlock needs independent servers' };
+    },
+    connect: (url) =>
+      new LockClient(url, defined(others.get(url), 'a node was launched or named'), grants),
+  };
+}
