@@ -14,6 +14,7 @@ import { isTargetFile, loadTargetFile } from '../targets/file/load.ts';
 import { withKeyPrefix } from '../targets/key-prefix.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
 import { makeRedisTarget } from '../targets/redis/index.ts';
+import { makeRedlockTarget } from '../targets/redis/redlock/index.ts';
 import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
 import { usageError } from './failure-message.ts';
 import { durationFlag, integerFlag, oneOf } from './flag-values.ts';
@@ -60,6 +61,8 @@ export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => 
   ['etcd', makeEtcdTarget],
   ['consul', makeConsulTarget],
   ['redis', makeRedisTarget],
+  ['valkey', () => makeRedisTarget('valkey')],
+  ['redlock', makeRedlockTarget],
 ]);
 const NODES_DEFAULT = 5;
 const NODES_MAX = 15;
