@@ -26,7 +26,14 @@ function unknownMember(file: string, member: string, known: readonly string[]): 
   });
 }
 
-type Kind = 'text' | 'function' | 'boolean' | 'list' | 'list of texts' | 'object of functions';
+type Kind =
+  | 'text'
+  | 'function'
+  | 'boolean'
+  | 'list'
+  | 'list of regular expressions'
+  | 'list of texts'
+  | 'object of functions';
 
 /** Every member, what it must be, and whether it may be left out. */
 const MEMBERS: readonly (readonly [
@@ -42,6 +49,7 @@ const MEMBERS: readonly (readonly [
   ['answersAlone', 'boolean', true],
   ['promises', 'function', false],
   ['launch', 'function', true],
+  ['fatalPatterns', 'list of regular expressions', true],
   ['resolveSettings', 'function', true],
   ['electionTimeoutNsMax', 'function', true],
   ['probe', 'function', false],
@@ -131,6 +139,8 @@ function isOfKind(value: unknown, kind: Kind): boolean {
       return typeof value === 'boolean';
     case 'list':
       return Array.isArray(value);
+    case 'list of regular expressions':
+      return Array.isArray(value) && value.every((one) => one instanceof RegExp);
     case 'list of texts':
       return (
         Array.isArray(value) && value.length > 0 && value.every((one) => isOfKind(one, 'text'))

@@ -66,6 +66,8 @@ export function guardedTarget(
             return found.spec;
           },
           launchNotes: () => [...missing],
+          versions: {},
+          fatalPatterns: [...(definition.fatalPatterns ?? [])],
         }),
     ...(definition.electionTimeoutNsMax === undefined
       ? {}
@@ -227,5 +229,6 @@ function statusOf(status: Record<string, unknown>): NodeStatus {
     commitIndex: number('commitIndex'),
     lastApplied: number('lastApplied'),
     pid: number('pid'),
+    version: text('version'),
   };
 }

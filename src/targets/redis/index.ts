@@ -5,6 +5,7 @@ import type {
   LaunchSpec,
   Target,
 } from '../../contracts/target.ts';
+import { debianVersions } from '../../programs/versions.ts';
 import { connectTo } from './client.ts';
 import { FUNCTIONS, MODELS } from './commands.ts';
 import {
@@ -48,6 +49,11 @@ export function makeRedisTarget(
     promises: ({ readMode, settings }) => promises(readMode, parseTunables(flavor, settings)),
     launch: (request) => launch(request, onThisMachine(flavor, request)),
     ...(flavor === 'redis' && {
+      versions: {
+        ...debianVersions('redis'),
+        whyNoDowngrade:
+          'Redis 7.0 cannot read the snapshots of 8.0, neither from its disk nor from a primary',
+      },
       container: { image: 'redis', launch: (request) => launch(request, IN_CONTAINER) },
     }),
     resolveSettings: (settings) => resolveSettings(flavor, settings),

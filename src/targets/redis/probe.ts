@@ -33,10 +33,15 @@ export class Prober {
     // While a server reads its data from the disk it tells its state, and refuses this.
     const pong = await ask('PING');
     if (pong !== 'PONG') return isRefusal(pong) ? { failure: pong.refusal } : undefined;
-    const text = await ask('INFO', 'replication');
+    const text = await ask('INFO');
     if (typeof text !== 'string') return undefined;
     const info = fieldsOf(text.split('\r\n').flatMap((line) => `${line}:`.split(':', 2)));
-    return await (info.has('role') ? this.#ofServer(info, ask) : this.#ofSentinel(ask));
+    if (!info.has('role') && this.#names.size === 0)
+      return { failure: 'it holds no data: name servers, not Sentinels' };
+    const status = await (info.has('role') ? this.#ofServer(info, ask) : this.#ofSentinel(ask));
+    return (
+      status && { ...status, version: info.get('valkey_version') ?? info.get('redis_version') }
+    );
   }
 
   async #ofServer(info: Fields, ask: Ask): Promise<NodeStatus | undefined> {
@@ -58,8 +63,7 @@ export class Prober {
     return term === undefined ? { role: 'candidate', term: 0 } : { role: 'leader', term, leader };
   }
 
-  async #ofSentinel(ask: Ask): Promise<NodeStatus | ProbeFailure | undefined> {
-    if (this.#names.size === 0) return { failure: 'it holds no data: name servers, not Sentinels' };
+  async #ofSentinel(ask: Ask): Promise<NodeStatus | undefined> {
     const primary = fieldsOf(await ask('SENTINEL', 'MASTER', GROUP));
     const leader = this.#nodeAt(primary, 'ip', 'port');
     if (leader === undefined) return undefined;
