@@ -104,10 +104,10 @@ const PARTIAL: readonly NemesisShape[] = [
     hitsLeader: false,
     nodesMin: 3,
     evidence: [linksCut],
-    resolve({ voters, leader, hasLeader = false }, random) {
+    resolve({ voters, leader, hasLeader = false, onlyFollowersDial = false }, random) {
       // Over a leader in the middle nobody would send anything to the other side: whoever it is, it must
       // be known.
-      if (hasLeader && leader === undefined) return undefined;
+      if ((hasLeader || onlyFollowersDial) && leader === undefined) return undefined;
       const [bridge] = random.shuffle(voters.filter((node) => node !== leader));
       const others = random.shuffle(voters.filter((node) => node !== bridge));
       const half = new Set(others.slice(Math.floor(others.length / 2)));
@@ -126,9 +126,10 @@ const PARTIAL: readonly NemesisShape[] = [
     hitsLeader: false,
     nodesMin: 3,
     evidence: [linksCut],
-    resolve({ nodes, voters }, random) {
+    resolve({ nodes, voters, leader, onlyFollowersDial = false }, random) {
+      if (onlyFollowersDial && leader === undefined) return undefined;
       const victim = random.pick(voters);
-      const sends = random.pick([true, false]);
+      const sends = onlyFollowersDial ? victim !== leader : random.pick([true, false]);
       const others = nodes.filter((node) => node !== victim);
       const links = others.map((other) =>
         sends ? { from: victim, to: other } : { from: other, to: victim },

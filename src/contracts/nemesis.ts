@@ -38,6 +38,8 @@ export interface ClusterView {
   /** Whether there is to be one: then an unknown leader will be known again. By default it is not said. */
   readonly hasLeader?: boolean;
   readonly roles?: RolesByNode;
+  /** See `Target.onlyFollowersDial`. */
+  readonly onlyFollowersDial?: boolean;
 }
 
 /** A fault whose victims are known. */

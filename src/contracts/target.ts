@@ -231,6 +231,11 @@ export interface Target {
    * notice a cut or slow link then, and only the links show that such a fault worked.
    */
   readonly answersAlone?: boolean;
+  /**
+   * True when the others open connections to the leader, and it opens none. A one-way cut then takes that
+   * direction: the other would cut nothing. `probe` must tell role and term, also without `hasLeader`.
+   */
+  readonly onlyFollowersDial?: boolean;
   /** True when all nodes but the leader refuse this `f`. Such final reads go to the leader only. */
   needsLeader?(f: string, readMode: string): boolean;
   /** The target for one run, where its members depend on the resolved settings or on `--endpoints`. */

@@ -72,6 +72,7 @@ export interface ObserverOptions {
   /** Whether the cluster needs a leader to count as settled. True by default. */
   readonly hasLeader?: boolean;
   readonly roles?: RolesByNode;
+  readonly onlyFollowersDial?: boolean | undefined;
   /** The nodes that vote at the beginning; by default all. */
   readonly first?: readonly NodeId[] | undefined;
   /**
@@ -150,7 +151,7 @@ export class Observer implements ClusterObservations {
   }
 
   view(): ClusterView {
-    const { nodes, hasLeader = true, first, roles } = this.#options;
+    const { nodes, hasLeader = true, first, roles, onlyFollowersDial } = this.#options;
     const voters = this.#voters;
     return {
       nodes,
@@ -159,6 +160,7 @@ export class Observer implements ClusterObservations {
       hasLeader,
       ...(first && { first }),
       ...(roles && { roles }),
+      ...(onlyFollowersDial === true && { onlyFollowersDial }),
     };
   }
 

@@ -229,6 +229,7 @@ class RunSession {
       members: this.#isMembershipPlanned ? membership?.members : undefined,
       hasLeader: target.hasLeader ?? false,
       roles: assignRoles(target.roles, cluster),
+      onlyFollowersDial: target.onlyFollowersDial,
       isMeasuring,
       probe: (node, timeoutNs) => target.probe(cluster.url(node), timeoutNs),
       record: (event) => this.#note(event),
