@@ -39,6 +39,7 @@ export function makeRedisTarget(
     hasLeader: hasFailover,
     roles: rolesOf(tunables),
     answersAlone: true,
+    onlyFollowersDial: true,
     fatalPatterns: FATAL_PATTERNS,
     needsLeader: (f, readMode) => f !== 'read' || readMode === 'primary',
     configured: (settings) => makeRedisTarget(flavor, settings),
@@ -67,7 +68,7 @@ function promises(readMode: string, { fsync, sentinels, wait }: RedisTunables): 
   const failover =
     wait === 0
       ? 'a failover loses the writes that had not reached the new primary'
-      : 'a replaced primary still answers reads, and WAIT only makes lost writes less likely';
+      : 'a replaced primary may still answer reads, and WAIT only makes lost writes less likely';
   const notes = [
     ...(readMode === 'any' ? ['a replica answers reads from what has reached it'] : []),
     ...(fsync === 'always' ? [] : ['a primary that was killed may have lost what it acknowledged']),

@@ -123,13 +123,14 @@ function followFirst({ peers, initial }: LaunchRequest): readonly string[] {
   return primary === undefined ? [] : ['--replicaof', primary.host, String(primary.port)];
 }
 
-function serverArgs({ fsync }: RedisTunables): readonly string[] {
+function serverArgs({ fsync, minReplicas }: RedisTunables): readonly string[] {
   return flags({
     save: '',
     appendonly: fsync === 'never' ? 'no' : 'yes',
     ...(fsync === 'never' ? {} : { appendfsync: fsync }),
     // Replicas are there a moment after the primary, and not five seconds.
     'repl-diskless-sync-delay': 0,
+    ...(minReplicas > 0 && { 'min-replicas-to-write': minReplicas, 'min-replicas-max-lag': 1 }),
   });
 }
 
@@ -137,14 +138,18 @@ function flags(values: Readonly<Record<string, string | number>>): readonly stri
   return Object.entries(values).flatMap(([name, value]) => [`--${name}`, String(value)]);
 }
 
-function requireReplicas(flavor: Flavor, { sentinels, wait }: RedisTunables, nodes: number): void {
-  const replicas = Math.max(wait, sentinels > 0 ? 1 : 0);
+function requireReplicas(
+  flavor: Flavor,
+  { sentinels, wait, minReplicas }: RedisTunables,
+  nodes: number,
+): void {
+  const replicas = Math.max(wait, minReplicas, sentinels > 0 ? 1 : 0);
   const nodesMin = 1 + replicas + sentinels;
   if (nodes >= nodesMin) return;
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E451',
-    what: `--nodes ${nodes} is too few for ${flavor}.${wait > 0 ? `wait=${wait}` : `sentinels=${sentinels}`}`,
+    what: `--nodes ${nodes} is too few for these settings of ${flavor}`,
     why: `the run needs 1 as primary, ${replicas} as replica and ${sentinels} as Sentinel`,
     fix: `pass --nodes ${nodesMin} or more`,
   });

@@ -10,9 +10,10 @@ export const GROUP = 'gong';
 /**
  * Shortens waits that have no setting, in milliseconds. Otherwise a Sentinel does nothing for 30 s after a pause,
  * and an old primary stays one for up to 20 s after it is back: longer than the time between two faults.
+ * Pings must come well within `downAfter`, or a new primary counts as dead before its first one.
  */
 export const SHORTEN_WAITS: readonly string[] =
-  'SENTINEL DEBUG tilt-period 1000 info-period 1000 publish-period 500'.split(' ');
+  'SENTINEL DEBUG tilt-period 1000 info-period 1000 publish-period 500 ping-period 500'.split(' ');
 
 /** A failover that fails, for example by a split vote, is tried again after twice this time. */
 const FAILOVER_TIMEOUT_NS = 2 * SECOND;

@@ -12,11 +12,13 @@ export interface RedisTunables {
   readonly sentinels: number;
   /** How many replicas must confirm a write. */
   readonly wait: number;
+  /** A primary refuses to serve when fewer replicas than this have answered within the last second. */
+  readonly minReplicas: number;
   /** How long a server may be silent before a Sentinel takes it for dead. */
   readonly downAfterNs: number;
 }
 
-const DEFAULTS = { fsync: 'always', sentinels: '0', wait: '0', downAfter: '1s' };
+const DEFAULTS = { fsync: 'always', sentinels: '0', wait: '0', minReplicas: '0', downAfter: '1s' };
 
 function defaultsOf(flavor: Flavor): Settings {
   // The servers of Redlock have no replicas.
@@ -54,7 +56,8 @@ export function parseTunables(flavor: Flavor, settings: Settings): RedisTunables
     fsync: read('fsync', oneOf(['always', 'everysec', 'never']), 'when writes are on the disk'),
     sentinels: read('sentinels', integer(0, 7), 'how many of the nodes are Sentinels'),
     wait: read('wait', integer(0, 14), 'how many replicas must confirm a write'),
-    downAfterNs: read('downAfter', duration('100ms', '60s'), 'when a silent server counts as dead'),
+    minReplicas: read('minReplicas', integer(0, 14), 'how many replicas a primary needs to serve'),
+    downAfterNs: read('downAfter', duration('1s', '60s'), 'when a silent server counts as dead'),
   };
 }
 
