@@ -10,6 +10,7 @@ import type { HistoryEvent } from '../../checker/index.ts';
 import type { UnexpectedExit } from '../contracts/cluster.ts';
 import { nodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
+import type { Target } from '../contracts/target.ts';
 import { SECOND } from '../lib/duration.ts';
 import type { ClusterEvent, NodeExit } from '../rundir/cluster-log.ts';
 import type { RunPaths } from '../rundir/paths.ts';
@@ -66,7 +67,9 @@ function scene(change: Partial<RunOptions> = {}, words = 'partition,kill', secon
     ...change,
   };
   const go = (): Promise<RunResult> => clock.drive(run(options));
-  return { clock, store, abort, plan, go };
+  const goWith = (members: Partial<Target>): Promise<RunResult> =>
+    clock.drive(run({ ...options, target: { ...options.target, ...members } }));
+  return { clock, store, abort, plan, go, goWith };
 }
 
 function lines<T>(path: string): T[] {
@@ -80,6 +83,40 @@ const clusterLog = (): ClusterEvent[] => lines<ClusterEvent>(paths.cluster);
 function expectTidy(store: FakeStore): void {
   expect([store.isDisposed, store.cuts, store.down, store.openClients]).toEqual([true, 0, [], 0]);
 }
+
+describe('a run of nodes that differ', () => {
+  const load = { concurrency: 10, keyOps: 200, values: undefined, ratePerSecond: 100 };
+  const askedNodes = () => history().flatMap(({ type, node }) => (type === 'invoke' ? [node] : []));
+
+  test('sends clients only to roles that serve them, and faults to all', async () => {
+    const roles = [{ name: 'pd', nodes: 4, servesClients: false }, { name: 'kv' }];
+    const { goWith } = scene({ load }, 'partition:leader,kill:leader,pause:leader');
+    const { faults, gateFailures } = await goWith({ roles });
+    expect(new Set(askedNodes())).toEqual(new Set(['n5']));
+    expect(faults[0]).toMatchObject({ victims: ['n1'], roles: { n1: { name: 'pd' } } });
+    expect(gateFailures).toEqual([]);
+  });
+
+  test('sends final reads only to the leader when the others would refuse them', async () => {
+    await scene({ load }, 'none').goWith({ needsLeader: () => true });
+    expect(askedNodes().slice(-8)).toEqual(Array(8).fill('n1'));
+  });
+
+  test.each([true, false])(
+    'accepts a cut that no client felt only if answersAlone (%s)',
+    async (answersAlone) => {
+      const connect: Target['connect'] = () => ({
+        invoke: async ({ value }) => ({ type: 'ok', value }),
+        [Symbol.asyncDispose]: async () => {},
+      });
+      const { gateFailures } = await scene({ load }, 'partition:one').goWith({
+        connect,
+        answersAlone,
+      });
+      expect(gateFailures.some(({ gate }) => gate.endsWith('cut-off-side'))).toBe(!answersAlone);
+    },
+  );
+});
 
 describe('a run', () => {
   test('measures how stale reads are when the workload writes version numbers', async () => {

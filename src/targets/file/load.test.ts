@@ -87,6 +87,35 @@ test.each<[string, string, string, RegExp]>([
   });
 });
 
+test.each([
+  [{ roles: `'pd'` }, 'roles is no list'],
+  [{ roles: `['pd']` }, 'roles[0] is no object'],
+  [{ roles: `[{ name: 'a', count: 3 }]` }, 'roles[0].count is not known'],
+  [{ roles: `[{ name: 'a' }, { name: 'b', nodes: 0 }]` }, 'roles[1].nodes'],
+  [{ roles: `[{ name: 'a' }, { name: 'a', nodes: 1 }]` }, 'one name twice'],
+  [{ roles: `[{ name: 'a' }, { name: 'b' }]` }, 'exactly one role'],
+  [{ roles: `[{ name: 'a', servesClients: false }]` }, 'no role that serves'],
+  [{ fatalPatterns: `['panic']` }, 'no list of regular expressions'],
+])('%o is refused', async (change, what) => {
+  await expect(load(`export const target = { ${literal(change)} };`)).rejects.toThrow(what);
+});
+
+test('launch and probe are told the roles of the nodes', async () => {
+  const members = literal({
+    hasLeader: 'true',
+    roles: `[{ name: 'pd', nodes: 1, servesClients: false }, { name: 'kv' }]`,
+    launch: `({ roles }) => ({ command: 'node', env: roles })`,
+    probe: `async (url, ns, role) => ({ id: role })`,
+  });
+  const { target } = await load(`export const target = { ${members} };`);
+  const [n1, n2] = [nodeId('n1'), nodeId('n2')];
+  const place = { clusterId: 'c', dataDir: '/d', host: '127.0.0.1', clientPort: 1, peerPort: 2 };
+  const request = { ...place, node: n2, peers: [], initial: [n1, n2], settings: {} };
+  expect(target.launch?.(request).env).toEqual({ n1: 'pd', n2: 'kv' });
+  expect(await target.probe('http://127.0.0.1:1', 60e9)).toEqual({ id: 'kv' });
+  expect(() => target.launch?.({ ...request, initial: [n2] })).toThrow('too few for the roles');
+});
+
 test('the error of a module says why, and a file that is not there is told', async () => {
   await expect(load(`\n\nthrow new Error('no licence');`)).rejects.toMatchObject({
     why: 'no licence (line 3)',

@@ -79,3 +79,24 @@ test('an answer is read when all of it is there', () => {
   expect(readReply(Buffer.from(':-12\r\n'))).toEqual({ reply: -12, bytes: 6 });
   expect(readReply(Buffer.from('HTTP/1.1 400\r\n'))).toBe('malformed');
 });
+
+test.each([
+  ['ok', [':2\r\n']],
+  ['info', [':1\r\n']],
+  // The write is done, whatever this error says of the WAIT.
+  ['info', ['-LOADING\r\n']],
+  ['info', []],
+])('%s: a write whose WAIT for two replicas is answered with %j', async (type, answers) => {
+  const server = await answering('+OK\r\n', ...answers);
+  const options = { readMode: 'primary', model: 'register', inSessions: false };
+  await using client = makeRedisTarget('redis', { 'redis.wait': '2' }).connect(server.url, options);
+  expect(await client.invoke(WRITE, IN_TIME)).toMatchObject({ type });
+  expect(server.seen[1]).toContain('WAIT\r\n$1\r\n2\r\n');
+  expect([server.seen.length, server.accepted()]).toEqual([2, 1]);
+});
+
+test('a list is read when all of its elements are there', () => {
+  const whole = Buffer.from('*2\r\n$2\r\nip\r\n:7\r\n');
+  expect(readReply(whole.subarray(0, -1))).toBeUndefined();
+  expect(readReply(whole)).toEqual({ reply: ['ip', 7], bytes: whole.length });
+});

@@ -47,3 +47,12 @@ test('a setting that redis does not have is refused, and so is an unknown value'
     );
   }
 });
+
+test.each([{ 'redis.wait': '2' }, { 'redis.minReplicas': '2' }, { 'redis.sentinels': '1' }])(
+  'two nodes are too few for %o',
+  (settings) => {
+    expect(() => argsOf({ ...REQUEST, settings })).toThrow(
+      expect.objectContaining({ code: 'GONG-E451' }) as Error,
+    );
+  },
+);

@@ -1,126 +1,100 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
-import { launchLocalCluster } from '../../clusters/local/launch.ts';
+import type { LocalCluster } from '../../clusters/local/local-cluster.ts';
 import type { Completion } from '../../contracts/client.ts';
-import type { Cluster } from '../../contracts/cluster.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { present } from '../../testing/present.ts';
 import { connectTo } from './client.ts';
 import { makeRedisTarget } from './index.ts';
+import { startCluster, untilServing, WAIT } from './testing/cluster.ts';
 
 // Generous: a busy machine is no bug.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
-const WAIT = { timeout: 60_000, interval: 100 };
 
 const [primary, replica] = ['n1', 'n2'].map(nodeId) as [NodeId, NodeId];
-const target = makeRedisTarget();
+const flavors = (await present('valkey')) ? (['redis', 'valkey'] as const) : (['redis'] as const);
 
-describe.runIf(await present('redis'))('a primary of Redis and its replica', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'gong-redis-'));
-  const closing = new AsyncDisposableStack();
-  let cluster: Cluster;
+describe.runIf(await present('redis')).each(flavors)(
+  'a primary of %s and its replica',
+  (flavor) => {
+    const target = makeRedisTarget(flavor);
+    const closing = new AsyncDisposableStack();
+    let cluster: LocalCluster;
 
-  beforeAll(async () => {
-    cluster = closing.use(
-      await launchLocalCluster({
-        target,
-        nodes: 2,
-        dataDir: join(directory, 'data'),
-        logDir: join(directory, 'logs'),
-        settings: {},
-        clusterId: 'test',
-      }),
-    );
-    for (const node of [primary, replica]) await isServing(node);
-  });
-  afterAll(async () => {
-    await closing.disposeAsync();
-    rmSync(directory, { recursive: true, force: true });
-  });
+    beforeAll(async () => {
+      cluster = await startCluster(closing, target, 2);
+    });
+    afterAll(() => closing.disposeAsync());
 
-  async function isServing(node: NodeId): Promise<void> {
-    await vi.waitFor(
-      async () => expect(await target.probe(cluster.url(node), SECOND)).toEqual({}),
-      WAIT,
-    );
-  }
-
-  async function ask(
-    node: NodeId,
-    [f, value]: readonly [f: string, value: Json],
-    model: string = 'cas-register',
-    readMode: string = 'primary',
-  ): Promise<Completion> {
-    const options = { readMode, model, inSessions: false };
-    await using client = connectTo(cluster.url(node), options);
-    return await client.invoke({ f, key: model, value }, 5 * SECOND);
-  }
-
-  test('each model does its operations', async () => {
-    const told = async (model: string, ...operation: readonly [string, Json]) => {
-      const completion = await ask(primary, operation, model);
-      expect(completion).toMatchObject({ type: 'ok' });
-      return 'applied' in completion
-        ? completion.applied
-        : 'value' in completion && completion.value;
-    };
-    expect(await told('cas-register', 'cas', [null, 1])).toEqual([null, 1]);
-    expect(await told('cas-register', 'cas', [2, 3])).toBe(false);
-    expect(await told('cas-register', 'cas', [1, null])).toEqual([1, null]);
-    expect(await told('cas-register', 'read', null)).toBeNull();
-    expect(await told('counter', 'incr', 3)).toBe(3);
-    expect(await told('counter', 'read', null)).toBe(3);
-    for (const element of [2, 1]) await told('append-list', 'append', element);
-    expect(await told('append-list', 'read', null)).toEqual([2, 1]);
-    for (const element of [2, 1]) await told('queue', 'enqueue', element);
-    expect(await told('queue', 'dequeue', null)).toBe(2);
-  });
-
-  test('a replica refuses what only the primary may answer', async () => {
-    const asked = [
-      ['write', 1],
-      ['read', null],
-      ['cas', [7, 8]],
-    ] as const;
-    for (const operation of asked) {
-      const refused = { type: 'fail', error: expect.stringContaining('READONLY') as unknown };
-      expect(await ask(replica, operation), operation[0]).toMatchObject(refused);
+    async function ask(
+      node: NodeId,
+      [f, value]: readonly [f: string, value: Json],
+      model: string = 'cas-register',
+      readMode: string = 'primary',
+    ): Promise<Completion> {
+      const options = { readMode, model, inSessions: false };
+      await using client = connectTo(cluster.url(node), options);
+      return await client.invoke({ f, key: model, value }, 5 * SECOND);
     }
-    const options = { readMode: 'primary', model: 'register', inSessions: false };
-    expect(
-      () => target.connect(cluster.url(replica), options),
-      'a run would prove nothing',
-    ).toThrow(expect.objectContaining({ code: 'GONG-E407' }) as Error);
-  });
 
-  test('a replica behind a cut serves old data, and catches up afterwards', async () => {
-    const read = () => ask(replica, ['read', null], 'cas-register', 'any');
-    expect(await ask(primary, ['write', 1])).toMatchObject({ type: 'ok' });
-    await vi.waitFor(async () => expect(await read()).toMatchObject({ value: 1 }), WAIT);
-    {
-      const links = defined(cluster.links, 'links go through proxies');
-      await using _cut = await links.cut([
-        { from: primary, to: replica },
-        { from: replica, to: primary },
-      ]);
-      expect(await ask(primary, ['write', 2])).toMatchObject({ type: 'ok' });
-      expect(await read()).toMatchObject({ value: 1 });
-    }
-    await vi.waitFor(async () => expect(await read()).toMatchObject({ value: 2 }), WAIT);
-  });
+    test('each model does its operations', async () => {
+      const told = async (model: string, ...operation: readonly [string, Json]) => {
+        const completion = await ask(primary, operation, model);
+        expect(completion).toMatchObject({ type: 'ok' });
+        return 'applied' in completion
+          ? completion.applied
+          : 'value' in completion && completion.value;
+      };
+      expect(await told('cas-register', 'cas', [null, 1])).toEqual([null, 1]);
+      expect(await told('cas-register', 'cas', [2, 3])).toBe(false);
+      expect(await told('cas-register', 'cas', [1, null])).toEqual([1, null]);
+      expect(await told('cas-register', 'read', null)).toBeNull();
+      expect(await told('counter', 'incr', 3)).toBe(3);
+      expect(await told('counter', 'read', null)).toBe(3);
+      for (const element of [2, 1]) await told('append-list', 'append', element);
+      expect(await told('append-list', 'read', null)).toEqual([2, 1]);
+      for (const element of [2, 1]) await told('queue', 'enqueue', element);
+      expect(await told('queue', 'dequeue', null)).toBe(2);
+    });
 
-  test('a primary that was killed has everything that it acknowledged', async () => {
-    const processes = defined(cluster.processes, 'they are processes');
-    expect(await ask(primary, ['write', 3])).toMatchObject({ type: 'ok' });
-    await processes.kill(primary);
-    expect(await ask(primary, ['read', null])).toMatchObject({ type: 'fail' });
-    await processes.start(primary);
-    await isServing(primary);
-    expect(await ask(primary, ['read', null])).toMatchObject({ type: 'ok', value: 3 });
-  });
-});
+    test('a replica refuses what only the primary may answer', async () => {
+      const asked = [
+        ['write', 1],
+        ['read', null],
+        ['cas', [7, 8]],
+      ] as const;
+      for (const operation of asked) {
+        const refused = { type: 'fail', error: expect.stringContaining('READONLY') as unknown };
+        expect(await ask(replica, operation), operation[0]).toMatchObject(refused);
+      }
+    });
+
+    test('a replica behind a cut serves old data, and catches up afterwards', async () => {
+      const read = () => ask(replica, ['read', null], 'cas-register', 'any');
+      expect(await ask(primary, ['write', 1])).toMatchObject({ type: 'ok' });
+      await vi.waitFor(async () => expect(await read()).toMatchObject({ value: 1 }), WAIT);
+      {
+        const links = defined(cluster.links, 'links go through proxies');
+        await using _cut = await links.cut([
+          { from: primary, to: replica },
+          { from: replica, to: primary },
+        ]);
+        expect(await ask(primary, ['write', 2])).toMatchObject({ type: 'ok' });
+        expect(await read()).toMatchObject({ value: 1 });
+      }
+      await vi.waitFor(async () => expect(await read()).toMatchObject({ value: 2 }), WAIT);
+    });
+
+    test('a primary that was killed has everything that it acknowledged', async () => {
+      const processes = defined(cluster.processes, 'they are processes');
+      expect(await ask(primary, ['write', 3])).toMatchObject({ type: 'ok' });
+      await processes.kill(primary);
+      expect(await ask(primary, ['read', null])).toMatchObject({ type: 'fail' });
+      await processes.start(primary);
+      await untilServing(target, cluster);
+      expect(await ask(primary, ['read', null])).toMatchObject({ type: 'ok', value: 3 });
+    });
+  },
+);

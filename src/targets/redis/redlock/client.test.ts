@@ -1,0 +1,90 @@
+import type { Socket } from 'node:net';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { Json } from '../../../../checker/index.ts';
+import { nodeId } from '../../../contracts/names.ts';
+import type { Target } from '../../../contracts/target.ts';
+import { SECOND } from '../../../lib/duration.ts';
+import { present } from '../../../testing/present.ts';
+import { startAnswering } from '../../testing/rude-server.ts';
+import { startCluster, untilServing } from '../testing/cluster.ts';
+import { makeRedlockTarget } from './index.ts';
+
+vi.setConfig({ testTimeout: 300_000 });
+
+const [PONG, YES, NO] = ['+PONG\r\n', ':1\r\n', ':0\r\n'];
+const HOUR_MS = 3_600_000;
+const drop = (socket: Socket) => socket.destroy();
+const tear = (socket: Socket) => socket.end(':1');
+
+function clientOf(target: Target, url: string) {
+  const client = target.connect(url, {
+    readMode: 'default',
+    model: 'lease-lock',
+    inSessions: false,
+  });
+  onTestFinished(async () => client[Symbol.asyncDispose]());
+  return (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 120 * SECOND);
+}
+
+async function answering(...answers: Parameters<typeof startAnswering>[0]) {
+  const server = await startAnswering(answers);
+  onTestFinished(() => server[Symbol.asyncDispose]());
+  return { server, ask: clientOf(makeRedlockTarget([server.url]), server.url) };
+}
+
+test.each([drop, tear])(
+  'an acquire without a whole answer is undone, not repeated (%#)',
+  async (end) => {
+    const { server, ask } = await answering(PONG, end, YES);
+    expect(await ask('acquire', null)).toMatchObject({ type: 'fail' });
+    expect(server.seen).toHaveLength(3);
+    expect(server.seen[2]).not.toBe(server.seen[1]);
+  },
+);
+
+test.each([drop, tear])('a release without a whole answer may have happened (%#)', async (end) => {
+  const { server, ask } = await answering(PONG, (socket) => socket.end(YES), PONG, end, PONG);
+  expect(await ask('acquire', null)).toEqual({ type: 'ok', value: 1 });
+  await server.idle();
+  expect(await ask('release', 1)).toMatchObject({ type: 'info' });
+  expect(await ask('release', 1)).toMatchObject({ type: 'fail' });
+  expect(server.seen).toHaveLength(5);
+});
+
+test('a refusal says that the lock is held only while a client holds it', async () => {
+  const { ask } = await answering(PONG, NO, NO, PONG, YES, PONG, NO, NO);
+  expect(await ask('acquire', null)).toMatchObject({ type: 'fail' });
+  await ask('acquire', null);
+  expect(await ask('acquire', null)).toMatchObject({ type: 'ok', applied: false });
+});
+
+test('a client no longer holds a lock that expired, or that it could not extend', async () => {
+  const { ask } = await answering(PONG, YES, PONG, YES, PONG, NO, NO, PONG, YES, PONG);
+  await ask('acquire', HOUR_MS);
+  expect(await ask('renew', [1, HOUR_MS])).toEqual({ type: 'ok', value: [1, HOUR_MS] });
+  expect(await ask('renew', [1, HOUR_MS])).toMatchObject({ type: 'ok', applied: false });
+  await ask('acquire', HOUR_MS);
+  const later = Date.now() + HOUR_MS;
+  using _clock = vi.spyOn(Date, 'now').mockReturnValue(later);
+  expect(await ask('release', 2)).toMatchObject({ type: 'ok', applied: false });
+});
+
+test.runIf(await present('redis')).each([
+  ['always', { type: 'ok', value: null, applied: false }],
+  ['never', { type: 'ok', value: 2 }],
+])(
+  'with fsync=%s, a second acquire after a majority restarted ends as %o',
+  async (fsync, second) => {
+    const target = makeRedlockTarget();
+    await using closing = new AsyncDisposableStack();
+    const cluster = await startCluster(closing, target, 3, { 'redlock.fsync': fsync });
+    const acquire = (node: string) => clientOf(target, cluster.url(nodeId(node)))('acquire', null);
+    expect(await acquire('n1')).toEqual({ type: 'ok', value: 1 });
+    for (const node of cluster.nodes.slice(1)) {
+      await cluster.processes.kill(node);
+      await cluster.processes.start(node);
+    }
+    await untilServing(target, cluster);
+    expect(await acquire('n2')).toEqual(second);
+  },
+);

@@ -1,0 +1,61 @@
+import { expect, test, vi } from 'vitest';
+import type { NodeId } from '../../contracts/names.ts';
+import { defined } from '../../lib/assert.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { present } from '../../testing/present.ts';
+import { connectTo } from './client.ts';
+import { makeRedisTarget } from './index.ts';
+import { startCluster, untilServing, WAIT } from './testing/cluster.ts';
+
+vi.setConfig({ testTimeout: 300_000 });
+
+test.runIf(await present('redis'))(
+  'a failover loses what a cut-off primary acknowledged',
+  async () => {
+    // Long enough that a busy machine causes no failover of its own.
+    const settings = { 'redis.sentinels': '1', 'redis.downAfter': '5s' };
+    const target = makeRedisTarget('redis', settings);
+    await using closing = new AsyncDisposableStack();
+    const cluster = await startCluster(closing, target, 3, settings);
+    const ask = async (node: NodeId, f: string, value: number | null, wait = 0) => {
+      const options = { readMode: 'primary', model: 'register', inSessions: false };
+      await using client = connectTo(cluster.url(node), options, wait);
+      return await client.invoke({ f, key: 'k', value }, 30 * SECOND);
+    };
+    const agreed = (nodes: readonly NodeId[]) =>
+      vi.waitFor(async () => {
+        const all = await Promise.all(
+          nodes.map((one) => target.probe(cluster.url(one), 5 * SECOND)),
+        );
+        const at = all.findIndex(
+          (one) => one !== undefined && 'role' in one && one.role === 'leader',
+        );
+        const leader = defined(nodes[at], 'one leads');
+        const { term } = all[at] as { readonly term: number };
+        for (const one of all) expect(one).toMatchObject({ leader, term });
+        return { leader, term };
+      }, WAIT);
+
+    const { leader: old, term } = await agreed(cluster.nodes);
+    const others = cluster.nodes.filter((node) => node !== old);
+    expect(await ask(old, 'write', 1, 1)).toMatchObject({ type: 'ok' });
+    {
+      await using _cut = await cluster.links.cut(others.map((from) => ({ from, to: old })));
+      expect(await ask(old, 'write', 2)).toMatchObject({ type: 'ok' });
+      expect((await agreed(others)).term).toBeGreaterThan(term);
+      expect(await target.probe(cluster.url(old), 30 * SECOND)).toMatchObject({
+        role: 'leader',
+        term,
+      });
+    }
+    const { leader } = await agreed(cluster.nodes);
+    expect(await ask(leader, 'read', null)).toEqual({ type: 'ok', value: 1 });
+
+    // The old primary remembers that it is a replica now, with no Sentinel to tell it.
+    await cluster.processes.kill(old);
+    await using _cut = await cluster.links.cut(others.map((from) => ({ from, to: old })));
+    await cluster.processes.start(old);
+    await untilServing(target, cluster);
+    expect(await ask(old, 'write', 3)).toMatchObject({ type: 'fail' });
+  },
+);

@@ -1,0 +1,38 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, vi } from 'vitest';
+import { launchLocalCluster } from '../../../clusters/local/launch.ts';
+import type { LocalCluster } from '../../../clusters/local/local-cluster.ts';
+import type { LaunchableTarget, Target } from '../../../contracts/target.ts';
+import { SECOND } from '../../../lib/duration.ts';
+import type { Settings } from '../settings.ts';
+
+/** Generous: a busy machine is no bug. */
+export const WAIT = { timeout: 90_000, interval: 100 };
+
+/** Starts nodes and waits until they serve. `closing` stops them and removes their data. */
+export async function startCluster(
+  closing: AsyncDisposableStack,
+  target: Target & LaunchableTarget,
+  nodes: number,
+  settings: Settings = {},
+): Promise<LocalCluster> {
+  const directory = mkdtempSync(join(tmpdir(), 'gong-redis-'));
+  closing.defer(() => rmSync(directory, { recursive: true, force: true }));
+  const places = { dataDir: join(directory, 'data'), logDir: join(directory, 'logs') };
+  const cluster = closing.use(
+    await launchLocalCluster({ ...places, target, nodes, settings, clusterId: 'test' }),
+  );
+  await untilServing(target, cluster);
+  return cluster;
+}
+
+export async function untilServing(target: Target, cluster: LocalCluster): Promise<void> {
+  for (const node of cluster.nodes) {
+    await vi.waitFor(async () => {
+      const status = await target.probe(cluster.url(node), 5 * SECOND);
+      expect(status ?? { failure: 'no answer' }).not.toHaveProperty('failure');
+    }, WAIT);
+  }
+}
