@@ -4,11 +4,12 @@ import {
   isCapableOf,
   type UnexpectedExit,
 } from '../contracts/cluster.ts';
-import { nodeId } from '../contracts/names.ts';
+import { type NodeId, nodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
 import type { Generator } from '../contracts/workload.ts';
 import { firstError } from '../lib/first-error.ts';
 import { makeRandom } from '../lib/prng.ts';
+import { assignRoles, withClients } from '../lib/roles.ts';
 import { UserError } from '../lib/user-error.ts';
 import {
   type ClusterEvent,
@@ -227,6 +228,8 @@ class RunSession {
       first: cluster.nodes.filter((node) => !spares.includes(node)),
       members: this.#isMembershipPlanned ? membership?.members : undefined,
       hasLeader: target.hasLeader ?? false,
+      roles: assignRoles(target.roles, cluster),
+      onlyFollowersDial: target.onlyFollowersDial,
       isMeasuring,
       probe: (node, timeoutNs) => target.probe(cluster.url(node), timeoutNs),
       record: (event) => this.#note(event),
@@ -359,13 +362,22 @@ class RunSession {
     await this.#enter('final-reads');
     // The heal may have changed the members since they were last asked for.
     if (this.#isMembershipPlanned) await observer.refresh();
-    const nodes = observer.view().voters;
-    const { clock } = this.#options;
+    const { clock, target, readMode } = this.#options;
+    const { voters, leader, roles } = observer.view();
+    const invocations = generator.finalReads();
+    const needsLeader = invocations.every(({ f }) => target.needsLeader?.(f, readMode) === true);
+    // Followers that are not asked must at least answer their probes.
+    const isAsked = (node: NodeId): boolean =>
+      !needsLeader ||
+      leader === undefined ||
+      node === leader ||
+      observer.status(node) === undefined;
+    const nodes = withClients(voters, roles).filter(isAsked);
     const ended = new AbortController();
     const answered = askEveryNode({
       ...this.#clientPorts(cluster),
       nodes,
-      invocations: generator.finalReads(),
+      invocations,
       firstProcess: this.#firstUnusedProcess,
       signal: AbortSignal.any([ended.signal, this.#stop]),
     }).finally(() => ended.abort());
