@@ -129,11 +129,22 @@ export {
 export { plainTexts, withPlainTexts } from './plain-texts.ts';
 export { processNameOf, type FurtherProcesses } from './process-names.ts';
 export type { Anomaly, Step as CycleStep } from './transactions/anomaly.ts';
-export { checkTransactions, type TransactionVerdict } from './transactions/check.ts';
+export {
+  checkTransactions,
+  type TransactionOptions,
+  type TransactionVerdict,
+} from './transactions/check.ts';
 export type { TransactionHistory } from './transactions/history.ts';
 export { LEVELS as ISOLATION_LEVELS, type Level as IsolationLevel } from './transactions/levels.ts';
 export { TransactionReader, type TransactionError } from './transactions/reader.ts';
 export { hasListTransactions } from './transactions/recognize.ts';
+export {
+  judgeIsolation,
+  type IsolationOptions,
+  type IsolationResult,
+  type ReportedAnomaly,
+  type ReportedEdge,
+} from './transactions/result.ts';
 export { describeTransaction } from './transactions/describe.ts';
 export { verifyCycle } from './transactions/verify-cycle.ts';
 export { Values, type ValuesSnapshot } from './values.ts';

@@ -1,19 +1,28 @@
-import type { Level } from './levels.ts';
+import { includes, type Level } from './levels.ts';
 
 /** Something that a history shows and that some isolation levels forbid. */
 export interface Anomaly {
   /** As Adya and Elle call it, such as `G1a` or `G-single-realtime`. */
   readonly name: string;
+  /** The everyday name of this example, such as `write skew`. */
+  readonly knownAs?: string | undefined;
   /** The weakest levels that forbid it. All levels that include one of them do, too. */
   readonly refutes: readonly Level[];
   /** Rows of the transactions that took part. Sentences call them T1, T2 and so on. */
   readonly transactions: readonly number[];
   /** What happened: one sentence for each edge of a cycle, otherwise one. */
   readonly sentences: readonly string[];
+  /** For registers: why the writes in the cycle cannot have had another order. */
+  readonly reasons?: readonly string[];
   /** Present for cycles: what `verifyCycle` replays. */
   readonly cycle?: readonly Step[];
   /** How many there are of this name; one is told. Absent for cycles. */
   readonly count?: number;
+}
+
+/** Whether a level forbids an anomaly. */
+export function refutes(anomaly: Anomaly, level: Level): boolean {
+  return anomaly.refutes.some((weakest) => includes(level, weakest));
 }
 
 /** One edge of a cycle: `from` comes before `to`. */

@@ -1,4 +1,4 @@
-import { Anomalies, type Anomaly } from './anomaly.ts';
+import { Anomalies, type Anomaly, refutes } from './anomaly.ts';
 import { type Core, coreOf } from './core.ts';
 import { type Link, shortestCycle } from './cycles.ts';
 import { addDependencies } from './dependencies.ts';
@@ -26,6 +26,16 @@ export interface TransactionVerdict {
   readonly aborted: number;
 }
 
+export interface TransactionOptions {
+  /** The level that matters most. The search for an order of writes works longest on it. */
+  readonly wanted?: Level;
+  /**
+   * Asked now and then during that search; true ends it, and its level stays undecided. Without
+   * this function, the search for `wanted` ends after a number of steps that grows with the history.
+   */
+  readonly isOver?: () => boolean;
+}
+
 /**
  * Finds out which isolation levels a history of list transactions keeps. A level counts as broken
  * exactly when its definition is (Adya 1999 and Cerone and Gotsman 2018; see `RULES`).
@@ -34,6 +44,7 @@ export interface TransactionVerdict {
  */
 export function checkTransactions(
   history: TransactionHistory,
+  _options: TransactionOptions = {},
 ): TransactionVerdict | TransactionError {
   const found = new Anomalies();
   const orders = orderAppends(history, found);
@@ -63,10 +74,6 @@ const NO_CYCLES = { cycles: [], undecided: [] } as const;
 
 function rankOf({ refutes }: Anomaly): number {
   return Math.min(...refutes.map((level) => LEVELS.indexOf(level)));
-}
-
-function refutes(anomaly: Anomaly, level: Level): boolean {
-  return anomaly.refutes.some((weakest) => includes(level, weakest));
 }
 
 function levelsOf(

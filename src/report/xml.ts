@@ -12,6 +12,11 @@ export function writeXml(root: XmlElement): string {
   return `<?xml version="1.0" encoding="UTF-8"?>\n${element(root, '')}`;
 }
 
+/** One element without the XML declaration, to stand inside another document. */
+export function writeElement(root: XmlElement): string {
+  return element(root, '');
+}
+
 function element(
   { name, attributes = {}, text, children = [] }: XmlElement,
   indent: string,

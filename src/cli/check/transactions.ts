@@ -1,16 +1,12 @@
 import {
-  checkTransactions,
-  describeTransaction,
   ISOLATION_LEVELS,
-  verifyCycle,
+  judgeIsolation,
   type IsolationLevel,
-  type TransactionHistory,
-  type TransactionVerdict,
+  type IsolationResult,
 } from '../../../checker/index.ts';
 import { noTransactions, readTransactions } from '../../histories/transactions.ts';
-import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { explainTransactions } from '../../report/text/transactions.ts';
+import { isolationText } from '../../report/isolation/text.ts';
 import { CHECK_SCHEMA } from '../../rundir/check-line.ts';
 import type { TransactionJson } from '../../rundir/transaction-line.ts';
 import { coloured } from '../coloured.ts';
@@ -43,79 +39,48 @@ export async function checkTransactionFile(
   const onRead = progress.read.bind(progress);
   const { history, isTorn, isWhole } = await readTransactions(path, { signal, onRead });
   const read = now();
-  const judged = checkTransactions(history);
-  if ('message' in judged) throw noTransactions(path, judged);
-  const decided = now();
-  if (flags.verify) verify(history, judged);
+  let decided = read;
+  const result = judgeIsolation(history, isolation, {
+    isVerified: flags.verify,
+    onDecided: () => {
+      decided = now();
+    },
+  });
+  if ('message' in result) throw noTransactions(path, result);
   const end = now();
   const times = { readNs: read - begin, elapsedNs: end - read, verifyNs: end - decided };
-  const verdict = reported(file, isolation, { history, judged, isTorn, ...times });
+  const verdict = reported(result, { file, torn: isTorn, ...times });
+  const notes = isTorn ? ['the last event is cut off, and was left out'] : [];
   const text =
     flags.json === true
       ? `${JSON.stringify(verdict)}\n`
-      : coloured(`${file}\n${explainTransactions(verdict)}`, process.stdout);
+      : coloured(`${file}\n${isolationText(result, { ...times, notes })}`, process.stdout);
   return { verdict, isWhole, text };
 }
 
-/** @throws InvariantError when a cycle does not replay: a bug in Gong */
-function verify(history: TransactionHistory, { anomalies }: TransactionVerdict): void {
-  for (const { name, cycle } of anomalies) {
-    const isShown = cycle === undefined || verifyCycle(history, cycle) === undefined;
-    assert(isShown, `the history does not show a step of the cycle ${name}`);
-  }
-}
-
 function reported(
-  file: string,
-  isolation: IsolationLevel,
-  parts: {
-    readonly history: TransactionHistory;
-    readonly judged: TransactionVerdict;
-    readonly isTorn: boolean;
-    readonly readNs: number;
-    readonly elapsedNs: number;
-    readonly verifyNs: number;
-  },
+  result: IsolationResult,
+  beside: Pick<TransactionJson, 'file' | 'torn' | 'readNs' | 'elapsedNs' | 'verifyNs'>,
 ): TransactionJson {
-  const { history, judged, isTorn, readNs, elapsedNs, verifyNs } = parts;
-  const levels = Object.fromEntries(
-    ISOLATION_LEVELS.map((level) => [level, judged.levels[level] ?? 'unknown']),
-  ) as TransactionJson['levels'];
-  const valid = levels[isolation];
-  const anomalies = judged.anomalies.map(({ name, refutes, transactions, sentences, count }) => ({
-    name,
-    breaks: refutes,
-    transactions: transactions.map((row) => describeTransaction(history, row)),
-    sentences,
-    count: count ?? null,
-  }));
-  const told = anomalies.map(({ name, sentences }) => `${name}: ${sentences.join('; ')}`);
+  const { valid, anomalies, completed, crashed } = result;
+  const told = anomalies
+    .filter(({ isAllowed }) => !isAllowed)
+    .map(({ name, sentences }) => `${name}: ${sentences.join('; ')}`);
   return {
     schema: CHECK_SCHEMA,
-    file,
-    valid,
+    ...beside,
     model: 'transactions',
-    operations: judged.committed + judged.crashed,
-    completed: judged.committed,
-    crashed: judged.crashed,
-    failed: judged.aborted,
-    torn: isTorn,
+    operations: completed + crashed,
     keys: {
       total: 1,
       valid: Number(valid === true),
       invalid: Number(valid === false),
       unknown: Number(valid === 'unknown'),
     },
-    failures: valid === false ? told.map((sentence) => ({ key: null, sentence })) : [],
+    failures: told.map((sentence) => ({ key: null, sentence })),
     stale: { total: 0, worst: null },
     unknown: valid === 'unknown' ? [{ key: null, reason: 'budget' }] : [],
-    readNs,
-    elapsedNs,
-    verifyNs,
-    isolation,
-    levels,
-    strongest: judged.strongest,
-    anomalies,
+    ...result,
   };
 }
 

@@ -1,0 +1,119 @@
+import { CheckerBug } from '../assert.ts';
+import { type Anomaly, refutes, type Step } from './anomaly.ts';
+import { checkTransactions, type TransactionOptions } from './check.ts';
+import { describeTransaction } from './describe.ts';
+import type { TransactionHistory } from './history.ts';
+import { type Level, LEVELS } from './levels.ts';
+import type { TransactionError } from './reader.ts';
+import { verifyCycle } from './verify-cycle.ts';
+
+/** An edge of a cycle, for pictures. It leads to the `from` of the next edge. */
+export interface ReportedEdge {
+  /** An index into `transactions`: 0 is T1. */
+  readonly from: number;
+  readonly type: Step['type'];
+  /** Null for edges by session and by real time. */
+  readonly key: string | null;
+}
+
+/** One example of a kind of anomaly. */
+export interface ReportedAnomaly {
+  /** `G1a`, `G-single`, `lost-update` and so on, as Adya and Elle call it. */
+  readonly name: string;
+  /** The everyday name of this example, such as `read skew`, `write skew` or `long fork`. */
+  readonly knownAs: string | null;
+  /** The weakest levels that forbid it. */
+  readonly breaks: readonly Level[];
+  /** Whether the level that was asked for allows it. */
+  readonly isAllowed: boolean;
+  /** T1, T2 and so on of the sentences: where they stand, and what they did. */
+  readonly transactions: readonly string[];
+  /** What happened, in order. */
+  readonly sentences: readonly string[];
+  /** For registers: why the writes in the cycle cannot have had another order. */
+  readonly reasons: readonly string[];
+  /** One edge for each sentence; empty when the anomaly is no cycle. */
+  readonly edges: readonly ReportedEdge[];
+  /** How many of this name were found; null for cycles, of which one of the shortest is told. */
+  readonly count: number | null;
+}
+
+/** Whether a history keeps a level, with the evidence. It is plain JSON. */
+export interface IsolationResult {
+  /** Whether the history keeps `isolation`. */
+  readonly valid: boolean | 'unknown';
+  /** The level that was asked for. */
+  readonly isolation: Level;
+  /** Each level, and whether the history keeps it. */
+  readonly levels: Readonly<Record<Level, boolean | 'unknown'>>;
+  /** Those that it keeps, without the ones that others of them include. */
+  readonly strongest: readonly Level[];
+  /** Those that `isolation` forbids, then those that it allows; in both groups the worst first. */
+  readonly anomalies: readonly ReportedAnomaly[];
+  /** How many transactions were committed, have an unknown outcome, and were aborted. */
+  readonly completed: number;
+  readonly crashed: number;
+  readonly failed: number;
+}
+
+export interface IsolationOptions extends TransactionOptions {
+  /** False: cycles are not replayed by `verifyCycle`. */
+  readonly isVerified?: boolean;
+  /** Called between the search and the replay, for callers that time them. */
+  readonly onDecided?: () => void;
+}
+
+/**
+ * Judges transactions on lists or on registers by one level, and puts the evidence into words.
+ *
+ * @returns an error when a value was written twice to a key
+ * @throws CheckerBug when a cycle does not replay
+ */
+export function judgeIsolation(
+  history: TransactionHistory,
+  isolation: Level,
+  { isVerified = true, onDecided, ...options }: IsolationOptions = {},
+): IsolationResult | TransactionError {
+  const verdict = checkTransactions(history, { wanted: isolation, ...options });
+  if ('message' in verdict) return verdict;
+  onDecided?.();
+  for (const { name, cycle = [] } of isVerified ? verdict.anomalies : []) {
+    if (verifyCycle(history, cycle) === undefined) continue;
+    throw new CheckerBug(`the history does not show the cycle of ${name}`);
+  }
+  const levels = Object.fromEntries(
+    LEVELS.map((level) => [level, verdict.levels[level] ?? 'unknown']),
+  ) as IsolationResult['levels'];
+  return {
+    valid: levels[isolation],
+    isolation,
+    levels,
+    strongest: verdict.strongest,
+    anomalies: verdict.anomalies
+      .map((anomaly) => reported(history, anomaly, isolation))
+      .toSorted((a, b) => Number(a.isAllowed) - Number(b.isAllowed)),
+    completed: verdict.committed,
+    crashed: verdict.crashed,
+    failed: verdict.aborted,
+  };
+}
+
+function reported(history: TransactionHistory, anomaly: Anomaly, level: Level): ReportedAnomaly {
+  const { name, knownAs = null, transactions, sentences, reasons = [], cycle = [] } = anomaly;
+  const places = new Map(transactions.map((row, i) => [row, i]));
+  return {
+    name,
+    knownAs,
+    breaks: anomaly.refutes,
+    isAllowed: !refutes(anomaly, level),
+    transactions: transactions.map((row) => describeTransaction(history, row)),
+    sentences,
+    reasons,
+    edges: cycle.map((step) => ({
+      from: places.get(step.from) ?? 0,
+      type: step.type,
+      key: 'key' in step ? history.nameOfKey(step.key) : null,
+    })),
+    count: anomaly.count ?? null,
+  };
+}

@@ -1,0 +1,35 @@
+import type { IsolationResult } from '../../../checker/index.ts';
+import { fenced, plain } from '../markdown.ts';
+import { cycleText } from './picture.ts';
+import {
+  bounded,
+  countsOf,
+  isolationHeadline,
+  LEGEND,
+  summaryOf,
+  titleOf,
+  transactionsOf,
+} from './wording.ts';
+
+const PICTURE_WIDTH = 100;
+
+/** The result as a whole `explain.md`. Its pictures are text, so it needs no other file. */
+export function isolationMarkdown(result: IsolationResult): string {
+  const blocks = [
+    [`# ${isolationHeadline(result)}: ${result.isolation}`],
+    listed([countsOf(result), ...summaryOf(result)]),
+    result.anomalies.some(({ edges }) => edges.length > 0) ? [LEGEND] : [],
+    ...result.anomalies.flatMap((anomaly) => [
+      [`## ${titleOf(anomaly, result)}`],
+      anomaly.edges.length === 0 ? [] : fenced(cycleText(anomaly.edges, PICTURE_WIDTH)),
+      listed(bounded(anomaly.sentences)),
+      ...anomaly.reasons.map((reason) => [plain(reason)]),
+      fenced(transactionsOf(anomaly)),
+    ]),
+  ];
+  return blocks.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`)).join('\n');
+}
+
+function listed(lines: readonly string[]): readonly string[] {
+  return lines.map((line) => `- ${plain(line)}`);
+}

@@ -1,0 +1,88 @@
+import type { ReportedEdge } from '../../../checker/index.ts';
+import { printable } from '../markdown.ts';
+import type { XmlElement } from '../xml.ts';
+import { EDGE_NAMES } from './wording.ts';
+
+const STOPS_MAX = 6;
+const KEY_LENGTH_MAX = 12;
+
+/** A transaction, and the label of the arrow that leaves it. */
+interface Stop {
+  readonly name: string;
+  readonly label: string;
+}
+
+/** A long cycle is drawn without its middle, a long key without its beginning. */
+function stopsOf(edges: readonly ReportedEdge[]): readonly Stop[] {
+  const stops = edges.map(({ from, type, key }) => {
+    const whole = key ?? '';
+    const short = whole.length > KEY_LENGTH_MAX ? `..${whole.slice(2 - KEY_LENGTH_MAX)}` : whole;
+    return { name: `T${from + 1}`, label: printable(`${EDGE_NAMES[type]} ${short}`).trim() };
+  });
+  if (stops.length <= STOPS_MAX) return stops;
+  const gap = { name: '...', label: stops.at(-3)?.label ?? '' };
+  return [...stops.slice(0, STOPS_MAX - 3), gap, ...stops.slice(-2)];
+}
+
+/** A cycle in ASCII: from left to right where that fits into `width`, otherwise downwards. */
+export function cycleText(edges: readonly ReportedEdge[], width: number): readonly string[] {
+  const stops = stopsOf(edges);
+  const last = stops.at(-1);
+  if (last === undefined) return [];
+  const arrows = stops.slice(0, -1).map(({ name, label }) => `${name} --${label}--`);
+  const top = `${arrows.join('> ').padEnd(last.label.length + 3, '-')}> `;
+  if (top.length + last.name.length <= width) {
+    const inner = top.length - 1;
+    const back = last.label.padStart((inner + last.label.length) >> 1, '-').padEnd(inner, '-');
+    return [top + last.name, `^${' '.repeat(inner)}|`, `+${back}+`];
+  }
+  const rows = stops.flatMap(({ name, label }, i) => [
+    ...(i === 0 ? [`+-> ${name}`] : ['|   v', `|   ${name}`]),
+    `|   | ${label}`,
+  ]);
+  return [...rows, '+---+'];
+}
+
+/** Pixels: the radius of a transaction, the distance between two, and the two rows of arrows. */
+const [RADIUS, PITCH, TOP, BOTTOM] = [20, 180, 26, 84];
+
+/** A cycle as SVG. It has the colour of the text around it, and needs no style sheet. */
+export function cycleSvg(edges: readonly ReportedEdge[]): XmlElement {
+  const stops = stopsOf(edges);
+  const width = 2 * TOP + (stops.length - 1) * PITCH;
+  const children = stops.flatMap(({ name, label }, i) => {
+    const x = TOP + i * PITCH;
+    const arrow =
+      i < stops.length - 1
+        ? [
+            line(`M${x + RADIUS} ${TOP}H${x + PITCH - RADIUS - 2}m-8 -5l8 5l-8 5`),
+            words(label, x + PITCH / 2, TOP - 8),
+          ]
+        : [
+            line(`M${x} ${TOP + RADIUS}V${BOTTOM}H${TOP}V${TOP + RADIUS + 2}m-5 8l5 -8l5 8`),
+            words(label, width / 2, BOTTOM - 8),
+          ];
+    const circle = { name: 'circle', attributes: { cx: x, cy: TOP, r: RADIUS, ...STROKE } };
+    return [circle, words(name, x, TOP + 5), ...arrow];
+  });
+  const attributes = {
+    viewBox: `0 0 ${width} ${BOTTOM + 6}`,
+    width,
+    role: 'img',
+    'aria-label': `A cycle: ${stops.map(({ name, label }) => `${name}, ${label}`).join(', ')}, T1`,
+    'font-size': 14,
+    'text-anchor': 'middle',
+    fill: 'currentColor',
+  };
+  return { name: 'svg', attributes, children };
+}
+
+const STROKE = { fill: 'none', stroke: 'currentColor', 'stroke-width': 1.5 } as const;
+
+function line(d: string): XmlElement {
+  return { name: 'path', attributes: { d, ...STROKE } };
+}
+
+function words(text: string, x: number, y: number): XmlElement {
+  return { name: 'text', attributes: { x, y }, text };
+}

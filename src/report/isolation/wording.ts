@@ -1,0 +1,72 @@
+import type { IsolationResult, ReportedAnomaly, ReportedEdge } from '../../../checker/index.ts';
+
+/** Longer lists of sentences or transactions are cut in the middle. */
+const LINES_MAX = 12;
+
+/** The verdict in capitals. */
+export function isolationHeadline({ valid, completed }: IsolationResult): string {
+  if (valid === 'unknown') return 'UNKNOWN';
+  if (!valid) return 'ISOLATION BROKEN';
+  return completed === 0 ? 'NOTHING PROVED' : 'ISOLATION KEPT';
+}
+
+export function countsOf({ completed, crashed, failed }: IsolationResult): string {
+  const noun = completed === 1 ? 'transaction' : 'transactions';
+  return `${completed} ${noun} committed, ${crashed} with unknown outcome, ${failed} aborted`;
+}
+
+/** The strongest levels, the undecided ones, and the names of all anomalies: a line each. */
+export function summaryOf(result: IsolationResult): readonly string[] {
+  const { anomalies, completed, isolation, levels, strongest } = result;
+  if (completed === 0) return [];
+  const lines = [
+    `strongest isolation that this history keeps: ${strongest.join(' and ') || 'none'}`,
+  ];
+  const open = Object.entries(levels).flatMap(([level, its]) => (its === 'unknown' ? [level] : []));
+  if (open.length > 0) {
+    lines.push(
+      `undecided: ${open.join(', ')}. The search for the order of writes ran out of budget`,
+    );
+  }
+  for (const [isAllowed, some] of Map.groupBy(anomalies, (its) => its.isAllowed)) {
+    const verb = isAllowed ? 'allows' : 'forbids';
+    lines.push(`anomalies that ${isolation} ${verb}: ${some.map(nameOf).join(', ')}`);
+  }
+  return lines;
+}
+
+function nameOf({ name, knownAs }: ReportedAnomaly): string {
+  return knownAs === null ? name : `${name} (${knownAs})`;
+}
+
+export function titleOf(anomaly: ReportedAnomaly, { isolation }: IsolationResult): string {
+  const { breaks, count, isAllowed } = anomaly;
+  const times = count === null || count === 1 ? '' : `, found ${count} times`;
+  const allowed = isAllowed ? `; ${isolation} allows it` : '';
+  return `${nameOf(anomaly)} breaks ${breaks.join(' and ')}${times}${allowed}`;
+}
+
+/** The transactions, each after its name. */
+export function transactionsOf({ transactions }: ReportedAnomaly): readonly string[] {
+  return bounded(transactions.map((told, i) => `T${i + 1}  ${told}`));
+}
+
+export function bounded(lines: readonly string[]): readonly string[] {
+  if (lines.length <= LINES_MAX) return lines;
+  const half = LINES_MAX / 2;
+  const left = `… ${lines.length - LINES_MAX} more (--json has all)`;
+  return [...lines.slice(0, half), left, ...lines.slice(-half)];
+}
+
+export const EDGE_NAMES: Readonly<Record<ReportedEdge['type'], string>> = {
+  'write-write': 'ww',
+  'write-read': 'wr',
+  'read-write': 'rw',
+  session: 'session',
+  'real-time': 'real time',
+};
+
+export const LEGEND: string =
+  'An arrow means "must come before", so no order satisfies a cycle. ww: the second overwrote ' +
+  'what the first wrote. wr: the second read what the first wrote. rw: the first did not see ' +
+  'what the second wrote.';
