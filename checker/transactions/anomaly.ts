@@ -1,4 +1,4 @@
-import { includes, type Level } from './levels.ts';
+import { includes, type Level, LEVELS } from './levels.ts';
 
 /** Something that a history shows and that some isolation levels forbid. */
 export interface Anomaly {
@@ -25,29 +25,54 @@ export function refutes(anomaly: Anomaly, level: Level): boolean {
   return anomaly.refutes.some((weakest) => includes(level, weakest));
 }
 
+/** The place of the weakest level that an anomaly breaks: the lower, the worse. */
+export function rankOf(anomaly: Anomaly): number {
+  return Math.min(...anomaly.refutes.map((level) => LEVELS.indexOf(level)));
+}
+
+/** Sorts the best example first: it breaks the weakest level, has an everyday name, and is short. */
+export function byWorth(a: Anomaly, b: Anomaly): number {
+  const byName = Number(a.knownAs === undefined) - Number(b.knownAs === undefined);
+  return rankOf(a) - rankOf(b) || byName || lengthOf(a) - lengthOf(b);
+}
+
+function lengthOf({ sentences, reasons = [] }: Anomaly): number {
+  return sentences.length + 2 * reasons.length;
+}
+
 /** One edge of a cycle: `from` comes before `to`. */
 export type Step =
-  | (Pair & {
-      readonly type: 'write-write';
-      readonly key: number;
-      /** What `from` appended, and what `to` appended later. */
-      readonly before: number;
-      readonly after: number;
-    })
+  | (Pair &
+      Ordered & {
+        readonly type: 'write-write';
+        readonly key: number;
+        /** What `from` appended, and what `to` appended later. */
+        readonly before: number;
+        readonly after: number;
+      })
   | (Pair & {
       readonly type: 'write-read';
       readonly key: number;
       /** What `from` appended, and `to` read. */
       readonly before: number;
     })
-  | (Pair & {
-      readonly type: 'read-write';
-      readonly key: number;
-      /** What `to` appended, and `from` did not see. */
-      readonly after: number;
-    })
+  | (Pair &
+      Ordered & {
+        readonly type: 'read-write';
+        readonly key: number;
+        /** For registers: what `from` read, unless that was nil. */
+        readonly before?: number | undefined;
+        /** What `to` appended, and `from` did not see. */
+        readonly after: number;
+      })
   | (Pair & { readonly type: 'session' })
   | (Pair & { readonly type: 'real-time' });
+
+/** An edge that depends on the order of two writes. */
+interface Ordered {
+  /** For registers: the cycle that there would be if `after` had been written first. */
+  readonly otherwise?: readonly Step[] | undefined;
+}
 
 /** Rows of two transactions. */
 interface Pair {

@@ -1,3 +1,4 @@
+import { SESSION } from './edges.ts';
 import { INNER, type Graph } from './graph.ts';
 
 /** One edge of a cycle, between nodes of `Edges` that are transactions. */
@@ -5,6 +6,12 @@ export interface Link {
   readonly from: number;
   readonly to: number;
   readonly kind: number;
+}
+
+/** The same cycle without the transactions that it only passes on its way through a session. */
+export function withSessionsJoined<T extends Link>(cycle: readonly T[]): readonly T[] {
+  const kept = cycle.filter(({ kind }, i) => kind !== SESSION || cycle.at(i - 1)?.kind !== SESSION);
+  return kept.map((link, i) => ({ ...link, to: (kept[(i + 1) % kept.length] as T).from }));
 }
 
 /** How many edges the search for a shorter cycle looks at. */

@@ -1,30 +1,43 @@
-import { APPEND, NO_PROCESS, type TransactionHistory } from './history.ts';
+import {
+  ABORTED,
+  COMMITTED,
+  NO_PROCESS,
+  operationsIn,
+  type TransactionHistory,
+} from './history.ts';
 
-/** Longer lists are cut in the middle. */
+/** Longer lists and longer transactions are cut in the middle. */
 const ELEMENTS_MAX = 12;
+const OPERATIONS_MAX = 40;
 
 /** A transaction in one line, such as `line 7, process 2: r x [1 2], append x 3`. */
 export function describeTransaction(history: TransactionHistory, row: number): string {
-  const { appended, begin, detail, end, key, line, process, version, versions } = history;
-  const steps: string[] = [];
-  for (let i = begin[row] as number; i < (end[row] as number); i++) {
-    const name = history.nameOfKey(key[i] as number);
-    const its = version[i] as number;
-    if (its === APPEND) {
-      const value = appended[detail[i] as number] as number;
-      steps.push(`append ${name} ${history.nameOfValue(value)}`);
-      continue;
-    }
-    const values = versions[its]?.values.slice(0, detail[i]).map(history.nameOfValue);
-    steps.push(`r ${name} ${values === undefined ? '?' : `[${shortened(values).join(' ')}]`}`);
-  }
+  const { line, outcome, process, hasRegisters = false } = history;
+  const steps = shortened(
+    operationsIn(history, row),
+    OPERATIONS_MAX,
+    ({ isWrite, key, value, seen }) => {
+      const name = history.nameOfKey(key);
+      const text = value === undefined ? 'nil' : history.nameOfValue(value);
+      if (isWrite) return `${hasRegisters ? 'w' : 'append'} ${name} ${text}`;
+      if (seen === undefined) return `r ${name} ?`;
+      return `r ${name} ${hasRegisters ? text : describeList(history, seen)}`;
+    },
+  );
   const its = process[row] as number;
   const by = its === NO_PROCESS ? '' : `, process ${history.nameOfProcess(its)}`;
-  return `line ${line[row]}${by}: ${steps.join(', ')}`;
+  const fate = outcome[row] === ABORTED ? ' (aborted)' : ' (outcome unknown)';
+  return `line ${line[row]}${by}: ${steps.join(', ')}${outcome[row] === COMMITTED ? '' : fate}`;
 }
 
-function shortened(values: readonly string[]): readonly string[] {
-  if (values.length <= ELEMENTS_MAX) return values;
-  const half = ELEMENTS_MAX / 2;
-  return [...values.slice(0, half), '…', ...values.slice(-half)];
+export function describeList(
+  { nameOfValue }: TransactionHistory,
+  values: readonly number[],
+): string {
+  return `[${shortened(values, ELEMENTS_MAX, nameOfValue).join(' ')}]`;
+}
+
+function shortened<T>(all: readonly T[], max: number, tell: (its: T) => string): readonly string[] {
+  if (all.length <= max) return all.map(tell);
+  return [...all.slice(0, max / 2).map(tell), '…', ...all.slice(-max / 2).map(tell)];
 }

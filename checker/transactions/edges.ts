@@ -41,6 +41,38 @@ export class Edges {
     this.#kind[at] = kind;
   }
 
+  /** Adds an anti-dependency from each reader to each writer but itself, by few edges. */
+  addMissed(readers: readonly number[], writers: readonly number[]): void {
+    if (readers.length <= 2 || writers.length <= 2) {
+      for (const reader of readers) {
+        for (const writer of writers) if (reader !== writer) this.add(reader, writer, READ_WRITE);
+      }
+      return;
+    }
+    const chain = (its: readonly number[]): readonly number[] => {
+      const junctions: number[] = [];
+      for (const writer of its) {
+        const junction = this.junction();
+        this.add(junction, writer, READ_WRITE);
+        const before = junctions.at(-1);
+        if (before !== undefined) this.add(junction, before, READ_WRITE);
+        junctions.push(junction);
+      }
+      return junctions;
+    };
+    // From its junction on, each of them leads to all writers up to this one, or from this one on.
+    const upTo = chain(writers);
+    const from = chain(writers.toReversed()).toReversed();
+    const places = new Map(writers.map((writer, i) => [writer, i]));
+    for (const reader of readers) {
+      const place = places.get(reader);
+      const reached = place === undefined ? [upTo.at(-1)] : [upTo[place - 1], from[place + 1]];
+      for (const junction of reached) {
+        if (junction !== undefined) this.add(reader, junction, READ_WRITE);
+      }
+    }
+  }
+
   /** A node that is no transaction. */
   junction(): number {
     return this.size++;

@@ -21,6 +21,12 @@ const WORDS = [
   'info',
   'append',
   'r',
+  'w',
+  'read',
+  'write',
+  'key',
+  'time',
+  'timestamp',
   'nemesis',
 ] as const;
 
@@ -33,8 +39,13 @@ export class EventReader {
    */
   readonly steps: number[] = [];
   readonly elements: number[] = [];
+  /** What the keys are, as soon as an operation has shown it. */
+  objects: 'lists' | 'registers' | undefined;
+  /** False when events have keys of their own or times that run backwards. This reader ignores both. */
+  isPlain = true;
+  #time = 0;
   readonly #forms: Forms;
-  /** An operation that transactions of lists do not have. */
+  /** An operation that transactions do not have. */
   #strange: number | undefined;
 
   constructor(forms: Forms) {
@@ -53,16 +64,22 @@ export class EventReader {
     let type = NIL;
     let process = NIL;
     let hasValue = false;
+    let time = this.#time;
+    let key = NIL;
     while (forms.peek() !== CLOSE_MAP) {
       const field = forms.atom();
       if (field === words.type) type = forms.atom();
       else if (field === words.process) process = forms.atom();
       else if (field === words.value) hasValue = this.#value();
+      else if (field === words.time || field === words.timestamp) time = forms.digits();
+      else if (field === words.key) key = forms.atom();
       else forms.pass();
     }
     forms.at++;
     if (process === words.nemesis) return undefined;
     if (this.#strange !== undefined) throw strange(forms.textOf(this.#strange));
+    if (time < this.#time || key !== NIL) this.isPlain = false;
+    this.#time = time;
     return { type, process, hasValue, line };
   }
 
@@ -99,15 +116,27 @@ export class EventReader {
     const f = forms.peek() === CLOSE_LIST ? NIL : forms.atom();
     const key = forms.peek() === CLOSE_LIST ? NIL : forms.atom();
     if (f === words.append) {
+      this.#expect('lists');
       if (forms.peek() === CLOSE_LIST) throw new Malformed('an append has no value');
       steps.push(APPEND, key, forms.atom());
-    } else if (f === words.r) {
+    } else if (f === words.w || f === words.write) {
+      this.#expect('registers');
+      const value = forms.peek() === CLOSE_LIST ? NIL : forms.atom();
+      if (value === NIL)
+        throw new Malformed('a write has no value; nil means that a key is absent');
+      steps.push(APPEND, key, value);
+    } else if (f === words.r || f === words.read) {
       // `[:r x]` is short for `[:r x nil]`.
       steps.push(this.elements.length, key, forms.peek() === CLOSE_LIST ? 0 : this.#list());
     } else {
       while (forms.peek() !== CLOSE_LIST) forms.pass();
       this.#strange = f;
     }
+  }
+
+  #expect(objects: 'lists' | 'registers'): void {
+    this.objects ??= objects;
+    if (this.objects !== objects) throw new Malformed('the history mixes lists and registers');
   }
 
   /** @returns how many elements it has */
@@ -117,20 +146,20 @@ export class EventReader {
     if (forms.peek() !== OPEN_LIST) {
       const found = forms.atom();
       if (found === NIL) return 0;
-      throw new Malformed(`a read returned ${forms.textOf(found)}, expected a list`);
+      if (this.objects === 'lists')
+        throw new Malformed(`a read returned ${forms.textOf(found)}, expected a list`);
+      this.objects = 'registers';
+      elements.push(found);
+      return 1;
     }
+    this.#expect('lists');
     forms.at++;
     const before = elements.length;
-    while (forms.peek() !== CLOSE_LIST) elements.push(forms.atom());
-    forms.at++;
+    forms.atomsInto(elements);
     return elements.length - before;
   }
 }
 
 function strange(name: string): Malformed {
-  return new Malformed(
-    name === 'w'
-      ? 'a transaction writes a register (w), and only appends to lists can be judged so far'
-      : `a transaction does "${name}", expected "append" or "r"`,
-  );
+  return new Malformed(`a transaction does "${name}", expected "append", "w" or "r"`);
 }

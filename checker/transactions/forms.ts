@@ -17,6 +17,10 @@ export const CLOSE_MAP = 0x7d;
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const TAG = 0x23;
+/** After a tag: `#_` comments out the next form. */
+const DISCARD = 0x5f;
+const COMMA = 0x2c;
+const SPACE = 0x20;
 const COMMENT = 0x3b;
 const NEWLINE = 0x0a;
 
@@ -34,6 +38,15 @@ export const NIL: number = -(2 ** 52);
 function isSame(name: Uint8Array, bytes: Uint8Array, begin: number): boolean {
   for (let i = 0; i < name.length; i++) if (name[i] !== bytes[begin + i]) return false;
   return true;
+}
+
+function unescaped(text: string): string {
+  try {
+    return JSON.parse(`"${text}"`) as string;
+  } catch {
+    // EDN allows more in a text than JSON does, such as line breaks.
+    return text;
+  }
 }
 
 /** Reads JSON and EDN alike, as far as histories use them. */
@@ -60,9 +73,14 @@ export class Forms {
         at++;
       } else if (byte === COMMENT) {
         while (at < length && bytes[at] !== NEWLINE) at++;
+      } else if (byte === TAG && bytes[at + 1] === DISCARD) {
+        this.at = at + 2;
+        this.pass();
+        ({ at } = this);
       } else {
         this.at = at;
-        return byte;
+        // EDN writes lists with either kind of bracket.
+        return byte === 0x28 ? OPEN_LIST : byte === 0x29 ? CLOSE_LIST : byte;
       }
     }
     this.at = at;
@@ -96,15 +114,49 @@ export class Forms {
         return number;
       }
     }
-    this.pass();
+    if (first === QUOTE) this.#skipText();
+    else this.pass();
     const { bytes, at: end } = this;
     let hash = end - begin;
-    for (let i = begin; i < end; i++) hash = (Math.imul(hash, 31) + (bytes[i] as number)) | 0;
+    for (let i = begin; i < end; i++)
+      hash = (Math.imul(hash, 31) + (bytes[i] as number)) & 0x3fff_ffff;
     const seen = this.#seen.get(hash);
-    if (seen !== undefined && isSame(seen.bytes, bytes, begin)) return seen.atom;
+    if (seen?.bytes.length === end - begin && isSame(seen.bytes, bytes, begin)) return seen.atom;
     const atom = this.#read(first === QUOTE, begin);
     this.#seen.set(hash, { bytes: bytes.slice(begin, end), atom });
     return atom;
+  }
+
+  /** Reads the atoms up to the end of a list, and its bracket. Most of a history is read here. */
+  atomsInto(atoms: number[]): void {
+    const { bytes } = this;
+    let number = 0;
+    let begin = this.at;
+    for (let at = begin; at < bytes.length; at++) {
+      const byte = bytes[at] as number;
+      if (byte >= 0x30 && byte <= 0x39 && at - begin < 15) number = number * 10 + byte - 0x30;
+      else if (byte === COMMA || byte === SPACE) {
+        if (at > begin) atoms.push(number);
+        number = 0;
+        begin = at + 1;
+      } else break;
+    }
+    this.at = begin;
+    while (this.peek() !== CLOSE_LIST) atoms.push(this.atom());
+    this.at++;
+  }
+
+  /** Passes over a form. @returns its digits as one number, which orders times of one format */
+  digits(): number {
+    this.peek();
+    const { bytes, at: begin } = this;
+    this.pass();
+    let number = 0;
+    for (let at = begin; at < this.at; at++) {
+      const digit = (bytes[at] as number) - 0x30;
+      if (digit >= 0 && digit <= 9) number = number * 10 + digit;
+    }
+    return number;
   }
 
   /** The atom of a name, whether it stands in the text or not. */
@@ -119,11 +171,12 @@ export class Forms {
 
   #read(isText: boolean, begin: number): number {
     const quote = Number(isText);
-    const text = this.#decoder.decode(this.bytes.subarray(begin + quote, this.at - quote));
+    const raw = this.#decoder.decode(this.bytes.subarray(begin + quote, this.at - quote));
+    const text = isText && raw.includes('\\') ? unescaped(raw) : raw;
     if (!isText && (text === 'nil' || text === 'null')) return NIL;
-    if (!isText && /^-\d{1,15}$/.test(text)) return Number(text);
+    if (!isText && /^[-+]?\d{1,15}(?:\.0+|N)?$/.test(text)) return Number.parseInt(text, 10);
     // The text "7" and the number 7 are different values.
-    return this.named(isText && /^-?\d/.test(text) ? `"${text}"` : text);
+    return this.named(isText && /^(?:-?\d|["[{]|true$|false$)/.test(text) ? `"${text}"` : text);
   }
 
   /** What `atom` read, as the history writes it. */
@@ -138,10 +191,10 @@ export class Forms {
     do {
       const byte = this.peek();
       if (byte === QUOTE) this.#skipText();
-      else if (byte === OPEN_LIST || byte === OPEN_MAP || byte === 0x28) {
+      else if (byte === OPEN_LIST || byte === OPEN_MAP) {
         depth++;
         this.at++;
-      } else if (byte === CLOSE_LIST || byte === CLOSE_MAP || byte === 0x29) {
+      } else if (byte === CLOSE_LIST || byte === CLOSE_MAP) {
         if (depth === 0)
           throw new Malformed(`a value is missing before ${String.fromCharCode(byte)}`);
         depth--;
@@ -161,16 +214,24 @@ export class Forms {
 
   #skipName(): void {
     const begin = this.at;
-    while (IS_END[this.#byte()] === 0) this.at++;
-    if (this.at === begin) this.at++;
+    const { bytes } = this;
+    let at = begin;
+    while (at < bytes.length && IS_END[bytes[at] as number] === 0) at++;
+    if (at >= bytes.length) throw INCOMPLETE;
+    this.at = at === begin ? at + 1 : at;
   }
 
   #skipText(): void {
-    this.at++;
-    for (let byte = this.#byte(); byte !== QUOTE; byte = this.#byte()) {
+    const { bytes } = this;
+    for (let at = this.at + 1; at < bytes.length; at++) {
+      const byte = bytes[at];
+      if (byte === QUOTE) {
+        this.at = at + 1;
+        return;
+      }
       if (byte === NEWLINE) this.line++;
-      this.at += byte === BACKSLASH ? 2 : 1;
+      else if (byte === BACKSLASH) at++;
     }
-    this.at++;
+    throw INCOMPLETE;
   }
 }

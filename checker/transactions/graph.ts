@@ -25,33 +25,28 @@ export function graphOf(edges: Edges, kinds: number): Graph {
  * commit (`2 n + 1`). What it depends on was committed before it began; what it did not see was
  * committed after that. This graph has a cycle exactly when there is one without two neighbouring
  * anti-dependencies.
- *
- * @param more - further pairs of transactions: the first was committed before the second began
  */
-export function snapshotGraphOf(
-  edges: Edges,
-  kinds: number,
-  more: readonly (readonly [number, number])[] = [],
-): Graph {
+export function snapshotGraphOf(edges: Edges, kinds: number): Graph {
   const { transactions, size } = edges;
   const columns = edges.columns();
   const { count } = edges;
-  const total = count + more.length + transactions;
+  const total = count + transactions;
   const [from, to, kind] = [new Int32Array(total), new Int32Array(total), new Uint8Array(total)];
   let length = 0;
   const add = (a: number, b: number, its: number): void => {
-    [from[length], to[length], kind[length]] = [a, b, its];
-    length++;
+    from[length] = a;
+    to[length] = b;
+    kind[length++] = its;
   };
   const committed = (node: number): number => 2 * node + Number(node < transactions);
   for (let i = 0; i < count; i++) {
     const its = columns.kind[i] as number;
     if ((its & kinds) === 0) continue;
-    const [a, b] = [columns.from[i] as number, columns.to[i] as number];
+    const a = columns.from[i] as number;
+    const b = columns.to[i] as number;
     if (its === READ_WRITE) add(2 * a, committed(b), its);
     else add(committed(a), 2 * b, its);
   }
-  for (const [a, b] of more) add(committed(a), 2 * b, kinds);
   for (let i = 0; i < transactions; i++) add(2 * i, 2 * i + 1, INNER);
   const graph = build(2 * size, {
     from: from.subarray(0, length),
@@ -59,7 +54,14 @@ export function snapshotGraphOf(
     kind,
     isTaken: () => true,
   });
-  return { ...graph, origin: Int32Array.from({ length: 2 * size }, (_, node) => node >> 1) };
+  return { ...graph, origin: new Int32Array(2 * size).map((_, node) => node >> 1) };
+}
+
+/** The same graph with each edge turned around. */
+export function reversed({ size, begin, to, kind }: Graph): Graph {
+  const from = new Int32Array(to.length);
+  for (let node = 0; node < size; node++) from.fill(node, begin[node], begin[node + 1]);
+  return build(size, { from: to, to: from, kind, isTaken: () => true });
 }
 
 function build(

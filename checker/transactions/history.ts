@@ -22,10 +22,15 @@ export interface Version {
 }
 
 /**
- * Transactions that append to lists and read them, as columns. Rows of transactions are ordered by
+ * Transactions on lists or on registers, as columns. Rows of transactions are ordered by
  * invocation. Each owns the operations from `begin` to `end`.
  */
 export interface TransactionHistory {
+  /**
+   * True: keys are registers. A write is then stored like an append, and a read like that of a list
+   * with one element, or with none for nil.
+   */
+  readonly hasRegisters?: boolean;
   /** Number of transactions. */
   readonly size: number;
   /** Number of events, which are the positions that `invoke` and `complete` count. */
@@ -59,3 +64,42 @@ export interface TransactionHistory {
 
 /** In `version`: the operation is no read, but appends. */
 export const APPEND = -2;
+
+/** What an operation wrote, or the last value that it read. Undefined when it read nothing. */
+export function valueAt(history: TransactionHistory, row: number): number | undefined {
+  const [version, detail] = [history.version[row] as number, history.detail[row] as number];
+  if (version === APPEND) return history.appended[detail];
+  return version === UNREAD || detail === 0
+    ? undefined
+    : history.versions[version]?.values[detail - 1];
+}
+
+/** One read, write or append. */
+export interface MicroOperation {
+  readonly isWrite: boolean;
+  readonly key: number;
+  /** See `valueAt`. */
+  readonly value: number | undefined;
+  /** All that a read returned. Undefined for writes, and for reads whose result is unknown. */
+  readonly seen: readonly number[] | undefined;
+}
+
+/** The operations of a transaction as objects. */
+export function operationsIn(
+  history: TransactionHistory,
+  transaction: number,
+): readonly MicroOperation[] {
+  const { begin, detail, end, key, version, versions } = history;
+  const operations: MicroOperation[] = [];
+  for (let row = begin[transaction] as number; row < (end[transaction] as number); row++) {
+    const its = version[row] as number;
+    const seen = its < 0 ? undefined : versions[its]?.values.slice(0, detail[row]);
+    operations.push({
+      isWrite: its === APPEND,
+      key: key[row] as number,
+      value: valueAt(history, row),
+      seen,
+    });
+  }
+  return operations;
+}

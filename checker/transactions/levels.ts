@@ -31,8 +31,8 @@ interface Rule {
 const DEPENDENCIES = WRITE_WRITE | WRITE_READ | READ_WRITE;
 
 /**
- * All versions of a list are known, and nothing is read by a predicate. So histories of lists that
- * are repeatable reads (Adya's PL-2.99) are serializable as well.
+ * Nothing is read by a predicate. So histories that are repeatable reads (Adya's PL-2.99) are
+ * serializable as well.
  */
 export const RULES: Readonly<Record<Level, Rule>> = {
   'read-uncommitted': { includes: [], edges: WRITE_WRITE },

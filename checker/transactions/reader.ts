@@ -24,7 +24,7 @@ export interface TransactionError {
 const EVENT_BYTES_MAX = 64 << 20;
 const NEWLINE = 0x0a;
 /**
- * Reads transactions that append to lists and read them, piece by piece. It understands events as
+ * Reads transactions on lists or on registers, piece by piece. It understands events as
  * JSON and as EDN: `{:type :ok, :process 1, :value [[:append :x 1] [:r :x [1]]]}`.
  */
 export class TransactionReader {
@@ -60,6 +60,14 @@ export class TransactionReader {
   readonly #processes = new Map<number, number>();
   /** The transaction that each process has begun, by the number of the process. */
   readonly #pending = new Map<number, number>();
+
+  /**
+   * False when events have a `key` of their own, or times that run backwards. This reader ignores
+   * both; `openColumns` and `transactionsOf` do not.
+   */
+  get isPlain(): boolean {
+    return this.#event.isPlain;
+  }
 
   /** @returns the error, after which nothing more may be pushed */
   push(piece: Uint8Array): TransactionError | undefined {
@@ -124,6 +132,7 @@ export class TransactionReader {
     const processes = [...this.#processes.keys()];
     const nameOf = (atom: number): string => this.#forms.textOf(atom);
     const history: TransactionHistory = {
+      hasRegisters: this.#event.objects === 'registers',
       size: columns.invoke.length,
       events: this.#events,
       invoke: columns.invoke.view(),
@@ -175,20 +184,25 @@ export class TransactionReader {
     }
     if (transaction === undefined) {
       // What the nemesis does may have any name.
-      if (type === words.info) return;
+      if (type === words.info && !(hasValue && this.#event.steps.length > 0)) return;
       throw new Malformed('a transaction ends that has not begun');
     }
     this.#pending.delete(process);
     if (type === words.info) return;
     columns.outcome.set(transaction, type === words.ok ? COMMITTED : ABORTED);
     columns.complete.set(transaction, this.#events);
-    if (type === words.ok && hasValue) this.#write(transaction, true);
+    if (type !== words.ok) return;
+    if (hasValue && this.#event.steps.length > 0) this.#write(transaction, true);
+    for (let row = columns.begin.get(transaction); row < columns.end.get(transaction); row++) {
+      if (columns.version.get(row) !== UNREAD) continue;
+      throw new Malformed('a committed transaction does not say what its reads returned');
+    }
   }
 
   /** Writes the operations of a transaction, over those of its invocation where they are as many. */
   #write(transaction: number, isKnown: boolean): void {
     const { begin, end, version, detail, key } = this.#columns;
-    const { steps, elements } = this.#event;
+    const { steps, elements, objects } = this.#event;
     const count = steps.length / 3;
     if (end.get(transaction) - begin.get(transaction) !== count) {
       begin.set(transaction, key.length);
@@ -212,7 +226,13 @@ export class TransactionReader {
           this.appended.push(value);
         } else this.appended[detail.get(row)] = value;
       } else if (isKnown) {
-        version.set(row, this.#versions.place(its, elements, kind, value));
+        const versions = this.#versions;
+        version.set(
+          row,
+          objects === 'registers'
+            ? versions.add(its, elements, kind, value)
+            : versions.place(its, elements, kind, value),
+        );
         detail.set(row, value);
       }
     }

@@ -49,7 +49,7 @@ export function addSessions(
     if (happened[i] === 0 || its === NO_PROCESS) continue;
     const before = last.get(its);
     if (before !== undefined) edges.add(before, i, SESSION);
-    if (complete[i] === NEVER) last.delete(its);
-    else last.set(its, i);
+    // A crashed transaction may take effect after the later ones of its process.
+    if (complete[i] !== NEVER) last.set(its, i);
   }
 }

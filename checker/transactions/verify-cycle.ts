@@ -1,55 +1,56 @@
 import type { Step } from './anomaly.ts';
-import { APPEND, COMMITTED, type TransactionHistory } from './history.ts';
+import { COMMITTED, CRASHED, operationsIn, type TransactionHistory } from './history.ts';
 
-/**
- * Replays a cycle from the history alone. It shares nothing with the search but the history.
- *
- * @returns the first step that the history does not show, or undefined when all hold
- */
+/** Replays a cycle from the history alone. @returns the first step that does not hold, if any */
 export function verifyCycle(history: TransactionHistory, cycle: readonly Step[]): Step | undefined {
-  return cycle.find((step, i) => {
-    const next = cycle[(i + 1) % cycle.length];
-    return next?.from !== step.to || step.from === step.to || !holds(history, step);
-  });
+  const replayed = new Map<readonly Step[], readonly string[]>();
+  // What a step takes for granted. A cycle under the opposite order of two writes proves their order.
+  const unproved = (step: Step, i: number, steps: readonly Step[]): readonly string[] => {
+    const isLinked = steps.at(i - 1)?.to === step.from && step.from !== step.to;
+    const shown = isLinked && shows(history, step);
+    if (shown !== 'if ordered' || !('after' in step)) return shown === true ? [] : ['false'];
+    const { key, before, after, otherwise = [] } = step;
+    if (otherwise.length === 0) return [`${key} ${before} ${after}`];
+    const open = replayed.get(otherwise) ?? [...new Set(otherwise.flatMap(unproved))];
+    replayed.set(otherwise, open);
+    return open.filter((order) => order !== `${key} ${after} ${before}`);
+  };
+  return cycle.find((step, i) => unproved(step, i, cycle).length > 0);
 }
 
-function holds(history: TransactionHistory, step: Step): boolean {
-  const { appended, begin, complete, detail, end, invoke, outcome, process, version } = history;
+function shows(history: TransactionHistory, step: Step): boolean | 'if ordered' {
+  const { complete, invoke, outcome, process, versions, hasRegisters = false } = history;
   const { from, to } = step;
+  const [first, second] = [operationsIn(history, from), operationsIn(history, to)];
+  const isRead = (key: number, value?: number): boolean =>
+    versions.some((its) => its.key === key && its.values.some((each) => each === value));
+  // A crashed transaction happened when somebody saw one of its writes.
+  const happened = (row: number, all: typeof first): boolean =>
+    outcome[row] === COMMITTED ||
+    (outcome[row] === CRASHED && all.some((its) => its.isWrite && isRead(its.key, its.value)));
+  if (!happened(from, first) || !happened(to, second)) return false;
   const isBefore = (complete[from] as number) < (invoke[to] as number);
   if (step.type === 'real-time') return isBefore;
   if (step.type === 'session') return isBefore && process[from] === process[to];
-  const { key: list } = step;
-  const rowsOf = (its: number): readonly number[] =>
-    Array.from({ length: (end[its] ?? 0) - (begin[its] ?? 0) }, (_, i) => (begin[its] ?? 0) + i);
-  const valueOf = (row: number): number | undefined => appended[detail[row] ?? 0];
-  const isRead = (key: number | undefined, value: number | undefined): boolean =>
-    history.versions.some((its) => its.key === key && its.values.some((each) => each === value));
-  // What crashed happened when somebody saw it.
-  const happened = (its: number): boolean =>
-    outcome[its] === COMMITTED ||
-    rowsOf(its).some((row) => version[row] === APPEND && isRead(history.key[row], valueOf(row)));
-  const onKey = (its: number): readonly number[] =>
-    rowsOf(its).filter((row) => history.key[row] === list);
-  const appends = (its: number, value: number): boolean =>
-    onKey(its).some((row) => version[row] === APPEND && valueOf(row) === value);
-  const readsWith = (its: number, value: number, isSeen: boolean): boolean =>
-    onKey(its).some((row) => {
-      const values = history.versions[version[row] ?? APPEND]?.values.slice(0, detail[row]);
-      return values?.includes(value) === isSeen;
-    });
-  if (!happened(from) || !happened(to)) return false;
-  if (step.type === 'write-read') {
-    return appends(from, step.before) && readsWith(to, step.before, true);
+  const { key, before } = step;
+  const writes = (all: typeof first, value?: number): boolean =>
+    all.some((its) => its.isWrite && its.key === key && its.value === value);
+  const reads = (all: typeof first): readonly (readonly (number | undefined)[])[] =>
+    all.flatMap((its) => (its.key === key && its.seen ? [its.seen] : []));
+  const isSeen = reads(second).some((seen) => seen.includes(before));
+  if (step.type !== 'read-write' && !writes(first, before)) return false;
+  if (step.type === 'write-read') return isSeen;
+  const { after, type } = step;
+  if (!writes(second, after)) return false;
+  if (hasRegisters) {
+    if (type === 'read-write' && !reads(first).some(([value]) => value === before)) return false;
+    // Nil is the first version, and a transaction writes after the versions that it has read.
+    return !writes(second, before) && (before === undefined || isSeen || 'if ordered');
   }
-  if (!appends(to, step.after)) return false;
-  if (step.type === 'read-write') return readsWith(from, step.after, false);
-  const { after } = step;
-  // What nobody read was appended after all that was read.
-  const isLast = !isRead(list, after);
-  const isOrdered = history.versions.some(({ key, values }) => {
-    const at = key === list ? values.indexOf(step.before) : -1;
-    return at >= 0 && (isLast || values.indexOf(after) > at);
+  if (type === 'read-write') return reads(first).some((seen) => !seen.includes(after));
+  // Lists only grow: a read shows the first append, and the second does not stand before it.
+  return versions.some(({ key: its, values }) => {
+    const at = its === key ? values.findIndex((value) => value === before) : -1;
+    return at >= 0 && values.lastIndexOf(after, at) < 0;
   });
-  return appends(from, step.before) && isOrdered;
 }

@@ -30,6 +30,11 @@ export class VersionStore {
       return number;
     }
     known.push(this.all.length);
+    return this.add(key, elements, begin, length);
+  }
+
+  /** Like `place`, but shares nothing: for the value of a register. */
+  add(key: number, elements: readonly number[], begin: number, length: number): number {
     this.all.push({ key, values: elements.slice(begin, begin + length) });
     return this.all.length - 1;
   }

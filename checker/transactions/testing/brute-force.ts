@@ -1,14 +1,17 @@
 import type { Level } from '../levels.ts';
-import type { SmallTransaction } from './small-history.ts';
+import type { Objects, SmallTransaction } from './small-history.ts';
 
 type Lists = ReadonlyMap<string, readonly number[]>;
 
 /** Tries all orders and all schedules of a small history, and finds which levels one of them keeps. */
-export function levelsByBruteForce(all: readonly SmallTransaction[]): ReadonlySet<Level> {
+export function levelsByBruteForce(
+  all: readonly SmallTransaction[],
+  objects: Objects,
+): ReadonlySet<Level> {
   const read = new Set<string>();
   for (const { steps, outcome } of all) {
     for (const [f, key, values] of outcome === 'ok' ? steps : []) {
-      if (f === 'r') for (const value of values) read.add(`${key} ${value}`);
+      if (f === 'r') for (const value of shown(values, objects)) read.add(`${key} ${value}`);
     }
   }
   const isSeen = ({ steps }: SmallTransaction): boolean =>
@@ -16,20 +19,16 @@ export function levelsByBruteForce(all: readonly SmallTransaction[]): ReadonlySe
   const happened = all.filter(
     (its) => its.outcome === 'ok' || (its.outcome === 'info' && isSeen(its)),
   );
-  const aborted = new Set(
-    all
-      .filter(({ outcome }) => outcome === 'fail')
-      .flatMap(({ steps }) =>
-        steps.flatMap(([f, key, value]) => (f === 'append' ? [`${key} ${value}`] : [])),
-      ),
-  );
+  const aborted = writtenBy(all.filter(({ outcome }) => outcome === 'fail'));
   const found = new Set<Level>();
   for (const order of permutations(happened)) {
     const isOrdered = (isBefore: typeof sameProcess): boolean =>
       order.every((later, i) => !order.slice(i + 1).some((its) => isBefore(its, later)));
-    if (isUncommitted(order, aborted)) found.add('read-uncommitted');
-    if (isCommitted(order)) found.add('read-committed');
-    if (!isSerial(order)) continue;
+    const isOfLists = objects === 'lists';
+    if (isOfLists ? isUncommitted(order, aborted) : read.isSubsetOf(writtenBy(all)))
+      found.add('read-uncommitted');
+    if (isOfLists ? isCommitted(order) : readsCommittedValues(order)) found.add('read-committed');
+    if (!isSerial(order, objects)) continue;
     found.add('serializable').add('repeatable-read');
     if (isOrdered(sameProcess)) found.add('strong-session-serializable');
     if (isOrdered(endedBefore)) found.add('strict-serializable');
@@ -39,8 +38,31 @@ export function levelsByBruteForce(all: readonly SmallTransaction[]): ReadonlySe
     ['strong-session-snapshot-isolation', sameProcess],
     ['strong-snapshot-isolation', endedBefore],
   ] as const;
-  for (const [level, isBefore] of snapshots) if (hasSchedule(happened, isBefore)) found.add(level);
+  for (const [level, isBefore] of snapshots)
+    if (hasSchedule(happened, isBefore, objects)) found.add(level);
   return found;
+}
+
+/** A register shows only the last of the values that were written to it. */
+function shown(values: readonly number[], objects: Objects): readonly number[] {
+  return objects === 'lists' ? values : values.slice(-1);
+}
+
+function writtenBy(some: readonly SmallTransaction[]): ReadonlySet<string> {
+  const steps = some.flatMap((its) => its.steps);
+  return new Set(steps.flatMap(([f, key, value]) => (f === 'append' ? [`${key} ${value}`] : [])));
+}
+
+/** Each read of a register sees nil, a write of its own, or the last one of an earlier transaction. */
+function readsCommittedValues(order: readonly SmallTransaction[]): boolean {
+  const writes = appendsIn(order);
+  return order.every((reader, at) =>
+    reader.steps.every(([f, key, seen]) => {
+      if (f === 'append' || reader.outcome !== 'ok' || seen.length === 0) return true;
+      const write = writes.get(key)?.find(({ value }) => value === seen.at(-1));
+      return write?.by === reader || (write?.isLast === true && order.indexOf(write.by) < at);
+    }),
+  );
 }
 
 function endedBefore(a: SmallTransaction, b: SmallTransaction): boolean {
@@ -59,19 +81,24 @@ function* permutations<T>(all: readonly T[]): Generator<readonly T[]> {
 }
 
 /** Runs a transaction on lists. @returns the lists after it; undefined when a read saw something else */
-function run({ steps, outcome }: SmallTransaction, before: Lists): Lists | undefined {
+function run(
+  { steps, outcome }: SmallTransaction,
+  before: Lists,
+  objects: Objects,
+): Lists | undefined {
   const lists = new Map(before);
   for (const [f, key, value] of steps) {
     const list = lists.get(key) ?? [];
     if (f === 'append') lists.set(key, [...list, value]);
-    else if (outcome === 'ok' && value.join() !== list.join()) return undefined;
+    else if (outcome === 'ok' && shown(value, objects).join() !== shown(list, objects).join())
+      return undefined;
   }
   return lists;
 }
 
-function isSerial(order: readonly SmallTransaction[]): boolean {
+function isSerial(order: readonly SmallTransaction[], objects: Objects): boolean {
   let lists: Lists | undefined = new Map();
-  for (const each of order) lists = lists === undefined ? undefined : run(each, lists);
+  for (const each of order) lists = lists === undefined ? undefined : run(each, lists, objects);
   return lists !== undefined;
 }
 
@@ -127,6 +154,7 @@ function isCommitted(order: readonly SmallTransaction[]): boolean {
 function hasSchedule(
   all: readonly SmallTransaction[],
   isBefore: (a: SmallTransaction, b: SmallTransaction) => boolean,
+  objects: Objects,
 ): boolean {
   const writes = ({ steps }: SmallTransaction): readonly string[] =>
     steps.flatMap(([f, key]) => (f === 'append' ? [key] : []));
@@ -152,7 +180,7 @@ function hasSchedule(
       const isEarly = [...waiting, ...open.map((other) => other.its)].some((other) =>
         isBefore(other, its),
       );
-      if (isEarly || run(its, lists) === undefined) continue;
+      if (isEarly || run(its, lists, objects) === undefined) continue;
       if (go(lists, waiting.toSpliced(i, 1), [...open, { its, changed: new Set() }])) return true;
     }
     return false;

@@ -19,8 +19,16 @@ interface Running {
   left: number;
 }
 
-const PROCESSES = 6;
-const KEYS = ['x', 'y', 'z'];
+interface Load {
+  readonly seed: number;
+  readonly transactions: number;
+  readonly processes?: number;
+  readonly keys?: number;
+  /** Reads return only so many last elements. 1 is enough for registers, and keeps long runs cheap. */
+  readonly tail?: number;
+  /** Answers take time, so transactions do not complete in the order of their commits. */
+  readonly hasDelays?: boolean;
+}
 
 /**
  * Transactions on a database that keeps a level, and not much more. Whoever appends to a key locks
@@ -28,10 +36,12 @@ const KEYS = ['x', 'y', 'z'];
  */
 export function simulateDatabase(
   level: Level,
-  { seed, transactions }: { readonly seed: number; readonly transactions: number },
+  { seed, transactions, processes = 6, keys = 3, tail = Infinity, hasDelays = false }: Load,
 ): readonly SmallTransaction[] {
   const below = drawing(seed);
-  const lists = new Map<string, Element[]>(KEYS.map((key) => [key, []]));
+  const lists = new Map<string, Element[]>(
+    Array.from({ length: keys }, (_, key) => [`k${key}`, []]),
+  );
   const running = new Map<number, Running>();
   const done: SmallTransaction[] = [];
   /** The last moment that each session has seen. */
@@ -55,12 +65,12 @@ export function simulateDatabase(
     isUncommitted || by === its || (commit < Infinity && (!hasSnapshots || commit <= its.snapshot));
   /** @returns false when the transaction must be aborted */
   const step = (its: Running): boolean => {
-    const key = KEYS[below(KEYS.length)] ?? 'x';
+    const key = `k${below(keys)}`;
     const list = lists.get(key) ?? [];
     its.left--;
     if (below(2) === 0) {
       const visible = list.filter((element) => isVisible(element, its));
-      its.steps.push(['r', key, visible.map(({ value }) => value)]);
+      its.steps.push(['r', key, visible.slice(-tail).map(({ value }) => value)]);
       return true;
     }
     const isLocked = list.some(({ by, commit }) => by !== its && commit === Infinity);
@@ -78,7 +88,8 @@ export function simulateDatabase(
       f === 'r' ? (lists.get(key) ?? []).every((element) => isVisible(element, its)) : true,
     );
   const end = (its: Running, now: number, isCommitted: boolean): void => {
-    for (const [key, list] of lists) {
+    for (const [, key] of its.steps) {
+      const list = lists.get(key) ?? [];
       for (const element of list) if (element.by === its && isCommitted) element.commit = now;
       if (!isCommitted)
         lists.set(
@@ -93,13 +104,17 @@ export function simulateDatabase(
     const outcome = isCrashed ? 'info' : isCommitted ? 'ok' : 'fail';
     // After a crash the client is another process.
     const { process, steps, invoke } = its;
-    const name = process + PROCESSES * (names.get(process) ?? 0);
+    const name = process + processes * (names.get(process) ?? 0);
     if (isCrashed) names.set(process, ++crashes);
-    done.push({ process: name, steps, outcome, invoke, complete: now });
+    const complete = hasDelays ? now + below(10 * processes) + 0.5 : now;
+    answered.set(process, complete);
+    done.push({ process: name, steps, outcome, invoke, complete });
   };
+  const answered = new Map<number, number>();
   const names = new Map<number, number>();
   for (let now = 1; done.length < transactions; now++) {
-    const process = below(PROCESSES);
+    const process = below(processes);
+    if (now < (answered.get(process) ?? 0)) continue;
     const its = running.get(process);
     if (its === undefined) running.set(process, begin(process, now));
     else if (its.left > 0 && step(its)) continue;
@@ -109,7 +124,7 @@ export function simulateDatabase(
     }
   }
   for (const { process, steps, invoke } of running.values()) {
-    const name = process + PROCESSES * (names.get(process) ?? 0);
+    const name = process + processes * (names.get(process) ?? 0);
     done.push({ process: name, steps, outcome: 'info', invoke, complete: Infinity });
   }
   return done;

@@ -84,3 +84,65 @@ function shuffled(
   }
   return list;
 }
+
+/**
+ * Five or six transactions on three keys, none of which reads a key that it writes.
+ * Reads see what earlier ones wrote, but not always the newest. On registers, little about the
+ * order of these writes is certain, so the search decides.
+ */
+export function drawBlindWrites(seed: number): readonly SmallTransaction[] {
+  const below = drawing(seed);
+  const lists = ['x', 'y', 'z'].map((key) => ({ key, values: [] as number[] }));
+  return Array.from({ length: 5 + below(2) }, (_, i) => {
+    const steps = lists.flatMap(({ key, values }): SmallStep[] => {
+      if (below(4) === 0) return [];
+      if (values.length === 0 || below(2) === 0)
+        return [['append', key, values.push(values.length + 1)]];
+      return [['r', key, values.slice(0, 1 + below(values.length))]];
+    });
+    return {
+      process: i % 4,
+      steps,
+      outcome: 'ok',
+      invoke: 2 * i,
+      complete: 2 * (i + below(4)) + 1 + i / 10,
+    };
+  });
+}
+
+/**
+ * A strictly serializable history of registers in which no transaction conflicts, as in etcd: each
+ * takes effect at one moment between its invocation and its completion. Some crash.
+ */
+export function drawAtomicRun(
+  seed: number,
+  {
+    transactions,
+    processes,
+    keys,
+  }: Readonly<Record<'transactions' | 'processes' | 'keys', number>>,
+): readonly SmallTransaction[] {
+  const below = drawing(seed);
+  const registers = new Map<string, readonly number[]>();
+  const clients = Array.from({ length: processes }, (_, process) => ({ process, free: 0 }));
+  const done: SmallTransaction[] = [];
+  let values = 0;
+  for (let now = 1; done.length < transactions; now++) {
+    const client = clients[below(processes)];
+    if (client === undefined || client.free > now) continue;
+    const outcome = below(30) === 0 ? 'info' : 'ok';
+    const isApplied = outcome === 'ok' || below(2) === 0;
+    const steps = Array.from({ length: 1 + below(4) }, (): SmallStep => {
+      const key = `k${below(keys)}`;
+      if (below(2) === 0) return ['r', key, registers.get(key) ?? []];
+      values++;
+      if (isApplied) registers.set(key, [values]);
+      return ['append', key, values];
+    });
+    const complete = now + below(processes) + 0.25;
+    done.push({ process: client.process, steps, outcome, invoke: client.free, complete });
+    client.free = complete + 0.25;
+    if (outcome === 'info') client.process += processes;
+  }
+  return done;
+}

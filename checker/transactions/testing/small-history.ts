@@ -17,9 +17,21 @@ export interface SmallTransaction {
   readonly complete: number;
 }
 
-/** The events as JSON lines. */
-export function linesOf(transactions: readonly SmallTransaction[]): string {
-  const events = transactions.flatMap(({ process, steps, outcome, invoke, complete }) => {
+export const OBJECTS = ['lists', 'registers'] as const;
+export type Objects = (typeof OBJECTS)[number];
+
+/** The events as JSON lines. On registers, an append is a write and a read gets the last element. */
+export function linesOf(
+  transactions: readonly SmallTransaction[],
+  objects: Objects = 'lists',
+): string {
+  const events = transactions.flatMap(({ process, steps: ofLists, outcome, invoke, complete }) => {
+    const steps =
+      objects === 'lists'
+        ? ofLists
+        : ofLists.map(([f, key, value]) =>
+            f === 'r' ? [f, key, value.at(-1) ?? null] : ['w', key, value],
+          );
     const asked = steps.map((step) => (step[0] === 'r' ? ['r', step[1], null] : step));
     const value = outcome === 'ok' ? steps : asked;
     return [
@@ -52,7 +64,8 @@ export function checkText(text: string | Uint8Array): Checked {
 
 /**
  * Reads transactions one after the other, each by a process of its own: `ax1 rx1,2` appends 1 to x
- * and reads x as `[1 2]`. `!` before one means that it was aborted, `?` that nobody knows. With
+ * and reads x as `[1 2]`. `!` before one means that it was aborted, `?` that nobody knows,
+ * `2:` that process 2 ran it. `wx1` is the same as `ax1`, for histories of registers. With
  * `isConcurrent` all of them run at the same time.
  */
 export function shortly(
@@ -60,15 +73,15 @@ export function shortly(
   { isConcurrent = false }: { readonly isConcurrent?: boolean } = {},
 ): readonly SmallTransaction[] {
   return texts.map((text, i) => ({
-    process: i,
+    process: Number(/^(\d+):/.exec(text)?.[1] ?? 100 + i),
     outcome: text.startsWith('!') ? 'fail' : text.startsWith('?') ? 'info' : 'ok',
     steps: text
-      .replace(/^[!?]/, '')
+      .replace(/^(?:[!?]|\d+:)/, '')
       .split(' ')
       .map((step): SmallStep => {
         const key = defined(step[1], 'a key');
         const values = step.slice(2) === '' ? [] : step.slice(2).split(',').map(Number);
-        return step.startsWith('a') ? ['append', key, values[0] ?? 0] : ['r', key, values];
+        return !step.startsWith('r') ? ['append', key, values[0] ?? 0] : ['r', key, values];
       }),
     invoke: isConcurrent ? i : 2 * i,
     complete: isConcurrent ? texts.length + i : 2 * i + 1,

@@ -1,6 +1,7 @@
-import { Anomalies } from './anomaly.ts';
-import { ABORTED, APPEND, COMMITTED, CRASHED, type TransactionHistory } from './history.ts';
-import type { TransactionError } from './reader.ts';
+import { Anomalies } from '../anomaly.ts';
+import { describeList } from '../describe.ts';
+import { ABORTED, APPEND, COMMITTED, CRASHED, type TransactionHistory } from '../history.ts';
+import type { TransactionError } from '../reader.ts';
 
 /** In which order appends took effect, as far as reads show it. */
 export interface Orders {
@@ -166,7 +167,9 @@ class Ordering {
     const { outcome, versions } = this.#history;
     const values = versions[version]?.values ?? [];
     const rows: number[] = [];
-    for (const [at, value] of values.entries()) {
+    let dirty: number | undefined;
+    for (let at = 0; at < values.length; at++) {
+      const value = values[at] as number;
       const row = rowOf.get(value);
       if (row === undefined) {
         this.#tellRead(version, value, 'unwritten-element', 'which nobody had appended');
@@ -175,6 +178,11 @@ class Ordering {
       const owner = this.#owner[row] as number;
       if (outcome[owner] !== ABORTED) rows.push(row);
       else if (!this.#aborted.has(version)) this.#aborted.set(version, { at, row });
+      if (outcome[owner] === ABORTED) dirty = row;
+      else if (outcome[owner] === COMMITTED && dirty !== undefined) {
+        this.#tellDirty(version, dirty, row);
+        dirty = undefined;
+      }
       if (outcome[owner] === CRASHED) this.#happened[owner] = 1;
       if (this.#seenIn[row] === version) {
         this.#tellRead(version, value, 'duplicate-elements', 'twice, though it was appended once');
@@ -241,17 +249,37 @@ class Ordering {
     });
   }
 
+  #tellDirty(version: number, aborted: number, committed: number): void {
+    this.#anomalies.add('dirty-update', () => {
+      const { key, nameOfKey, nameOfValue } = this.#history;
+      const [lower, upper] = [aborted, committed].map((row) => nameOfValue(this.#valueOf(row)));
+      const owners = [committed, aborted, this.#readerOf(version)].map(
+        (row) => this.#owner[row] as number,
+      );
+      return {
+        refutes: ['read-committed'],
+        transactions: [...new Set(owners)],
+        sentences: [
+          `T1 appended ${upper} to ${nameOfKey(key[aborted] as number)} after ${lower} and committed; ` +
+            `T2 had appended ${lower} and was aborted`,
+        ],
+      };
+    });
+  }
+
   #tellIncompatible(key: number, pair: readonly [number, number]): void {
     this.#anomalies.add('incompatible-order', () => {
       const { nameOfKey, nameOfValue, versions } = this.#history;
-      const [one = '', other = ''] = pair.map(
-        (version) => `[${(versions[version]?.values ?? []).map(nameOfValue).join(' ')}]`,
-      );
+      const [a = [], b = []] = pair.map((version) => versions[version]?.values ?? []);
+      const [one, other] = [a, b].map((values) => describeList(this.#history, values));
+      const at = a.findIndex((value, i) => value !== b[i]);
+      const [mine, yours] = [a, b].map((values) => nameOfValue(values[at] as number));
       return {
         refutes: ['read-uncommitted'],
         transactions: pair.map((version) => this.#owner[this.#readerOf(version)] as number),
         sentences: [
-          `T1 read ${nameOfKey(key)} as ${one} and T2 as ${other}: neither is a beginning of the other`,
+          `T1 read ${nameOfKey(key)} as ${one} and T2 as ${other}: neither is a beginning of the other ` +
+            `(element ${at + 1} is ${mine} and ${yours})`,
         ],
       };
     });

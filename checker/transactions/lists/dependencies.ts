@@ -1,6 +1,6 @@
-import type { Anomalies } from './anomaly.ts';
-import { type Edges, READ_WRITE, WRITE_READ, WRITE_WRITE } from './edges.ts';
-import { APPEND, type TransactionHistory } from './history.ts';
+import type { Anomalies } from '../anomaly.ts';
+import { type Edges, READ_WRITE, WRITE_READ, WRITE_WRITE } from '../edges.ts';
+import { APPEND, type TransactionHistory } from '../history.ts';
 import type { Orders } from './orders.ts';
 
 /**
@@ -68,16 +68,18 @@ class Dependencies {
       }
       const before = this.#lastAppend[its] as number;
       const at = position[row] as number;
+      const most = this.#seenMost[its] as number;
       if (version[row] === APPEND) {
         if (before < 0) this.#update(transaction, its);
-        if (at >= 0 && at < (this.#seenMost[its] as number)) this.#tellInternal(row, 'later');
+        if (at >= 0 && at < most) this.#tellInternal(row, 'later');
         if (before >= 0) this.#succeeds(before, row);
         this.#lastAppend[its] = row;
       } else if (at >= 0) {
         // The last that it sees is its own last append.
         const own = before < 0 ? at - 1 : (position[before] as number);
         if (own !== at - 1 || (before >= 0 && own < 0)) this.#tellInternal(row, 'missed');
-        if (at > (this.#seenMost[its] as number)) this.#seenMost[its] = at;
+        else if (before < 0 && most >= 0 && at !== most) this.#tellInternal(row, 'changed');
+        if (at > most) this.#seenMost[its] = at;
       }
     }
   }
@@ -174,35 +176,7 @@ class Dependencies {
           if (writer !== last) this.#edges.add(last, writer, WRITE_WRITE);
         }
       }
-      this.#overwrite(this.#lastReaders.get(key) ?? [], writers);
-    }
-  }
-
-  /** Adds an anti-dependency from each reader to each writer but itself, by few edges. */
-  #overwrite(readers: readonly number[], writers: readonly number[]): void {
-    if (readers.length === 0) return;
-    const edges = this.#edges;
-    const chain = (its: readonly number[]): readonly number[] => {
-      const junctions: number[] = [];
-      for (const writer of its) {
-        const junction = edges.junction();
-        edges.add(junction, writer, READ_WRITE);
-        const before = junctions.at(-1);
-        if (before !== undefined) edges.add(junction, before, READ_WRITE);
-        junctions.push(junction);
-      }
-      return junctions;
-    };
-    // From its junction on, each of them leads to all writers up to this one, or from this one on.
-    const upTo = chain(writers);
-    const from = chain(writers.toReversed()).toReversed();
-    const places = new Map(writers.map((writer, i) => [writer, i]));
-    for (const reader of readers) {
-      const place = places.get(reader);
-      const reached = place === undefined ? [upTo.at(-1)] : [upTo[place - 1], from[place + 1]];
-      for (const junction of reached) {
-        if (junction !== undefined) edges.add(reader, junction, READ_WRITE);
-      }
+      this.#edges.addMissed(this.#lastReaders.get(key) ?? [], writers);
     }
   }
 
@@ -231,7 +205,7 @@ class Dependencies {
     }));
   }
 
-  #tellInternal(row: number, how: 'later' | 'missed'): void {
+  #tellInternal(row: number, how: 'later' | 'missed' | 'changed'): void {
     const { key, nameOfKey } = this.#history;
     const name = nameOfKey(key[row] as number);
     this.#anomalies.add('internal', () => ({
@@ -240,7 +214,9 @@ class Dependencies {
       sentences: [
         how === 'later'
           ? `T1 read ${this.#told(row, 'in')} before it appended that`
-          : `T1 appended to ${name}, and its next read of ${name} does not end with that`,
+          : how === 'changed'
+            ? `T1 read ${name} twice and got different lists`
+            : `T1 appended to ${name}, and its next read of ${name} does not end with that`,
       ],
     }));
   }

@@ -1,0 +1,168 @@
+import type { Link } from './cycles.ts';
+import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ, WRITE_WRITE } from './edges.ts';
+import type { Graph } from './graph.ts';
+import type { CycleClass } from './names.ts';
+
+/** A set of cycles, as an automaton that reads the kinds of their edges. It begins in state 0. */
+export interface Pattern {
+  readonly name: CycleClass;
+  readonly knownAs?: string;
+  /** For each state: kinds of edges, and the state that they lead to. */
+  readonly moves: readonly (readonly (readonly [kinds: number, next: number])[])[];
+  /** The state in which the cycle may close. */
+  readonly end: number;
+}
+
+const OVERWRITE = WRITE_WRITE | SESSION | REAL_TIME;
+const FLOW = OVERWRITE | WRITE_READ;
+
+/** These kinds of edges one after the other, and then any number of `more`. */
+function sequence(kinds: readonly number[], more: number = 0): Pick<Pattern, 'moves' | 'end'> {
+  const end = kinds.length;
+  return { moves: [...kinds.map((its, i) => [[its, i + 1] as const]), [[more, end]]], end };
+}
+
+export const PATTERNS: readonly Pattern[] = [
+  { name: 'G0', ...sequence([WRITE_WRITE], OVERWRITE) },
+  { name: 'G1c', ...sequence([WRITE_READ], FLOW) },
+  { name: 'G-single', knownAs: 'read skew', ...sequence([READ_WRITE, WRITE_READ]) },
+  { name: 'G-single', ...sequence([READ_WRITE], FLOW) },
+  {
+    name: 'G-nonadjacent',
+    knownAs: 'long fork',
+    ...sequence([READ_WRITE, WRITE_READ, READ_WRITE, WRITE_READ]),
+  },
+  {
+    name: 'G-nonadjacent',
+    moves: [
+      [[READ_WRITE, 1]],
+      [[FLOW, 2]],
+      [
+        [FLOW, 2],
+        [READ_WRITE, 3],
+      ],
+      [[FLOW, 4]],
+      [
+        [FLOW, 4],
+        [READ_WRITE, 3],
+      ],
+    ],
+    end: 4,
+  },
+  { name: 'G2-item', knownAs: 'write skew', ...sequence([READ_WRITE, READ_WRITE]) },
+  { name: 'G2-item', ...sequence([READ_WRITE, READ_WRITE], FLOW | READ_WRITE) },
+];
+
+/** The first round looks only at so many paths from each transaction, since most cycles are short. */
+const NEARBY = 100;
+/** How many edges the first and the second round look at. */
+const [NEARBY_EDGES_MAX, FAR_EDGES_MAX] = [5_000_000, 200_000];
+
+interface Path {
+  readonly node: number;
+  readonly state: number;
+  /** Of its last edge. */
+  readonly kind: number;
+  readonly before: Path | undefined;
+}
+
+/**
+ * Looks for a cycle of a pattern that passes no transaction twice. That is NP-hard in general, so
+ * this search may miss one. It only supplies examples: no verdict depends on it.
+ */
+export class PatternSearch {
+  readonly #graph: Graph;
+  readonly #component: Int32Array;
+  readonly #transactions: number;
+  #looked = 0;
+
+  /** @param transactions - nodes below are transactions */
+  constructor(graph: Graph, component: Int32Array, transactions: number) {
+    this.#graph = graph;
+    this.#component = component;
+    this.#transactions = transactions;
+  }
+
+  find(
+    pattern: Pattern,
+    isWanted: (cycle: readonly Link[]) => boolean,
+  ): readonly Link[] | undefined {
+    const rounds = [
+      [NEARBY, NEARBY_EDGES_MAX],
+      [Infinity, FAR_EDGES_MAX],
+    ] as const;
+    for (const [pathsMax, edgesMax] of rounds) {
+      const seenFrom = new Int32Array(this.#graph.size * pattern.moves.length).fill(-1);
+      const round = { pattern, isWanted, pathsMax, edgesMax, seenFrom };
+      this.#looked = 0;
+      for (let start = 0; start < this.#transactions && this.#looked < edgesMax; start++) {
+        const cycle = this.#from(start, round);
+        if (cycle !== undefined) return cycle;
+      }
+    }
+    return undefined;
+  }
+
+  #from(start: number, round: Round): readonly Link[] | undefined {
+    const { pattern, isWanted, pathsMax, edgesMax, seenFrom } = round;
+    const { begin, to, kind: kinds } = this.#graph;
+    const paths: Path[] = [{ node: start, state: 0, kind: 0, before: undefined }];
+    for (let i = 0; i < paths.length && i < pathsMax && this.#looked < edgesMax; i++) {
+      const before = paths[i] as Path;
+      const last = begin[before.node + 1] as number;
+      for (let edge = begin[before.node] as number; edge < last; edge++) {
+        const node = to[edge] as number;
+        if (this.#component[node] !== this.#component[start]) continue;
+        this.#looked++;
+        const kind = kinds[edge] as number;
+        // An edge that leaves a junction continues the edge that entered it.
+        const state =
+          before.node < this.#transactions ? move(pattern, before.state, kind) : before.state;
+        if (node === start && state === pattern.end) {
+          const cycle = this.#links({ node, state, kind, before });
+          if (isWanted(cycle)) return cycle;
+        }
+        const at = node * pattern.moves.length + state;
+        if (state < 0 || seenFrom[at] === start || this.#passes(before, node)) continue;
+        seenFrom[at] = start;
+        paths.push({ node, state, kind, before });
+      }
+    }
+    return undefined;
+  }
+
+  #passes(path: Path, node: number): boolean {
+    if (node >= this.#transactions) return false;
+    for (let its: Path | undefined = path; its !== undefined; its = its.before) {
+      this.#looked++;
+      if (its.node === node) return true;
+    }
+    return false;
+  }
+
+  #links(path: Path): readonly Link[] {
+    const links: Link[] = [];
+    let to = path.node;
+    for (let its = path; its.before !== undefined; its = its.before) {
+      const from = its.before.node;
+      if (from >= this.#transactions) continue;
+      links.push({ from, to, kind: its.kind });
+      to = from;
+    }
+    return links.toReversed();
+  }
+}
+
+interface Round {
+  readonly pattern: Pattern;
+  readonly isWanted: (cycle: readonly Link[]) => boolean;
+  readonly pathsMax: number;
+  readonly edgesMax: number;
+  /** For each node and state: the last start from which it was reached. */
+  readonly seenFrom: Int32Array;
+}
+
+/** @returns -1 when the pattern allows no such edge in this state */
+function move({ moves }: Pattern, state: number, kind: number): number {
+  return moves[state]?.find((its) => (its[0] & kind) !== 0)?.[1] ?? -1;
+}
