@@ -71,6 +71,8 @@ export interface Generator extends Source {
 /** What an ok operation did to its key: left this value there, or found it, perhaps among others. */
 export interface Effect {
   readonly type: 'wrote' | 'read';
+  /** The key, where the operation is a transaction that has none of its own. */
+  readonly key?: string;
   readonly value: Json;
 }
 
@@ -88,6 +90,11 @@ export interface Workload {
    * much less. By default it is `model` all the same: then an old read is a violation that the setting allows.
    */
   readonly laggingModel?: string;
+  /**
+   * Its transactions are judged at an isolation level: by their dependencies, or by the balances of
+   * a bank. Absent: it is judged by linearizability.
+   */
+  readonly isolationBy?: 'dependencies' | 'balances';
   /** Every `f` that the generator may draw: gates ask a minimum of ok operations of each. */
   readonly functions: readonly string[];
   /** Those of them that may change the object: their unavailability is measured apart. */
