@@ -131,6 +131,7 @@ export { processNameOf, type FurtherProcesses } from './process-names.ts';
 export type { Anomaly, Step as CycleStep } from './transactions/anomaly.ts';
 export { checkTransactions, type TransactionVerdict } from './transactions/check.ts';
 export type { TransactionHistory } from './transactions/history.ts';
+export { includes as includesIsolation } from './transactions/levels.ts';
 export { LEVELS as ISOLATION_LEVELS, type Level as IsolationLevel } from './transactions/levels.ts';
 export { TransactionReader, type TransactionError } from './transactions/reader.ts';
 export { hasListTransactions } from './transactions/recognize.ts';

@@ -44,6 +44,7 @@ export const bank: Workload = {
   about: 'money moved between the accounts of banks by transactions, and all accounts read at once',
   finds: 'a total that changes, balances below zero: transfers done or seen in part, lost or twice',
   model: 'txn-kv',
+  isolationBy: 'balances',
   functions: ['txn'],
   mutations: ['txn'],
   settings: [READ_SHARE, KEYS, ACCOUNTS, BALANCE, GROUP_OPS],

@@ -59,6 +59,15 @@ export function misfit(
       fix: 'choose a workload without sessions',
     });
   }
+  // `txn` also names the conditional transactions of other workloads, which have another form.
+  if (models === undefined && workload.isolationBy === 'dependencies') {
+    return usageError({
+      code: 'GONG-E147',
+      what: `${target.name} cannot do --workload ${workload.name}`,
+      why: `its promise does not name the model ${workload.model}`,
+      fix: `if its clients do such transactions, let promises return models: ['${workload.model}']`,
+    });
+  }
   if (models === undefined || models.includes(workload.model)) return undefined;
   return usageError({
     code: 'GONG-E147',

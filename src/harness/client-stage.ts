@@ -23,6 +23,7 @@ import { ProgressMeter } from './progress.ts';
 import type { FinishedOperation, HistoryRecorder } from './recorder.ts';
 import type { RunLimits, RunOptions } from './run-options.ts';
 import { shapeOf } from './faults/selection.ts';
+import { TransactionContention } from './transaction-contention.ts';
 
 const PROGRESS_INTERVAL_NS = 2_000_000_000;
 /** How long clients stay with their node after it was removed from the cluster. */
@@ -53,6 +54,8 @@ export class ClientStage {
   readonly #statistics: RunStatistics;
   readonly #victimOperations = new VictimOperationCounter();
   readonly #contention: Contention;
+  /** Undefined unless an isolation level judges the run. */
+  readonly #transactions: TransactionContention | undefined;
   /** Measures how stale reads are. Undefined unless the workload writes version numbers. */
   readonly #staleness: StalenessWatch | undefined;
   readonly #nemesis: NemesisRunner;
@@ -67,7 +70,7 @@ export class ClientStage {
 
   constructor(parts: ClientStageParts) {
     this.#parts = parts;
-    const { clock, durationNs, workload, load } = parts.options;
+    const { clock, durationNs, workload, load, isolation } = parts.options;
     const { ratePerSecond } = load;
     const { nodes, processes } = parts.cluster;
     // It takes some milliseconds, which are not the clients'.
@@ -82,6 +85,7 @@ export class ClientStage {
     });
     this.#statistics = new RunStatistics({ startNs: this.#beganNs, phases: this.#phases });
     this.#contention = new Contention(workload);
+    this.#transactions = isolation === undefined ? undefined : new TransactionContention(workload);
     this.#staleness = workload.countsUp === true ? new StalenessWatch() : undefined;
     this.#mutations = new Set(workload.mutations);
     this.#nemesis = this.#nemesisRunner();
@@ -155,6 +159,7 @@ export class ClientStage {
     if (completion.type !== 'ok') this.#lastErrors.set(invocation.f, completion.error);
     this.#victimOperations.record(operation);
     this.#contention.record(operation);
+    this.#transactions?.record(operation);
     this.#noteVersions(operation);
     this.#meter.record(operation);
     this.#load.record(operation);
@@ -205,8 +210,9 @@ export class ClientStage {
       hasNodeLogs: cluster.processes !== undefined,
       refusedCount: (f) => this.#contention.refused(f),
       okMin,
+      transactions: this.#transactions,
       contention:
-        load.concurrency > 1
+        load.concurrency > 1 && this.#transactions === undefined
           ? { overlaps, readsOfOthers: isUnique ? readsOfOthers : undefined }
           : undefined,
       phases: {
@@ -305,7 +311,7 @@ export class ClientStage {
       await clock.sleep(progressIntervalNs, end);
       if (end.aborted) return;
       const judged =
-        judge === undefined
+        judge?.counts === undefined
           ? undefined
           : { judgedNs: Math.max(0, judge.counts.timeNs - this.#beganNs) };
       onProgress({ ...this.#meter.take(), ...judged });

@@ -14,6 +14,7 @@ import type { DiskBudget } from './disk-budget.ts';
 import type { ReadFrom } from './interpreter/placement.ts';
 import type { RunProgress } from './progress.ts';
 import type { Threshold } from './threshold.ts';
+import type { IsolationLevel } from '../../checker/index.ts';
 
 /** The stages of a run, in their order. */
 export type HarnessStage = 'up' | 'settle' | 'run' | 'heal' | 'final-reads' | 'down';
@@ -64,9 +65,9 @@ export interface RunningJudge {
    * Reports that no operation on the key begins at this line of the history (counted from 0) or
    * later.
    */
-  keyFinished(key: string, line: number): void;
-  /** How much has been judged so far. */
-  readonly counts: LiveCounts;
+  keyFinished?(key: string, line: number): void;
+  /** How much has been judged so far. Absent where the history is judged as a whole. */
+  readonly counts?: LiveCounts;
   /**
    * The first violation found. Undefined when there is none, or when a violation is not to end the
    * run.
@@ -93,6 +94,8 @@ export interface RunOptions {
   /** Starts the cluster. On abort it stops what it has started, and rejects. */
   readonly up: (signal: AbortSignal) => Promise<Cluster>;
   readonly workload: Workload;
+  /** The level that judges the transactions of the workload, if one does. */
+  readonly isolation?: IsolationLevel | undefined;
   readonly load: Load;
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly plan: readonly PlannedFault[];

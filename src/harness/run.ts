@@ -104,7 +104,7 @@ class RunSession {
     const { workload, load, seed, judge, disk, clock } = options;
     this.#keys = new FinishedKeys(
       workload.generator(load, makeRandom(seed).fork('workload')),
-      (key) => judge?.keyFinished(key, this.#recorder.events),
+      (key) => judge?.keyFinished?.(key, this.#recorder.events),
     );
     const onEnd = (end: EarlyEnd): void => files.log.line(`ends early: ${end.type}`);
     this.#early = new EarlyEndWatch({ clock, judge, disk, onEnd });

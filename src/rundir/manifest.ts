@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import type { Json } from '../../checker/index.ts';
+import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { PlannedFault } from '../contracts/nemesis.ts';
 import { UserError } from '../lib/user-error.ts';
 import { writeJson } from './whole-file.ts';
@@ -35,6 +35,8 @@ export interface Manifest {
   readonly workload: string;
   /** Name of the checker's model. */
   readonly model: string;
+  /** The level that judges its transactions; absent where linearizability judges the run. */
+  readonly isolation?: IsolationLevel;
   /** Every option with its final value, defaults included. */
   readonly config: { readonly [key: string]: Json };
   readonly plan: readonly PlannedFault[];

@@ -1,14 +1,28 @@
 import { MODELS } from '../../checker/index.ts';
+import type { RunIsolation } from './run-isolation.ts';
+import type { JudgeVerdict } from './verdict.ts';
 
 /** What a verdict comes to, in a line of its own: `NOT LINEARIZABLE`. */
 export function verdictHeadline(verdict: {
   readonly valid: boolean | 'unknown';
   readonly completed: number;
   readonly model: string;
+  readonly transactions?: RunIsolation;
 }): string {
+  if (verdict.transactions !== undefined) return isolationHeadline(verdict, verdict.transactions);
   if (verdict.valid === false) return 'NOT LINEARIZABLE';
   if (verdict.valid === 'unknown') return 'UNKNOWN: not everything could be decided';
   if (verdict.completed === 0) return 'NOTHING PROVED: no operation completed';
   const { allows } = MODELS.get(verdict.model) ?? {};
   return allows === undefined ? 'LINEARIZABLE' : `LINEARIZABLE BUT FOR ${allows.toUpperCase()}`;
+}
+
+function isolationHeadline(
+  { valid, completed }: Pick<JudgeVerdict, 'valid' | 'completed'>,
+  { isolation, by }: RunIsolation,
+): string {
+  if (valid === false) return `ISOLATION BROKEN  ${isolation}`;
+  if (valid === 'unknown') return `UNKNOWN  ${isolation}`;
+  if (completed === 0) return 'NOTHING PROVED: no transaction committed';
+  return `ISOLATION KEPT  ${isolation}${by === 'balances' ? ', as far as balances show' : ''}`;
 }

@@ -1,5 +1,6 @@
 import type { EngineName, InstantForm, Json, UnknownReason } from '../../checker/index.ts';
 import type { NodeExit } from './cluster-log.ts';
+import type { RunIsolation } from './run-isolation.ts';
 
 /** A stretch of the history during which a fault was in force. */
 export interface FaultWindow {
@@ -138,6 +139,11 @@ export interface JudgeVerdict {
    * same. Absent from older directories, and where a history alone was judged.
    */
   readonly nodeCrashes?: readonly NodeExit[];
+  /**
+   * Present where the run is judged at an isolation level. Then `valid` says whether it kept that
+   * level, the history counts as one key, and anomalies stand here and not in `failures`.
+   */
+  readonly transactions?: RunIsolation;
   readonly schema: 1;
   /** Valid keys whose witness was replayed by the separate verifier: all of them, or none was to be. */
   readonly witnessesVerified: number;

@@ -1,3 +1,4 @@
+import type { Json } from '../../checker/index.ts';
 import type { Invocation } from '../contracts/client.ts';
 import type { Target } from '../contracts/target.ts';
 
@@ -7,10 +8,12 @@ import type { Target } from '../contracts/target.ts';
  */
 export function withKeyPrefix(target: Target, prefix: string): Target {
   const { requests } = target;
-  const prefixed = (invocation: Invocation): Invocation => ({
-    ...invocation,
-    key: `${prefix}${invocation.key ?? ''}`,
-  });
+  const prefixed = (invocation: Invocation): Invocation =>
+    hasKeysInParts(invocation)
+      ? { ...invocation, value: renamed(invocation.value, (key) => `${prefix}${key}`) }
+      : { ...invocation, key: `${prefix}${invocation.key ?? ''}` };
+  const unprefixed = (key: string): string =>
+    key.startsWith(prefix) ? key.slice(prefix.length) : key;
   return {
     ...target,
     ...(requests === undefined
@@ -23,9 +26,25 @@ export function withKeyPrefix(target: Target, prefix: string): Target {
     connect(url, options) {
       const client = target.connect(url, options);
       return {
-        invoke: (invocation, deadlineNs) => client.invoke(prefixed(invocation), deadlineNs),
+        async invoke(invocation, deadlineNs) {
+          const completion = await client.invoke(prefixed(invocation), deadlineNs);
+          if (completion.type !== 'ok' || !hasKeysInParts(invocation)) return completion;
+          return { ...completion, value: renamed(completion.value, unprefixed) };
+        },
         [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
       };
     },
   };
+}
+
+/** Such a transaction names a key in each part: `[["append","k1",5],["r","k2",null]]`. */
+function hasKeysInParts({ f, key }: Invocation): boolean {
+  return f === 'txn' && key === undefined;
+}
+
+function renamed(parts: Json, rename: (key: string) => string): Json {
+  if (!Array.isArray(parts)) return parts;
+  return parts.map((part: Json) =>
+    Array.isArray(part) ? part.with(1, rename(String(part[1]))) : part,
+  );
 }

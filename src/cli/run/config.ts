@@ -92,7 +92,7 @@ export interface RunConfig extends System {
  * @throws UserError (`usage`)
  */
 export async function readRunConfig(flags: RunFlags): Promise<RunConfig> {
-  const { workload: named } = flags;
+  const named = flags.workload ?? (flags.isolation === undefined ? undefined : 'list-append');
   if (named !== undefined) oneOf('--workload', named, workloads.keys());
   checkSuite(flags.suite);
   const set = flags.set.filter((pair) => !isOfWorkload(pair));
@@ -114,6 +114,10 @@ export async function readRunConfig(flags: RunFlags): Promise<RunConfig> {
     limits: {
       operationNs: operationTimeoutFlag(flags.operationTimeout),
       ...settling(system),
+      // These workloads read every key at the end, and a longer run has more keys.
+      ...(workload.isolationBy === 'dependencies'
+        ? { finalReadsNs: 30 * SECOND + durationNs / 2 }
+        : undefined),
     },
     basePort:
       flags.basePort === undefined

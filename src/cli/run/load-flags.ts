@@ -26,6 +26,14 @@ export interface LoadFlags {
  */
 export function loadFlags(flags: LoadFlags, workload: Workload): Load {
   const { concurrency, keyOps, values, rate } = flags;
+  if (values !== undefined && workload.isolationBy === 'dependencies') {
+    throw usageError({
+      code: 'GONG-E503',
+      what: `--values does not go with the workload ${workload.name}`,
+      why: 'only unique values tell which transaction a read saw',
+      fix: 'leave --values out',
+    });
+  }
   return {
     concurrency: integerFlag('--concurrency', concurrency, { min: 1, max: CONCURRENCY_MAX }),
     keyOps: integerFlag('--key-ops', keyOps, { min: 1, max: 1_000_000 }),

@@ -43,6 +43,7 @@ export async function manifestOf(config: RunConfig, run: RunIdentity): Promise<M
     nodes: config.nodes,
     workload: config.workload.name,
     model: config.model,
+    ...(config.isolation === undefined ? undefined : { isolation: config.isolation }),
     config: { ...recordedSettings(flags, config), ...run.settings },
     plan,
   };

@@ -8,7 +8,7 @@ import type { Cluster } from '../../contracts/cluster.ts';
 import { run } from '../../harness/run.ts';
 import type { HarnessStage, RunResult } from '../../harness/run-options.ts';
 import { systemClock } from '../../harness/system-clock.ts';
-import { BackgroundJudge } from '../../judge/index.ts';
+import { BackgroundJudge, IsolationJudge } from '../../judge/index.ts';
 import { explain, describeExit, hasCrashed, meaningOfExit, runJson } from '../../report/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
@@ -144,15 +144,10 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
   const exits: NodeExit[] = [];
   let result: RunResult | undefined;
   let verdict: Outcome['verdict'];
-  await using background = new BackgroundJudge({
-    path: parts.paths.history,
-    model: parts.config.model,
-    isWatching: parts.config.stopOnViolation,
-    note(text) {
-      notes.push(text);
-      // Without it a violation no longer stops the run: whoever waits for that should know.
-      if (parts.config.stopOnViolation) parts.view.say(`${text}\n`);
-    },
+  await using background = startJudge(parts, (text) => {
+    notes.push(text);
+    // Without it a violation no longer stops the run: whoever waits for that should know.
+    if (parts.config.stopOnViolation) parts.view.say(`${text}\n`);
   });
   try {
     result = await runOnce(parts, background, (exit) => {
@@ -186,9 +181,23 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
   return { result, verdict, exits, errors, notes };
 }
 
+type Judge = BackgroundJudge | IsolationJudge;
+
+function startJudge({ config, paths, clock }: Parts, note: (text: string) => void): Judge {
+  const { model, isolation, stopOnViolation: isWatching, budget } = config;
+  const by = config.workload.isolationBy;
+  if (isolation === undefined || by === undefined) {
+    return new BackgroundJudge({ path: paths.history, model, isWatching, note });
+  }
+  return new IsolationJudge(
+    { path: paths.history, model, isolation, by },
+    { isWatching, note, memoryBytesMax: budget.memoryBytes, now: () => clock.now() },
+  );
+}
+
 async function runOnce(
   { config, paths, signals, hooks, view, clock }: Parts,
-  judge: BackgroundJudge,
+  judge: Judge,
   onNodeExit: (exit: NodeExit) => void,
 ): Promise<RunResult> {
   const { maxDiskBytes } = config;
@@ -252,10 +261,7 @@ async function makeDataDir(): Promise<string> {
   }
 }
 
-async function judge(
-  { config, signals }: Parts,
-  background: BackgroundJudge,
-): Promise<JudgeVerdict> {
+async function judge({ config, signals }: Parts, background: Judge): Promise<JudgeVerdict> {
   const { budget } = config;
   const isInterrupted = signals.exit !== undefined;
   const { timeNs } = budget;

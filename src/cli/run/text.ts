@@ -22,6 +22,7 @@ export function describePlan(config: RunConfig): string {
     `gong run  seed ${config.seed}`,
     `  cluster   ${describeCluster(config)}`,
     `  workload  ${config.workload.name}, ${pace}, ${describeReads(config)}, ${formatDuration(config.durationNs)}`,
+    ...(config.isolation === undefined ? [] : [`  isolation judged at ${config.isolation}`]),
     ...remarksOfRun(config).map((remark) => `  note      ${remark}`),
     ...(promise === undefined ? [] : [`  promise   ${promise}`]),
     ...describeFaults(plan),

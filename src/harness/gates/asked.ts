@@ -40,6 +40,10 @@ export function gatesAsked(input: GateInput): readonly AskedGate[] {
   for (const f of functions) if (refusedCount(f) > 0) add(`applied-${f}`);
   if (contention !== undefined) add('overlap');
   if (contention?.readsOfOthers !== undefined) add('reads-of-others');
+  if (input.transactions !== undefined) {
+    add('transactions-overlap');
+    add('transactions-see-others');
+  }
   for (const record of faults) {
     const name = `fault-${record.fault + 1}`;
     // A skipped fault passes no gate. It fails one if no other fault of its kind was injected.

@@ -2,6 +2,7 @@ import type { GateFailure } from '../../rundir/cluster-log.ts';
 import type { FinalAnswers } from '../interpreter/final-reads.ts';
 import { type FaultGateInput, faultGates } from './faults.ts';
 import { phaseGates, type PhaseCounts } from './phases.ts';
+import type { TransactionMeetings } from '../transaction-contention.ts';
 
 /**
  * Fewest ok operations required of each `f`: this number or this share of all operations, whichever
@@ -31,6 +32,8 @@ export interface GateInput extends FaultGateInput {
   readonly hasNodeLogs?: boolean;
   /** How often clients met on a key. Absent in a run with one client, which cannot meet another. */
   readonly contention?: ContentionCounts | undefined;
+  /** Takes the place of `contention` in a run that an isolation level judges. */
+  readonly transactions?: TransactionMeetings | undefined;
   /** Fewest ok operations required of each `f`; by default the number grows with the run. */
   readonly okMin?: number | undefined;
   /** Ok operations in each phase of the run. Without this, phases are not checked. */
@@ -53,6 +56,7 @@ export function checkGates(input: GateInput): readonly GateFailure[] {
     ...tooFew,
     ...phaseGates({ ...input, functions: others }),
     ...contentionGates(input),
+    ...transactionGates(input),
     ...faultGates(input),
     ...finalGates(input),
   ];
@@ -105,6 +109,27 @@ function contentionGates({ contention }: GateInput): GateFailure[] {
       sentence:
         'expected at least one read of a value that another client wrote, saw none: nothing passed ' +
         'from one client to another; let the run last longer (--duration), or use more --key-ops',
+    });
+  }
+  return failures;
+}
+
+function transactionGates({ transactions }: GateInput): GateFailure[] {
+  const failures: GateFailure[] = [];
+  if (transactions?.hasOverlap === false) {
+    failures.push({
+      gate: 'transactions-overlap',
+      sentence:
+        'expected two committed transactions on one key at one time, one of them writing it, saw ' +
+        'none: without them isolation is not tested; use more clients (--concurrency) or a higher --rate',
+    });
+  }
+  if (transactions?.hasReadOfOther === false) {
+    failures.push({
+      gate: 'transactions-see-others',
+      sentence:
+        'expected a committed transaction that read what another client committed, saw none: use ' +
+        'more clients (--concurrency), or let the run last longer (--duration)',
     });
   }
   return failures;

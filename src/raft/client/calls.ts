@@ -107,10 +107,13 @@ const LIST: Dialect = {
     return command({ type: 'append', key, value: `${JSON.stringify(value)},` });
   },
   result(f, value, told) {
-    if (f !== 'read') return value;
-    return typeof told.value === 'string' ? decode(`[${told.value.slice(0, -1)}]`) : told.value;
+    return f === 'read' ? decodeList(told.value) : value;
   },
 };
+
+function decodeList(value: Datum): Json {
+  return typeof value === 'string' ? decode(`[${value.slice(0, -1)}]`) : value;
+}
 
 const SET: Dialect = {
   functions: ['read', 'add'],
@@ -187,6 +190,36 @@ const TXN: Dialect = {
   },
 };
 
+/**
+ * Transactions without conditions, whose parts name whole keys: `r`, and `append` or `w`.
+ *
+ * @param decodeRead - turns what the store holds into the result of a read
+ */
+function transactionsOver(decodeRead: (held: Datum) => Json): Dialect {
+  return {
+    functions: ['txn'],
+    call(_f, _key, value) {
+      const success = partsOf(value).map(([word, its, written]): Operation => {
+        const key = typeof its === 'string' ? its : JSON.stringify(its);
+        const text = JSON.stringify(written);
+        if (word === 'r') return { type: 'get', key };
+        return word === 'w'
+          ? { type: 'put', key, value: text }
+          : { type: 'append', key, value: `${text},` };
+      });
+      return command({ type: 'txn', compares: [], success, failure: [] });
+    },
+    result(_, value, told) {
+      const answers = Array.isArray(told.value) ? told.value : [];
+      return partsOf(value).map(([word, key, its], i): Json => [
+        word,
+        key,
+        word === 'r' ? decodeRead(answers[i] ?? null) : its,
+      ]);
+    },
+  };
+}
+
 function partsOf(value: Json): readonly (readonly [Json, Json, Json])[] {
   if (!Array.isArray(value)) return [];
   return value.map((part: Json): readonly [Json, Json, Json] => {
@@ -209,6 +242,8 @@ const DIALECTS: ReadonlyMap<string, Dialect> = new Map([
   ['append-list', LIST],
   ['multi-register', TXN],
   ['txn-kv', TXN],
+  ['list-append', transactionsOver((held) => decodeList(held) ?? [])],
+  ['rw-transactions', transactionsOver(decode)],
 ]);
 
 /** Models whose operations the store can do. */

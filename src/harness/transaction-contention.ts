@@ -1,0 +1,61 @@
+import type { Json } from '../../checker/index.ts';
+import type { Workload } from '../contracts/workload.ts';
+import type { FinishedOperation } from './recorder.ts';
+
+/** Workloads use few keys at a time, so what is known of older ones can be dropped. */
+const KEYS_MAX = 10_000;
+
+/** Whether committed transactions met. Where they did not, any isolation level looks like any other. */
+export interface TransactionMeetings {
+  /** Two of them used one key at the same time, and at least one wrote it. */
+  readonly hasOverlap: boolean;
+  /** One of them read what another process had committed. */
+  readonly hasReadOfOther: boolean;
+}
+
+interface KeySeen {
+  /** When the last transaction committed that used the key, and the last that wrote it. */
+  usedNs: number;
+  writtenNs: number;
+  /** The process that wrote each value. */
+  readonly writers: Map<Json, number>;
+}
+
+/** Watches transactions as they complete, until it has seen them meet. Only committed ones count. */
+export class TransactionContention implements TransactionMeetings {
+  readonly #effects: Workload['effects'];
+  readonly #keys = new Map<string, KeySeen>();
+  hasOverlap = false;
+  hasReadOfOther = false;
+
+  constructor(workload: Pick<Workload, 'effects'>) {
+    this.#effects = workload.effects;
+  }
+
+  record({ invocation, invokedNs, completedNs, completion, process }: FinishedOperation): void {
+    if (completion.type !== 'ok' || (this.hasOverlap && this.hasReadOfOther)) return;
+    if (this.#keys.size > KEYS_MAX) this.#keys.clear();
+    const effects = (this.#effects?.(invocation, completion) ?? []).map(
+      ({ type, value, key = invocation.key ?? '' }) => ({ type, value, seen: this.#seen(key) }),
+    );
+    for (const { type, value, seen } of effects) {
+      this.hasOverlap ||= invokedNs < (type === 'wrote' ? seen.usedNs : seen.writtenNs);
+      this.hasReadOfOther ||= type === 'read' && (seen.writers.get(value) ?? process) !== process;
+    }
+    // In a loop of its own, so that a transaction does not meet itself.
+    for (const { type, value, seen } of effects) {
+      seen.usedNs = completedNs;
+      if (type === 'read') continue;
+      seen.writtenNs = completedNs;
+      seen.writers.set(value, process);
+    }
+  }
+
+  #seen(key: string): KeySeen {
+    const known = this.#keys.get(key);
+    if (known !== undefined) return known;
+    const seen: KeySeen = { usedNs: -Infinity, writtenNs: -Infinity, writers: new Map() };
+    this.#keys.set(key, seen);
+    return seen;
+  }
+}

@@ -1,0 +1,124 @@
+import type { HistoryEvent, IsolationLevel, Json } from '../../../checker/index.ts';
+import type { ReportedAnomaly } from '../../rundir/transaction-line.ts';
+
+type Part = readonly [word: string, account: string, balance: Json];
+
+/** The weakest levels that forbid each anomaly, the worst anomaly first. */
+const BREAKS = {
+  'garbage-read': ['read-uncommitted'],
+  G1a: ['read-committed'],
+  'wrong-total': ['snapshot-isolation', 'repeatable-read'],
+} as const satisfies Record<string, readonly IsolationLevel[]>;
+
+/** One balance of one account. Several transactions may write the same. */
+interface Written {
+  /** How many of them have not aborted. */
+  writers: number;
+  aborted?: string;
+  reader?: string;
+}
+
+/**
+ * Judges the workload `bank` by the rules that hold below strict serializability. Balances repeat,
+ * so a read does not tell which transfer it saw, and no dependencies can be drawn.
+ *
+ * - At every level, a balance that is read was written by somebody.
+ * - From read committed on, not all of its writers aborted.
+ * - From snapshot isolation and repeatable read on, a read of all accounts finds the opening total,
+ *   or no account yet. A transfer writes both accounts that it reads, so write skew cannot occur.
+ */
+export class BalanceCheck {
+  readonly counts = { completed: 0, crashed: 0, failed: 0 };
+  readonly #pending = new Map<HistoryEvent['process'], HistoryEvent>();
+  /** By bank. */
+  readonly #totals = new Map<string | undefined, number>();
+  /** By the words of `balanceOf`. */
+  readonly #written = new Map<string, Written>();
+  readonly #found = new Map<string, ReportedAnomaly>();
+
+  add(event: HistoryEvent): void {
+    if (event.process === 'nemesis') return;
+    if (event.type === 'invoke') return this.#begin(event);
+    const invoke = this.#pending.get(event.process);
+    this.#pending.delete(event.process);
+    if (invoke === undefined || event.type === 'info') return;
+    this.counts.crashed--;
+    const isAborted = event.type === 'fail' || event.applied === false;
+    this.counts[isAborted ? 'failed' : 'completed']++;
+    if (isAborted) this.#abort(invoke);
+    else this.#read({ ...invoke, value: event.value });
+  }
+
+  /** Call it once, after the last event. */
+  finish(): readonly ReportedAnomaly[] {
+    for (const [balance, { writers, reader, aborted }] of this.#written) {
+      if (writers > 0 || reader === undefined || aborted === undefined) continue;
+      const sentence = `T1 read ${balance}, which only aborted transactions wrote, such as T2`;
+      this.#note('G1a', sentence, [reader, aborted]);
+    }
+    return Object.keys(BREAKS).flatMap((name) => this.#found.get(name) ?? []);
+  }
+
+  #begin(invoke: HistoryEvent): void {
+    this.#pending.set(invoke.process, invoke);
+    this.counts.crashed++;
+    const writes = partsOf(invoke, 'write');
+    const isOpening = partsOf(invoke, 'if').some(([, , balance]) => balance === null);
+    if (isOpening) this.#totals.set(invoke.key, sumOf(writes));
+    for (const part of writes) {
+      const written = this.#written.get(balanceOf(invoke, part)) ?? { writers: 0 };
+      written.writers++;
+      this.#written.set(balanceOf(invoke, part), written);
+    }
+  }
+
+  #abort(invoke: HistoryEvent): void {
+    for (const part of partsOf(invoke, 'write')) {
+      const written = this.#written.get(balanceOf(invoke, part));
+      if (written !== undefined && --written.writers === 0) written.aborted = describe(invoke);
+    }
+  }
+
+  #read(transaction: HistoryEvent): void {
+    const reads = partsOf(transaction, 'read');
+    const open = reads.filter(([, , balance]) => balance !== null);
+    if (open.length === 0) return;
+    const reader = describe(transaction);
+    for (const part of open) {
+      const balance = balanceOf(transaction, part);
+      const written = this.#written.get(balance);
+      if (written !== undefined) written.reader ??= reader;
+      else this.#note('garbage-read', `T1 read ${balance}, which nobody had written`, [reader]);
+    }
+    const total = this.#totals.get(transaction.key);
+    if (total === undefined || (sumOf(open) === total && open.length === reads.length)) return;
+    const sentence =
+      `T1 found ${sumOf(open)} in ${open.length} accounts of bank ${transaction.key}, ` +
+      `which was opened with ${total} in ${reads.length} accounts`;
+    this.#note('wrong-total', sentence, [reader]);
+  }
+
+  #note(name: keyof typeof BREAKS, sentence: string, transactions: readonly string[]): void {
+    const first = { name, breaks: BREAKS[name], transactions, sentences: [sentence], count: 0 };
+    const known = this.#found.get(name) ?? first;
+    this.#found.set(name, { ...known, count: (known.count ?? 0) + 1 });
+  }
+}
+
+function partsOf({ value }: HistoryEvent, word?: string): readonly Part[] {
+  const parts = Array.isArray(value) ? (value as readonly Part[]) : [];
+  return parts.filter((part) => word === undefined || part[0] === word);
+}
+
+function sumOf(parts: readonly Part[]): number {
+  return parts.reduce((sum, [, , balance]) => sum + Number(balance), 0);
+}
+
+function balanceOf({ key }: HistoryEvent, [, account, balance]: Part): string {
+  return `${JSON.stringify(balance)} in account ${account} of bank ${key}`;
+}
+
+function describe(event: HistoryEvent): string {
+  const parts = partsOf(event).map(([word, name, its]) => `${word} ${name} ${JSON.stringify(its)}`);
+  return `line ${event.index + 1}, process ${event.process}: ${parts.join(', ')}`;
+}

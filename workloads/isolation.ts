@@ -1,0 +1,138 @@
+import type { Json } from '../checker/index.ts';
+import type { Invocation } from '../src/contracts/client.ts';
+import type {
+  Effect,
+  Generator,
+  Workload,
+  WorkloadOptions,
+  WorkloadSetting,
+} from '../src/contracts/workload.ts';
+import { defined } from '../src/lib/assert.ts';
+import type { Random } from '../src/lib/prng.ts';
+import { KEYS, READ_SHARE } from './keys.ts';
+import { settingOf } from './settings.ts';
+import { type Part, partsOf } from './transactions.ts';
+
+/** How many keys one final transaction reads. etcd and the Raft node take at most 128. */
+const FINAL_KEYS_AT_ONCE = 32;
+
+const KEY_WRITES: WorkloadSetting = {
+  name: 'keyWrites',
+  what: 'how many writes a key gets before a new key takes its place',
+  fallback: 32,
+  min: 1,
+  max: 10_000,
+  isWhole: true,
+};
+
+const LENGTH: WorkloadSetting = {
+  name: 'length',
+  what: 'how many reads and writes a transaction has at most',
+  fallback: 4,
+  min: 1,
+  max: 32,
+  isWhole: true,
+};
+
+/** One read or write of a transaction. A slot stands for one of the keys that are active. */
+export interface Access {
+  readonly type: 'read' | 'write';
+  readonly slot: number;
+}
+
+/** What distinguishes the workloads that are judged by the dependencies of their transactions. */
+interface Pattern extends Pick<Workload, 'name' | 'about' | 'finds'> {
+  readonly model: 'list-append' | 'rw-transactions';
+  readonly settings: readonly WorkloadSetting[];
+  /** Draws one transaction. */
+  readonly draw: (options: WorkloadOptions, random: Random) => readonly Access[];
+}
+
+/** Transactions of any length that read and write any of the active keys. */
+export const RANDOM_ACCESSES: Pick<Pattern, 'settings' | 'draw'> = {
+  settings: [READ_SHARE, KEYS, LENGTH],
+  draw: (options, random) =>
+    Array.from({ length: random.integer(1, settingOf(options, LENGTH)) }, () => ({
+      type: random.float() < settingOf(options, READ_SHARE) ? 'read' : 'write',
+      slot: random.integer(0, settingOf(options, KEYS) - 1),
+    })),
+};
+
+/**
+ * Makes a workload of transactions over several keys. No value is written twice to a key, so a read
+ * tells which transaction it saw. Every key that was written is read at the end.
+ */
+export function isolationWorkload({ draw, settings, ...named }: Pattern): Workload {
+  const writeWord = named.model === 'list-append' ? 'append' : 'w';
+  return {
+    ...named,
+    isolationBy: 'dependencies',
+    functions: ['txn'],
+    mutations: ['txn'],
+    settings: [...settings, KEY_WRITES],
+    effects: (_, { value }) => partsOf(value).map(effectOf),
+    lookAt: (key) => [readAll([key])],
+    generator(options, random): Generator {
+      const keys = new ActiveKeys(writeWord, options);
+      return {
+        next: () => ({ type: 'invoke', invocation: keys.transaction(draw(options, random)) }),
+        finalReads: () => keys.finalReads(),
+        // Transactions connect the keys, so none of them can be judged alone.
+        takeFinishedKeys: () => [],
+      };
+    },
+  };
+}
+
+function effectOf([word, key, value]: Part): Effect {
+  const latest: Json = Array.isArray(value) ? (value.at(-1) ?? null) : value;
+  return { type: word === 'r' ? 'read' : 'wrote', key, value: latest };
+}
+
+function readAll(keys: readonly string[]): Invocation {
+  return { f: 'txn', value: keys.map((key): Part => ['r', key, null]) };
+}
+
+interface ActiveKey {
+  readonly name: string;
+  writes: number;
+  accesses: number;
+}
+
+/** Gives slots their keys and writes their values, and replaces keys that are used up. */
+class ActiveKeys {
+  readonly #writeWord: string;
+  readonly #options: WorkloadOptions;
+  readonly #bySlot = new Map<number, ActiveKey>();
+  #count = 0;
+
+  constructor(writeWord: string, options: WorkloadOptions) {
+    this.#writeWord = writeWord;
+    this.#options = options;
+  }
+
+  transaction(accesses: readonly Access[]): Invocation {
+    // Replace keys first: within a transaction a slot means one key.
+    for (const { slot } of accesses) this.#renew(slot);
+    const value = accesses.map(({ type, slot }): Part => {
+      const key = defined(this.#bySlot.get(slot), 'the slot was given a key');
+      key.accesses++;
+      return type === 'read' ? ['r', key.name, null] : [this.#writeWord, key.name, ++key.writes];
+    });
+    return { f: 'txn', value };
+  }
+
+  /** Reads every key, the newest first. */
+  finalReads(): readonly Invocation[] {
+    const names = Array.from({ length: this.#count }, (_, i) => `k${this.#count - 1 - i}`);
+    return Array.from({ length: Math.ceil(names.length / FINAL_KEYS_AT_ONCE) }, (_, i) =>
+      readAll(names.slice(i * FINAL_KEYS_AT_ONCE, (i + 1) * FINAL_KEYS_AT_ONCE)),
+    );
+  }
+
+  #renew(slot: number): void {
+    const { writes = Infinity, accesses = Infinity } = this.#bySlot.get(slot) ?? {};
+    if (writes < settingOf(this.#options, KEY_WRITES) && accesses < this.#options.keyOps) return;
+    this.#bySlot.set(slot, { name: `k${this.#count++}`, writes: 0, accesses: 0 });
+  }
+}

@@ -1,0 +1,11 @@
+import type { Workload } from '../src/contracts/workload.ts';
+import { isolationWorkload, RANDOM_ACCESSES } from './isolation.ts';
+
+/** A write hides the one before it, so the checker has to infer the order of writes. */
+export const rwTransactions: Workload = isolationWorkload({
+  name: 'rw-transactions',
+  about: 'transactions that read and overwrite several registers',
+  finds: 'anomalies of isolation in stores that cannot append, lost updates above all',
+  model: 'rw-transactions',
+  ...RANDOM_ACCESSES,
+});
