@@ -4,15 +4,19 @@ import { bank } from './bank.ts';
 import { churn } from './churn.ts';
 import { counter } from './counter.ts';
 import { kv } from './kv.ts';
+import { listAppend } from './list-append.ts';
 import { lock } from './lock.ts';
+import { longFork } from './long-fork.ts';
 import { queue } from './queue.ts';
 import { register } from './register.ts';
 import { rwRegister } from './rw-register.ts';
+import { rwTransactions } from './rw-transactions.ts';
 import { sessions } from './sessions.ts';
 import { set } from './set.ts';
 import { staleness } from './staleness.ts';
 import { txn } from './txn.ts';
 import { watch } from './watch.ts';
+import { writeSkew } from './write-skew.ts';
 
 export { resolveWorkloadSettings } from './settings.ts';
 
@@ -33,5 +37,9 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
     staleness,
     churn,
     watch,
+    listAppend,
+    rwTransactions,
+    longFork,
+    writeSkew,
   ].map((workload) => [workload.name, workload]),
 );

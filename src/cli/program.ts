@@ -166,6 +166,10 @@ function addRun(
     .option('--spares <n>', 'nodes beside the members, to be added (2 where members are to change)')
     .option('--read-mode <mode>', 'how reads are asked for: linearizable, lease, stale')
     .option(
+      '--isolation <level>',
+      'of transactions: one that the target offers, or less than it promises',
+    )
+    .option(
       '--read-from <whom>',
       'who is asked for reads: any, leader, follower',
       USUAL_FLAGS.readFrom,

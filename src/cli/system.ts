@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import type { IsolationLevel } from '../../checker/index.ts';
 import { steeringOf } from '../clusters/steering.ts';
 import type { Capability } from '../contracts/cluster.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
@@ -16,6 +17,7 @@ import { makeRedisTarget } from '../targets/redis/index.ts';
 import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
 import { usageError } from './failure-message.ts';
 import { durationFlag, integerFlag, oneOf } from './flag-values.ts';
+import { judgingLevel, promiseFor, withIsolation } from './isolation-flag.ts';
 import { type FittingWorkload, fittingWorkload, misfit } from './workload-fit.ts';
 
 /** The options of `gong run` that say what is tested, and where it runs. */
@@ -27,6 +29,7 @@ export interface SystemFlags {
   readonly endpoints?: string;
   readonly nodes?: string;
   readonly readMode?: string;
+  readonly isolation?: string;
   readonly set: readonly string[];
   readonly basePort?: string;
   readonly hookTimeout: string;
@@ -46,6 +49,8 @@ export interface System extends FittingWorkload {
   readonly readMode: string;
   readonly settings: Readonly<Record<string, string>>;
   readonly promise: ConsistencyPromise;
+  /** The level that judges the run; undefined where linearizability does. */
+  readonly isolation: IsolationLevel | undefined;
   /** Before every key as the store sees it. */
   readonly keyPrefix: string | undefined;
   readonly hookTimeoutNs: number;
@@ -84,7 +89,9 @@ export async function readSystem(
   if (endpoints === undefined) requireLaunch(flags, target, isFile);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   oneOf('--read-mode', readMode, target.readModes);
-  const settings = target.resolveSettings(settingsOf(flags.set));
+  const settings = target.resolveSettings(
+    withIsolation(target, settingsOf(flags.set), flags.isolation),
+  );
   const promise = target.promises({ readMode, settings });
   const fitting = fittingWorkload(target, promise, workload);
   const nodes = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
@@ -104,7 +111,8 @@ export async function readSystem(
     ),
     readMode,
     settings,
-    promise,
+    promise: promiseFor(promise, fitting.workload),
+    isolation: judgingLevel({ target, promise, ...fitting }, flags.isolation),
     keyPrefix,
     hookTimeoutNs,
     escaped,
@@ -330,6 +338,8 @@ export function describePromise({
   workload,
 }: Pick<System, 'promise' | 'readMode'> & { readonly workload: Workload }): string | undefined {
   if (promise.consistency === 'linearizable') return undefined;
+  // The run is judged at the level that the target names, so no violation is allowed.
+  if (workload.isolationBy !== undefined && promise.isolation !== undefined) return undefined;
   const isMeasured = modelOf(workload, promise) !== workload.model;
   return (
     `with reads ${readMode} this target promises less than linearizability: ${promise.note}; ` +
