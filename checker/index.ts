@@ -146,6 +146,7 @@ export {
   type ReportedAnomaly,
   type ReportedEdge,
 } from './transactions/result.ts';
+export { transactionsOf } from './transactions/from-columns.ts';
 export { describeTransaction } from './transactions/describe.ts';
 export { verifyCycle } from './transactions/verify-cycle.ts';
 export { Values, type ValuesSnapshot } from './values.ts';

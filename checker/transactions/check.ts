@@ -2,6 +2,7 @@ import { type Anomaly, byWorth, rankOf, refutes } from './anomaly.ts';
 import type { TransactionHistory } from './history.ts';
 import { includes, type Level, LEVELS } from './levels.ts';
 import { checkLists } from './lists/check.ts';
+import { mildnessOf } from './names.ts';
 import type { TransactionError } from './reader.ts';
 import { checkRegisters } from './registers/check.ts';
 import type { TransactionOptions } from './search/levels.ts';
@@ -42,7 +43,9 @@ export function checkTransactions(
   return {
     levels,
     strongest: kept.filter((level) => !kept.some((its) => its !== level && includes(its, level))),
-    anomalies: bestOfEachName(found.anomalies).toSorted((a, b) => rankOf(a) - rankOf(b)),
+    anomalies: bestOfEachName(found.anomalies).toSorted(
+      (a, b) => rankOf(a) - rankOf(b) || mildnessOf(a.name) - mildnessOf(b.name),
+    ),
     committed,
     crashed,
     aborted,

@@ -1,5 +1,6 @@
 import { Edges, READ_WRITE, REAL_TIME, WRITE_READ, WRITE_WRITE } from './edges.ts';
 import { componentsOf, graphOf } from './graph.ts';
+import { NEVER, type TransactionHistory } from './history.ts';
 
 /** The part of a graph that has cycles. Everything else allows every level. */
 export interface Core {
@@ -38,4 +39,32 @@ export function coreOf(edges: Edges): Core | undefined {
     core.add(numbers[a] as number, numbers[b] as number, kind[i] as number);
   }
   return { edges: core, rows, numbers };
+}
+
+/**
+ * Transactions of the core such that each cycle passes the beginning of one. Every cycle has an edge
+ * against the order of completions, and few edges are such. Those that go furthest back come first.
+ */
+export function suspectsOf(
+  { edges, rows }: Core,
+  { invoke, complete }: TransactionHistory,
+): readonly number[] {
+  const { from, to, kind } = edges.columns();
+  /** Of a junction: the earliest completion behind it. `addMissed` adds its own edges first. */
+  const ends = new Int32Array(edges.size).fill(NEVER);
+  for (let i = 0; i < rows.length; i++) ends[i] = complete[rows[i] as number] as number;
+  const lags = new Map<number, number>();
+  for (let i = 0; i < from.length; i++) {
+    const source = from[i] as number;
+    const end = ends[to[i] as number] as number;
+    if (kind[i] === REAL_TIME || (ends[source] as number) < end) continue;
+    if (source >= rows.length) {
+      ends[source] = end;
+      continue;
+    }
+    const suspect = kind[i] === READ_WRITE ? source : (to[i] as number);
+    const lag = (invoke[rows[source] as number] as number) - end;
+    lags.set(suspect, Math.max(lag, lags.get(suspect) ?? lag));
+  }
+  return [...lags].toSorted((a, b) => b[1] - a[1]).map(([suspect]) => suspect);
 }

@@ -22,20 +22,20 @@ const EDGES_MAX = 30_000_000;
  *
  * @param component - the number of the component of each node
  * @param transactions - nodes of `Edges` below are transactions
+ * @param starts - each cycle passes the beginning of one of these transactions
  * @returns undefined when no cycle has two transactions
  */
 export function shortestCycle(
   graph: Graph,
   component: Int32Array,
   transactions: number,
+  starts: readonly number[],
 ): readonly Link[] | undefined {
   const search = new Search(graph, component, transactions);
   const { origin } = graph;
   let best: readonly Link[] | undefined;
-  for (let node = 0; node < graph.size; node++) {
-    // Where a transaction is two nodes, each cycle passes the first one of some transaction.
-    if (origin !== undefined && node % 2 === 1) continue;
-    if ((origin?.[node] ?? node) >= transactions) continue;
+  for (const start of starts) {
+    const node = origin === undefined ? start : 2 * start;
     if (best !== undefined && (search.looked > EDGES_MAX || best.length === 2)) break;
     best = search.from(node, best?.length ?? Infinity) ?? best;
   }

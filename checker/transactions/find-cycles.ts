@@ -1,7 +1,7 @@
 import { type Anomaly, refutes, type Step } from './anomaly.ts';
-import type { Core } from './core.ts';
+import { type Core, suspectsOf } from './core.ts';
 import { type Link, shortestCycle, withSessionsJoined } from './cycles.ts';
-import { REAL_TIME, SESSION } from './edges.ts';
+import { READ_WRITE, REAL_TIME, SESSION } from './edges.ts';
 import { componentsOf, type Graph, graphOf, snapshotGraphOf } from './graph.ts';
 import type { TransactionHistory } from './history.ts';
 import { LEVELS, RULES } from './levels.ts';
@@ -39,12 +39,16 @@ class Cycles {
   readonly #history: TransactionHistory;
   readonly #core: Core;
   readonly #stepOf: (link: Link) => Step;
+  readonly #suspects: readonly number[];
+  /** The anti-dependencies of the cycles found so far, from reader to writer. */
+  readonly #missed = new Map<number, number>();
   /** By kinds of edges. */
   readonly #graphs = new Map<number, Parted>();
 
   constructor(history: TransactionHistory, core: Core, stepOf: (link: Link) => Step) {
     this.#history = history;
     this.#core = core;
+    this.#suspects = suspectsOf(core, history);
     this.#stepOf = stepOf;
   }
 
@@ -58,28 +62,41 @@ class Cycles {
       const { graph, component } = isOfSnapshots
         ? parted(snapshotGraphOf(edges, kinds))
         : this.#graph(kinds);
-      this.#add(shortestCycle(graph, component, edges.transactions));
+      this.#add(shortestCycle(graph, component, edges.transactions, this.#suspects));
     }
   }
 
-  /** @param fewer - transactions that these kinds of edges already tie into cycles are no news */
+  /** @param fewer - the kinds of edges of the call before; a new cycle needs one beyond them */
   addKinds(suffix: string, kinds: number, fewer?: number): void {
-    const tied = fewer === undefined ? undefined : this.#graph(fewer).component;
+    const flow = this.#graph(RULES['strict-serializable'].edges & ~READ_WRITE).component;
+    // Without a cycle, each node is a component of its own.
+    const hasFlowCycle = !flow.includes(flow.length - 1);
     for (const pattern of PATTERNS) {
       const { name, knownAs, moves } = pattern;
       if (this.#has(name + suffix, knownAs) || (suffix !== '' && knownAs !== undefined)) continue;
       // Nearly every stale read also lies on cycles with more anti-dependencies.
       const isMilder = name === 'G-nonadjacent' || name === 'G2-item';
       if (suffix !== '' && isMilder && this.#has(`G-single${suffix}`)) continue;
+      const avoided = isMilder && knownAs === undefined ? this.#missed : new Map<number, number>();
       const used = moves.flat().reduce((all, [its]) => all | its, 0);
-      const { graph, component } = this.#graph(knownAs === undefined ? kinds & used : kinds);
+      const isOfFlow = (used & READ_WRITE) === 0;
+      if (isOfFlow && !hasFlowCycle) continue;
+      const { graph, component } = this.#graph(isOfFlow ? kinds & used : kinds);
       const search = new PatternSearch(graph, component, this.#core.edges.transactions);
       const isWanted = (cycle: readonly Link[]): boolean =>
-        tied === undefined
+        fewer === undefined
           ? knownAs === undefined || everydayName(this.#steps(cycle)) === knownAs
-          : cycle.some(({ from, to }) => tied[from] !== tied[to]);
-      this.#add(search.find(pattern, isWanted));
+          : this.#isNews(name, cycle, fewer);
+      this.#add(search.find({ pattern, suspects: this.#suspects, avoided, isWanted }));
     }
+  }
+
+  /** False for a cycle of a known class among transactions that fewer edges already tie together. */
+  #isNews(name: string, cycle: readonly Link[], fewer: number): boolean {
+    if (cycle.every(({ kind }) => (kind & fewer) !== 0)) return false;
+    if (!this.#has(name)) return true;
+    const { component } = this.#graph(fewer);
+    return cycle.some(({ from, to }) => component[from] !== component[to]);
   }
 
   #has(name: string, knownAs?: string): boolean {
@@ -102,7 +119,9 @@ class Cycles {
   }
 
   #add(cycle: readonly Link[] | undefined): void {
-    if (cycle !== undefined) this.found.push(tellCycle(this.#history, this.#steps(cycle)));
+    if (cycle === undefined) return;
+    for (const { from, to, kind } of cycle) if (kind === READ_WRITE) this.#missed.set(from, to);
+    this.found.push(tellCycle(this.#history, this.#steps(cycle)));
   }
 }
 

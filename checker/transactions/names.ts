@@ -5,6 +5,11 @@ import type { Level } from './levels.ts';
 const CLASSES = ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item'] as const;
 export type CycleClass = (typeof CLASSES)[number];
 
+/** Orders anomalies that break the same level: those that are no cycles first, then by class. */
+export function mildnessOf(name: string): number {
+  return CLASSES.findIndex((its) => name.startsWith(its));
+}
+
 function classOf(cycle: readonly Step[]): CycleClass {
   const isMissed = cycle.map(({ type }) => type === 'read-write');
   const missed = isMissed.filter(Boolean).length;

@@ -53,10 +53,21 @@ export const PATTERNS: readonly Pattern[] = [
   { name: 'G2-item', ...sequence([READ_WRITE, READ_WRITE], FLOW | READ_WRITE) },
 ];
 
-/** The first round looks only at so many paths from each transaction, since most cycles are short. */
+/** Most cycles are short, so the first round follows only so many paths from each transaction. */
 const NEARBY = 100;
-/** How many edges the first and the second round look at. */
-const [NEARBY_EDGES_MAX, FAR_EDGES_MAX] = [5_000_000, 200_000];
+/** How many edges the first round looks at for each suspect, and at most. */
+const [EDGES_PER_SUSPECT, NEARBY_EDGES_MAX] = [1000, 5_000_000];
+/** The second round follows all paths from the suspects, until it has looked at so many edges. */
+const FAR_EDGES_MAX = 100_000;
+
+export interface Query {
+  readonly pattern: Pattern;
+  /** Where to look first. */
+  readonly suspects: readonly number[];
+  /** Anti-dependencies that the cycle must not use: for a reader, the writer that it missed. */
+  readonly avoided: ReadonlyMap<number, number>;
+  readonly isWanted: (cycle: readonly Link[]) => boolean;
+}
 
 interface Path {
   readonly node: number;
@@ -83,19 +94,19 @@ export class PatternSearch {
     this.#transactions = transactions;
   }
 
-  find(
-    pattern: Pattern,
-    isWanted: (cycle: readonly Link[]) => boolean,
-  ): readonly Link[] | undefined {
+  find(query: Query): readonly Link[] | undefined {
+    const { pattern, suspects } = query;
+    const nearby = Math.min(NEARBY_EDGES_MAX, EDGES_PER_SUSPECT * suspects.length);
     const rounds = [
-      [NEARBY, NEARBY_EDGES_MAX],
-      [Infinity, FAR_EDGES_MAX],
-    ] as const;
-    for (const [pathsMax, edgesMax] of rounds) {
+      { starts: suspects.length + this.#transactions, pathsMax: NEARBY, edgesMax: nearby },
+      { starts: suspects.length, pathsMax: Infinity, edgesMax: FAR_EDGES_MAX },
+    ];
+    for (const { starts, pathsMax, edgesMax } of rounds) {
       const seenFrom = new Int32Array(this.#graph.size * pattern.moves.length).fill(-1);
-      const round = { pattern, isWanted, pathsMax, edgesMax, seenFrom };
+      const round = { ...query, pathsMax, edgesMax, seenFrom };
       this.#looked = 0;
-      for (let start = 0; start < this.#transactions && this.#looked < edgesMax; start++) {
+      for (let i = 0; i < starts && this.#looked < edgesMax; i++) {
+        const start = i < suspects.length ? (suspects[i] as number) : i - suspects.length;
         const cycle = this.#from(start, round);
         if (cycle !== undefined) return cycle;
       }
@@ -104,7 +115,7 @@ export class PatternSearch {
   }
 
   #from(start: number, round: Round): readonly Link[] | undefined {
-    const { pattern, isWanted, pathsMax, edgesMax, seenFrom } = round;
+    const { pattern, avoided, isWanted, pathsMax, edgesMax, seenFrom } = round;
     const { begin, to, kind: kinds } = this.#graph;
     const paths: Path[] = [{ node: start, state: 0, kind: 0, before: undefined }];
     for (let i = 0; i < paths.length && i < pathsMax && this.#looked < edgesMax; i++) {
@@ -115,6 +126,7 @@ export class PatternSearch {
         if (this.#component[node] !== this.#component[start]) continue;
         this.#looked++;
         const kind = kinds[edge] as number;
+        if (kind === READ_WRITE && avoided.get(before.node) === node) continue;
         // An edge that leaves a junction continues the edge that entered it.
         const state =
           before.node < this.#transactions ? move(pattern, before.state, kind) : before.state;
@@ -153,9 +165,7 @@ export class PatternSearch {
   }
 }
 
-interface Round {
-  readonly pattern: Pattern;
-  readonly isWanted: (cycle: readonly Link[]) => boolean;
+interface Round extends Query {
   readonly pathsMax: number;
   readonly edgesMax: number;
   /** For each node and state: the last start from which it was reached. */
@@ -164,5 +174,6 @@ interface Round {
 
 /** @returns -1 when the pattern allows no such edge in this state */
 function move({ moves }: Pattern, state: number, kind: number): number {
-  return moves[state]?.find((its) => (its[0] & kind) !== 0)?.[1] ?? -1;
+  for (const its of moves[state] ?? []) if ((its[0] & kind) !== 0) return its[1];
+  return -1;
 }

@@ -54,6 +54,8 @@ export interface IsolationResult {
   readonly completed: number;
   readonly crashed: number;
   readonly failed: number;
+  /** Why the levels say less than usual, as when a part was judged. Reports show it in their place. */
+  readonly caveat?: string;
 }
 
 export interface IsolationOptions extends TransactionOptions {

@@ -53,6 +53,8 @@ export interface Reading extends ReadOptions {
 
 export interface ReadHistoryOptions {
   readonly reading?: Reading | undefined;
+  /** Present: the bytes come from here, and the path only names them. */
+  readonly source?: Source | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called after each piece. @param position - of `size` bytes, which some sources do not know */
   readonly onRead?:
@@ -81,7 +83,7 @@ export async function readHistory(
   let isWhole: boolean;
   let result: ColumnResult;
   try {
-    await using source = await openSource(path);
+    await using source = options.source ?? (await openSource(path));
     const { reader, head } = await begin(path, source, options.reading);
     isWhole = await readAll(path, { source, reader, head }, options);
     result = reader.finish(isWhole);

@@ -1,15 +1,16 @@
 import { once } from 'node:events';
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import {
   hasListTransactions,
   TransactionReader,
+  transactionsOf,
   type TransactionError,
   type TransactionHistory,
 } from '../../checker/index.ts';
 import { UserError } from '../lib/user-error.ts';
 import { headOf, streamSource } from './byte-source.ts';
-import { HEAD_BYTES, type ReadHistoryOptions } from './read.ts';
+import { HEAD_BYTES, readHistory, type ReadHistory, type ReadHistoryOptions } from './read.ts';
 import { openSource, STANDARD_INPUT, unreadable } from './source.ts';
 
 /** Whether a file begins as a history of transactions that append to lists. */
@@ -25,9 +26,7 @@ export async function holdsTransactions(path: string): Promise<boolean> {
 }
 
 async function headOfFile(path: string): Promise<Uint8Array> {
-  // What is read from a named pipe is gone: there `--isolation` says that it holds transactions.
-  const found = statSync(path, { throwIfNoEntry: false });
-  if (found?.isFile() === false && !found.isDirectory()) return new Uint8Array(0);
+  if (isPipe(path)) return new Uint8Array(0);
   await using source = await openSource(path);
   return await headOf(source, HEAD_BYTES);
 }
@@ -50,35 +49,86 @@ export interface ReadTransactions {
   readonly isTorn: boolean;
   /** False when the signal came before the end of the file. */
   readonly isWhole: boolean;
+  /** What was left out, or taken in one of several ways: a sentence each. */
+  readonly remarks: readonly string[];
 }
 
 /**
- * Reads transactions that append to lists, in Elle's EDN or as JSON lines.
+ * Reads transactions on lists or on registers. Plain events in EDN or JSON take a fast reader. All
+ * else takes the reader of other histories, which knows tables, logs and other names of fields.
  *
  * @throws UserError GONG-E101 for a file that cannot be read, GONG-E391 for one with anything else
  */
 export async function readTransactions(
   path: string,
-  { signal, onRead }: Pick<ReadHistoryOptions, 'signal' | 'onRead'> = {},
+  options: ReadHistoryOptions = {},
 ): Promise<ReadTransactions> {
+  const { format: _, ...told } = options.reading ?? {};
+  const general = { ...options, reading: { ...options.reading, nil: 'absent' } } as const;
+  if (Object.keys(told).length > 0) return transactionsIn(path, await readHistory(path, general));
+  const kept: Uint8Array[] = [];
+  const fast = await readEvents(path, options, kept);
+  if ('history' in fast && (fast.isPlain || !fast.isWhole)) return fast;
+  try {
+    const source =
+      kept.length === 0 ? undefined : await streamSource(Readable.from(kept), undefined);
+    return transactionsIn(path, await readHistory(path, { ...general, source }));
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    if ('message' in fast) throw error.code === 'GONG-E391' ? error : noTransactions(path, fast);
+    return {
+      ...fast,
+      remarks: ['the order of the lines counts; times and keys of events were ignored'],
+    };
+  }
+}
+
+/** @param kept - gets all bytes of a pipe, which cannot be read a second time */
+async function readEvents(
+  path: string,
+  { signal, onRead }: ReadHistoryOptions,
+  kept: Uint8Array[],
+): Promise<(ReadTransactions & { readonly isPlain: boolean }) | TransactionError> {
   const reader = new TransactionReader();
   let isWhole = false;
+  let error: TransactionError | undefined;
   try {
     await using source = await openSource(path);
+    const isKept = isPipe(path);
     while (!isWhole) {
-      if (signal?.aborted === true) break;
+      if (signal?.aborted === true || (error !== undefined && !isKept)) break;
       const piece = await source.next();
       isWhole = piece.length === 0;
-      const error = reader.push(piece);
-      if (error !== undefined) throw noTransactions(path, error);
+      if (isKept && !isWhole) kept.push(new Uint8Array(piece));
+      error ??= reader.push(piece);
       onRead?.({ position: source.position, size: source.size });
     }
   } catch (cause) {
     throw unreadable(path, cause) ?? cause;
   }
+  if (error !== undefined) return error;
   const read = reader.finish();
-  if (!read.ok) throw noTransactions(path, read.error);
-  return { history: read.history, isTorn: read.isTorn, isWhole };
+  if (!read.ok) return read.error;
+  return {
+    history: read.history,
+    isTorn: read.isTorn,
+    isWhole,
+    remarks: [],
+    isPlain: reader.isPlain,
+  };
+}
+
+/** @throws UserError GONG-E391 when the operations of the history are no transactions */
+export function transactionsIn(path: string, read: ReadHistory): ReadTransactions {
+  const history = transactionsOf(read);
+  if ('message' in history) throw noTransactions(path, history);
+  return { history, isTorn: read.isTorn, isWhole: read.isWhole, remarks: read.remarks };
+}
+
+function isPipe(path: string): boolean {
+  if (path === STANDARD_INPUT) return true;
+  const found = existsSync(path) ? statSync(path) : undefined;
+  return found?.isFile() === false && !found.isDirectory();
 }
 
 export function noTransactions(path: string, { line, message }: TransactionError): UserError {
@@ -86,7 +136,7 @@ export function noTransactions(path: string, { line, message }: TransactionError
     kind: 'usage',
     code: 'GONG-E391',
     what: `${path}:${line}: ${message}`,
-    why: 'isolation is judged from transactions that append to lists and read them',
-    fix: 'write them as {"type":"ok","process":1,"value":[["append","x",1],["r","x",[1]]]}',
+    why: 'isolation is judged from transactions on lists or on registers, in which no value is written twice to a key',
+    fix: 'write them as {"type":"ok","process":1,"value":[["append","x",1],["r","x",[1]]]}, or with ["w","x",1] and ["r","x",1]',
   });
 }

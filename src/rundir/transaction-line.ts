@@ -12,6 +12,8 @@ export interface TransactionJson extends IsolationResult {
   readonly model: 'transactions';
   readonly operations: number;
   readonly torn: boolean;
+  /** What was left out in reading, or taken in one of several ways. */
+  readonly remarks: readonly string[];
   readonly keys: {
     readonly total: 1;
     readonly valid: number;

@@ -2,18 +2,19 @@
 // own names, not rooms by their doors), since loading would take longer than judging.
 import { ENGINES, type EngineName } from '../../../checker/index.ts';
 import type { Judgement } from '../../judge/judge.ts';
-import { judgeLogs, type MergeOptions, type Merging } from '../../judge/judge-merged.ts';
-import { isModelFile } from '../../judge/model-file.ts';
-import type { Reading } from '../../histories/read.ts';
+import type { MergeOptions, Merging } from '../../judge/judge-merged.ts';
+import { readHistory, type Reading } from '../../histories/read.ts';
 import { findHistory } from '../../histories/find-history.ts';
 import { textAt } from '../../histories/source.ts';
 import { holdsTransactions } from '../../histories/transactions.ts';
-
+import { MILLISECOND } from '../../lib/duration.ts';
 import { CHECK_SCHEMA, type CheckJson } from '../../rundir/check-line.ts';
 import type { AppliedExpectations } from '../../rundir/expectations.ts';
 import type { Manifest } from '../../rundir/manifest.ts';
 import { describePlantedBug } from '../../rundir/planted-bug.ts';
 import { nothingToExpect, provedNothing, readInPart } from './notes.ts';
+import type * as Explain from './explain.ts';
+import type { CheckedTransactions } from './transactions.ts';
 import { CheckProgress } from './progress.ts';
 import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
 import type { ExpectationFile } from '../expectations.ts';
@@ -126,12 +127,8 @@ async function checkOne(
     const isUntold = isOne && model === undefined;
     if (flags.isolation !== undefined || (isUntold && (await holdsTransactions(path)))) {
       const { checkTransactionFile } = await import('./transactions.ts');
-      const parts = { path, model, signal };
-      const { verdict, isWhole, text } = await checkTransactionFile(file, flags, parts);
-      if (!isWhole) process.stderr.write(readInPart(file, verdict));
-      if (verdict.completed === 0) process.stderr.write(provedNothing(file, verdict));
-      process.stdout.write(text);
-      return exitOfVerdict(verdict);
+      const parts = { path, model, reading, signal, budgetNs: budget.timeNs };
+      return await toldTransactions(await checkTransactionFile(file, flags, parts), flags, stem);
     }
     if (expected !== undefined && manifest === undefined) throw nothingToExpect(file);
     const options = {
@@ -146,12 +143,9 @@ async function checkOne(
       isHinting: manifest === undefined,
       signal,
     };
-    const {
-      verdict,
-      isWhole,
-      remarks: ofReading,
-      elements,
-    } = await judgeWatched(file, path, { ...options, model }, flags);
+    const judged = await judgeWatched(file, path, { ...options, model }, flags);
+    if ('text' in judged) return await toldTransactions(judged, flags, stem);
+    const { verdict, isWhole, remarks: ofReading, elements } = judged;
     // Whoever named a directory or an archive sees what was meant by it.
     const isFound = path !== file && manifest === undefined;
     const remarks = [...(isFound ? [`the history is ${path}`] : []), ...ofReading];
@@ -167,11 +161,12 @@ async function checkOne(
         ? `${JSON.stringify(checkJson(file, verdict, { remarks, elements, applied }))}\n`
         : await checkText(file, verdict, { remarks, elements, applied }),
     );
-    if (verdict.valid === false)
-      code = worstExit([
-        code,
-        await explained(file, verdict, flags, { history: path, stem, reading }),
-      ]);
+    if (verdict.valid !== false) return code;
+    const parts = { directory: flags.explainDir, history: path, stem, reading };
+    return worstExit([
+      code,
+      await explained(flags, (its) => its.explainCheck(file, verdict, parts)),
+    ]);
   } catch (error) {
     code = exitCodeOf(error);
     process.stderr.write(failureMessage(error));
@@ -185,39 +180,70 @@ async function checkOne(
   return code;
 }
 
-/** By one of Gong's models or the user's own, with a word now and then where it takes long. */
+async function toldTransactions(
+  { verdict, isWhole, text }: CheckedTransactions,
+  flags: CheckFlags,
+  stem: string,
+): Promise<ExitCode> {
+  if (!isWhole) process.stderr.write(readInPart(verdict.file, verdict));
+  if (verdict.completed === 0) process.stderr.write(provedNothing(verdict.file, verdict));
+  process.stdout.write(text);
+  const code = exitOfVerdict(verdict);
+  if (verdict.anomalies.length === 0) return code;
+  const parts = { directory: flags.explainDir, stem };
+  return worstExit([code, await explained(flags, (its) => its.explainIsolation(verdict, parts))]);
+}
+
+/** By a model of Gong or the user, or by isolation, with a word now and then where it takes long. */
 async function judgeWatched(
   file: string,
   path: string,
-  { model, ...options }: MergeOptions & { readonly model: string | undefined },
-  { json }: CheckFlags,
-): Promise<Omit<Judgement, 'witnesses'>> {
-  using progress = new CheckProgress(file, { json });
+  {
+    model,
+    ...options
+  }: MergeOptions & { readonly model: string | undefined; readonly budgetNs: number },
+  flags: CheckFlags,
+): Promise<Omit<Judgement, 'witnesses'> | CheckedTransactions> {
+  using progress = new CheckProgress(file, flags);
   const watched: Omit<MergeOptions, 'model'> = {
     ...options,
     onRead: (read) => progress.read(read),
     onProgress: (judged) => progress.decided(judged),
   };
-  if (model === undefined || !isModelFile(model))
+  if (model === undefined && options.merging === undefined) {
+    const begin = performance.now();
+    const history = await readHistory(path, watched);
+    const readNs = (performance.now() - begin) * MILLISECOND;
+    if (history.columns.functions.every((f) => f === 'txn')) {
+      const { checkIfTransactions } = await import('./transactions.ts');
+      const checked = checkIfTransactions(file, flags, {
+        path,
+        history,
+        readNs,
+        budgetNs: options.budgetNs,
+      });
+      if (checked !== undefined) return checked;
+    }
+    const { judgeRead } = await import('../../judge/judge.ts');
+    return await judgeRead(path, history, { ...watched, readNs });
+  }
+  const { isModelFile } = await import('../../judge/model-file.ts');
+  if (model === undefined || !isModelFile(model)) {
+    const { judgeLogs } = await import('../../judge/judge-merged.ts');
     return await judgeLogs(path, { ...watched, model });
+  }
   const { judgeByOwnModel } = await import('../../judge/own-judge.ts');
   return await judgeByOwnModel(path, model, watched);
 }
 
 /** The verdict is told by now: that it cannot be explained takes nothing from it. */
 async function explained(
-  file: string,
-  verdict: JudgeVerdict,
   flags: CheckFlags,
-  parts: { readonly history: string; readonly stem: string; readonly reading: Reading },
+  write: (explain: typeof Explain) => Promise<string>,
 ): Promise<ExitCode> {
   if (flags.explain !== true && flags.explainDir === undefined) return EXIT.pass;
   try {
-    const { explainCheck } = await import('./explain.ts');
-    const written = await explainCheck(file, verdict, {
-      directory: flags.explainDir,
-      ...parts,
-    });
+    const written = await write(await import('./explain.ts'));
     process.stderr.write(`explained in ${written}\n`);
     return EXIT.pass;
   } catch (error) {

@@ -77,7 +77,7 @@ function addCheck(
     .option('--no-verify', 'do not')
     .option(
       '--isolation <level>',
-      'what transactions that append to lists must keep, such as snapshot-isolation ' +
+      'what transactions on lists or registers must keep, such as snapshot-isolation ' +
         '(default: strict-serializable)',
     )
     .option('--merge', 'all files are logs of one history, in the order of their times')
@@ -85,7 +85,10 @@ function addCheck(
       '--clock-error <time>',
       'how far clocks may have been off, such as 5ms: what that explains is no violation',
     )
-    .option('--explain', 'write explain.md, with timelines, for what is not linearizable')
+    .option(
+      '--explain',
+      'write explain.md, with timelines, for what is not linearizable, or with the anomalies of transactions',
+    )
     .option('--explain-dir <dir>', 'the same, into this directory');
   addReading(check, names)
     .option(

@@ -1,8 +1,11 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import type { IsolationResult } from '../../../checker/index.ts';
 import type { Reading } from '../../histories/read.ts';
 import { runPaths } from '../../rundir/paths.ts';
-import { explainFile, writeFailure } from '../../report/failure/files.ts';
+import { explainFile, makeDirectory, writeFailure } from '../../report/failure/files.ts';
+import { isolationMarkdown } from '../../report/isolation/markdown.ts';
+import { writeWhole } from '../../rundir/whole-file.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 
 /**
@@ -39,4 +42,15 @@ export async function explainCheck(
     stem,
     reading,
   });
+}
+
+/** The same for the anomalies in a file of transactions. */
+export async function explainIsolation(
+  result: IsolationResult,
+  { directory = '.', stem }: { readonly directory: string | undefined; readonly stem: string },
+): Promise<string> {
+  const file = path.join(directory, `${stem}.md`);
+  await makeDirectory(directory);
+  await writeWhole(file, isolationMarkdown(result));
+  return file;
 }

@@ -4,8 +4,15 @@ import {
   type IsolationLevel,
   type IsolationResult,
 } from '../../../checker/index.ts';
-import { noTransactions, readTransactions } from '../../histories/transactions.ts';
+import type { ReadHistory, Reading } from '../../histories/read.ts';
+import {
+  noTransactions,
+  readTransactions,
+  type ReadTransactions,
+  transactionsIn,
+} from '../../histories/transactions.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { UserError } from '../../lib/user-error.ts';
 import { isolationText } from '../../report/isolation/text.ts';
 import { CHECK_SCHEMA } from '../../rundir/check-line.ts';
 import type { TransactionJson } from '../../rundir/transaction-line.ts';
@@ -13,44 +20,96 @@ import { coloured } from '../coloured.ts';
 import { usageError } from '../failure-message.ts';
 import type { CheckFlags } from './check.ts';
 import { CheckProgress } from './progress.ts';
+import { recognize } from './recognize.ts';
 
 interface Parts {
   readonly path: string;
-  /** Of a run, or of `--model`. */
-  readonly model: string | undefined;
-  readonly signal: AbortSignal;
+  readonly budgetNs: number;
 }
 
-/** Judges the isolation of transactions that append to lists. */
-export async function checkTransactionFile(
-  file: string,
-  flags: CheckFlags,
-  { path, model, signal }: Parts,
-): Promise<{
+export interface CheckedTransactions {
   readonly verdict: TransactionJson;
   readonly isWhole: boolean;
   readonly text: string;
-}> {
+}
+
+const now = (): number => performance.now() * MILLISECOND;
+
+/** Reads transactions, and judges their isolation. */
+export async function checkTransactionFile(
+  file: string,
+  flags: CheckFlags,
+  parts: Parts & {
+    /** Of a run, or of `--model`. */
+    readonly model: string | undefined;
+    readonly reading: Reading;
+    readonly signal: AbortSignal;
+  },
+): Promise<CheckedTransactions> {
+  const { path, model, reading, signal } = parts;
   const isolation = levelOf(flags.isolation);
   requireFitting(file, flags, model);
-  const now = (): number => performance.now() * MILLISECOND;
   using progress = new CheckProgress(file, flags);
   const begin = now();
-  const onRead = progress.read.bind(progress);
-  const { history, isTorn, isWhole } = await readTransactions(path, { signal, onRead });
-  const read = now();
-  let decided = read;
-  const result = judgeIsolation(history, isolation, {
+  const read = await readTransactions(path, {
+    reading,
+    signal,
+    onRead: progress.read.bind(progress),
+  });
+  return judged(file, flags, { ...parts, isolation, read, readNs: now() - begin });
+}
+
+/**
+ * The same for a history that was read before anybody knew what it holds.
+ *
+ * @returns undefined when a model must judge it. For registers that is `multi-register`: it asks for
+ *   strict serializability too, and can do with repeated values, initial values and 0 for nil.
+ */
+export function checkIfTransactions(
+  file: string,
+  flags: CheckFlags,
+  parts: Parts & { readonly history: ReadHistory; readonly readNs: number },
+): CheckedTransactions | undefined {
+  const found = recognize(parts.history);
+  if (found === undefined) return undefined;
+  const hasModel = found.objects === 'registers';
+  try {
+    requireFitting(file, flags, undefined);
+    const read = transactionsIn(parts.path, parts.history);
+    const checked = judged(file, flags, { ...parts, isolation: levelOf(), read });
+    const { valid } = checked.verdict;
+    const isDoubtful = valid === 'unknown' || (!valid && found.readsZero);
+    return hasModel && isDoubtful ? undefined : checked;
+  } catch (error) {
+    if (hasModel && error instanceof UserError) return undefined;
+    throw error;
+  }
+}
+
+function judged(
+  file: string,
+  flags: CheckFlags,
+  parts: Parts & {
+    readonly isolation: IsolationLevel;
+    readonly read: ReadTransactions;
+    readonly readNs: number;
+  },
+): CheckedTransactions {
+  const { history, isTorn, isWhole, remarks } = parts.read;
+  const begin = now();
+  let decided = begin;
+  const result = judgeIsolation(history, parts.isolation, {
     isVerified: flags.verify,
+    isOver: () => now() - begin > parts.budgetNs,
     onDecided: () => {
       decided = now();
     },
   });
-  if ('message' in result) throw noTransactions(path, result);
+  if ('message' in result) throw noTransactions(parts.path, result);
   const end = now();
-  const times = { readNs: read - begin, elapsedNs: end - read, verifyNs: end - decided };
-  const verdict = reported(result, { file, torn: isTorn, ...times });
-  const notes = isTorn ? ['the last event is cut off, and was left out'] : [];
+  const times = { readNs: parts.readNs, elapsedNs: end - begin, verifyNs: end - decided };
+  const verdict = reported(result, { file, torn: isTorn, remarks, ...times });
+  const notes = [...remarks, ...(isTorn ? ['the last event is cut off, and was left out'] : [])];
   const text =
     flags.json === true
       ? `${JSON.stringify(verdict)}\n`
@@ -60,7 +119,7 @@ export async function checkTransactionFile(
 
 function reported(
   result: IsolationResult,
-  beside: Pick<TransactionJson, 'file' | 'torn' | 'readNs' | 'elapsedNs' | 'verifyNs'>,
+  beside: Pick<TransactionJson, 'file' | 'torn' | 'remarks' | 'readNs' | 'elapsedNs' | 'verifyNs'>,
 ): TransactionJson {
   const { valid, anomalies, completed, crashed } = result;
   const told = anomalies
@@ -85,7 +144,7 @@ function reported(
 }
 
 /** @throws UserError GONG-E390 */
-function levelOf(name: string = 'strict-serializable'): IsolationLevel {
+export function levelOf(name: string = 'strict-serializable'): IsolationLevel {
   const level = ISOLATION_LEVELS.find((its) => its === name);
   if (level !== undefined) return level;
   throw usageError({
@@ -103,13 +162,8 @@ function requireFitting(file: string, flags: CheckFlags, model: string | undefin
     '--merge': flags.merge === true,
     '--clock-error': flags.clockError !== undefined,
     '--expect': flags.expect !== undefined,
-    '--explain': flags.explain === true || flags.explainDir !== undefined,
     '--initial': flags.initial !== undefined || flags.total !== undefined,
-    '--nil': flags.nil !== undefined,
-    '--values': flags.values !== undefined,
-    '--independent': flags.independent === true,
-    '--mapping': flags.mapping !== undefined,
-    '--order': flags.order !== undefined,
+    '--nil': flags.nil === 'unknown',
   };
   const flag = Object.entries(unfit).find(([, isGiven]) => isGiven)?.[0];
   if (flag === undefined && model === undefined) return;
@@ -119,7 +173,7 @@ function requireFitting(file: string, flags: CheckFlags, model: string | undefin
       flag === undefined
         ? `--isolation does not go with ${file}, which is judged by the model ${model}`
         : `${flag} does not go with ${file}, whose transactions are judged by their isolation`,
-    why: 'isolation is judged from events of transactions that append to lists, in their order',
+    why: 'isolation is judged from one history of transactions whose keys are empty at first',
     fix: flag === undefined ? 'leave --isolation out' : `leave ${flag} out`,
   });
 }

@@ -70,7 +70,8 @@ export async function explainFile(
   return path.join(directory, `${stem}.md`);
 }
 
-async function makeDirectory(directory: string): Promise<void> {
+/** @throws UserError (`infrastructure`, GONG-E041) */
+export async function makeDirectory(directory: string): Promise<void> {
   await makeDirectories(directory).catch((cause: unknown) => {
     throw cannotWrite(directory, cause);
   });

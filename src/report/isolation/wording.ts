@@ -17,22 +17,25 @@ export function countsOf({ completed, crashed, failed }: IsolationResult): strin
 
 /** The strongest levels, the undecided ones, and the names of all anomalies: a line each. */
 export function summaryOf(result: IsolationResult): readonly string[] {
-  const { anomalies, completed, isolation, levels, strongest } = result;
-  if (completed === 0) return [];
-  const lines = [
-    `strongest isolation that this history keeps: ${strongest.join(' and ') || 'none'}`,
-  ];
-  const open = Object.entries(levels).flatMap(([level, its]) => (its === 'unknown' ? [level] : []));
-  if (open.length > 0) {
-    lines.push(
-      `undecided: ${open.join(', ')}. The search for the order of writes ran out of budget`,
-    );
-  }
+  const { anomalies, caveat, isolation } = result;
+  const lines = caveat === undefined ? levelsOf(result) : [caveat];
   for (const [isAllowed, some] of Map.groupBy(anomalies, (its) => its.isAllowed)) {
     const verb = isAllowed ? 'allows' : 'forbids';
     lines.push(`anomalies that ${isolation} ${verb}: ${some.map(nameOf).join(', ')}`);
   }
   return lines;
+}
+
+function levelsOf({ completed, levels, strongest }: IsolationResult): string[] {
+  if (completed === 0) return [];
+  const kept = `strongest isolation that this history keeps: ${strongest.join(' and ') || 'none'}`;
+  const open = Object.entries(levels).flatMap(([level, its]) => (its === 'unknown' ? [level] : []));
+  if (open.length === 0) return [kept];
+  const hint = 'Name one with --isolation, and give it a larger --budget';
+  return [
+    kept,
+    `undecided: ${open.join(', ')}. The search for an order of writes was too long. ${hint}`,
+  ];
 }
 
 function nameOf({ name, knownAs }: ReportedAnomaly): string {
