@@ -91,6 +91,21 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     expect(await told('cas-register', 'read', 'r')).toBeNull();
   });
 
+  test.each([
+    ['list-append', 'append', [[], [9, 10], [9, 10, 2]]],
+    ['rw-transactions', 'w', [null, 10, 2]],
+  ])('a transaction of %s writes a key twice and sees its writes', async (model, word, reads) => {
+    const write = (value: number): Json => [word, model, value];
+    const read = (value: Json = null): Json => ['r', model, value];
+    const twice = [write(9), write(10)];
+    expect(await told(model, 'txn', '', [read(), ...twice, read()])).toEqual([
+      read(reads[0]),
+      ...twice,
+      read(reads[1]),
+    ]);
+    expect(await told(model, 'txn', '', [write(2), read()])).toEqual([write(2), read(reads[2])]);
+  });
+
   test('lists keep their order, sets what they hold, counters their sum', async () => {
     for (const element of [3, 1, 3, 2]) await told('append-list', 'append', 'l', element);
     expect(await told('append-list', 'read', 'l')).toEqual([3, 1, 3, 2]);

@@ -3,6 +3,7 @@ import type { Call, Told } from '../../raft/client/calls.ts';
 import { EXPIRY_MS_MAX } from '../../raft/kv/limits.ts';
 import { type Fields, fieldsOf, fromBase64, numberOf, recordsOf, toBase64 } from './gateway.ts';
 import { headerOf } from './members.ts';
+import { TRANSACTION_MODELS, transactionRequest } from './transactions.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
 type Operation = Extract<Command, { type: 'txn' }>['success'][number];
@@ -28,6 +29,7 @@ export const MODELS_KNOWN: readonly string[] = [
   'lease-lock',
   'multi-register',
   'txn-kv',
+  ...TRANSACTION_MODELS,
 ];
 
 export const FUNCTIONS_KNOWN: readonly string[] = [
@@ -114,6 +116,9 @@ function commandRequest(
       return simply('/v3/kv/put', put(`${command.key}/${crypto.randomUUID()}`, command.value));
     case 'txn': {
       const { compares, success } = command;
+      if (TRANSACTION_MODELS.includes(model)) {
+        return transactionRequest(model, success, { isSerializable });
+      }
       const requests = success.map((operation) => operationOf(operation, isSerializable));
       return {
         ...conditional(
