@@ -1,6 +1,7 @@
-import type { Json } from '../../checker/index.ts';
 import type { Invocation } from '../contracts/client.ts';
 import type { Target } from '../contracts/target.ts';
+
+type Json = Invocation['value'];
 
 /**
  * The same target, whose clients put a prefix before every key: in a store that has lived before this
@@ -38,7 +39,7 @@ export function withKeyPrefix(target: Target, prefix: string): Target {
 }
 
 /** Such a transaction names a key in each part: `[["append","k1",5],["r","k2",null]]`. */
-function hasKeysInParts({ f, key }: Invocation): boolean {
+export function hasKeysInParts({ f, key }: Invocation): boolean {
   return f === 'txn' && key === undefined;
 }
 

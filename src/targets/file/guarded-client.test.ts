@@ -4,6 +4,7 @@ import type { Answer, ClientDefinition, TargetDefinition } from '../../contracts
 import { NeverSentError } from '../http/http-client.ts';
 import { guardedTarget } from './guarded-target.ts';
 import { UserCode } from './user-code.ts';
+import { withKeyPrefix } from '../key-prefix.ts';
 
 const SECOND = 1_000_000_000;
 const READ: Invocation = { f: 'read', key: 'k', value: null };
@@ -269,3 +270,40 @@ function cycle(): unknown {
 function withMessage(message: unknown): Error {
   return Object.assign(new Error('x'), { message });
 }
+
+const APPEND = ['append', 'x', 1];
+const TXN: Invocation = { f: 'txn', value: [APPEND, ['r', 'x', null]] };
+const LISTS = { readMode: 'default', model: 'list-append', inSessions: false };
+
+test.each([
+  [undefined, 'must have all parts'],
+  [[APPEND, ['r', 'y', [1]]], 'changes part 2'],
+  [[APPEND, ['r', 'x', ['1']]], 'must read a list of integers'],
+  [TXN.value, 'must read a list of integers'],
+])('%j is refused as the answer to a transaction', async (value, why) => {
+  const invoke = async (): Promise<Answer> => ({ type: 'ok', ...(value && { value }) }) as Answer;
+  const { target } = targetWith({ connect: () => ({ invoke }) });
+  await expect(target.connect('x:', LISTS).invoke(TXN, SECOND)).rejects.toThrow(why);
+});
+
+test('the store sees the keys of a transaction with their prefix, and the history without', async () => {
+  const value = [
+    ['append', 'run-x', 1],
+    ['r', 'run-x', [1]],
+  ];
+  const { target } = targetWith({
+    connect: () => ({ invoke: async () => ({ type: 'ok', value }) }),
+  });
+  const client = withKeyPrefix(target, 'run-').connect('x:', LISTS);
+  expect(await client.invoke(TXN, SECOND)).toEqual({
+    type: 'ok',
+    value: [APPEND, ['r', 'x', [1]]],
+  });
+});
+
+test('a transaction whose condition did not hold is recorded as not applied', async () => {
+  const conditional: Invocation = { f: 'txn', key: 'k', value: [['if', 'a', 1]] };
+  expect(await answering({ type: 'ok', applied: false })(conditional)).toMatchObject({
+    applied: false,
+  });
+});

@@ -7,6 +7,8 @@ import { isRecord } from './definition.ts';
 import { errorText, oneLine, shown } from './error-text.ts';
 import { Overdue, type UserCode } from './user-code.ts';
 import { readValue, sameJson, type WrittenTypes } from './values.ts';
+import { hasKeysInParts } from '../key-prefix.ts';
+import { whyNoTransaction } from './transaction-answer.ts';
 
 type Json = Invocation['value'];
 
@@ -22,6 +24,7 @@ export class GuardedClient implements Client {
   readonly #code: UserCode;
   readonly #connect: () => ClientDefinition | Promise<ClientDefinition>;
   readonly #written: WrittenTypes;
+  readonly #model: string;
   #client: ClientDefinition | undefined;
 
   /** @param connect - called in the middle of the first operation, which it is a part of */
@@ -29,10 +32,12 @@ export class GuardedClient implements Client {
     code: UserCode,
     connect: () => ClientDefinition | Promise<ClientDefinition>,
     written: WrittenTypes,
+    model: string,
   ) {
     this.#code = code;
     this.#connect = connect;
     this.#written = written;
+    this.#model = model;
   }
 
   /**
@@ -116,6 +121,16 @@ export class GuardedClient implements Client {
     }
     if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
     const value = this.#value(invocation, answer, bad);
+    // A transaction whose condition did not hold.
+    if (invocation.f === 'txn' && answer['applied'] === false) {
+      return hasKeysInParts(invocation)
+        ? { type: 'fail', error: 'not applied', ...served }
+        : { type, value, applied: false, ...served };
+    }
+    const unfit = hasKeysInParts(invocation)
+      ? whyNoTransaction(this.#model, invocation.value, answer['value'])
+      : undefined;
+    if (unfit !== undefined) throw bad(unfit);
     if (invocation.f !== 'cas') return { type, value, ...served };
     const { applied } = answer;
     if (typeof applied !== 'boolean')

@@ -60,7 +60,7 @@ export function guardedTarget(
       : { electionTimeoutNsMax: (settings: Settings) => timeoutOf(definition, code, settings) }),
     probe: (url, timeoutNs) => probe({ definition, code, hasLeader }, url, timeoutNs),
     connect: (url: string, options: ConnectOptions): Client =>
-      new GuardedClient(code, () => definition.connect(url, options), written),
+      new GuardedClient(code, () => definition.connect(url, options), written, options.model),
     ...(definition.admin === undefined ? {} : { admin: guardedAdmin(definition.admin, code) }),
   };
 }
