@@ -1,6 +1,8 @@
 import type { Client, Completion, Invocation } from '../contracts/client.ts';
 import type { Target } from '../contracts/target.ts';
 
+type Json = Invocation['value'];
+
 /** Once in so many operations a client lies. */
 const EVERY = 50;
 
@@ -17,6 +19,8 @@ export interface ClientBug {
     invocation: Invocation,
     memory: Memory,
   ) => Extract<Completion, { readonly type: 'ok' }> | undefined;
+  /** What a client makes of the value of an ok answer. */
+  readonly distort?: (value: Json, memory: Memory) => Json;
 }
 
 /** What all clients of a run have seen together. */
@@ -73,12 +77,31 @@ const readsOld: ClientBug = {
   },
 };
 
+/** No workload of transactions writes a negative number. */
+const INVENTED = -1;
+
+/** The bug for transactions. Weak isolation levels allow old reads, but none allows this. */
+export const INVENTS_VALUES: ClientBug = {
+  name: 'client-invents-values',
+  clientSees: `one read in ${EVERY} within transactions returns a value that nobody wrote`,
+  source: 'any store that damages data',
+  lie: () => undefined,
+  distort(parts, memory) {
+    if (!Array.isArray(parts)) return parts;
+    return parts.map((part: Json): Json => {
+      const isRead = Array.isArray(part) && (part[0] === 'r' || part[0] === 'read');
+      if (!isRead || !memory.isDue('read')) return part;
+      return part.with(2, Array.isArray(part[2]) ? [...part[2], INVENTED] : INVENTED);
+    });
+  },
+};
+
 export const CLIENT_BUGS: ReadonlyMap<string, ClientBug> = new Map(
-  [losesWrites, readsOld].map((bug) => [bug.name, bug]),
+  [losesWrites, readsOld, INVENTS_VALUES].map((bug) => [bug.name, bug]),
 );
 
 /** The same target, whose clients have the bug. */
-export function withClientBug(target: Target, { lie }: ClientBug): Target {
+export function withClientBug(target: Target, { lie, distort }: ClientBug): Target {
   const memory = new Memory();
   return {
     ...target,
@@ -90,7 +113,8 @@ export function withClientBug(target: Target, { lie }: ClientBug): Target {
           if (lied !== undefined) return lied;
           const completion = await client.invoke(invocation, deadlineNs);
           if (READS.has(invocation.f)) memory.note(invocation, completion);
-          return completion;
+          if (distort === undefined || completion.type !== 'ok') return completion;
+          return { ...completion, value: distort(completion.value, memory) };
         },
         [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
       };

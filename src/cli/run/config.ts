@@ -21,6 +21,7 @@ import {
   oneOf,
   sizeFlag,
 } from '../flag-values.ts';
+import { requireFittingDefect } from './defect-fit.ts';
 import { isOfWorkload, loadFlags, operationTimeoutFlag } from './load-flags.ts';
 import { scriptsOf } from './scripts.ts';
 import { fittingNemeses, modelOf, readSystem, type System, type SystemFlags } from '../system.ts';
@@ -103,6 +104,7 @@ export async function readRunConfig(flags: RunFlags): Promise<RunConfig> {
   const seed = flags.seed ?? String(randomInt(1_000_000_000));
   const spares = sparesOf(flags, system);
   const plan = readPlan(flags, { ...system, spares, seed, durationNs });
+  requireFittingDefect(system, plan.length > 0);
   const scripts = scriptsOf(plan, nemeses);
   return {
     ...system,

@@ -13,9 +13,12 @@ export async function withDefectWords(argv: readonly string[]): Promise<readonly
   // Most command lines need none of them.
   const { DEFECTS } = await import('../../raft/defects/index.ts');
   const { CLIENT_BUGS } = await import('../../targets/client-bugs.ts');
-  const known = [...DEFECTS.keys(), ...CLIENT_BUGS.keys()];
+  const { PLANTED_STORES } = await import('../../targets/planted/stores.ts');
+  const known = [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()];
   oneOf('--defect', name === '' ? 'without a name' : name, known);
-  const seenWith = [...wordsOf(DEFECTS.get(name)?.seenWith ?? ''), '--stop-on-violation'];
+  const store = PLANTED_STORES.get(name);
+  const flags = store === undefined ? DEFECTS.get(name)?.seenWith : `--workload ${store.workload}`;
+  const seenWith = [...wordsOf(flags ?? ''), '--stop-on-violation'];
   // A command that repeats such a run has them written out.
   if (seenWith.every((word, i) => word === words[i])) return argv;
   // Faults are drawn or named, not both.

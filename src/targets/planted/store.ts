@@ -1,0 +1,152 @@
+import { assertNever } from '../../lib/assert.ts';
+import type { Random } from '../../lib/prng.ts';
+import type { Told } from '../../raft/client/calls.ts';
+import type { Operation, Transaction } from '../../raft/kv/transaction.ts';
+import type { Value } from '../../raft/kv/value.ts';
+import { operate } from '../../raft/kv/values.ts';
+import type { Rules } from './rules.ts';
+import { type Version, Versions } from './versions.ts';
+
+/** How many revisions a replica is behind. */
+const LAG = 5;
+/** The share of aborts and of repeated appends, where the rules have them. */
+const MISHAP_SHARE = 0.2;
+
+/** One connection. */
+export interface Session {
+  /** The newest revision that it has seen. */
+  revision: number;
+}
+
+/** A transaction under way. */
+interface Attempt {
+  /** The version of a key that it reads. */
+  readonly view: (key: string) => Version;
+  /** The first version that it saw of each key. */
+  readonly seen: Map<string, Version>;
+  /** The last value that it wrote to each key, and the first. */
+  readonly written: Map<string, Value>;
+  readonly firstWritten: Map<string, Value>;
+}
+
+/**
+ * A store in memory whose transactions run step by step, between the steps of others. No answer is
+ * made up: anomalies come from the rules and from how transactions interleave.
+ */
+export class Store {
+  readonly #rules: Rules;
+  readonly #random: Random;
+  readonly #pause: () => Promise<unknown>;
+  readonly #versions = new Versions();
+  readonly #cache = new Versions();
+  /** By key: resolves when the last transaction that asked for its lock has ended. */
+  readonly #locks = new Map<string, Promise<void>>();
+
+  /** @param pause - lets other transactions take steps */
+  constructor(rules: Rules, random: Random, pause: () => Promise<unknown>) {
+    this.#rules = rules;
+    this.#random = random;
+    this.#pause = pause;
+  }
+
+  /** @returns undefined when the transaction aborted */
+  async transact(transaction: Transaction, session: Session): Promise<Told | undefined> {
+    const { compares, success } = transaction;
+    using _locks = await this.#lock(success);
+    const isReadOnly = success.every(({ type }) => type === 'get');
+    const view = this.#viewOf(isReadOnly ? this.#rules.replica : 'none', session);
+    const attempt: Attempt = { view, seen: new Map(), firstWritten: new Map(), written: new Map() };
+    if (compares.some(({ key, value }) => this.#read(attempt, key) !== value)) {
+      return { applied: false, value: [] };
+    }
+    const answers: Value[] = [];
+    for (const operation of success) {
+      if (operation.type === 'get') answers.push(this.#read(attempt, operation.key));
+      else {
+        this.#write(attempt, operation);
+        answers.push(null);
+      }
+      await this.#pause();
+    }
+    if (!isReadOnly) {
+      if (!this.#commit(attempt)) return undefined;
+      session.revision = this.#versions.revision;
+    }
+    return { applied: true, value: answers };
+  }
+
+  /** Asks for all locks at once, so transactions cannot deadlock. */
+  async #lock(operations: readonly Operation[]): Promise<Disposable> {
+    const used = operations.map(({ key }) => key);
+    const written = operations.flatMap(({ type, key }) => (type === 'get' ? [] : [key]));
+    const keys = { none: [], used, written }[this.#rules.locks];
+    const earlier = keys.flatMap((key) => this.#locks.get(key) ?? []);
+    const { promise, resolve } = Promise.withResolvers<void>();
+    for (const key of keys) this.#locks.set(key, promise);
+    await Promise.all(earlier);
+    return { [Symbol.dispose]: resolve };
+  }
+
+  #viewOf(replica: Rules['replica'], session: Session): Attempt['view'] {
+    const versions = this.#versions;
+    const { revision } = versions;
+    switch (replica) {
+      case 'none':
+        return (key) => versions.at(key, this.#rules.reads === 'snapshot' ? revision : Infinity);
+      case 'lagging':
+        return (key) => versions.at(key, revision - LAG);
+      case 'lagging-in-session':
+        session.revision = Math.max(session.revision, revision - LAG);
+        return (key) => versions.at(key, session.revision);
+      case 'first-writes':
+        return (key) => this.#cache.at(key, revision);
+      case 'two-sites': {
+        const site = this.#random.integer(0, 1);
+        return (key) =>
+          versions.at(key, key.charCodeAt(key.length - 1) % 2 === site ? revision : revision - LAG);
+      }
+      default:
+        return assertNever(replica);
+    }
+  }
+
+  #read(attempt: Attempt, key: string, isForWrite = false): Value {
+    const { writes, seesOwnWrites, remembersReads } = this.#rules;
+    const own = attempt.written.get(key);
+    if (own !== undefined && writes === 'at-commit' && (seesOwnWrites || isForWrite)) return own;
+    const version = attempt.view(key);
+    if (!attempt.seen.has(key) && (remembersReads || isForWrite)) attempt.seen.set(key, version);
+    return version.value;
+  }
+
+  #write(attempt: Attempt, operation: Operation): void {
+    const { key } = operation;
+    let value = this.#read(attempt, key, true);
+    const cell = { read: () => value, write: (_: string, next: Value) => (value = next) };
+    operate(cell, operation);
+    if (this.#rules.repeatsAppends && this.#isMishap()) operate(cell, operation);
+    if (!attempt.written.has(key)) attempt.firstWritten.set(key, value);
+    attempt.written.set(key, value);
+    if (this.#rules.writes === 'in-place') this.#versions.install([[key, value]]);
+  }
+
+  #commit({ seen, written, firstWritten }: Attempt): boolean {
+    const { aborts, validates, writes } = this.#rules;
+    const overwritten = [...seen].filter(([key]) => written.has(key));
+    if (aborts !== 'never' && this.#isMishap()) {
+      if (aborts === 'with-rollback') {
+        this.#versions.install(overwritten.map(([key, { value }]) => [key, value]));
+      }
+      return false;
+    }
+    const validated = { used: [...seen], written: overwritten, none: [] }[validates];
+    if (validated.some(([key, version]) => this.#versions.at(key) !== version)) return false;
+    if (writes === 'at-commit') this.#versions.install(written);
+    if (this.#rules.replica === 'first-writes') this.#cache.install(firstWritten);
+    return true;
+  }
+
+  #isMishap(): boolean {
+    return this.#random.float() < MISHAP_SHARE;
+  }
+}

@@ -1,0 +1,160 @@
+import type { IsolationLevel } from '../../../checker/index.ts';
+import { CORRECT, type Rules } from './rules.ts';
+
+/** A store that runs transactions at a weaker level than it promises. */
+export interface PlantedStore {
+  /** For `--defect`. */
+  readonly name: string;
+  /** What the checker must find; undefined for the correct store. */
+  readonly anomaly: string | undefined;
+  readonly promises: IsolationLevel;
+  /** The workload that shows the anomaly best. */
+  readonly workload: string;
+  readonly clientSees: string;
+  readonly source: string;
+  readonly rules: Rules;
+}
+
+const IN_PLACE: Rules = { ...CORRECT, reads: 'newest', writes: 'in-place', validates: 'none' };
+
+const STORES: readonly PlantedStore[] = [
+  {
+    name: 'txn-g0',
+    anomaly: 'G0',
+    promises: 'read-uncommitted',
+    workload: 'list-append',
+    clientSees: 'writes of two transactions in opposite orders on two keys',
+    source: 'a store that writes in place, without locks',
+    rules: IN_PLACE,
+  },
+  {
+    name: 'txn-g1a',
+    anomaly: 'G1a',
+    promises: 'read-committed',
+    workload: 'long-fork',
+    clientSees: 'what a transaction wrote before it was rolled back',
+    source: 'a store that lets reads pass the locks of transactions that may abort',
+    rules: { ...IN_PLACE, locks: 'written', aborts: 'with-rollback' },
+  },
+  {
+    name: 'txn-g1b',
+    anomaly: 'G1b',
+    promises: 'read-committed',
+    workload: 'list-append',
+    clientSees: 'a state from the middle of another transaction',
+    source: 'a store that caches only the first write of a transaction to a key',
+    rules: { ...CORRECT, replica: 'first-writes' },
+  },
+  {
+    name: 'txn-g1c',
+    anomaly: 'G1c',
+    promises: 'read-committed',
+    workload: 'list-append',
+    clientSees: "two transactions that each read the other's write",
+    source: 'a store that locks what it writes, and not what it reads',
+    rules: { ...IN_PLACE, locks: 'written' },
+  },
+  {
+    name: 'txn-g-single',
+    anomaly: 'G-single',
+    promises: 'snapshot-isolation',
+    workload: 'list-append',
+    clientSees: 'one write of a transaction, and not its other',
+    source: 'a store that takes a new snapshot for each read',
+    rules: { ...CORRECT, reads: 'newest', validates: 'written' },
+  },
+  {
+    name: 'txn-long-fork',
+    anomaly: 'G-nonadjacent',
+    promises: 'snapshot-isolation',
+    workload: 'long-fork',
+    clientSees: 'two independent writes in opposite orders',
+    source: "a store that has two sites, each of which gets the other's writes late",
+    rules: { ...CORRECT, replica: 'two-sites' },
+  },
+  {
+    name: 'txn-g2-item',
+    anomaly: 'G2-item',
+    promises: 'serializable',
+    workload: 'write-skew',
+    clientSees: "two transactions that each missed the other's write",
+    source: 'a store that gives snapshot isolation',
+    rules: { ...CORRECT, validates: 'written' },
+  },
+  {
+    name: 'txn-lost-update',
+    anomaly: 'lost-update',
+    promises: 'snapshot-isolation',
+    workload: 'write-skew',
+    clientSees: 'two transactions that read one version of a key and both wrote it',
+    source: 'a store that gives read committed',
+    rules: { ...CORRECT, reads: 'newest', validates: 'written', remembersReads: false },
+  },
+  {
+    name: 'txn-dirty-update',
+    anomaly: 'dirty-update',
+    promises: 'read-committed',
+    workload: 'list-append',
+    clientSees: 'committed appends on top of aborted ones',
+    source: 'a store that does not roll back',
+    rules: { ...IN_PLACE, locks: 'used', aborts: 'without-rollback' },
+  },
+  {
+    name: 'txn-internal',
+    anomaly: 'internal',
+    promises: 'read-committed',
+    workload: 'list-append',
+    clientSees: 'a read without what its own transaction wrote',
+    source: 'a store that buffers writes where reads do not look',
+    rules: { ...CORRECT, seesOwnWrites: false },
+  },
+  {
+    name: 'txn-incompatible-order',
+    anomaly: 'incompatible-order',
+    promises: 'read-committed',
+    workload: 'list-append',
+    clientSees: 'two versions of a list of which neither continues the other',
+    source: 'a store that lets the last commit overwrite the whole list',
+    rules: { ...CORRECT, validates: 'none' },
+  },
+  {
+    name: 'txn-duplicates',
+    anomaly: 'duplicate-elements',
+    promises: 'read-committed',
+    workload: 'list-append',
+    clientSees: 'an element twice that was appended once',
+    source: 'a store that repeats some appends',
+    rules: { ...CORRECT, repeatsAppends: true },
+  },
+  {
+    name: 'txn-session',
+    anomaly: 'G-single-process',
+    promises: 'strong-session-serializable',
+    workload: 'list-append',
+    clientSees: 'a state from before their own last commit',
+    source: 'a store that reads from a replica that lags',
+    rules: { ...CORRECT, replica: 'lagging' },
+  },
+  {
+    name: 'txn-real-time',
+    anomaly: 'G-single-realtime',
+    promises: 'strict-serializable',
+    workload: 'list-append',
+    clientSees: 'a state without what another client had committed before',
+    source: "a store that reads from a replica that waits only for the client's own commits",
+    rules: { ...CORRECT, replica: 'lagging-in-session' },
+  },
+  {
+    name: 'txn-none',
+    anomaly: undefined,
+    promises: 'strict-serializable',
+    workload: 'list-append',
+    clientSees: 'nothing wrong: this is the control for the other planted stores',
+    source: 'a store that keeps all its rules',
+    rules: CORRECT,
+  },
+];
+
+export const PLANTED_STORES: ReadonlyMap<string, PlantedStore> = new Map(
+  STORES.map((store) => [store.name, store]),
+);
