@@ -6,7 +6,9 @@ import { workloads } from './index.ts';
 import { recordInProcess } from './testing/in-process.ts';
 import { FLAWS } from './testing/objects.ts';
 
-const NAMES = [...workloads.keys()];
+/** The others are tried on the planted stores. */
+const BY_KEY = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== 'dependencies');
+const NAMES = BY_KEY.map(({ name }) => name);
 
 test('there is a list of flaws for every workload', () => {
   expect(NAMES.toSorted()).toEqual(Object.keys(FLAWS).toSorted());
@@ -27,7 +29,7 @@ test('only churn finds a store that forgets old writes, because others soon stop
   expect(found).toEqual(['churn']);
 });
 
-describe.each([...workloads.values()])('$name', (workload) => {
+describe.each(BY_KEY)('$name', (workload) => {
   const { name } = workload;
 
   test('decides every key of a correct store as valid, whatever answers are lost', async () => {

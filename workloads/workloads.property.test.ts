@@ -53,7 +53,9 @@ function byKey(drawn: readonly Drawn[]): readonly (readonly Drawn[])[] {
   return [...Map.groupBy(drawn, ({ invocation }) => invocation.key ?? '').values()];
 }
 
-describe.each([...workloads.values()])('$name', (workload) => {
+const BY_KEY = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== 'dependencies');
+
+describe.each(BY_KEY)('$name', (workload) => {
   test('makes the same operations for the same seed and answers, and uses only functions it declares', () => {
     fc.assert(
       fc.property(fc.string(), (seed) => {

@@ -31,6 +31,7 @@ import { membership } from './scenarios/membership.ts';
 import { mutants } from './scenarios/mutants.ts';
 import { outside } from './scenarios/outside.ts';
 import { plantedBugs } from './scenarios/planted-bugs.ts';
+import { plantedIsolation } from './scenarios/planted-isolation.ts';
 import { powerFailure } from './scenarios/power-failure.ts';
 import { readAnywhere } from './scenarios/read-anywhere.ts';
 import { raftCompaction } from './scenarios/raft-compaction.ts';
@@ -93,6 +94,7 @@ const SCENARIOS: readonly Scenario[] = [
   simulatorReplay,
   simulatorDefects,
   plantedBugs,
+  plantedIsolation,
   simulatorSpeed,
   mutants,
   faults,

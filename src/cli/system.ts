@@ -12,6 +12,8 @@ import { makeEtcdTarget } from '../targets/etcd/index.ts';
 import { CLIENT_BUGS, type ClientBug, withClientBug } from '../targets/client-bugs.ts';
 import { isTargetFile, loadTargetFile } from '../targets/file/load.ts';
 import { withKeyPrefix } from '../targets/key-prefix.ts';
+import { makePlantedTarget } from '../targets/planted/index.ts';
+import { PLANTED_STORES, type PlantedStore } from '../targets/planted/stores.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
 import { makeRedisTarget } from '../targets/redis/index.ts';
 import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
@@ -35,11 +37,13 @@ export interface SystemFlags {
   readonly hookTimeout: string;
 }
 
+type PlantedBug = Defect | ClientBug | PlantedStore;
+
 /** A system under test that can be brought up, or reached. */
 export interface System extends FittingWorkload {
   readonly target: Target;
   /** What is wrong with every node of it, or with the clients, on purpose. */
-  readonly defect: Defect | ClientBug | undefined;
+  readonly defect: PlantedBug | undefined;
   readonly nodes: number;
   /** Where the nodes of a cluster that runs already are reached; undefined for one that Gong starts. */
   readonly endpoints: readonly string[] | undefined;
@@ -153,10 +157,10 @@ async function findTarget(word: string): Promise<FoundTarget> {
 }
 
 /** @throws UserError (`usage`): GONG-E063 for no such bug, GONG-E280 where it cannot be planted */
-function defectFlag(flags: SystemFlags): Defect | ClientBug | undefined {
+function defectFlag(flags: SystemFlags): PlantedBug | undefined {
   const { defect: name, target, cluster, endpoints } = flags;
   if (name === undefined) return undefined;
-  oneOf('--defect', name, [...DEFECTS.keys(), ...CLIENT_BUGS.keys()]);
+  oneOf('--defect', name, [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()]);
   const ofClients = CLIENT_BUGS.get(name);
   if (ofClients !== undefined) return ofClients;
   const stranger = [
@@ -164,7 +168,7 @@ function defectFlag(flags: SystemFlags): Defect | ClientBug | undefined {
     endpoints === undefined ? undefined : '--endpoints',
     cluster === 'local' ? undefined : `--cluster ${cluster}`,
   ].find((word) => word !== undefined);
-  if (stranger === undefined) return DEFECTS.get(name);
+  if (stranger === undefined) return DEFECTS.get(name) ?? PLANTED_STORES.get(name);
   throw usageError({
     code: 'GONG-E280',
     what: `--defect ${name} does not go with ${stranger}`,
@@ -174,15 +178,17 @@ function defectFlag(flags: SystemFlags): Defect | ClientBug | undefined {
 }
 
 /** A bug of the clients needs nothing of the nodes. */
-function withBug(target: Target, defect: Defect | ClientBug | undefined): Target {
+function withBug(target: Target, defect: PlantedBug | undefined): Target {
   return defect !== undefined && 'lie' in defect ? withClientBug(target, defect) : target;
 }
 
 const PLANTED_ENTRY = fileURLToPath(new URL('../raft/defects/process/main.ts', import.meta.url));
 
 /** The production node has no switch for defects: this is another program. */
-function plantedTarget({ name }: Defect): FoundTarget {
-  const target = makeRaftTarget(PLANTED_ENTRY, [name]);
+function plantedTarget({ name }: PlantedBug): FoundTarget {
+  const store = PLANTED_STORES.get(name);
+  const target =
+    store !== undefined ? makePlantedTarget(store) : makeRaftTarget(PLANTED_ENTRY, [name]);
   return { target, escaped: () => undefined, isFile: false };
 }
 

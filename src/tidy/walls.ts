@@ -160,6 +160,20 @@ export const WALLS: readonly Wall[] = [
     ],
     isShell: true,
   },
+  // Stores with weaker isolation than they promise, behind the reference node's `/txn`.
+  {
+    room: 'src/targets/planted',
+    imports: [
+      'checker',
+      'src/contracts',
+      'src/lib',
+      'src/raft/client',
+      'src/raft/kv',
+      'src/targets',
+      'src/targets/raft',
+    ],
+    isShell: true,
+  },
   // It shares with the reference node what the operations of a history mean.
   {
     room: 'src/targets/etcd',
