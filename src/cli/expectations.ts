@@ -143,7 +143,11 @@ export function applyExpectations(
   verdict: JudgeVerdict | undefined,
 ): AppliedExpectations {
   const { target, workload, today } = run;
-  const failures = verdict?.failures ?? [];
+  // Broken isolation is one failure, of all keys together.
+  const failures =
+    verdict?.transactions?.valid === false
+      ? [{ key: null, couldNotPlace: { f: 'txn' } }]
+      : (verdict?.failures ?? []);
   const isWhole = verdict !== undefined && verdict.keys.unknown === 0;
   const own = entries.filter((each) => each.target === target && each.workload === workload);
   const applied = own.map((expectation): AppliedExpectation => {

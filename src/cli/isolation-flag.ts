@@ -36,7 +36,7 @@ export function withIsolation(
  *
  * @param asked - of `--isolation`
  * @throws UserError (`usage`): GONG-E500 for a level that the target does not promise, GONG-E502
- *   where the flag would change nothing
+ *   where the flag would change nothing, GONG-E507 when a target file promises an unknown level
  */
 export function judgingLevel(
   run: {
@@ -48,6 +48,14 @@ export function judgingLevel(
 ): IsolationLevel | undefined {
   const { target, promise, workload } = run;
   const promised = promise.isolation ?? STRICT;
+  if (!ISOLATION_LEVELS.includes(promised)) {
+    throw usageError({
+      code: 'GONG-E507',
+      what: `${target.name} promises the isolation ${JSON.stringify(promised)}, which is no level`,
+      why: `known levels: ${ISOLATION_LEVELS.join(', ')}`,
+      fix: 'let promises in the target file return one of them',
+    });
+  }
   const lowered = target.isolation === undefined ? asked : undefined;
   if (workload.isolationBy === undefined) {
     if (lowered !== undefined) throw notOfTransactions(workload.name);

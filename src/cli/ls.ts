@@ -152,10 +152,11 @@ function cut(line: string, width: number): string {
 }
 
 /** An empty history is linearizable, and proves nothing. */
-function verdictText({ valid, completed }: ListedRun): string {
+function verdictText({ valid, completed, isolation }: ListedRun): string {
   if (valid === true && completed === 0) return 'nothing';
   if (valid === null) return 'none';
   if (valid === 'unknown') return 'unknown';
+  if (isolation !== undefined) return valid ? isolation : `NOT ${isolation}`;
   return valid ? 'valid' : 'INVALID';
 }
 

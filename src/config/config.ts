@@ -50,6 +50,7 @@ export interface RunOptions {
   readonly basePort?: string | number | undefined;
   readonly spares?: string | number | undefined;
   readonly readMode?: string | undefined;
+  readonly isolation?: string | undefined;
   readonly readFrom?: string | undefined;
   readonly threshold?: readonly string[] | undefined;
   readonly budget?: string | undefined;

@@ -19,6 +19,7 @@ const options = z.strictObject({
   basePort: number.optional(),
   spares: number.optional(),
   readMode: word.optional(),
+  isolation: word.optional(),
   readFrom: word.optional(),
   threshold: z.array(word).optional(),
   budget: word.optional(),

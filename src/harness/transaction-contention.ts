@@ -13,6 +13,11 @@ export interface TransactionMeetings {
   readonly hasReadOfOther: boolean;
 }
 
+type Completed = Pick<
+  FinishedOperation,
+  'invocation' | 'invokedNs' | 'completedNs' | 'completion' | 'process'
+>;
+
 interface KeySeen {
   /** When the last transaction committed that used the key, and the last that wrote it. */
   usedNs: number;
@@ -32,7 +37,7 @@ export class TransactionContention implements TransactionMeetings {
     this.#effects = workload.effects;
   }
 
-  record({ invocation, invokedNs, completedNs, completion, process }: FinishedOperation): void {
+  record({ invocation, invokedNs, completedNs, completion, process }: Completed): void {
     if (completion.type !== 'ok' || (this.hasOverlap && this.hasReadOfOther)) return;
     if (this.#keys.size > KEYS_MAX) this.#keys.clear();
     const effects = (this.#effects?.(invocation, completion) ?? []).map(

@@ -15,6 +15,8 @@ export interface PageData {
   readonly facts: readonly string[];
   /** What a person asks of a run that failed; empty when nothing did. */
   readonly answers: readonly Answer[];
+  /** Of a run with transactions. The only markup here: Gong has escaped all text in it. */
+  readonly isolationHtml?: string;
   readonly violations: readonly Violation[];
   /** Failed keys that are not among the violations. */
   readonly violationsLeftOut: number;

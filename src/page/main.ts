@@ -1,7 +1,7 @@
 import { timeCharts } from './charts.ts';
 import type { PageData, SideBySide } from './data.ts';
 import { h } from './dom.ts';
-import { answers, findings, header } from './overview.ts';
+import { answers, findings, header, isolation } from './overview.ts';
 import { sideBySide } from './side-by-side.ts';
 import { again, settings, staleReads, tables } from './tables.ts';
 import { violations } from './violations.ts';
@@ -19,6 +19,7 @@ if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {
 function oneRun(run: PageData): readonly HTMLElement[] {
   const parts = [
     answers(run),
+    isolation(run),
     violations(run),
     findings(run),
     ...timeCharts(run.charts),

@@ -34,6 +34,14 @@ function answerRow({ question, answer, more, command }: Answer): readonly HTMLEl
   ];
 }
 
+/** Undefined unless an isolation level judged the run. */
+export function isolation({ isolationHtml }: PageData): HTMLElement | undefined {
+  if (isolationHtml === undefined) return undefined;
+  const part = section('isolation', 'Isolation');
+  part.insertAdjacentHTML('beforeend', isolationHtml);
+  return part;
+}
+
 export function findings({ findings: all }: PageData): HTMLElement | undefined {
   if (all.length === 0) return undefined;
   return section('findings', 'Gates, thresholds, findings', ...all.map(findingBox));

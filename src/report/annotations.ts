@@ -6,6 +6,8 @@ import { shortened } from './markdown.ts';
 import type { RunFacts } from './record.ts';
 import { describeThreshold, thresholdsOf } from './thresholds.ts';
 import { type Culprit, culprits } from '../rundir/verdict.ts';
+import { forbiddenAnomalies } from '../rundir/run-isolation.ts';
+import { bounded, transactionsOf } from './isolation/wording.ts';
 
 /** GitHub shows ten of a kind for a step. */
 const ERRORS_MAX = 10;
@@ -38,6 +40,14 @@ function violations({ verdict, outcome }: RunFacts): readonly Annotation[] {
   if (verdict === undefined || verdict.valid !== false) return [];
   // Known ones are told by their entries, which say what they cover.
   if (outcome?.expectations?.excuses === true) return [];
+  const { transactions } = verdict;
+  if (transactions !== undefined) {
+    return forbiddenAnomalies(transactions).map((anomaly) => ({
+      level: 'error',
+      title: `${anomaly.name} breaks ${transactions.isolation}`,
+      message: [...bounded(anomaly.sentences), ...transactionsOf(anomaly)].join('\n'),
+    }));
+  }
   return culprits(verdict).map((culprit): Annotation => ({
     level: 'error',
     title: `Not linearizable: ${culprit.key === null ? 'the object' : `key ${culprit.key}`}`,

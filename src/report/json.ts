@@ -72,6 +72,8 @@ export interface ListedRun {
   /** Time of day, ISO 8601. */
   readonly startedAt: string | null;
   readonly valid: boolean | 'unknown' | null;
+  /** The level that `valid` is about; absent where it is about linearizability. */
+  readonly isolation?: string;
   /** Operations that ended with an answer: without any, `valid` says nothing. */
   readonly completed: number | null;
   readonly exit: number | null;

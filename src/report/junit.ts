@@ -21,6 +21,7 @@ import { optionOf } from './command-line.ts';
 import { thresholdsOf } from './thresholds.ts';
 import { writeXml } from './xml.ts';
 import { type Culprit, type JudgeVerdict, culprits } from '../rundir/verdict.ts';
+import { isolationCases } from './junit-isolation.ts';
 
 /** Keys that hold are counted together, so many to a test case; more when there are very many. */
 const KEYS_PER_CASE = 100;
@@ -59,6 +60,10 @@ export function junitXml(record: RunRecord): string {
 function keySuite({ verdict, outcome }: RunRecord): Suite {
   const name = 'linearizable';
   if (verdict === undefined) return { name, seconds: 0, cases: [] };
+  if (verdict.transactions !== undefined) {
+    const cases = isolationCases(verdict.transactions, outcome?.expectations?.excuses === true);
+    return { name: 'isolation', seconds: verdict.elapsedNs / 1e9, cases };
+  }
   const all = culprits(verdict);
   const failed = all.slice(0, OWN_CASES_MAX).map((culprit): TestCase => {
     const failure = verdict.failures.find(({ key }) => key === culprit.key);
@@ -206,7 +211,7 @@ function runSuite({ outcome, exits, verdict, statistics, missing }: RunRecord): 
   return { name: 'run', seconds, cases };
 }
 
-function factsOf({ manifest, outcome }: RunRecord): SuiteFacts {
+function factsOf({ manifest, outcome, verdict }: RunRecord): SuiteFacts {
   const packageName = ['gong', manifest?.target, manifest?.workload]
     .filter((part) => part !== undefined)
     .map((part) => token(part))
@@ -216,6 +221,8 @@ function factsOf({ manifest, outcome }: RunRecord): SuiteFacts {
     seed: manifest?.seed,
     nodes: manifest?.nodes,
     model: manifest?.model,
+    isolation: manifest?.isolation,
+    'strongest-isolation': verdict?.transactions?.strongest.join(' ') || undefined,
     nemesis: manifest === undefined ? undefined : optionOf(manifest.config, 'nemesis'),
     gong: manifest?.gong,
     exit: outcome === undefined ? undefined : `${outcome.exit} ${meaningOfExit(outcome.exit)}`,

@@ -7,7 +7,10 @@ import type {
 import type { ReportedFailure } from '../rundir/verdict.ts';
 
 /** True when the entry is about this violation, whatever its day. */
-export function isAbout(expectation: Expectation, failure: ReportedFailure): boolean {
+export function isAbout(
+  expectation: Expectation,
+  failure: { readonly key: string | null; readonly couldNotPlace: { readonly f: string } },
+): boolean {
   const { key, f } = expectation;
   return (
     (key === undefined || key === failure.key) && (f === undefined || f === failure.couldNotPlace.f)

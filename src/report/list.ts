@@ -77,6 +77,7 @@ export async function readListed(directory: string): Promise<ListedRun> {
     directory,
     startedAt: manifest?.startedAt ?? null,
     valid: verdict?.valid ?? null,
+    ...(verdict?.transactions && { isolation: verdict.transactions.isolation }),
     completed: verdict?.completed ?? null,
     exit: outcome?.exit ?? null,
     meaning: meaningOf(outcome),

@@ -19,6 +19,7 @@ import { describeStaleReads } from './text/stale-reads.ts';
 import { describeStaleness } from './text/staleness.ts';
 import { describeThreshold, thresholdsOf } from './thresholds.ts';
 import { culprits } from '../rundir/verdict.ts';
+import { isolationText } from './isolation/text.ts';
 
 /** GitHub takes 1 MiB for a step: far less is read by anybody. */
 const FAILURES_MAX = 10;
@@ -77,7 +78,7 @@ function headline(record: RunRecord): readonly string[] {
       `Begun ${plain(startedAt)}; Gong ${plain(gong)}, Node ${plain(node)}.`,
     );
   }
-  if (verdict !== undefined) {
+  if (verdict !== undefined && verdict.transactions === undefined) {
     const { keys, completed, crashed, model } = verdict;
     lines.push(
       `Model ${plain(model)}: ${completed} operations completed, ${crashed} with unknown outcome; ` +
@@ -89,6 +90,13 @@ function headline(record: RunRecord): readonly string[] {
 }
 
 function failures({ verdict, manifest }: RunRecord): readonly string[] {
+  if (verdict?.transactions !== undefined) {
+    return [
+      '## Isolation',
+      '',
+      ...fenced(isolationText(verdict.transactions).trimEnd().split('\n')),
+    ];
+  }
   if (verdict === undefined || verdict.keys.invalid === 0) return [];
   const lines = ['## What failed'];
   if (manifest?.config['promises'] === 'weaker') {

@@ -1,11 +1,7 @@
-import { includesIsolation } from '../../checker/index.ts';
-import type { ReportedAnomaly, TransactionJson } from './transaction-line.ts';
+import type { IsolationResult, ReportedAnomaly } from '../../checker/index.ts';
 
 /** What the verdict of a run says about the isolation of its transactions. */
-export interface RunIsolation extends Pick<
-  TransactionJson,
-  'isolation' | 'levels' | 'strongest' | 'anomalies'
-> {
+export interface RunIsolation extends IsolationResult {
   /**
    * What was examined. The balances of a bank can refute a level, but cannot prove one: there
    * `levels` is never true, and `strongest` is empty.
@@ -14,17 +10,10 @@ export interface RunIsolation extends Pick<
 }
 
 /** The anomalies that break the level of the run, the worst first. */
-export function forbiddenAnomalies({
-  isolation,
-  anomalies,
-}: Pick<RunIsolation, 'isolation' | 'anomalies'>): readonly ReportedAnomaly[] {
-  return anomalies.filter(({ breaks }) => breaks.some((its) => includesIsolation(isolation, its)));
-}
-
-/** The anomalies that were found, and that the level of the run allows. */
-export function allowedAnomalies(transactions: RunIsolation): readonly ReportedAnomaly[] {
-  const forbidden = forbiddenAnomalies(transactions);
-  return transactions.anomalies.filter((anomaly) => !forbidden.includes(anomaly));
+export function forbiddenAnomalies(
+  result: IsolationResult | undefined,
+): readonly ReportedAnomaly[] {
+  return result?.anomalies.filter(({ isAllowed }) => !isAllowed) ?? [];
 }
 
 /** An anomaly in one line. */
@@ -33,7 +22,7 @@ export function anomalySentence({ name, sentences }: ReportedAnomaly): string {
 }
 
 /** The worst anomaly that breaks the level of the run, in one line. */
-export function worstAnomalySentence(transactions: RunIsolation | undefined): string | undefined {
-  const [worst] = transactions === undefined ? [] : forbiddenAnomalies(transactions);
+export function worstAnomalySentence(result: IsolationResult | undefined): string | undefined {
+  const [worst] = forbiddenAnomalies(result);
   return worst && anomalySentence(worst);
 }

@@ -36,7 +36,12 @@ export function runsPage(
   { size, hasNights }: { readonly size: number; readonly hasNights: boolean },
 ): string {
   const { runs, hasMore, total } = found;
-  const options = Object.entries({ '': 'all', ...VERDICTS }).map(
+  const options = Object.entries({
+    '': 'all',
+    ...VERDICTS,
+    valid: '✓ valid',
+    invalid: '✗ violation',
+  }).map(
     ([value, label]) =>
       html`<option value="${value}" ${new Html(value === filter.verdict ? 'selected' : '')}>
         ${label}
@@ -89,6 +94,12 @@ export function runsPage(
   );
 }
 
+function verdictText(run: ListedRun): string {
+  const text = VERDICTS[verdictOf(run)];
+  const { isolation } = run;
+  return isolation === undefined ? text : text.replace('linearizable', () => isolation);
+}
+
 function link({ verdict, text }: RunFilter, from: number, label: string): Html {
   const query = new URLSearchParams({ verdict, text, from: String(Math.max(0, from)) });
   return html`<a href="/?${query.toString()}">${label}</a>`;
@@ -128,7 +139,7 @@ const COLUMNS: readonly Column[] = [
   },
   {
     title: 'verdict',
-    cell: (run) => html`<td class="${verdictOf(run)}">${VERDICTS[verdictOf(run)]}</td>`,
+    cell: (run) => html`<td class="${verdictOf(run)}">${verdictText(run)}</td>`,
   },
   { title: 'ended', cell: ({ exit, meaning }) => plain(`${exit ?? ''} ${meaning}`.trim()) },
   { title: 'workload', cell: ({ workload }) => plain(workload) },
@@ -170,9 +181,7 @@ function trend(runs: readonly ListedRun[]): Html {
     const isBad = run.valid === false;
     const mark = isBad ? html`<text x="${i * BAR.width + 1}" y="${BAR.height + 12}">✗</text>` : '';
     return html`<a href="${addressOf(run)}report.html" class="${isBad ? 'bad' : ''}">
-      <title>
-        ${nameOf(run)}: ${run.okPerSecond?.toFixed(0)} ok/s, ${VERDICTS[verdictOf(run)]}
-      </title>
+      <title>${nameOf(run)}: ${run.okPerSecond?.toFixed(0)} ok/s, ${verdictText(run)}</title>
       <rect
         x="${i * BAR.width}"
         y="${BAR.height - height}"
@@ -192,8 +201,7 @@ function trend(runs: readonly ListedRun[]): Html {
       ${bars}
     </svg>
     <figcaption>
-      operations per second, at most ${most.toFixed(0)}; the oldest run on the left, ✗ not
-      linearizable
+      operations per second, at most ${most.toFixed(0)}; the oldest run on the left, ✗ a violation
     </figcaption>
   </figure>`;
 }

@@ -1,4 +1,4 @@
-import { ENGINES, FORMATS, MODELS, WRITERS } from '../../../checker/index.ts';
+import { ENGINES, FORMATS, ISOLATION_LEVELS, MODELS, WRITERS } from '../../../checker/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { DISTRIBUTIONS } from '../../bench/load/keys.ts';
@@ -8,6 +8,7 @@ import { simulated } from '../../hunt/workloads.ts';
 import { PROGRAMS } from '../../programs/catalog.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
+import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 import { TRACE_LEVELS } from '../../sim/trace.ts';
 import { STARTED } from '../clusters.ts';
 import { TARGETS } from '../system.ts';
@@ -44,7 +45,8 @@ export function knownWords(): ReadonlyMap<string, readonly string[]> {
         Object.entries(ofRuns).map(([option, words]) => [`${verb} ${option}`, words]),
       ),
     ),
-    'run --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys()],
+    'run --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()],
+    'run --isolation': ISOLATION_LEVELS,
     'compare --metric': ['p50', 'p99', 'cpu', 'rate', 'unavailable', 'leaderless', 'elections'],
     'bench --target': TARGETS.keys(),
     'bench --read-mode': readModes,

@@ -3,7 +3,8 @@ import { wordsOf } from '../../nightly/cells.ts';
 import type { PastRun } from '../../nightly/night-log.ts';
 import { controlRange } from '../../nightly/simulated.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
-import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
+import { CLIENT_BUGS, INVENTS_VALUES } from '../../targets/client-bugs.ts';
+import { workloads } from '../../../workloads/index.ts';
 
 /** A run that must find something: a bug is planted on purpose, and nobody tells the judge. */
 export interface Control {
@@ -58,7 +59,11 @@ export function chooseControl(
 /** One combination of each target is enough: the bug is what counts. */
 function bugsFor({ options, simulated }: Cell): readonly string[] {
   if (simulated !== undefined) return OF_SIMULATOR;
-  return isOfNodes(options) ? OF_NODES : [...CLIENT_BUGS.keys()];
+  if (isOfNodes(options)) return OF_NODES;
+  const hasTransactions = workloads.get(String(options['workload']))?.isolationBy !== undefined;
+  return [...CLIENT_BUGS.keys()].filter(
+    (name) => hasTransactions === (name === INVENTS_VALUES.name),
+  );
 }
 
 function isOfNodes({ target, cluster = 'local', endpoints }: Cell['options']): boolean {

@@ -5,6 +5,7 @@ import type { RunJson } from '../../report/json.ts';
 import { culprits } from '../../rundir/verdict.ts';
 import { EXIT } from '../exit-codes.ts';
 import type { ChildRun } from './child-run.ts';
+import { worstAnomalySentence } from '../../rundir/run-isolation.ts';
 
 /** What a run found, if it did. */
 export function findingIn(
@@ -12,6 +13,11 @@ export function findingIn(
   { exit, result }: ChildRun,
 ): Pick<PastRun, 'finding' | 'sentence'> | undefined {
   const crash = result?.unexpectedExits.find(({ finding }) => finding !== undefined);
+  const transactions = result?.verdict?.transactions;
+  const anomaly = worstAnomalySentence(transactions);
+  if (exit === EXIT.violation && anomaly !== undefined) {
+    return { finding: `${target}: breaks ${transactions?.isolation}`, sentence: anomaly };
+  }
   const finding = nameFinding(target, exit ?? -1, crash?.lastLines?.at(-1));
   if (finding === undefined) return undefined;
   const sentence = exit === EXIT.violation ? sentenceOf(result) : crash?.lastLines?.at(-1);

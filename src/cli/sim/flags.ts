@@ -7,6 +7,7 @@ import { TRACE_LEVELS, type TraceLevel } from '../../sim/trace.ts';
 import { readSimSchedule } from './schedule.ts';
 import { usageError } from '../failure-message.ts';
 import { durationFlag, integerFlag, oneOf } from '../flag-values.ts';
+import { workloads } from '../../../workloads/index.ts';
 
 /** The options of `gong sim` as the parser gives them. */
 export interface SimFlags {
@@ -77,6 +78,14 @@ const THREADS = { min: 1, max: 256 };
  */
 export function readSimFlags(flags: SimFlags): SimPlan {
   const { defect, workload } = flags;
+  if (workloads.get(workload ?? '')?.isolationBy === 'dependencies') {
+    throw usageError({
+      code: 'GONG-E506',
+      what: `gong sim cannot do --workload ${workload}`,
+      why: 'simulated runs are judged by linearizability, key by key',
+      fix: `simulate --workload txn or bank, or use gong run --workload ${workload}`,
+    });
+  }
   if (workload !== undefined) oneOf('--workload', workload, simulated.keys());
   if (defect !== undefined) oneOf('--defect', defect, DEFECTS.keys());
   oneOf('--trace-level', flags.traceLevel, TRACE_LEVELS);

@@ -1,5 +1,10 @@
-import type { HistoryEvent, IsolationLevel, Json } from '../../../checker/index.ts';
-import type { ReportedAnomaly } from '../../rundir/transaction-line.ts';
+import type {
+  HistoryEvent,
+  IsolationLevel,
+  IsolationResult,
+  Json,
+} from '../../../checker/index.ts';
+import { type Found, refutedBy } from './verdict.ts';
 
 type Part = readonly [word: string, account: string, balance: Json];
 
@@ -9,6 +14,9 @@ const BREAKS = {
   G1a: ['read-committed'],
   'wrong-total': ['snapshot-isolation', 'repeatable-read'],
 } as const satisfies Record<string, readonly IsolationLevel[]>;
+
+const CAVEAT =
+  'only balances were checked: they can refute a level, but it takes list-append to prove one';
 
 /** One balance of one account. Several transactions may write the same. */
 interface Written {
@@ -28,13 +36,13 @@ interface Written {
  *   or no account yet. A transfer writes both accounts that it reads, so write skew cannot occur.
  */
 export class BalanceCheck {
-  readonly counts = { completed: 0, crashed: 0, failed: 0 };
+  readonly #counts = { completed: 0, crashed: 0, failed: 0 };
   readonly #pending = new Map<HistoryEvent['process'], HistoryEvent>();
   /** By bank. */
   readonly #totals = new Map<string | undefined, number>();
   /** By the words of `balanceOf`. */
   readonly #written = new Map<string, Written>();
-  readonly #found = new Map<string, ReportedAnomaly>();
+  readonly #found = new Map<string, Found['anomalies'][number]>();
 
   add(event: HistoryEvent): void {
     if (event.process === 'nemesis') return;
@@ -42,26 +50,28 @@ export class BalanceCheck {
     const invoke = this.#pending.get(event.process);
     this.#pending.delete(event.process);
     if (invoke === undefined || event.type === 'info') return;
-    this.counts.crashed--;
+    this.#counts.crashed--;
     const isAborted = event.type === 'fail' || event.applied === false;
-    this.counts[isAborted ? 'failed' : 'completed']++;
+    this.#counts[isAborted ? 'failed' : 'completed']++;
     if (isAborted) this.#abort(invoke);
     else this.#read({ ...invoke, value: event.value });
   }
 
   /** Call it once, after the last event. */
-  finish(): readonly ReportedAnomaly[] {
+  finish(isolation: IsolationLevel): IsolationResult {
     for (const [balance, { writers, reader, aborted }] of this.#written) {
       if (writers > 0 || reader === undefined || aborted === undefined) continue;
       const sentence = `T1 read ${balance}, which only aborted transactions wrote, such as T2`;
       this.#note('G1a', sentence, [reader, aborted]);
     }
-    return Object.keys(BREAKS).flatMap((name) => this.#found.get(name) ?? []);
+    const anomalies = Object.keys(BREAKS).flatMap((name) => this.#found.get(name) ?? []);
+    const result = { ...refutedBy({ ...this.#counts, anomalies }, isolation), caveat: CAVEAT };
+    return { ...result, valid: result.valid !== false };
   }
 
   #begin(invoke: HistoryEvent): void {
     this.#pending.set(invoke.process, invoke);
-    this.counts.crashed++;
+    this.#counts.crashed++;
     const writes = partsOf(invoke, 'write');
     const isOpening = partsOf(invoke, 'if').some(([, , balance]) => balance === null);
     if (isOpening) this.#totals.set(invoke.key, sumOf(writes));
@@ -100,7 +110,7 @@ export class BalanceCheck {
 
   #note(name: keyof typeof BREAKS, sentence: string, transactions: readonly string[]): void {
     const first = { name, breaks: BREAKS[name], transactions, sentences: [sentence], count: 0 };
-    const known = this.#found.get(name) ?? first;
+    const known = this.#found.get(name) ?? { ...first, knownAs: null, reasons: [], edges: [] };
     this.#found.set(name, { ...known, count: (known.count ?? 0) + 1 });
   }
 }

@@ -2,7 +2,7 @@ import { addAbortListener } from 'node:events';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 import { type Conversation, Thread, ThreadLostError } from '../../threads/thread.ts';
-import { type Counts, type IsolationTask, isolationVerdict, refutedBy } from './verdict.ts';
+import { type Counts, type IsolationTask, partialVerdict } from './verdict.ts';
 
 const PROGRAM = new URL('./thread.ts', import.meta.url);
 const MEBIBYTE = 1024 ** 2;
@@ -31,12 +31,12 @@ export interface IsolationThread extends Conversation {
  *
  * @throws UserError when the file cannot be read, or holds something else
  */
-export async function judgeIsolation(
+export async function judgeRun(
   task: IsolationTask,
   { signal, ...budget }: IsolationBudget,
 ): Promise<JudgeVerdict> {
   const begin = performance.now();
-  let counts: Counts = { completed: 0, crashed: 0, failed: 0, torn: false, readNs: 0 };
+  let counts: Counts = { completed: 0, crashed: 0, failed: 0 };
   await using thread: Thread<IsolationThread> = new Thread(PROGRAM, {
     name: 'isolation',
     heapMebibytesMax: Math.max(HEAP_MEBIBYTES_MIN, Math.ceil(budget.memoryBytesMax / MEBIBYTE)),
@@ -50,8 +50,8 @@ export async function judgeIsolation(
     return await thread.ask({ ...task, ...budget });
   } catch (error) {
     if (!(error instanceof ThreadLostError) || error.reason === 'ended') throw error;
-    const cutShort = error.reason === 'disposed' ? 'interrupted' : error.reason;
+    const reason = error.reason === 'disposed' ? 'interrupted' : error.reason;
     const elapsedNs = Math.round((performance.now() - begin) * MILLISECOND);
-    return isolationVerdict(task, { counts, findings: refutedBy([]), elapsedNs, cutShort });
+    return partialVerdict(task, { ...counts, anomalies: [] }, { elapsedNs, reason });
   }
 }

@@ -5,8 +5,8 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { worstAnomalySentence } from '../../rundir/run-isolation.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 import type { Violation } from '../live-judge.ts';
-import { type IsolationBudget, judgeIsolation } from './judge.ts';
-import { type IsolationTask, isolationVerdict } from './verdict.ts';
+import { type IsolationBudget, judgeRun } from './judge.ts';
+import { type Found, type IsolationTask, partialVerdict } from './verdict.ts';
 
 /** After a look at the growing history, the judge rests so many times as long as the look took. */
 const REST_FACTOR = 3;
@@ -34,8 +34,8 @@ export class IsolationJudge implements AsyncDisposable {
   readonly #violated = new AbortController();
   readonly #ended = new AbortController();
   readonly #watching: Promise<void> | undefined;
-  /** The verdict of the look that found `violation`. */
-  #seen: JudgeVerdict | undefined;
+  /** The result of the look that found `violation`. */
+  #seen: Found | undefined;
   violation: Violation | undefined;
   readonly violated: AbortSignal = this.#violated.signal;
 
@@ -51,15 +51,12 @@ export class IsolationJudge implements AsyncDisposable {
   /** The verdict on the complete file. A violation that was seen counts even if the budget ends. */
   async verdict(budget: IsolationBudget): Promise<JudgeVerdict> {
     await this[Symbol.asyncDispose]();
-    const verdict = await judgeIsolation(this.#task, budget);
-    const findings = this.#seen?.transactions;
-    if (this.#seen === undefined || findings === undefined || verdict.valid === false) {
-      return verdict;
-    }
+    const verdict = await judgeRun(this.#task, budget);
+    if (this.#seen === undefined || verdict.valid === false) return verdict;
     assert(verdict.valid === 'unknown', `a violation is gone: ${this.violation?.sentence}`);
-    const { completed, crashed, failed, readNs, elapsedNs } = this.#seen;
-    const counts = { completed, crashed, failed, readNs, torn: false };
-    return isolationVerdict(this.#task, { counts, findings, elapsedNs, cutShort: 'time' });
+    const why = verdict.unknown[0]?.reason;
+    const reason = why === 'memory' || why === 'interrupted' ? why : 'time';
+    return partialVerdict(this.#task, this.#seen, { elapsedNs: verdict.elapsedNs, reason });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -74,11 +71,11 @@ export class IsolationJudge implements AsyncDisposable {
       await setTimeout(restNs / MILLISECOND, undefined, { signal });
       if (!existsSync(this.#task.path)) continue;
       const time = now();
-      const verdict = await judgeIsolation(this.#task, budget);
+      const verdict = await judgeRun(this.#task, budget);
       restNs = Math.max(REST_NS_MIN, REST_FACTOR * (verdict.readNs + verdict.elapsedNs));
       const sentence = worstAnomalySentence(verdict.transactions);
       if (sentence === undefined) continue;
-      this.#seen = verdict;
+      this.#seen = verdict.transactions;
       this.violation = { key: null, sentence, time };
     }
     this.#violated.abort();

@@ -1,19 +1,13 @@
 // The program of the thread that judges the transactions of a run.
-import {
-  checkTransactions,
-  describeTransaction,
-  ISOLATION_LEVELS,
-  verifyCycle,
-} from '../../../checker/index.ts';
+import { judgeIsolation } from '../../../checker/index.ts';
 import { historyEvents } from '../../histories/events.ts';
 import { noTransactions, readTransactions } from '../../histories/transactions.ts';
-import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 import { Host } from '../../threads/host.ts';
 import { BalanceCheck } from './balances.ts';
 import type { IsolationThread } from './judge.ts';
-import { type Findings, isolationVerdict, refutedBy } from './verdict.ts';
+import { isolationVerdict, partialVerdict } from './verdict.ts';
 
 type Question = IsolationThread['question'];
 
@@ -29,9 +23,7 @@ async function judgeBalances(task: Question): Promise<JudgeVerdict> {
   const begin = now();
   const check = new BalanceCheck();
   for await (const events of historyEvents(task.path)) for (const event of events) check.add(event);
-  const findings = refutedBy(check.finish());
-  const counts = { ...check.counts, torn: false, readNs: 0 };
-  return isolationVerdict(task, { counts, findings, elapsedNs: now() - begin });
+  return isolationVerdict(task, check.finish(task.isolation), { elapsedNs: now() - begin });
 }
 
 /** Judges as much of the history as fits into memory: an anomaly in its beginning is one of the whole. */
@@ -48,20 +40,13 @@ async function judgeDependencies(task: Question): Promise<JudgeVerdict> {
   const outcomes = [0, 0, 0];
   for (const outcome of history.outcome) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
   const [completed = 0, crashed = 0, failed = 0] = outcomes;
-  const counts = { completed, crashed, failed, torn: isTorn && isWhole, readNs: read - begin };
-  host.report(counts);
-  const judged = checkTransactions(history);
-  if ('message' in judged) throw noTransactions(task.path, judged);
-  const levels = ISOLATION_LEVELS.map((level) => [level, judged.levels[level] ?? 'unknown']);
-  const findings: Findings = {
-    levels: Object.fromEntries(levels) as Findings['levels'],
-    strongest: judged.strongest,
-    anomalies: judged.anomalies.map(({ name, refutes, transactions, sentences, count, cycle }) => {
-      assert(cycle === undefined || verifyCycle(history, cycle) === undefined, 'a cycle replays');
-      const told = transactions.map((row) => describeTransaction(history, row));
-      return { name, breaks: refutes, transactions: told, sentences, count: count ?? null };
-    }),
-  };
-  const cutShort = isWhole ? undefined : 'memory';
-  return isolationVerdict(task, { counts, findings, elapsedNs: now() - read, cutShort });
+  host.report({ completed, crashed, failed });
+  const result = judgeIsolation(history, task.isolation, {
+    isOver: () => now() > read + task.budgetNs,
+  });
+  if ('message' in result) throw noTransactions(task.path, result);
+  const times = { readNs: read - begin, elapsedNs: now() - read };
+  return isWhole
+    ? isolationVerdict(task, result, { ...times, torn: isTorn })
+    : partialVerdict(task, result, { ...times, reason: 'memory' });
 }

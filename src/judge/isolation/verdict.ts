@@ -1,7 +1,12 @@
-import { ISOLATION_LEVELS, type IsolationLevel } from '../../../checker/index.ts';
-import { forbiddenAnomalies, type RunIsolation } from '../../rundir/run-isolation.ts';
-import type { ReportedAnomaly } from '../../rundir/transaction-line.ts';
-import type { JudgeVerdict, UndecidedReason } from '../../rundir/verdict.ts';
+import {
+  includesIsolation,
+  ISOLATION_LEVELS,
+  type IsolationLevel,
+  type IsolationResult,
+  type ReportedAnomaly,
+} from '../../../checker/index.ts';
+import type { RunIsolation } from '../../rundir/run-isolation.ts';
+import type { JudgeVerdict } from '../../rundir/verdict.ts';
 
 /** Which history is judged, and how. */
 export interface IsolationTask extends Pick<RunIsolation, 'isolation' | 'by'> {
@@ -10,62 +15,77 @@ export interface IsolationTask extends Pick<RunIsolation, 'isolation' | 'by'> {
   readonly model: string;
 }
 
-/** What is known when the history was read. */
-export type Counts = Pick<JudgeVerdict, 'completed' | 'crashed' | 'failed' | 'torn' | 'readNs'>;
+export type Counts = Pick<IsolationResult, 'completed' | 'crashed' | 'failed'>;
 
-export type Findings = Pick<RunIsolation, 'levels' | 'strongest' | 'anomalies'>;
+/** Anomalies, and how many transactions were searched for them. */
+export interface Found extends Counts {
+  readonly anomalies: readonly Omit<ReportedAnomaly, 'isAllowed'>[];
+}
+
+const CUT_SHORT = {
+  time: 'the time of --budget ended before all transactions were judged',
+  memory: 'the memory of --budget does not hold all transactions',
+  interrupted: 'the judge was interrupted: gong check judges the run again',
+};
 
 /** What anomalies say by themselves: they refute levels, and prove none. */
-export function refutedBy(anomalies: readonly ReportedAnomaly[]): Findings {
-  const isRefuted = (isolation: IsolationLevel): boolean =>
-    forbiddenAnomalies({ isolation, anomalies }).length > 0;
-  const levels = ISOLATION_LEVELS.map((level) => [level, isRefuted(level) ? false : 'unknown']);
-  return { levels: Object.fromEntries(levels) as Findings['levels'], strongest: [], anomalies };
+export function refutedBy(found: Found, isolation: IsolationLevel): IsolationResult {
+  const levels = Object.fromEntries(
+    ISOLATION_LEVELS.map((level) => [
+      level,
+      found.anomalies.some((anomaly) => forbids(level, anomaly)) ? false : 'unknown',
+    ]),
+  ) as IsolationResult['levels'];
+  const anomalies = found.anomalies.map((its) => ({ ...its, isAllowed: !forbids(isolation, its) }));
+  return { ...found, valid: levels[isolation], isolation, levels, strongest: [], anomalies };
+}
+
+function forbids(level: IsolationLevel, { breaks }: Pick<ReportedAnomaly, 'breaks'>): boolean {
+  return breaks.some((weakest) => includesIsolation(level, weakest));
+}
+
+type Reading = Pick<JudgeVerdict, 'elapsedNs'> & Partial<Pick<JudgeVerdict, 'readNs' | 'torn'>>;
+
+/** The verdict when not all of the history was judged: a violation, or `unknown`. */
+export function partialVerdict(
+  task: IsolationTask,
+  found: Found,
+  { reason, ...reading }: Reading & { readonly reason: keyof typeof CUT_SHORT },
+): JudgeVerdict {
+  const result = { ...refutedBy(found, task.isolation), caveat: CUT_SHORT[reason] };
+  const verdict = isolationVerdict(task, result, reading);
+  return { ...verdict, unknown: verdict.unknown.map((its) => ({ ...its, reason })) };
 }
 
 /** The verdict of a run. Transactions count as operations, and the whole history as one key. */
 export function isolationVerdict(
-  { model, isolation, by }: IsolationTask,
-  judged: {
-    readonly counts: Counts;
-    readonly findings: Findings;
-    readonly elapsedNs: number;
-    /** Why not all of the history was judged. */
-    readonly cutShort?: UndecidedReason | undefined;
-  },
+  { model, by }: IsolationTask,
+  result: IsolationResult,
+  { elapsedNs, readNs = 0, torn = false }: Reading,
 ): JudgeVerdict {
-  const { counts, elapsedNs, cutShort } = judged;
-  const findings = cutShort === undefined ? judged.findings : refutedBy(judged.findings.anomalies);
-  const ofLevel = findings.levels[isolation];
-  const valid = by === 'balances' && cutShort === undefined ? ofLevel !== false : ofLevel;
-  const operations = counts.completed + counts.crashed;
-  const undecided = {
-    key: null,
-    reason: cutShort ?? 'time',
-    operations,
-    engine: null,
-    completionsProven: 0,
-    completions: counts.completed,
-  };
+  const { valid, completed, crashed, failed } = result;
+  const operations = completed + crashed;
+  const progress = { operations, engine: null, completionsProven: 0, completions: completed };
+  const unknown = valid === 'unknown' ? [{ key: null, reason: 'time', ...progress } as const] : [];
+  const invalid = Number(valid === false);
   return {
     schema: 1,
     valid,
     model,
     operations,
-    ...counts,
-    keys: {
-      total: 1,
-      valid: Number(valid === true),
-      invalid: Number(valid === false),
-      unknown: Number(valid === 'unknown'),
-    },
-    transactions: { isolation, by, ...findings },
+    completed,
+    crashed,
+    failed,
+    keys: { total: 1, valid: Number(valid === true), invalid, unknown: unknown.length },
+    transactions: { by, ...result },
     witnessesVerified: 0,
     engines: {},
+    torn,
     failures: [],
     stale: { total: 0, worst: null },
-    unknown: valid === 'unknown' ? [undecided] : [],
+    unknown,
     elapsedNs,
+    readNs,
     decideNs: elapsedNs,
     evidenceNs: 0,
     verifyNs: 0,

@@ -13,6 +13,7 @@ import { writeWhole } from '../../rundir/whole-file.ts';
 import { cannotWrite } from '../../rundir/write-error.ts';
 import { MinimalHistory } from './minimal-history.ts';
 import { type JudgeVerdict, type ReportedFailure, failuresInOrder } from '../../rundir/verdict.ts';
+import { isolationMarkdown } from '../isolation/markdown.ts';
 
 /** Keys that are explained, and whose histories are written out. */
 const KEYS_MAX = 5;
@@ -20,12 +21,18 @@ const KEYS_MAX = 5;
 /**
  * `failure/`: the explanation with its pictures, the minimal counterexample of each key that failed, and the
  * history of that key (with all faults); `gong check` judges both by themselves. The history is read once, and
- * memory does not grow with it.
+ * memory does not grow with it. A run that broke its isolation level gets the explanation alone.
  *
  * @throws UserError (`infrastructure`, GONG-E041)
  */
 export async function writeFailure(paths: RunPaths, verdict: JudgeVerdict): Promise<void> {
   await makeDirectory(paths.failureDir);
+  if (verdict.transactions !== undefined) {
+    return writeWhole(
+      path.join(paths.failureDir, 'explain.md'),
+      isolationMarkdown(verdict.transactions),
+    );
+  }
   const failures = failuresInOrder(verdict).slice(0, KEYS_MAX);
   const files = namesOf(failures.map(({ key }) => key));
   const minimal = await writeHistories(paths, files, failures);

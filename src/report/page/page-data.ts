@@ -14,6 +14,8 @@ import { readForPage } from './history-pass.ts';
 import { settingsOf, type UsualSettings } from './settings.ts';
 import { staleReadsOf } from './stale-reads.ts';
 import { told } from './texts.ts';
+import { isolationHtml } from '../isolation/html.ts';
+import { countsOf } from '../isolation/wording.ts';
 
 const ROWS_MAX = 100;
 const PHASES = ['steady', 'fault', 'recovery'] as const;
@@ -36,6 +38,7 @@ export async function pageDataOf(
     sentence: sentenceOf(record),
     facts: factsOf(record),
     answers: answersOf(record, pass.fateOfMissedWrite),
+    ...(verdict?.transactions && { isolationHtml: isolationHtml(verdict.transactions) }),
     violations,
     violationsLeftOut: (verdict?.keys.invalid ?? 0) - violations.length,
     findings: findingsOf(record),
@@ -61,6 +64,7 @@ function sentenceOf({ verdict, outcome, manifest }: RunRecord): string {
       ? 'the run did not reach its end'
       : `exit ${outcome.exit}, ${meaningOfExit(outcome.exit)}`;
   if (verdict === undefined) return `The history was not judged: ${exit}.`;
+  if (verdict.transactions !== undefined) return `${countsOf(verdict.transactions)} (${exit}).`;
   const { keys, completed, valid } = verdict;
   const of = `of ${keys.total} ${keys.total === 1 ? 'key' : 'keys'}`;
   const weaker =

@@ -12,7 +12,7 @@ import {
   type UndecidedReason,
   failuresInOrder,
 } from '../../rundir/verdict.ts';
-import { explainRunIsolation } from './run-isolation.ts';
+import { isolationText } from '../isolation/text.ts';
 
 /** One screen holds the evidence for one key and a line for each of these others. */
 const KEYS_MAX = 8;
@@ -37,7 +37,7 @@ export interface ExplainOptions {
 
 /** Writes the verdict for people: one screen of plain text that ends with a newline. */
 export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): string {
-  if (verdict.transactions !== undefined) return explainRunIsolation(verdict, verdict.transactions);
+  if (verdict.transactions !== undefined) return isolationText(verdict.transactions, verdict);
   const { draw = () => [], remarks = [], elements } = options;
   const lines = [verdictHeadline(verdict), counts(verdict)];
   lines.push(...remarks.map((remark) => `  note: ${remark}`));

@@ -1,0 +1,84 @@
+import { expect, test } from 'vitest';
+import { listAppend } from '../../workloads/list-append.ts';
+import type { Json } from '../../checker/index.ts';
+import { checkGates } from './gates/gates.ts';
+import { TransactionContention } from './transaction-contention.ts';
+
+const OVERLAP = 'transactions-overlap';
+const SEE = 'transactions-see-others';
+const WRITE = ['append', 'x', 1];
+const READ = ['r', 'x', [1]];
+
+type Done = [process: number, invokedNs: number, value: Json, type?: 'fail' | 'info'];
+
+test.each<[string, Done[], string[]]>([
+  [
+    'overlap and see each other',
+    [
+      [0, 0, [WRITE]],
+      [1, 5, [READ]],
+    ],
+    [],
+  ],
+  [
+    'follow each other',
+    [
+      [0, 0, [WRITE]],
+      [1, 10, [READ]],
+    ],
+    [OVERLAP],
+  ],
+  [
+    'see nothing',
+    [
+      [0, 0, [WRITE]],
+      [1, 5, [['r', 'x', []]]],
+    ],
+    [SEE],
+  ],
+  [
+    'use different keys',
+    [
+      [0, 0, [['append', 'y', 1]]],
+      [1, 5, [READ]],
+    ],
+    [OVERLAP, SEE],
+  ],
+  [
+    'only read',
+    [
+      [0, 0, [READ]],
+      [1, 5, [READ]],
+    ],
+    [OVERLAP, SEE],
+  ],
+  [
+    'meet an aborted one',
+    [
+      [0, 0, [WRITE], 'fail'],
+      [1, 5, [READ]],
+    ],
+    [OVERLAP, SEE],
+  ],
+  [
+    'come from one client',
+    [
+      [0, 0, [WRITE, READ]],
+      [0, 10, [READ]],
+    ],
+    [OVERLAP, SEE],
+  ],
+])('gates judge transactions that %s', (_, done, failed) => {
+  const transactions = new TransactionContention(listAppend);
+  for (const [process, invokedNs, value, type] of done) {
+    transactions.record({
+      process,
+      invokedNs,
+      completedNs: invokedNs + 10,
+      invocation: { f: 'txn', value },
+      completion: type === undefined ? { type: 'ok', value } : { type, error: '' },
+    });
+  }
+  const input = { functions: [], okCount: () => 0, faults: [], evidence: new Map(), transactions };
+  expect(checkGates(input).map(({ gate }) => gate)).toEqual(failed);
+});

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import type {
+  HistoryEvent,
+  IsolationLevel,
+  IsolationResult,
+  Json,
+} from '../../../checker/index.ts';
+import { recordPlanted } from '../../targets/planted/testing/record.ts';
+import { BalanceCheck } from './balances.ts';
+
+function judged(events: readonly HistoryEvent[], level: IsolationLevel): IsolationResult {
+  const check = new BalanceCheck();
+  for (const event of events) check.add(event);
+  return check.finish(level);
+}
+
+test.each([
+  ['txn-none', 'serializable', true, []],
+  ['txn-session', 'serializable', true, []],
+  ['txn-g2-item', 'snapshot-isolation', true, []],
+  ['txn-g-single', 'snapshot-isolation', false, ['wrong-total']],
+  ['txn-g-single', 'repeatable-read', false, ['wrong-total']],
+  ['txn-lost-update', 'read-committed', true, ['wrong-total']],
+  ['txn-dirty-update', 'read-committed', false, ['G1a']],
+  ['txn-dirty-update', 'read-uncommitted', true, ['G1a']],
+] as const)('a bank on %s keeps %s: %s, with %j', async (store, level, valid, names) => {
+  const result = judged(await recordPlanted({ store, workload: 'bank' }), level);
+  expect(result.anomalies.map(({ name }) => name)).toEqual(names);
+  expect(result).toMatchObject({ valid, strongest: [] });
+  expect(Object.values(result.levels)).not.toContain(true);
+});
+
+test.each([
+  ['info', 5, []],
+  ['fail', 5, ['G1a']],
+  ['ok', 6, ['garbage-read', 'wrong-total']],
+] as const)('after an opening with 5 that ends %s, a read of %i shows %j', (end, read, names) => {
+  const opening = [
+    ['if', 'a', null],
+    ['write', 'a', 5],
+  ];
+  const steps: readonly [number, HistoryEvent['type'], Json][] = [
+    [0, 'invoke', opening],
+    [1, 'invoke', [['read', 'a', null]]],
+    [1, 'ok', [['read', 'a', read]]],
+    [0, end, opening],
+  ];
+  const events = steps.map(([process, type, value], index) => {
+    return { index, time: index, process, type, f: 'txn', key: 'k0', value };
+  });
+  expect(judged(events, 'serializable').anomalies.map(({ name }) => name)).toEqual(names);
+});

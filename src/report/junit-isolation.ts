@@ -1,0 +1,31 @@
+import { anomalySentence, type RunIsolation } from '../rundir/run-isolation.ts';
+import { bounded, summaryOf, transactionsOf } from './isolation/wording.ts';
+import type { TestCase } from './junit-elements.ts';
+
+/**
+ * A test case for each anomaly, which fails when the level forbids it, and one for the level unless
+ * it is broken.
+ *
+ * @param isKnown - `--expect` excuses the violation
+ */
+export function isolationCases(result: RunIsolation, isKnown: boolean): readonly TestCase[] {
+  const { isolation, anomalies, valid } = result;
+  const found = anomalies.map((anomaly): TestCase => {
+    const { name, isAllowed, sentences } = anomaly;
+    const message = anomalySentence(anomaly);
+    if (isAllowed)
+      return { name: `${name}, which ${isolation} allows`, result: { type: 'passed' } };
+    if (isKnown) return { name, result: { type: 'skipped', message: `known; ${message}` } };
+    const details = [...bounded(sentences), ...transactionsOf(anomaly), ...summaryOf(result)];
+    return { name, result: { type: 'failure', kind: 'isolation', message, details } };
+  });
+  return valid === false ? found : [{ name: isolation, result: levelResult(result) }, ...found];
+}
+
+function levelResult(result: RunIsolation): TestCase['result'] {
+  if (result.valid === 'unknown') {
+    return { type: 'error', kind: 'unknown', message: summaryOf(result).join('; ') };
+  }
+  if (result.completed > 0) return { type: 'passed' };
+  return { type: 'error', kind: 'proved-nothing', message: 'no transaction committed' };
+}
