@@ -28,7 +28,7 @@ const CASES: readonly Case[] = [
   {
     name: 'an append on top of an aborted one',
     transactions: ['!ax1', 'ax2', 'rx1,2'],
-    anomalies: ['G1a'],
+    anomalies: ['G1a', 'dirty-update'],
     strongest: ['read-uncommitted'],
   },
   {
@@ -112,7 +112,7 @@ const CASES: readonly Case[] = [
   {
     name: 'appends that nobody read come after those that were read',
     transactions: ['ax1 ay1', 'ax2 ay2', 'ax3 ay3', 'rx1,2', 'ry2'],
-    anomalies: ['G0'],
+    anomalies: ['G0', 'G-single'],
     strongest: [],
   },
   {
@@ -198,4 +198,9 @@ test('a key with many appends that nobody read is judged in no time', () => {
   const appends = Array.from({ length: 20_000 }, (_, i) => `ax${i + 1}`);
   const { verdict } = checkText(linesOf(shortly(['rx', ...appends], { isConcurrent: true })));
   expect(verdict.strongest).toEqual(['strict-serializable']);
+});
+
+test('a session goes on after a crashed transaction of its process', () => {
+  const small = shortly(['ax1', '?ay1', 'rx ry1']).map((its) => ({ ...its, process: 1 }));
+  expect(checkText(linesOf(small)).verdict.strongest).toEqual(['serializable']);
 });

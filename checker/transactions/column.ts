@@ -1,6 +1,6 @@
 /** Integers that grow at the end. */
 export class Column {
-  #cells = new Int32Array(1 << 16);
+  #cells = new Int32Array(1 << 10);
   length = 0;
 
   push(value: number): void {

@@ -113,7 +113,13 @@ class Cycles {
 
   #steps(cycle: readonly Link[]): readonly Step[] {
     const { rows } = this.#core;
-    return withSessionsJoined(cycle).map(({ from, to, kind }) =>
+    const links = withSessionsJoined(cycle);
+    // The earliest transaction comes first, wherever the search began.
+    const first = links.reduce(
+      (best, { from }, i) => (from < (links[best] as Link).from ? i : best),
+      0,
+    );
+    return [...links.slice(first), ...links.slice(0, first)].map(({ from, to, kind }) =>
       this.#stepOf({ from: rows[from] as number, to: rows[to] as number, kind }),
     );
   }

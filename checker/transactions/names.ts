@@ -5,8 +5,9 @@ import type { Level } from './levels.ts';
 const CLASSES = ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item'] as const;
 export type CycleClass = (typeof CLASSES)[number];
 
-/** Orders anomalies that break the same level: those that are no cycles first, then by class. */
+/** Orders anomalies that break the same level: G1a and G1b, other anomalies without a cycle, cycles. */
 export function mildnessOf(name: string): number {
+  if (name === 'G1a' || name === 'G1b') return -2;
   return CLASSES.findIndex((its) => name.startsWith(its));
 }
 

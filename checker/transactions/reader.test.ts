@@ -33,6 +33,14 @@ test.each([
   }
 });
 
+test('other spellings of a key, a number or a list mean the same', () => {
+  const { verdict } = checkText(String.raw`(
+    {:type :invoke, :value ([:append "é" 1N] [:append "é" 2])} {:type :ok}
+    #_{:type :invoke, :value [[:append "é" 1]]}
+    {:type :invoke, :value [[:r "é" nil]]} {:type :ok, :value [[:r "\u00e9" (1 2.0)]]})`);
+  expect(verdict).toMatchObject({ committed: 2, anomalies: [] });
+});
+
 test('a last line that was cut off is left out, and its transaction may have happened', () => {
   const { verdict } = checkText(JSON_LINES.slice(0, -20));
   expect(verdict).toMatchObject({ committed: 0, crashed: 1 });
@@ -41,14 +49,21 @@ test('a last line that was cut off is left out, and its transaction may have hap
 test.each([
   ['{"type":"ok","process":1,"value":[]}\n', '1: a transaction ends that has not begun'],
   [
-    '{"type":"invoke","process":1,"value":[["w","x",1]]}\n',
-    '1: a transaction writes a register (w)',
+    '{"type":"invoke","process":1,"value":[["w","x",1],["append","y",1]]}\n',
+    '1: the history mixes lists and registers',
+  ],
+  ['{"type":"invoke","value":[["w","x",1],["w","x",1]]}', '1: 1 is written to x again'],
+  ['{"type":"invoke","value":[["w","x",null]]}', '1: a write has no value'],
+  ['{"type":"info","value":[["w","x",1]]}', '1: a transaction ends that has not begun'],
+  [
+    '{"type":"invoke","value":[["r","x",null]]}{"type":"ok"}',
+    'does not say what its reads returned',
   ],
   ['{"type":"invoke","process":1,"value":[["cas","x",1]]}\n', '1: a transaction does "cas"'],
   ['{"type":"invoke","process":1}\n', '1: a transaction has no list of operations'],
   ['\n{"type":"invoke","process":1,\n', '2: the event that begins here does not end'],
   [
-    '{"type":"invoke","process":1,"value":[["r","x",5]]}\n',
+    '{"type":"invoke","process":1,"value":[["append","x",5],["r","x",5]]}\n',
     '1: a read returned 5, expected a list',
   ],
   [

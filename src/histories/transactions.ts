@@ -125,7 +125,8 @@ export function transactionsIn(path: string, read: ReadHistory): ReadTransaction
   return { history, isTorn: read.isTorn, isWhole: read.isWhole, remarks: read.remarks };
 }
 
-function isPipe(path: string): boolean {
+/** A pipe can be read only once. */
+export function isPipe(path: string): boolean {
   if (path === STANDARD_INPUT) return true;
   const found = existsSync(path) ? statSync(path) : undefined;
   return found?.isFile() === false && !found.isDirectory();

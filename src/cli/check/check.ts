@@ -216,7 +216,8 @@ async function judgeWatched(
     const readNs = (performance.now() - begin) * MILLISECOND;
     if (history.columns.functions.every((f) => f === 'txn')) {
       const { checkIfTransactions } = await import('./transactions.ts');
-      const checked = checkIfTransactions(file, flags, {
+      const checked = await checkIfTransactions(file, flags, {
+        ...watched,
         path,
         history,
         readNs,

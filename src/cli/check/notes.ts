@@ -18,6 +18,14 @@ export function provedNothing(file: string, verdict: Pick<JudgeVerdict, 'operati
   );
 }
 
+export function nilDecides(file: string): string {
+  return (
+    `GONG-E414  ${file} is not strictly serializable if its reads of nil count\n` +
+    '  why   for Knossos nil means that the result is unknown, for Elle that the key was absent\n' +
+    '  fix   pass --isolation strict-serializable for the meaning of Elle, or --nil unknown\n'
+  );
+}
+
 export function nothingToExpect(file: string): Error {
   return usageError({
     code: 'GONG-E184',

@@ -1,7 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { linesOf, shortly } from '../../../checker/transactions/testing/small-history.ts';
 import { readCheckLine } from '../../rundir/check-line-schema.ts';
 import { CORPUS } from '../../testing/needs.ts';
 import { present } from '../../testing/present.ts';
@@ -57,13 +59,56 @@ test.each([
   expect(ended.error).toContain(code);
 });
 
-test('transactions on registers are not judged by their isolation', () => {
-  const registers = WRITE_SKEW.replaceAll('append', 'w').replaceAll('[]', 'null');
-  const { code, error } = gong(['-', '--isolation', 'serializable'], registers);
-  expect(code).toBe(64);
-  expect(error).toContain('only appends to lists can be judged so far');
-  // As before, they can be judged as one object.
-  expect(gong(['-'], registers).out).toContain('LINEARIZABLE');
+const REGISTERS = WRITE_SKEW.replaceAll('append', 'w').replaceAll('[]', 'null');
+
+test('transactions on registers are judged by their isolation', () => {
+  expect(gong(['-'], REGISTERS)).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('write skew'),
+  });
+  expect(gong(['-', '--isolation', 'snapshot-isolation'], REGISTERS).code).toBe(0);
+});
+
+test('in EDN, reads of nil refute registers only with --isolation, and a warning says so', () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-nil-'));
+  const file = join(directory.path, 'history.edn');
+  writeFileSync(file, REGISTERS.replaceAll(/"(\w+)":?/g, ':$1 ').replaceAll('null', 'nil'));
+  expect(gong([file])).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('reads of nil were not judged'),
+    error: expect.stringContaining('GONG-E414'),
+  });
+  expect(gong([file, '--isolation', 'strict-serializable']).code).toBe(1);
+});
+
+test.each([
+  { name: 'a repeated value', texts: ['wx1', 'wx1', 'rx1'], args: [] },
+  { name: '0 for nil', texts: ['rx0', 'wx1'], args: [] },
+  { name: 'initial values', texts: ['rx5', 'wx1'], args: ['--initial', 'unknown'] },
+])('registers with $name are judged as one object', ({ texts, args }) => {
+  const { code, out } = gong(['-', ...args], linesOf(shortly(texts), 'registers'));
+  expect(out).toContain('LINEARIZABLE');
+  expect(code).toBe(0);
+});
+
+test('logs that stand one after the other count in the order of their times', () => {
+  const times = [30, 40, 10, 20];
+  const text = linesOf(shortly(['ax1', 'rx'])).replaceAll(
+    /"index":\d/g,
+    () => `"time":${times.shift()}`,
+  );
+  expect(gong(['-'], text)).toMatchObject({ code: 0, out: expect.stringContaining('2 logs') });
+  expect(gong(['-', '--order', 'lines'], text).code).toBe(1);
+});
+
+test('--explain-dir writes the anomalies, also those that the level allows', () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-explain-'));
+  expect(gong(['-', '--isolation', 'read-committed', '--explain-dir', directory.path]).code).toBe(
+    0,
+  );
+  expect(readFileSync(join(directory.path, 'explain.md'), 'utf8')).toContain(
+    '## G2-item (write skew)',
+  );
 });
 
 test('a history in which no transaction ended proves nothing', () => {

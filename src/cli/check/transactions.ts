@@ -4,8 +4,9 @@ import {
   type IsolationLevel,
   type IsolationResult,
 } from '../../../checker/index.ts';
-import type { ReadHistory, Reading } from '../../histories/read.ts';
+import type { ReadHistory, ReadHistoryOptions } from '../../histories/read.ts';
 import {
+  isPipe,
   noTransactions,
   readTransactions,
   type ReadTransactions,
@@ -19,10 +20,11 @@ import type { TransactionJson } from '../../rundir/transaction-line.ts';
 import { coloured } from '../coloured.ts';
 import { usageError } from '../failure-message.ts';
 import type { CheckFlags } from './check.ts';
+import { nilDecides } from './notes.ts';
 import { CheckProgress } from './progress.ts';
 import { recognize } from './recognize.ts';
 
-interface Parts {
+interface Parts extends ReadHistoryOptions {
   readonly path: string;
   readonly budgetNs: number;
 }
@@ -33,6 +35,9 @@ export interface CheckedTransactions {
   readonly text: string;
 }
 
+const WITHOUT_NIL =
+  'reads of nil were not judged: for a history of Elle, pass --isolation strict-serializable';
+
 const now = (): number => performance.now() * MILLISECOND;
 
 /** Reads transactions, and judges their isolation. */
@@ -42,8 +47,6 @@ export async function checkTransactionFile(
   parts: Parts & {
     /** Of a run, or of `--model`. */
     readonly model: string | undefined;
-    readonly reading: Reading;
-    readonly signal: AbortSignal;
   },
 ): Promise<CheckedTransactions> {
   const { path, model, reading, signal } = parts;
@@ -65,18 +68,27 @@ export async function checkTransactionFile(
  * @returns undefined when a model must judge it. For registers that is `multi-register`: it asks for
  *   strict serializability too, and can do with repeated values, initial values and 0 for nil.
  */
-export function checkIfTransactions(
+export async function checkIfTransactions(
   file: string,
   flags: CheckFlags,
   parts: Parts & { readonly history: ReadHistory; readonly readNs: number },
-): CheckedTransactions | undefined {
+): Promise<CheckedTransactions | undefined> {
   const found = recognize(parts.history);
   if (found === undefined) return undefined;
   const hasModel = found.objects === 'registers';
   try {
     requireFitting(file, flags, undefined);
     const read = transactionsIn(parts.path, parts.history);
-    const checked = judged(file, flags, { ...parts, isolation: levelOf(), read });
+    const judge = (its: ReadTransactions, caveat?: string): CheckedTransactions =>
+      judged(file, flags, { ...parts, isolation: levelOf(), read: its, caveat });
+    let checked = judge(read, found.lacksNilReads ? WITHOUT_NIL : undefined);
+    if (found.lacksNilReads && !isPipe(parts.path)) {
+      // Reads of nil are evidence too, but only --isolation lets them overrule the model.
+      const whole = judge(await readTransactions(parts.path, parts));
+      const isSame = whole.verdict.valid === checked.verdict.valid;
+      if (isSame || !hasModel) checked = whole;
+      else if (whole.verdict.valid === false) process.stderr.write(nilDecides(file));
+    }
     const { valid } = checked.verdict;
     const isDoubtful = valid === 'unknown' || (!valid && found.readsZero);
     return hasModel && isDoubtful ? undefined : checked;
@@ -92,20 +104,22 @@ function judged(
   parts: Parts & {
     readonly isolation: IsolationLevel;
     readonly read: ReadTransactions;
+    readonly caveat?: string | undefined;
     readonly readNs: number;
   },
 ): CheckedTransactions {
   const { history, isTorn, isWhole, remarks } = parts.read;
   const begin = now();
   let decided = begin;
-  const result = judgeIsolation(history, parts.isolation, {
+  const found = judgeIsolation(history, parts.isolation, {
     isVerified: flags.verify,
     isOver: () => now() - begin > parts.budgetNs,
     onDecided: () => {
       decided = now();
     },
   });
-  if ('message' in result) throw noTransactions(parts.path, result);
+  if ('message' in found) throw noTransactions(parts.path, found);
+  const result = parts.caveat === undefined ? found : { ...found, caveat: parts.caveat };
   const end = now();
   const times = { readNs: parts.readNs, elapsedNs: end - begin, verifyNs: end - decided };
   const verdict = reported(result, { file, torn: isTorn, remarks, ...times });

@@ -1,0 +1,81 @@
+import { expect, test } from 'vitest';
+import { defined } from '../../assert.ts';
+import type { Step } from '../anomaly.ts';
+import { checkTransactions } from '../check.ts';
+import { agreed, verified } from '../testing/cross-check.ts';
+import { drawAtomicRun } from '../testing/draw-history.ts';
+import { checkText, linesOf, OBJECTS, shortly } from '../testing/small-history.ts';
+import { verifyCycle } from '../verify-cycle.ts';
+
+const together = (texts: string) => shortly(texts.split(' | '), { isConcurrent: true });
+
+test.each(OBJECTS)('%s: each anomaly that read committed allows is named', (objects) => {
+  const lostUpdate = 'ra aa1 | ra aa2 | ra1,2';
+  const readSkew = 'ab1 ac1 | ab2 ac2 | rb1 rc1,2';
+  const writeSkew = 'rd ae1 | re ad1';
+  const longFork = 'af1 | ag1 | rf1 rg | rg1 rf';
+  const verdict = verified(
+    together([lostUpdate, readSkew, writeSkew, longFork].join(' | ')),
+    objects,
+  );
+  expect(verdict.strongest).toEqual(['read-committed']);
+  expect(verdict.anomalies.map(({ name, knownAs = name }) => knownAs)).toEqual([
+    'lost-update',
+    'read skew',
+    'long fork',
+    'write skew',
+  ]);
+});
+
+test.each([
+  ['!wx1 | rx1 wx2', ['G1a', 'dirty-update']],
+  ['rx1 wx1', ['internal']],
+  ['?wx1 wy1 | rx ry', []],
+  ['?wx1 wy1 | rx1 ry', ['G-single']],
+])('%s shows %j', (texts, names) => {
+  expect(agreed(together(texts), 'registers').anomalies.map(({ name }) => name)).toEqual(names);
+});
+
+test('a stale read of a blind write comes with the reason for the order, which the verifier needs', () => {
+  const { history, verdict } = checkText(linesOf(shortly(['wx1', 'wx2', 'rx1']), 'registers'));
+  expect(verdict.anomalies).toMatchObject([
+    {
+      name: 'G-single-realtime',
+      sentences: ['T1 read x as 1 before T2 wrote 2 to it', 'T2 ended before T1 began'],
+      reasons: [expect.stringMatching(/^x was 1 before it was 2, .*T3 ended before T2 began/)],
+    },
+  ]);
+  const [missed, ended] = defined(verdict.anomalies[0]?.cycle, 'a cycle') as [Step, Step];
+  expect(verifyCycle(history, [missed, ended])).toBeUndefined();
+  const bare = { ...missed, otherwise: undefined };
+  for (const otherwise of [undefined, [], [ended], [bare, ended]]) {
+    const forged = { ...missed, otherwise };
+    expect(verifyCycle(history, [forged, ended])).toBe(forged);
+  }
+});
+
+test('a history is refuted though each single order of two writes is possible', () => {
+  // Both readers of x have seen both writers of y, and the other way round.
+  const writers = 'wx1 wa1 | wx2 wb1 | wy1 wc1 | wy2 wd1';
+  const readers = 'rx1 rc1 rd1 | rx2 rc1 rd1 | ry1 ra1 rb1 | ry2 ra1';
+  expect(verified(together(`${writers} | ${readers}`), 'registers').strongest).toEqual([
+    'strict-serializable',
+  ]);
+  expect(verified(together(`${writers} | ${readers} rb1`), 'registers').strongest).toEqual([
+    'read-committed',
+  ]);
+});
+
+test('a long run with blind writes and crashes is decided; without budget it is unknown', () => {
+  const run = drawAtomicRun(1, { transactions: 20_000, processes: 30, keys: 5 });
+  const { history, verdict } = checkText(linesOf(run, 'registers'));
+  expect(verdict.strongest).toEqual(['strict-serializable']);
+  expect(checkTransactions(history, { isOver: () => true })).toMatchObject({
+    anomalies: [],
+    levels: {
+      'read-committed': true,
+      'repeatable-read': undefined,
+      'strict-serializable': undefined,
+    },
+  });
+});

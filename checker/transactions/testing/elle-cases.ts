@@ -1,0 +1,131 @@
+// The histories in the tests and reports of Elle, by Kyle Kingsbury and contributors
+// (https://github.com/jepsen-io/elle: list_append_test.clj, rw_register_test.clj). Only the facts
+// are taken. Where Elle tests one function on values that nobody wrote, a writer is added.
+import type { Level } from '../levels.ts';
+import { agreed } from './cross-check.ts';
+import { type Objects, shortly } from './small-history.ts';
+
+/** A history, and what Elle says about it. */
+export interface ElleCase {
+  readonly objects: Objects;
+  /** In the notation of `shortly`. `|` stands between concurrent transactions, `>` between successive ones. */
+  readonly history: string;
+  readonly level: Level;
+  /** The anomaly for which Elle refuses the level, by Gong's name; `none` when it finds none. */
+  readonly elle: string;
+  /** Present where Gong says something else. Brute force proves its verdict. */
+  readonly gong?: string | undefined;
+}
+
+type Row = readonly [history: string, level: Level, elle: string, gong?: string];
+
+const UNCOMMITTED = 'read-uncommitted';
+const COMMITTED = 'read-committed';
+const SNAPSHOT = 'snapshot-isolation';
+const SESSION = 'strong-session-snapshot-isolation';
+const SERIAL = 'serializable';
+const STRICT = 'strict-serializable';
+
+const LISTS: readonly Row[] = [
+  ['ax1', SERIAL, 'none'],
+  ['rx', SERIAL, 'none'],
+  ['!ax1', SERIAL, 'none'],
+  ['ax1 | rx1', SERIAL, 'none'],
+  ['rx | ax1', SERIAL, 'none'],
+  ['rx | ax1 | rx1', SERIAL, 'none'],
+  ['rx | ax1 | ax2', SERIAL, 'none'],
+  ['ax2 | ax1 | rx1,2', SERIAL, 'none'],
+  ['ax1 | rx1 | ax2 | rx1,2', SERIAL, 'none'],
+  ['az1 ax1 ay1 | rx1 ay2 | ry1,2 az3 | rz1,3', SERIAL, 'none'],
+  ['?ax2 ry | ax1 ay1 | rx1,2 ry1', SERIAL, 'none'],
+  ['ax1 rx1 ax2', SERIAL, 'none'],
+  ['ax1 ax2 ay5 ay6 | ry5,6 ax3 rx1,2,3 ax4 rx1,2,3,4', SERIAL, 'none'],
+  ['rx ax1 ax2 > rx1,2', STRICT, 'none'],
+  ['rx5 ay1 > ry az2 > rz at3 > rt3 au4 > ru ax5', SNAPSHOT, 'none'],
+  ['ax1 ay1 | ax2 ay2 | rx1,2 ry2,1', UNCOMMITTED, 'G0'],
+  ['ax1 ay1 | ax2 ay2 | ax3 ay3 | rx1,2 | ry2', UNCOMMITTED, 'G0'],
+  ['!ax1 | rx1', COMMITTED, 'G1a'],
+  ['ay3 | rx1 ax2 | rx1,2 ry3 | !ax1', COMMITTED, 'G1a'],
+  ['ax1 ax2 > rx1', COMMITTED, 'G1b'],
+  ['ax3 ay3 | rx1 | rx1,2 ry3 | ax1 ax2 | rx1,2,3', COMMITTED, 'G1b'],
+  ['ax1 ry1 | ax2 ay1 | rx1,2', COMMITTED, 'G1c'],
+  ['ax1 ry1 | ax2 ay1 | rx1,2 ry1', COMMITTED, 'G1c'],
+  ['!ax1 | ax2 | rx1,2', COMMITTED, 'dirty-update'],
+  ['!ax1 | ?ax2 | ax3 | rx1,2,3', COMMITTED, 'dirty-update'],
+  ['ax1 ry1 | ax2 | ax3 ay1 | rx1,3 | rx1,2,3', COMMITTED, 'incompatible-order'],
+  ['ax1 ry1 | ax2 ay1 | rx1,2,1', UNCOMMITTED, 'duplicate-elements'],
+  ['ax1 ay1 | ax2 ry | rx1,2', SNAPSHOT, 'G-single'],
+  ['ax1 > rx1 ry > ay1 > ry1 rx', SNAPSHOT, 'G-nonadjacent'],
+  ['ax0 > rx0 ax1 > rx0 ax2', SNAPSHOT, 'lost-update'],
+  ['ax1 ry | ay1 rx', SERIAL, 'G2-item'],
+  ['rx ay1 | ry ax1', 'repeatable-read', 'G2-item'],
+  ['rx ay1 | ry ax1 | rx1 ry1', SERIAL, 'G2-item'],
+  ['ax1 > ax2 > rx1 > rx1,2', STRICT, 'G-single-realtime'],
+  ['ax1 > 1:ax2 > 1:rx1 > rx1,2', SESSION, 'G-single-process'],
+  ['rx rz1 > 1:ax1 > 1:rz > az1', SESSION, 'G-nonadjacent-process'],
+  ['ax1 ax2 | rx1,2 ax3 rx1,2', SERIAL, 'internal'],
+  ['ax1 ax2 | ax4 | rx1,2 ax3 rx1,2,3,4', SERIAL, 'internal'],
+  ['ax1 ax2 | rx1,2 ax3 rx1', SERIAL, 'internal'],
+  ['ax1 ax2 ax4 | ax3 rx1,2,3,4', SERIAL, 'internal'],
+  ['ax3 rx', SERIAL, 'internal'],
+  // The same contradiction under another name.
+  ['ax0 | ax1 | ax2 | rx1,2 ax3 rx0,2,3', SERIAL, 'internal', 'incompatible-order'],
+  // The two cases of elle#21: a cycle through a session, and reads of a transaction's own future.
+  ['rx1 ay1 > 2:ry1 > 2:ax1', SESSION, 'G1c-process'],
+  ['ax0 | ax2 | rx0,1,2 ax1', SERIAL, 'future-read', 'internal'],
+  ['ax1 rx0,1 ax0 ax3', SERIAL, 'future-read', 'internal'],
+];
+
+const REGISTERS: readonly Row[] = [
+  ['wx1 | rx1', SERIAL, 'none'],
+  ['wy2 | ry2 wx2 rx2 wx1 rx1', SERIAL, 'none'],
+  ['wx1 wx2 | rx rx2', COMMITTED, 'none'],
+  ['wx1 wy2 | wx2 wy1', UNCOMMITTED, 'none'],
+  ['wx0 wy0 | rx0 ry0 wx1 | rx0 ry0 wy1', COMMITTED, 'none'],
+  ['rx2 | !wx2', COMMITTED, 'G1a'],
+  ['rx2 | wx2 wx1', COMMITTED, 'G1b'],
+  ['wx1 wx2 | rx1', COMMITTED, 'G1b'],
+  ['rx0 wx1 > rx1 wx0', COMMITTED, 'G1c'],
+  ['rx0 wy1 > ry1 wx0', COMMITTED, 'G1c'],
+  ['wx1 ry1 | wy1 rx1', COMMITTED, 'G1c'],
+  ['wx1 | rx1 wx2 rx1', SERIAL, 'internal'],
+  ['wx1 | wx2 | rx1 rx2', SERIAL, 'internal'],
+  ['rx ry1 | wy1 wx2', SERIAL, 'G-single'],
+  ['wy1 | ry1 wx1 wy2 | rx1 ry1', SERIAL, 'G-single'],
+  ['wx1 wy1 | rx1 ry1 | rx1 wy2 | ry1 wx2', SERIAL, 'G2-item'],
+  ['wx0 > rx0 wx1 > rx0 wx2', SNAPSHOT, 'lost-update'],
+  // Nobody wrote 2. Elle's test notes that accepting the first of these is a bug.
+  ['wx1 > rx2', STRICT, 'none', 'unwritten-element'],
+  ['wx1 > rx2 > rx1', STRICT, 'cyclic-versions', 'unwritten-element'],
+  // Elle is told to assume that each key is sequentially consistent. Gong assumes nothing, so only
+  // levels with sessions are broken.
+  ['0:wx1 > 0:wx2 > 0:rx1', SESSION, 'cyclic-versions', 'G-single-process'],
+  ['0:wx1 wy2 > 1:wx2 wy1 > 0:rx2 > 1:ry2', SESSION, 'G0', 'G-single-process'],
+];
+
+function casesOf(objects: Objects, rows: readonly Row[]): readonly ElleCase[] {
+  return rows.map(([history, level, elle, gong]) => ({ objects, history, level, elle, gong }));
+}
+
+export const ELLE_CASES: readonly ElleCase[] = [
+  ...casesOf('lists', LISTS),
+  ...casesOf('registers', REGISTERS),
+];
+
+/** Checks a case, and all its levels by brute force. @returns what is wrong, if anything */
+export function mistakeIn({
+  objects,
+  history,
+  level,
+  elle,
+  gong = elle,
+}: ElleCase): string | undefined {
+  const small = shortly(history.split(/ [|>] /), { isConcurrent: history.includes('|') });
+  const { anomalies, levels } = agreed(small, objects);
+  const names = anomalies.map(({ name }) => name);
+  const isRight =
+    gong === 'none' ? levels[level] === true : levels[level] === false && names.includes(gong);
+  return isRight
+    ? undefined
+    : `${history}: ${level} is ${levels[level]}, found ${names.join(', ')}`;
+}

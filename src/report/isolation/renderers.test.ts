@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import {
+  type IsolationLevel,
+  type IsolationResult,
+  judgeIsolation,
+} from '../../../checker/index.ts';
+import {
+  checkText,
+  linesOf,
+  shortly,
+} from '../../../checker/transactions/testing/small-history.ts';
+import { isolationHtml } from './html.ts';
+import { isolationMarkdown } from './markdown.ts';
+import { cycleText } from './picture.ts';
+import { isolationText } from './text.ts';
+
+function writeSkew(level: IsolationLevel, key: string = 'x'): IsolationResult {
+  const lines = linesOf(shortly(['rx ay1', 'ry ax1'], { isConcurrent: true }));
+  const result = judgeIsolation(
+    checkText(lines.replaceAll('"x"', JSON.stringify(key))).history,
+    level,
+  );
+  if ('message' in result) throw new Error(result.message);
+  return result;
+}
+
+test.each([isolationText, isolationMarkdown, isolationHtml])(
+  '%o names, draws and tells an allowed anomaly',
+  (render) => {
+    const shown = render(writeSkew('read-committed'));
+    expect(shown).toContain('anomalies that read-committed allows: G2-item (write skew)');
+    expect(shown).toMatch(/[->]rw x[-<]/);
+    expect(shown).toMatch(/T\d read x before T\d appended 1 to it/);
+  },
+);
+
+test('a key from the history stays text', () => {
+  const result = writeSkew('serializable', '<b>\n\u001B[2J');
+  expect(isolationHtml(result)).not.toContain('<b>');
+  expect(isolationMarkdown(result)).toContain(String.raw`read \<b>`);
+  expect(isolationText(result)).not.toContain('\u001B');
+});
+
+test('a cycle is drawn from left to right, and downwards when it is too wide', () => {
+  const edges = [
+    { from: 0, type: 'read-write', key: 'x' },
+    { from: 1, type: 'write-read', key: 'y' },
+  ] as const;
+  expect(cycleText(edges, 80)).toEqual(['T1 --rw x--> T2', '^            |', '+----wr y----+']);
+  expect(cycleText(edges, 10)).toEqual([
+    '+-> T1',
+    '|   | rw x',
+    '|   v',
+    '|   T2',
+    '|   | wr y',
+    '+---+',
+  ]);
+});
