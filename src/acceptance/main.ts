@@ -51,6 +51,7 @@ import { simulatorSpeed } from './scenarios/simulator-speed.ts';
 import { readModes } from './scenarios/read-modes.ts';
 import { staleRead } from './scenarios/stale-read.ts';
 import { stopOnViolation } from './scenarios/stop-on-violation.ts';
+import { transactions } from './scenarios/transactions.ts';
 import { undecided } from './scenarios/undecided.ts';
 import { sweep } from './scenarios/sweep.ts';
 import { thresholds } from './scenarios/thresholds.ts';
@@ -71,6 +72,7 @@ const SCENARIOS: readonly Scenario[] = [
   nightShards,
   blindNight,
   corpus,
+  transactions,
   counterexamples,
   undecided,
   checkerAlone,
