@@ -60,6 +60,11 @@ export async function explainFile(
   },
 ): Promise<string> {
   await makeDirectory(directory);
+  const file = path.join(directory, `${stem}.md`);
+  if (verdict.transactions !== undefined) {
+    await writeWhole(file, isolationMarkdown(verdict.transactions));
+    return file;
+  }
   const failures = failuresInOrder(verdict).slice(0, KEYS_MAX);
   const minimal = failures.map((failure) => new MinimalHistory(failure.counterexample));
   // Dequeues that a drain became stand in no file.
@@ -74,7 +79,7 @@ export async function explainFile(
     if (minimal.every(({ isWhole }) => isWhole)) break;
   }
   await writeExplanation(directory, stem, { verdict, failures, minimal, files: new Map() });
-  return path.join(directory, `${stem}.md`);
+  return file;
 }
 
 async function makeDirectory(directory: string): Promise<void> {

@@ -102,7 +102,7 @@ const STORES: readonly PlantedStore[] = [
   {
     name: 'txn-internal',
     anomaly: 'internal',
-    promises: 'read-committed',
+    promises: 'snapshot-isolation',
     workload: 'list-append',
     clientSees: 'a read without what its own transaction wrote',
     source: 'a store that buffers writes where reads do not look',
