@@ -82,7 +82,8 @@ export async function explainFile(
   return file;
 }
 
-async function makeDirectory(directory: string): Promise<void> {
+/** @throws UserError (`infrastructure`, GONG-E041) */
+export async function makeDirectory(directory: string): Promise<void> {
   await makeDirectories(directory).catch((cause: unknown) => {
     throw cannotWrite(directory, cause);
   });
