@@ -80,8 +80,7 @@ export function promiseFor(promise: ConsistencyPromise, workload: Workload): Con
   return { ...promise, consistency: 'weaker', note: `its transactions keep only ${isolation}` };
 }
 
-/** GONG-E502. */
-export function notOfTransactions(workload: string): Error {
+function notOfTransactions(workload: string): Error {
   const fitting = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== undefined);
   return usageError({
     code: 'GONG-E502',

@@ -83,7 +83,7 @@ export function describeInFull(some: readonly Workload[]): string {
         `  finds      ${finds}`,
         `  targets    ${targetsFor(workload).join(', ')}, or a file of your own whose clients know these:`,
         `  functions  ${functions.join(', ')}${inSessions === true ? ', in sessions' : ''}`,
-        `  model      ${model} (gong check --model)`,
+        `  model      ${model} (gong check ${workload.isolationBy === 'dependencies' ? '--isolation' : '--model'})`,
         '',
         ...(setting === undefined
           ? [`gong run --workload ${name}`]

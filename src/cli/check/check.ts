@@ -125,7 +125,11 @@ async function checkOne(
     }
     const model = flags.model ?? manifest?.model;
     const isUntold = isOne && model === undefined;
-    if (flags.isolation !== undefined || (isUntold && (await holdsTransactions(path)))) {
+    const run = manifest && flags.model === undefined ? { file, path, manifest } : undefined;
+    if (
+      (flags.isolation !== undefined && run === undefined) ||
+      (isUntold && (await holdsTransactions(path)))
+    ) {
       const { checkTransactionFile } = await import('./transactions.ts');
       const parts = { path, model, reading, signal, budgetNs: budget.timeNs };
       return await toldTransactions(await checkTransactionFile(file, flags, parts), flags, stem);
@@ -143,7 +147,11 @@ async function checkOne(
       isHinting: manifest === undefined,
       signal,
     };
-    const judged = await judgeWatched(file, path, { ...options, model }, flags);
+    const byLevel =
+      run === undefined || (flags.isolation ?? run.manifest.isolation) === undefined
+        ? undefined
+        : await (await import('./transaction-run.ts')).judgeTransactionRun(run, flags, options);
+    const judged = byLevel ?? (await judgeWatched(file, path, { ...options, model }, flags));
     if ('text' in judged) return await toldTransactions(judged, flags, stem);
     const { verdict, isWhole, remarks: ofReading, elements } = judged;
     // Whoever named a directory or an archive sees what was meant by it.
@@ -161,7 +169,7 @@ async function checkOne(
         ? `${JSON.stringify(checkJson(file, verdict, { remarks, elements, applied }))}\n`
         : await checkText(file, verdict, { remarks, elements, applied }),
     );
-    if (verdict.valid !== false) return code;
+    if (verdict.valid !== false && !verdict.transactions?.anomalies.length) return code;
     const parts = { directory: flags.explainDir, history: path, stem, reading };
     return worstExit([
       code,

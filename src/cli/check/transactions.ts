@@ -156,7 +156,7 @@ export function levelOf(name: string = 'strict-serializable'): IsolationLevel {
 }
 
 /** @throws UserError GONG-E392 for what has no meaning here: to ignore it could change the verdict */
-function requireFitting(file: string, flags: CheckFlags, model: string | undefined): void {
+export function requireFitting(file: string, flags: CheckFlags, model: string | undefined): void {
   const unfit = {
     '--engine': flags.engine !== 'auto',
     '--merge': flags.merge === true,

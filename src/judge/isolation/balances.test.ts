@@ -33,7 +33,7 @@ test.each([
 test.each([
   ['info', 5, []],
   ['fail', 5, ['G1a']],
-  ['ok', 6, ['garbage-read', 'wrong-total']],
+  ['ok', 6, ['unwritten-balance', 'wrong-total']],
 ] as const)('after an opening with 5 that ends %s, a read of %i shows %j', (end, read, names) => {
   const opening = [
     ['if', 'a', null],

@@ -10,7 +10,7 @@ type Part = readonly [word: string, account: string, balance: Json];
 
 /** The weakest levels that forbid each anomaly, the worst anomaly first. */
 const BREAKS = {
-  'garbage-read': ['read-uncommitted'],
+  'unwritten-balance': ['read-uncommitted'],
   G1a: ['read-committed'],
   'wrong-total': ['snapshot-isolation', 'repeatable-read'],
 } as const satisfies Record<string, readonly IsolationLevel[]>;
@@ -98,7 +98,8 @@ export class BalanceCheck {
       const balance = balanceOf(transaction, part);
       const written = this.#written.get(balance);
       if (written !== undefined) written.reader ??= reader;
-      else this.#note('garbage-read', `T1 read ${balance}, which nobody had written`, [reader]);
+      else
+        this.#note('unwritten-balance', `T1 read ${balance}, which nobody had written`, [reader]);
     }
     const total = this.#totals.get(transaction.key);
     if (total === undefined || (sumOf(open) === total && open.length === reads.length)) return;
