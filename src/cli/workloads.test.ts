@@ -76,7 +76,10 @@ test('the reference node can do every workload but watch, which etcd can; their 
     const { models = [] } = target.promises({ readMode: 'linearizable', settings: {} });
     expect(target.functions).toEqual(expect.arrayContaining([...functions]));
     expect(models).toContain(model);
-    expect(MODELS.get(model)?.functions).toEqual(expect.arrayContaining([...functions]));
+    const isOfIsolation = ['list-append', 'rw-transactions'].includes(model);
+    expect(isOfIsolation ? ['txn'] : MODELS.get(model)?.functions).toEqual(
+      expect.arrayContaining([...functions]),
+    );
     expect(functions).toEqual(expect.arrayContaining([...mutations]));
     expect(inSessions && target.hasSessions !== true).toBe(false);
   }

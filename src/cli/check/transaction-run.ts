@@ -18,16 +18,17 @@ export async function judgeTransactionRun(
     path,
     manifest,
   }: { readonly file: string; readonly path: string; readonly manifest: Manifest },
-  // The caller applies known failures.
-  { expect: _, ...flags }: CheckFlags,
+  flags: CheckFlags,
   { budgetNs, memoryBytesMax, signal }: IsolationBudget,
 ): Promise<Omit<Judgement, 'witnesses'> | undefined> {
   const { model } = manifest;
   const isolation = levelOf(flags.isolation ?? manifest.isolation);
   const workload = workloads.get(manifest.workload);
-  requireFitting(file, flags, workload?.isolationBy === undefined ? model : undefined);
+  // A run can have known failures, which the caller applies.
+  const { expect: _, ...others } = flags;
+  requireFitting(file, others, workload?.isolationBy === undefined ? model : undefined);
   if (workload?.isolationBy === undefined || isJudgedByModel(workload, isolation)) return undefined;
   const task = { path, model, isolation, by: workload.isolationBy };
   const verdict = await judgeRun(task, { budgetNs, memoryBytesMax, signal });
-  return { verdict, isWhole: true, remarks: [], elements: undefined };
+  return { verdict, isWhole: true, remarks: [] };
 }

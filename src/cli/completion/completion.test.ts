@@ -57,7 +57,7 @@ test.each([
   ['gong image b', ['build']],
   ['gong run --nemesis-i', ['--nemesis-interval']],
   ['gong run --workload ', [...workloads.keys()]],
-  ['gong run --workload=rw', ['rw-register']],
+  ['gong run --workload=rw', ['rw-register', 'rw-transactions']],
   ['gong run --nemesis partition,membership:rep', ['replace']],
   [
     'gong run --nemesis kill,tra',

@@ -34,7 +34,8 @@ const ok = (value: Json, applied?: boolean): object => ({
 
 test('every function of a model that it knows is one of the model, and the other way round but for what no store can do', () => {
   for (const name of MODELS_KNOWN) {
-    const { functions = [] } = MODELS.get(name) ?? {};
+    const isOfIsolation = ['list-append', 'rw-transactions'].includes(name);
+    const functions = isOfIsolation ? ['txn'] : (MODELS.get(name)?.functions ?? []);
     expect(functions.length, name).toBeGreaterThan(0);
     // Nobody can watch the reference node.
     const asked = functions.filter((f) => f !== 'watch');

@@ -2,6 +2,8 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { judgeRun } from '../../judge/isolation/judge.ts';
+import { linesOf, recordPlanted } from '../../targets/planted/testing/record.ts';
 import type { PageData } from '../../page/data.ts';
 import { present } from '../../testing/present.ts';
 import { readRunRecord } from '../record.ts';
@@ -54,6 +56,25 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
       'partition:leader-minority on n1',
     );
     expect(await page.locator('#settings').innerText()).toContain('All as they are by default');
+    expect(complaints).toEqual([]);
+  });
+
+  test('a run with transactions draws its cycle, and shows markup in keys as text', async () => {
+    using run = await sampleRun();
+    const events = await recordPlanted({ store: 'txn-g2-item', workload: 'write-skew' });
+    const { history: path, verdict } = run.paths;
+    writeFileSync(path, linesOf(events).replaceAll('"k', JSON.stringify(MARKUP).slice(0, -1)));
+    const judged = await judgeRun(
+      { path, model: 'list-append', by: 'dependencies', isolation: 'serializable' },
+      { budgetNs: Infinity, memoryBytesMax: 1024 ** 3 },
+    );
+    writeFileSync(verdict, JSON.stringify(judged));
+    await using opened = await shown(run);
+    const { page, complaints } = opened;
+    expect(await page.locator('h1').innerText()).toContain('ISOLATION BROKEN');
+    expect(await page.locator('#isolation svg').count()).toBeGreaterThan(0);
+    expect(await page.locator('#isolation').innerText()).toContain('<img src=x');
+    expect(await page.locator('#isolation img, #isolation script').count()).toBe(0);
     expect(complaints).toEqual([]);
   });
 

@@ -281,7 +281,7 @@ test.each([
   [[APPEND, ['r', 'x', ['1']]], 'must read a list of integers'],
   [TXN.value, 'must read a list of integers'],
 ])('%j is refused as the answer to a transaction', async (value, why) => {
-  const invoke = async (): Promise<Answer> => ({ type: 'ok', ...(value && { value }) }) as Answer;
+  const invoke = async (): Promise<Answer> => ({ type: 'ok', ...(value && { value }) });
   const { target } = targetWith({ connect: () => ({ invoke }) });
   await expect(target.connect('x:', LISTS).invoke(TXN, SECOND)).rejects.toThrow(why);
 });
