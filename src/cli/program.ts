@@ -32,7 +32,6 @@ import type { WorkloadsFlags } from './workloads.ts';
  */
 export async function runProgram(argv: readonly string[], hooks: RunHooks = {}): Promise<ExitCode> {
   let code: ExitCode = EXIT.pass;
-  // What the flags of this verb may name stands in its modules, which it needs anyway.
   const names = await historyNames(argv);
   try {
     const words = await withDefectWords(argv);

@@ -365,7 +365,8 @@ export function breach(edge: ImportOf): string | undefined {
   const isAllowed = wall.imports.includes(target.room) || wall.imports.includes(to);
   if (!isAllowed) return `${from} (${wall.room}) imports ${to} (${target.room})`;
   const isOfTests = usesTests && to.startsWith('checker/testing/');
-  if (target.room === 'checker' && to !== 'checker/index.ts' && !isOfTests) {
+  const isDoor = to === 'checker/index.ts' || to === 'checker/transactions/index.ts';
+  if (target.room === 'checker' && !isDoor && !isOfTests) {
     return `${from} goes round the door of checker: ${to}`;
   }
   return undefined;
