@@ -29,7 +29,7 @@ export function tellCycle(history: TransactionHistory, steps: readonly Step[]): 
       if (reasons.length === REASONS_MAX) continue;
       const [before, after] = [step.before ?? 0, step.after].map(history.nameOfValue);
       const claim = `${history.nameOfKey(step.key)} was ${before} before it was ${after}`;
-      const scope = each === cycle ? '' : 'within the cases above, ';
+      const scope = each === cycle ? '' : 'within those cases, ';
       reasons.push(`${scope}${claim}, or else this is a cycle: ${told(step.otherwise).join('; ')}`);
     }
   }

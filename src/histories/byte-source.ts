@@ -5,6 +5,12 @@ import { UserError } from '../lib/user-error.ts';
 import { MAGIC_BYTES, unpackerOf } from './packed.ts';
 
 /**
+ * The format is recognized by the first bytes of a file. So many are needed because logs begin with
+ * other lines.
+ */
+export const HEAD_BYTES: number = 1 << 16;
+
+/**
  * Reading so much takes a few ms. Smaller chunks cost time between reads, larger ones block the
  * event loop.
  */

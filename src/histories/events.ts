@@ -10,8 +10,8 @@ import {
   type HistoryEvent,
   type ReadError,
 } from '../../checker/index.ts';
-import { headOf } from './byte-source.ts';
-import { HEAD_BYTES, notHistory, resolved, type Reading } from './read.ts';
+import { HEAD_BYTES, headOf } from './byte-source.ts';
+import { notHistory, resolved, type Reading } from './read.ts';
 import { openSource, unreadable } from './source.ts';
 
 /** What is known only after the whole history was read. */

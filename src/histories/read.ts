@@ -13,7 +13,7 @@ import {
   type ReadOptions,
 } from '../../checker/index.ts';
 import { UserError } from '../lib/user-error.ts';
-import { headOf } from './byte-source.ts';
+import { HEAD_BYTES, headOf } from './byte-source.ts';
 import { clientFiles, oneClientAlone } from './find-history.ts';
 import { openSource, unreadable, type Source } from './source.ts';
 
@@ -61,11 +61,6 @@ export interface ReadHistoryOptions {
     ((read: { readonly position: number; readonly size: number | undefined }) => void) | undefined;
 }
 
-/**
- * The format is recognized by the first bytes of a file. So many are needed because logs begin with
- * other lines.
- */
-export const HEAD_BYTES: number = 1 << 16;
 /** Jepsen's binary files begin with this. */
 const JEPSEN = 'JEPSEN';
 

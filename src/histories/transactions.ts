@@ -1,16 +1,11 @@
 import { once } from 'node:events';
 import { existsSync, statSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import {
-  hasListTransactions,
-  TransactionReader,
-  transactionsOf,
-  type TransactionError,
-  type TransactionHistory,
-} from '../../checker/index.ts';
+import type { TransactionError, TransactionHistory } from '../../checker/index.ts';
+import { hasListTransactions, TransactionReader } from '../../checker/transactions/index.ts';
 import { UserError } from '../lib/user-error.ts';
-import { headOf, streamSource } from './byte-source.ts';
-import { HEAD_BYTES, readHistory, type ReadHistory, type ReadHistoryOptions } from './read.ts';
+import { HEAD_BYTES, headOf, type Source, streamSource } from './byte-source.ts';
+import type { ReadHistory, ReadHistoryOptions } from './read.ts';
 import { openSource, STANDARD_INPUT, unreadable } from './source.ts';
 
 /** Whether a file begins as a history of transactions that append to lists. */
@@ -64,15 +59,19 @@ export async function readTransactions(
   options: ReadHistoryOptions = {},
 ): Promise<ReadTransactions> {
   const { format: _, ...told } = options.reading ?? {};
-  const general = { ...options, reading: { ...options.reading, nil: 'absent' } } as const;
-  if (Object.keys(told).length > 0) return transactionsIn(path, await readHistory(path, general));
+  const readAnyFormat = async (source?: Source): Promise<ReadTransactions> => {
+    const { readHistory } = await import('./read.ts');
+    const reading = { ...options.reading, nil: 'absent' } as const;
+    return transactionsIn(path, await readHistory(path, { ...options, reading, source }));
+  };
+  if (Object.keys(told).length > 0) return readAnyFormat();
   const kept: Uint8Array[] = [];
   const fast = await readEvents(path, options, kept);
   if ('history' in fast && (fast.isPlain || !fast.isWhole)) return fast;
   try {
     const source =
       kept.length === 0 ? undefined : await streamSource(Readable.from(kept), undefined);
-    return transactionsIn(path, await readHistory(path, { ...general, source }));
+    return await readAnyFormat(source);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     if ('message' in fast) throw error.code === 'GONG-E391' ? error : noTransactions(path, fast);
@@ -119,7 +118,8 @@ async function readEvents(
 }
 
 /** @throws UserError GONG-E391 when the operations of the history are no transactions */
-export function transactionsIn(path: string, read: ReadHistory): ReadTransactions {
+export async function transactionsIn(path: string, read: ReadHistory): Promise<ReadTransactions> {
+  const { transactionsOf } = await import('../../checker/index.ts');
   const history = transactionsOf(read);
   if ('message' in history) throw noTransactions(path, history);
   return { history, isTorn: read.isTorn, isWhole: read.isWhole, remarks: read.remarks };

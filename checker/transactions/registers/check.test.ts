@@ -54,6 +54,11 @@ test('a stale read of a blind write comes with the reason for the order, which t
   }
 });
 
+test('a read skew of blind writes is shown as one, though neither order of the writes is known', () => {
+  const [worst] = agreed(shortly(['wx1 wy1', 'wx2 wy2', 'rx1 ry2']), 'registers').anomalies;
+  expect(worst).toMatchObject({ name: 'G-single', knownAs: 'read skew' });
+});
+
 test('a history is refuted though each single order of two writes is possible', () => {
   // Both readers of x have seen both writers of y, and the other way round.
   const writers = 'wx1 wa1 | wx2 wb1 | wy1 wc1 | wy2 wd1';

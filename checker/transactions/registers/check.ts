@@ -1,5 +1,5 @@
 import { assert } from '../../assert.ts';
-import { Anomalies, type Anomaly, byWorth, refutes } from '../anomaly.ts';
+import { Anomalies, type Anomaly, refutes } from '../anomaly.ts';
 import { coreOf } from '../core.ts';
 import { Edges } from '../edges.ts';
 import { findCycles } from '../find-cycles.ts';
@@ -10,11 +10,11 @@ import { Budget } from '../search/budget.ts';
 import { type Findings, searchLevels, type TransactionOptions } from '../search/levels.ts';
 import { orderWrites } from '../search/order-writes.ts';
 import type { Cycle } from '../search/problem.ts';
-import { tellCycle } from '../tell-cycle.ts';
 import { addRealTime, addSessions } from '../time.ts';
 import { addDependencies } from './dependencies.ts';
+import { examplesOf } from './examples.ts';
 import { replays } from './replay.ts';
-import { stepOf, stepsOf } from './steps.ts';
+import { stepOf } from './steps.ts';
 
 /** When one of these levels is refuted without a search, a short one looks for its usual anomaly. */
 const USUAL = [
@@ -40,11 +40,7 @@ export function checkRegisters(
     core === undefined ? [] : findCycles(history, core, (link) => stepOf(history, link));
   const known = [...found.all, ...cycles];
   const problem = { edges, groups, invoke: history.invoke, complete: history.complete };
-  const tell = (proofs: readonly Cycle[]): readonly Anomaly[] =>
-    proofs
-      .map((proof) => tellCycle(history, stepsOf(history, proof)))
-      .toSorted(byWorth)
-      .filter(({ knownAs }, i) => i === 0 || knownAs !== undefined);
+  const tell = (proofs: readonly Cycle[]): readonly Anomaly[] => examplesOf(history, proofs);
   const { anomalies, undecided } = searchLevels(problem, {
     ...options,
     // Up to read committed, any order will do in which each write comes before its readers.

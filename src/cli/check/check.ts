@@ -1,9 +1,9 @@
 // Most runs of this verb judge a small file: what they do not need is loaded when it is (modules by their
 // own names, not rooms by their doors), since loading would take longer than judging.
-import { ENGINES, type EngineName } from '../../../checker/index.ts';
+import type { EngineName } from '../../../checker/index.ts';
 import type { Judgement } from '../../judge/judge.ts';
 import type { MergeOptions, Merging } from '../../judge/judge-merged.ts';
-import { readHistory, type Reading } from '../../histories/read.ts';
+import type { Reading } from '../../histories/read.ts';
 import { findHistory } from '../../histories/find-history.ts';
 import { textAt } from '../../histories/source.ts';
 import { holdsTransactions } from '../../histories/transactions.ts';
@@ -70,7 +70,7 @@ export function exitOfVerdict(
  */
 export async function checkVerb(files: readonly string[], flags: CheckFlags): Promise<ExitCode> {
   const budget = budgetFlag('--budget', flags.budget);
-  const engine = engineFlag(flags.engine);
+  const engine = await engineFlag(flags.engine);
   const reading = await readingOf(flags);
   const expected =
     flags.expect === undefined
@@ -219,6 +219,7 @@ async function judgeWatched(
     onProgress: (judged) => progress.decided(judged),
   };
   if (model === undefined && options.merging === undefined) {
+    const { readHistory } = await import('../../histories/read.ts');
     const begin = performance.now();
     const history = await readHistory(path, watched);
     const readNs = (performance.now() - begin) * MILLISECOND;
@@ -300,17 +301,15 @@ async function checkText(
   return coloured(`${file}\n${text}${known}`, process.stdout);
 }
 
-/** What `--engine` may name: those that force one, and the choice of the best. */
-export const ENGINE_FLAGS: readonly string[] = ['auto', ...ENGINES.keys()];
-
 /** @returns undefined for `auto`. @throws UserError (`usage`) GONG-E116 naming the engines there are */
-function engineFlag(name: string): EngineName | undefined {
+async function engineFlag(name: string): Promise<EngineName | undefined> {
   if (name === 'auto') return undefined;
+  const { ENGINES } = await import('../../../checker/index.ts');
   for (const engine of ENGINES.keys()) if (engine === name) return engine;
   throw usageError({
     code: 'GONG-E116',
     what: `there is no engine "${name}"`,
-    why: `known engines: ${ENGINE_FLAGS.join(', ')}`,
+    why: `known engines: ${['auto', ...ENGINES.keys()].join(', ')}`,
     fix: 'pass one of them with --engine, or leave it out: the best one is chosen',
   });
 }

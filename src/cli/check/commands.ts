@@ -4,7 +4,7 @@ import type { ConvertFlags } from '../convert/convert.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import type { ExplainFormatFlags } from './explain-format.ts';
 
-/** What flags of these verbs may name; it stands in modules that the verbs need anyway. */
+/** What flags of these verbs may name, for their help. */
 export interface HistoryNames {
   readonly models: string;
   readonly engines: string;
@@ -14,9 +14,10 @@ export interface HistoryNames {
 
 const VERBS = ['check', 'convert', 'stale'];
 
-/** @returns undefined where no verb asks for them */
+/** @returns undefined where nobody asks for the help of such a verb */
 export async function historyNames(argv: readonly string[]): Promise<HistoryNames | undefined> {
   if (!VERBS.some((verb) => argv.includes(verb))) return undefined;
+  if (!argv.some((word) => /^(?:-h|--help$|help$)/.test(word))) return undefined;
   const { ENGINES, FORMATS, MODELS, WRITERS } = await import('../../../checker/index.ts');
   const listed = (names: Iterable<string>): string => [...names].join(', ');
   return {

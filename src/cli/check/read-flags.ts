@@ -1,11 +1,4 @@
-import {
-  FORMATS,
-  type DateOrder,
-  type EventOrder,
-  type FormatName,
-  type Json,
-  type TimeUnit,
-} from '../../../checker/index.ts';
+import type { DateOrder, EventOrder, FormatName, Json, TimeUnit } from '../../../checker/index.ts';
 import type { FirstState, FirstStates, Reading } from '../../histories/read.ts';
 import { readTextFile } from '../../rundir/text-file.ts';
 import { usageError } from '../failure-message.ts';
@@ -28,16 +21,13 @@ export interface ReadFlags {
   readonly order?: EventOrder;
 }
 
-/** What `--format` may name. */
-export const FORMAT_FLAGS: readonly string[] = [...FORMATS.keys()];
-
 /** @throws UserError (`usage`) GONG-E261, GONG-E262, GONG-E263 */
 export async function readingOf(flags: ReadFlags): Promise<Reading> {
   const { format, nil, initial = [], total, values, independent, mapping } = flags;
   const { timeUnit, dates, decimal, order } = flags;
   const beginnings = [initial, total === undefined ? [] : totalFlag(total)].flat();
   return {
-    ...(format === undefined ? {} : { format: formatFlag(format) }),
+    ...(format === undefined ? {} : { format: await formatFlag(format) }),
     ...(nil === undefined ? {} : { nil }),
     ...(beginnings.length === 0 ? {} : { firstStates: initialFlags(beginnings) }),
     ...(values === undefined ? {} : { values }),
@@ -52,12 +42,13 @@ export async function readingOf(flags: ReadFlags): Promise<Reading> {
   };
 }
 
-function formatFlag(name: string): FormatName {
+async function formatFlag(name: string): Promise<FormatName> {
+  const { FORMATS } = await import('../../../checker/index.ts');
   for (const format of FORMATS.keys()) if (format === name) return format;
   throw usageError({
     code: 'GONG-E262',
     what: `there is no format "${name}"`,
-    why: `known formats: ${FORMAT_FLAGS.join(', ')}`,
+    why: `known formats: ${[...FORMATS.keys()].join(', ')}`,
     fix: 'pass one of them with --format, or leave it out: it is found by what the file begins with',
   });
 }

@@ -1,9 +1,5 @@
-import {
-  ISOLATION_LEVELS,
-  judgeIsolation,
-  type IsolationLevel,
-  type IsolationResult,
-} from '../../../checker/index.ts';
+import type { IsolationLevel, IsolationResult } from '../../../checker/index.ts';
+import { ISOLATION_LEVELS, judgeIsolation } from '../../../checker/transactions/index.ts';
 import type { ReadHistory, ReadHistoryOptions } from '../../histories/read.ts';
 import {
   isPipe,
@@ -22,7 +18,6 @@ import { usageError } from '../failure-message.ts';
 import type { CheckFlags } from './check.ts';
 import { nilDecides } from './notes.ts';
 import { CheckProgress } from './progress.ts';
-import { recognize } from './recognize.ts';
 
 interface Parts extends ReadHistoryOptions {
   readonly path: string;
@@ -73,12 +68,13 @@ export async function checkIfTransactions(
   flags: CheckFlags,
   parts: Parts & { readonly history: ReadHistory; readonly readNs: number },
 ): Promise<CheckedTransactions | undefined> {
+  const { recognize } = await import('./recognize.ts');
   const found = recognize(parts.history);
   if (found === undefined) return undefined;
   const hasModel = found.objects === 'registers';
   try {
     requireFitting(file, flags, undefined);
-    const read = transactionsIn(parts.path, parts.history);
+    const read = await transactionsIn(parts.path, parts.history);
     const judge = (its: ReadTransactions, caveat?: string): CheckedTransactions =>
       judged(file, flags, { ...parts, isolation: levelOf(), read: its, caveat });
     let checked = judge(read, found.lacksNilReads ? WITHOUT_NIL : undefined);
