@@ -1,6 +1,5 @@
 import type { DateOrder, EventOrder, FormatName, Json, TimeUnit } from '../../../checker/index.ts';
 import type { FirstState, FirstStates, Reading } from '../../histories/read.ts';
-import { readTextFile } from '../../rundir/text-file.ts';
 import { usageError } from '../failure-message.ts';
 import { integerFlag } from '../flag-values.ts';
 
@@ -38,7 +37,9 @@ export async function readingOf(flags: ReadFlags): Promise<Reading> {
     ...(order === undefined ? {} : { order }),
     ...(mapping === undefined
       ? {}
-      : { mapping: (await import('./mapping-file.ts')).parseMapping(mapping, textOf(mapping)) }),
+      : {
+          mapping: (await import('./mapping-file.ts')).parseMapping(mapping, await textOf(mapping)),
+        }),
   };
 }
 
@@ -92,7 +93,8 @@ function keyAndState(text: string): readonly [string, FirstState] {
   });
 }
 
-function textOf(file: string): string {
+async function textOf(file: string): Promise<string> {
+  const { readTextFile } = await import('../../rundir/text-file.ts');
   try {
     return readTextFile(file);
   } catch (cause) {

@@ -101,6 +101,15 @@ test('logs that stand one after the other count in the order of their times', ()
   expect(gong(['-', '--order', 'lines'], text).code).toBe(1);
 });
 
+test('a file of list transactions does not load the rest of the checker', () => {
+  const hook =
+    'import m from "node:module"; m.registerHooks({ load: (url, its, next) => (console.error(url), next(url, its)) })';
+  const args = ['--import', `data:text/javascript,${hook}`, DOOR, 'check', '-'];
+  const { stderr } = spawnSync(process.execPath, args, { input: WRITE_SKEW, encoding: 'utf8' });
+  expect(stderr).toContain('checker/transactions/index.ts');
+  expect(stderr).not.toContain('checker/index.ts');
+});
+
 test('--explain-dir writes the anomalies, also those that the level allows', () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-explain-'));
   expect(gong(['-', '--isolation', 'read-committed', '--explain-dir', directory.path]).code).toBe(
