@@ -29,7 +29,7 @@ export function recordedSettings(flags: RunFlags, config: RunConfig): Manifest['
     endpoints: config.endpoints ?? null,
     keyPrefix: config.keyPrefix ?? null,
     hookTimeout: flags.hookTimeout,
-    promises: config.promise.consistency,
+    promises: (config.isolation && config.promise.isolation) ?? config.promise.consistency,
     ...config.settings,
   };
 }

@@ -42,6 +42,7 @@ export async function measureNamed(
   const { reading } = options;
   const name = options.model ?? manifest?.model;
   if (name !== undefined && isModelFile(name)) throw notMeasurable(file, name);
+  if (manifest?.isolation !== undefined) throw notMeasurable(file, manifest.model);
   const known = modelOfOptions({ model: name });
   // What cannot be measured need not be read.
   if (known !== undefined) requireRegisters(file, known);

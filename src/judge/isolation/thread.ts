@@ -11,8 +11,8 @@ import { isolationVerdict, partialVerdict } from './verdict.ts';
 
 type Question = IsolationThread['question'];
 
-/** The checker needs less than so many bytes of memory for each byte of a run's history. */
-const MEMORY_PER_BYTE = 2;
+/** The checker needs about so many bytes of memory for each byte of a run's history. */
+const MEMORY_PER_BYTE = { lists: 2, registers: 4 };
 
 const host = new Host<IsolationThread>();
 const now = (): number => Math.round(performance.now() * MILLISECOND);
@@ -29,11 +29,12 @@ async function judgeBalances(task: Question): Promise<JudgeVerdict> {
 /** Judges as much of the history as fits into memory: an anomaly in its beginning is one of the whole. */
 async function judgeDependencies(task: Question): Promise<JudgeVerdict> {
   const begin = now();
+  const perByte = MEMORY_PER_BYTE[task.model === 'list-append' ? 'lists' : 'registers'];
   const full = new AbortController();
   const { history, isTorn, isWhole } = await readTransactions(task.path, {
     signal: full.signal,
     onRead({ position }) {
-      if (position * MEMORY_PER_BYTE > task.memoryBytesMax) full.abort();
+      if (position * perByte > task.memoryBytesMax) full.abort();
     },
   });
   const read = now();
