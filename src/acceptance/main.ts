@@ -32,6 +32,7 @@ import { membership } from './scenarios/membership.ts';
 import { mutants } from './scenarios/mutants.ts';
 import { outside } from './scenarios/outside.ts';
 import { plantedBugs } from './scenarios/planted-bugs.ts';
+import { plantedIsolation } from './scenarios/planted-isolation.ts';
 import { powerFailure } from './scenarios/power-failure.ts';
 import { readAnywhere } from './scenarios/read-anywhere.ts';
 import { raftCompaction } from './scenarios/raft-compaction.ts';
@@ -51,6 +52,7 @@ import { simulatorSpeed } from './scenarios/simulator-speed.ts';
 import { readModes } from './scenarios/read-modes.ts';
 import { staleRead } from './scenarios/stale-read.ts';
 import { stopOnViolation } from './scenarios/stop-on-violation.ts';
+import { transactions } from './scenarios/transactions.ts';
 import { undecided } from './scenarios/undecided.ts';
 import { upgrade } from './scenarios/upgrade.ts';
 import { sweep } from './scenarios/sweep.ts';
@@ -72,6 +74,7 @@ const SCENARIOS: readonly Scenario[] = [
   nightShards,
   blindNight,
   corpus,
+  transactions,
   counterexamples,
   undecided,
   checkerAlone,
@@ -95,6 +98,7 @@ const SCENARIOS: readonly Scenario[] = [
   simulatorReplay,
   simulatorDefects,
   plantedBugs,
+  plantedIsolation,
   simulatorSpeed,
   mutants,
   faults,

@@ -32,7 +32,6 @@ import type { WorkloadsFlags } from './workloads.ts';
  */
 export async function runProgram(argv: readonly string[], hooks: RunHooks = {}): Promise<ExitCode> {
   let code: ExitCode = EXIT.pass;
-  // What the flags of this verb may name stands in its modules, which it needs anyway.
   const names = await historyNames(argv);
   try {
     const words = await withDefectWords(argv);
@@ -167,6 +166,10 @@ function addRun(
     )
     .option('--spares <n>', 'nodes beside the members, to be added (2 where members are to change)')
     .option('--read-mode <mode>', 'how reads are asked for: linearizable, lease, stale')
+    .option(
+      '--isolation <level>',
+      'of transactions: one that the target offers, or less than it promises',
+    )
     .option(
       '--read-from <whom>',
       'who is asked for reads: any, leader, follower',

@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import type { IsolationLevel } from '../../checker/index.ts';
 import { steeringOf } from '../clusters/steering.ts';
 import type { Capability } from '../contracts/cluster.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
@@ -12,12 +13,15 @@ import { makeEtcdTarget } from '../targets/etcd/index.ts';
 import { CLIENT_BUGS, type ClientBug, withClientBug } from '../targets/client-bugs.ts';
 import { isTargetFile, loadTargetFile } from '../targets/file/load.ts';
 import { withKeyPrefix } from '../targets/key-prefix.ts';
+import { makePlantedTarget } from '../targets/planted/index.ts';
+import { PLANTED_STORES, type PlantedStore } from '../targets/planted/stores.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
 import { makeRedisTarget } from '../targets/redis/index.ts';
 import { makeRedlockTarget } from '../targets/redis/redlock/index.ts';
 import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
 import { usageError } from './failure-message.ts';
 import { durationFlag, integerFlag, oneOf } from './flag-values.ts';
+import { judgingLevel, promiseFor, withIsolation } from './isolation-flag.ts';
 import { type FittingWorkload, fittingWorkload, misfit } from './workload-fit.ts';
 
 /** The options of `gong run` that say what is tested, and where it runs. */
@@ -29,16 +33,19 @@ export interface SystemFlags {
   readonly endpoints?: string;
   readonly nodes?: string;
   readonly readMode?: string;
+  readonly isolation?: string;
   readonly set: readonly string[];
   readonly basePort?: string;
   readonly hookTimeout: string;
 }
 
+type PlantedBug = Defect | ClientBug | PlantedStore;
+
 /** A system under test that can be brought up, or reached. */
 export interface System extends FittingWorkload {
   readonly target: Target;
   /** What is wrong with every node of it, or with the clients, on purpose. */
-  readonly defect: Defect | ClientBug | undefined;
+  readonly defect: PlantedBug | undefined;
   readonly nodes: number;
   /** Where the nodes of a cluster that runs already are reached; undefined for one that Gong starts. */
   readonly endpoints: readonly string[] | undefined;
@@ -48,6 +55,8 @@ export interface System extends FittingWorkload {
   readonly readMode: string;
   readonly settings: Readonly<Record<string, string>>;
   readonly promise: ConsistencyPromise;
+  /** The level that judges the run; undefined where linearizability does. */
+  readonly isolation: IsolationLevel | undefined;
   /** Before every key as the store sees it. */
   readonly keyPrefix: string | undefined;
   readonly hookTimeoutNs: number;
@@ -88,7 +97,9 @@ export async function readSystem(
   if (endpoints === undefined) requireLaunch(flags, target, isFile);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   oneOf('--read-mode', readMode, target.readModes);
-  const settings = target.resolveSettings(settingsOf(flags.set));
+  const settings = target.resolveSettings(
+    withIsolation(target, settingsOf(flags.set), flags.isolation),
+  );
   const promise = target.promises({ readMode, settings });
   const fitting = fittingWorkload(target, promise, workload);
   const nodes = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
@@ -110,7 +121,8 @@ export async function readSystem(
     ),
     readMode,
     settings,
-    promise,
+    promise: promiseFor(promise, fitting.workload),
+    isolation: judgingLevel({ target, promise, ...fitting }, flags.isolation),
     keyPrefix,
     hookTimeoutNs,
     escaped,
@@ -164,10 +176,10 @@ async function findTarget(word: string): Promise<FoundTarget> {
 }
 
 /** @throws UserError (`usage`): GONG-E063 for no such bug, GONG-E280 where it cannot be planted */
-function defectFlag(flags: SystemFlags): Defect | ClientBug | undefined {
+function defectFlag(flags: SystemFlags): PlantedBug | undefined {
   const { defect: name, target, cluster, endpoints } = flags;
   if (name === undefined) return undefined;
-  oneOf('--defect', name, [...DEFECTS.keys(), ...CLIENT_BUGS.keys()]);
+  oneOf('--defect', name, [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()]);
   const ofClients = CLIENT_BUGS.get(name);
   if (ofClients !== undefined) return ofClients;
   const stranger = [
@@ -175,7 +187,7 @@ function defectFlag(flags: SystemFlags): Defect | ClientBug | undefined {
     endpoints === undefined ? undefined : '--endpoints',
     cluster === 'local' ? undefined : `--cluster ${cluster}`,
   ].find((word) => word !== undefined);
-  if (stranger === undefined) return DEFECTS.get(name);
+  if (stranger === undefined) return DEFECTS.get(name) ?? PLANTED_STORES.get(name);
   throw usageError({
     code: 'GONG-E280',
     what: `--defect ${name} does not go with ${stranger}`,
@@ -185,15 +197,17 @@ function defectFlag(flags: SystemFlags): Defect | ClientBug | undefined {
 }
 
 /** A bug of the clients needs nothing of the nodes. */
-function withBug(target: Target, defect: Defect | ClientBug | undefined): Target {
+function withBug(target: Target, defect: PlantedBug | undefined): Target {
   return defect !== undefined && 'lie' in defect ? withClientBug(target, defect) : target;
 }
 
 const PLANTED_ENTRY = fileURLToPath(new URL('../raft/defects/process/main.ts', import.meta.url));
 
 /** The production node has no switch for defects: this is another program. */
-function plantedTarget({ name }: Defect): FoundTarget {
-  const target = makeRaftTarget(PLANTED_ENTRY, [name]);
+function plantedTarget({ name }: PlantedBug): FoundTarget {
+  const store = PLANTED_STORES.get(name);
+  const target =
+    store !== undefined ? makePlantedTarget(store) : makeRaftTarget(PLANTED_ENTRY, [name]);
   return { target, escaped: () => undefined, isFile: false };
 }
 
@@ -349,6 +363,8 @@ export function describePromise({
   workload,
 }: Pick<System, 'promise' | 'readMode'> & { readonly workload: Workload }): string | undefined {
   if (promise.consistency === 'linearizable') return undefined;
+  // The run is judged at the level that the target names, so no violation is allowed.
+  if (workload.isolationBy !== undefined && promise.isolation !== undefined) return undefined;
   const isMeasured = modelOf(workload, promise) !== workload.model;
   return (
     `with reads ${readMode} this target promises less than linearizability: ${promise.note}; ` +

@@ -13,7 +13,7 @@ import {
   type ReadOptions,
 } from '../../checker/index.ts';
 import { UserError } from '../lib/user-error.ts';
-import { headOf } from './byte-source.ts';
+import { HEAD_BYTES, headOf } from './byte-source.ts';
 import { clientFiles, oneClientAlone } from './find-history.ts';
 import { openSource, unreadable, type Source } from './source.ts';
 
@@ -53,17 +53,14 @@ export interface Reading extends ReadOptions {
 
 export interface ReadHistoryOptions {
   readonly reading?: Reading | undefined;
+  /** Present: the bytes come from here, and the path only names them. */
+  readonly source?: Source | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called after each piece. @param position - of `size` bytes, which some sources do not know */
   readonly onRead?:
     ((read: { readonly position: number; readonly size: number | undefined }) => void) | undefined;
 }
 
-/**
- * The format is recognized by the first bytes of a file. So many are needed because logs begin with
- * other lines.
- */
-export const HEAD_BYTES: number = 1 << 16;
 /** Jepsen's binary files begin with this. */
 const JEPSEN = 'JEPSEN';
 
@@ -81,7 +78,7 @@ export async function readHistory(
   let isWhole: boolean;
   let result: ColumnResult;
   try {
-    await using source = await openSource(path);
+    await using source = options.source ?? (await openSource(path));
     const { reader, head } = await begin(path, source, options.reading);
     isWhole = await readAll(path, { source, reader, head }, options);
     result = reader.finish(isWhole);

@@ -163,6 +163,20 @@ export const WALLS: readonly Wall[] = [
     ],
     isShell: true,
   },
+  // Stores with weaker isolation than they promise, behind the reference node's `/txn`.
+  {
+    room: 'src/targets/planted',
+    imports: [
+      'checker',
+      'src/contracts',
+      'src/lib',
+      'src/raft/client',
+      'src/raft/kv',
+      'src/targets',
+      'src/targets/raft',
+    ],
+    isShell: true,
+  },
   // It shares with the reference node what the operations of a history mean.
   {
     room: 'src/targets/etcd',
@@ -351,7 +365,8 @@ export function breach(edge: ImportOf): string | undefined {
   const isAllowed = wall.imports.includes(target.room) || wall.imports.includes(to);
   if (!isAllowed) return `${from} (${wall.room}) imports ${to} (${target.room})`;
   const isOfTests = usesTests && to.startsWith('checker/testing/');
-  if (target.room === 'checker' && to !== 'checker/index.ts' && !isOfTests) {
+  const isDoor = to === 'checker/index.ts' || to === 'checker/transactions/index.ts';
+  if (target.room === 'checker' && !isDoor && !isOfTests) {
     return `${from} goes round the door of checker: ${to}`;
   }
   return undefined;

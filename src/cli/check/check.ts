@@ -1,19 +1,20 @@
 // Most runs of this verb judge a small file: what they do not need is loaded when it is (modules by their
 // own names, not rooms by their doors), since loading would take longer than judging.
-import { ENGINES, type EngineName } from '../../../checker/index.ts';
+import type { EngineName } from '../../../checker/index.ts';
 import type { Judgement } from '../../judge/judge.ts';
-import { judgeLogs, type MergeOptions, type Merging } from '../../judge/judge-merged.ts';
-import { isModelFile } from '../../judge/model-file.ts';
+import type { MergeOptions, Merging } from '../../judge/judge-merged.ts';
 import type { Reading } from '../../histories/read.ts';
 import { findHistory } from '../../histories/find-history.ts';
 import { textAt } from '../../histories/source.ts';
 import { holdsTransactions } from '../../histories/transactions.ts';
-
+import { MILLISECOND } from '../../lib/duration.ts';
 import { CHECK_SCHEMA, type CheckJson } from '../../rundir/check-line.ts';
 import type { AppliedExpectations } from '../../rundir/expectations.ts';
 import type { Manifest } from '../../rundir/manifest.ts';
 import { describePlantedBug } from '../../rundir/planted-bug.ts';
 import { nothingToExpect, provedNothing, readInPart } from './notes.ts';
+import type * as Explain from './explain.ts';
+import type { CheckedTransactions } from './transactions.ts';
 import { CheckProgress } from './progress.ts';
 import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
 import type { ExpectationFile } from '../expectations.ts';
@@ -69,7 +70,7 @@ export function exitOfVerdict(
  */
 export async function checkVerb(files: readonly string[], flags: CheckFlags): Promise<ExitCode> {
   const budget = budgetFlag('--budget', flags.budget);
-  const engine = engineFlag(flags.engine);
+  const engine = await engineFlag(flags.engine);
   const reading = await readingOf(flags);
   const expected =
     flags.expect === undefined
@@ -124,14 +125,14 @@ async function checkOne(
     }
     const model = flags.model ?? manifest?.model;
     const isUntold = isOne && model === undefined;
-    if (flags.isolation !== undefined || (isUntold && (await holdsTransactions(path)))) {
+    const run = manifest && flags.model === undefined ? { file, path, manifest } : undefined;
+    if (
+      (flags.isolation !== undefined && run === undefined) ||
+      (isUntold && (await holdsTransactions(path)))
+    ) {
       const { checkTransactionFile } = await import('./transactions.ts');
-      const parts = { path, model, signal };
-      const { verdict, isWhole, text } = await checkTransactionFile(file, flags, parts);
-      if (!isWhole) process.stderr.write(readInPart(file, verdict));
-      if (verdict.completed === 0) process.stderr.write(provedNothing(file, verdict));
-      process.stdout.write(text);
-      return exitOfVerdict(verdict);
+      const parts = { path, model, reading, signal, budgetNs: budget.timeNs };
+      return await toldTransactions(await checkTransactionFile(file, flags, parts), flags, stem);
     }
     if (expected !== undefined && manifest === undefined) throw nothingToExpect(file);
     const options = {
@@ -146,12 +147,13 @@ async function checkOne(
       isHinting: manifest === undefined,
       signal,
     };
-    const {
-      verdict,
-      isWhole,
-      remarks: ofReading,
-      elements,
-    } = await judgeWatched(file, path, { ...options, model }, flags);
+    const byLevel =
+      run === undefined || (flags.isolation ?? run.manifest.isolation) === undefined
+        ? undefined
+        : await (await import('./transaction-run.ts')).judgeTransactionRun(run, flags, options);
+    const judged = byLevel ?? (await judgeWatched(file, path, { ...options, model }, flags));
+    if ('text' in judged) return await toldTransactions(judged, flags, stem);
+    const { verdict, isWhole, remarks: ofReading, elements } = judged;
     // Whoever named a directory or an archive sees what was meant by it.
     const isFound = path !== file && manifest === undefined;
     const remarks = [...(isFound ? [`the history is ${path}`] : []), ...ofReading];
@@ -167,11 +169,12 @@ async function checkOne(
         ? `${JSON.stringify(checkJson(file, verdict, { remarks, elements, applied }))}\n`
         : await checkText(file, verdict, { remarks, elements, applied }),
     );
-    if (verdict.valid === false)
-      code = worstExit([
-        code,
-        await explained(file, verdict, flags, { history: path, stem, reading }),
-      ]);
+    if (verdict.valid !== false && !verdict.transactions?.anomalies.length) return code;
+    const parts = { directory: flags.explainDir, history: path, stem, reading };
+    return worstExit([
+      code,
+      await explained(flags, (its) => its.explainCheck(file, verdict, parts)),
+    ]);
   } catch (error) {
     code = exitCodeOf(error);
     process.stderr.write(failureMessage(error));
@@ -185,39 +188,72 @@ async function checkOne(
   return code;
 }
 
-/** By one of Gong's models or the user's own, with a word now and then where it takes long. */
+async function toldTransactions(
+  { verdict, isWhole, text }: CheckedTransactions,
+  flags: CheckFlags,
+  stem: string,
+): Promise<ExitCode> {
+  if (!isWhole) process.stderr.write(readInPart(verdict.file, verdict));
+  if (verdict.completed === 0) process.stderr.write(provedNothing(verdict.file, verdict));
+  process.stdout.write(text);
+  const code = exitOfVerdict(verdict);
+  if (verdict.anomalies.length === 0) return code;
+  const parts = { directory: flags.explainDir, stem };
+  return worstExit([code, await explained(flags, (its) => its.explainIsolation(verdict, parts))]);
+}
+
+/** By a model of Gong or the user, or by isolation, with a word now and then where it takes long. */
 async function judgeWatched(
   file: string,
   path: string,
-  { model, ...options }: MergeOptions & { readonly model: string | undefined },
-  { json }: CheckFlags,
-): Promise<Omit<Judgement, 'witnesses'>> {
-  using progress = new CheckProgress(file, { json });
+  {
+    model,
+    ...options
+  }: MergeOptions & { readonly model: string | undefined; readonly budgetNs: number },
+  flags: CheckFlags,
+): Promise<Omit<Judgement, 'witnesses'> | CheckedTransactions> {
+  using progress = new CheckProgress(file, flags);
   const watched: Omit<MergeOptions, 'model'> = {
     ...options,
     onRead: (read) => progress.read(read),
     onProgress: (judged) => progress.decided(judged),
   };
-  if (model === undefined || !isModelFile(model))
+  if (model === undefined && options.merging === undefined) {
+    const { readHistory } = await import('../../histories/read.ts');
+    const begin = performance.now();
+    const history = await readHistory(path, watched);
+    const readNs = (performance.now() - begin) * MILLISECOND;
+    if (history.columns.functions.every((f) => f === 'txn')) {
+      const { checkIfTransactions } = await import('./transactions.ts');
+      const checked = await checkIfTransactions(file, flags, {
+        ...watched,
+        path,
+        history,
+        readNs,
+        budgetNs: options.budgetNs,
+      });
+      if (checked !== undefined) return checked;
+    }
+    const { judgeRead } = await import('../../judge/judge.ts');
+    return await judgeRead(path, history, { ...watched, readNs });
+  }
+  const { isModelFile } = await import('../../judge/model-file.ts');
+  if (model === undefined || !isModelFile(model)) {
+    const { judgeLogs } = await import('../../judge/judge-merged.ts');
     return await judgeLogs(path, { ...watched, model });
+  }
   const { judgeByOwnModel } = await import('../../judge/own-judge.ts');
   return await judgeByOwnModel(path, model, watched);
 }
 
 /** The verdict is told by now: that it cannot be explained takes nothing from it. */
 async function explained(
-  file: string,
-  verdict: JudgeVerdict,
   flags: CheckFlags,
-  parts: { readonly history: string; readonly stem: string; readonly reading: Reading },
+  write: (explain: typeof Explain) => Promise<string>,
 ): Promise<ExitCode> {
   if (flags.explain !== true && flags.explainDir === undefined) return EXIT.pass;
   try {
-    const { explainCheck } = await import('./explain.ts');
-    const written = await explainCheck(file, verdict, {
-      directory: flags.explainDir,
-      ...parts,
-    });
+    const written = await write(await import('./explain.ts'));
     process.stderr.write(`explained in ${written}\n`);
     return EXIT.pass;
   } catch (error) {
@@ -265,17 +301,15 @@ async function checkText(
   return coloured(`${file}\n${text}${known}`, process.stdout);
 }
 
-/** What `--engine` may name: those that force one, and the choice of the best. */
-export const ENGINE_FLAGS: readonly string[] = ['auto', ...ENGINES.keys()];
-
 /** @returns undefined for `auto`. @throws UserError (`usage`) GONG-E116 naming the engines there are */
-function engineFlag(name: string): EngineName | undefined {
+async function engineFlag(name: string): Promise<EngineName | undefined> {
   if (name === 'auto') return undefined;
+  const { ENGINES } = await import('../../../checker/index.ts');
   for (const engine of ENGINES.keys()) if (engine === name) return engine;
   throw usageError({
     code: 'GONG-E116',
     what: `there is no engine "${name}"`,
-    why: `known engines: ${ENGINE_FLAGS.join(', ')}`,
+    why: `known engines: ${['auto', ...ENGINES.keys()].join(', ')}`,
     fix: 'pass one of them with --engine, or leave it out: the best one is chosen',
   });
 }

@@ -4,7 +4,7 @@ import type { ConvertFlags } from '../convert/convert.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import type { ExplainFormatFlags } from './explain-format.ts';
 
-/** What flags of these verbs may name; it stands in modules that the verbs need anyway. */
+/** What flags of these verbs may name, for their help. */
 export interface HistoryNames {
   readonly models: string;
   readonly engines: string;
@@ -14,9 +14,10 @@ export interface HistoryNames {
 
 const VERBS = ['check', 'convert', 'stale'];
 
-/** @returns undefined where no verb asks for them */
+/** @returns undefined where nobody asks for the help of such a verb */
 export async function historyNames(argv: readonly string[]): Promise<HistoryNames | undefined> {
   if (!VERBS.some((verb) => argv.includes(verb))) return undefined;
+  if (!argv.some((word) => /^(?:-h|--help$|help$)/.test(word))) return undefined;
   const { ENGINES, FORMATS, MODELS, WRITERS } = await import('../../../checker/index.ts');
   const listed = (names: Iterable<string>): string => [...names].join(', ');
   return {
@@ -77,7 +78,7 @@ function addCheck(
     .option('--no-verify', 'do not')
     .option(
       '--isolation <level>',
-      'what transactions that append to lists must keep, such as snapshot-isolation ' +
+      'what transactions on lists or registers must keep, such as snapshot-isolation ' +
         '(default: strict-serializable)',
     )
     .option('--merge', 'all files are logs of one history, in the order of their times')
@@ -85,7 +86,10 @@ function addCheck(
       '--clock-error <time>',
       'how far clocks may have been off, such as 5ms: what that explains is no violation',
     )
-    .option('--explain', 'write explain.md, with timelines, for what is not linearizable')
+    .option(
+      '--explain',
+      'write explain.md, with timelines, for what is not linearizable, or with the anomalies of transactions',
+    )
     .option('--explain-dir <dir>', 'the same, into this directory');
   addReading(check, names)
     .option(

@@ -23,6 +23,7 @@ import {
   oneOf,
   sizeFlag,
 } from '../flag-values.ts';
+import { requireFittingDefect } from './defect-fit.ts';
 import { isOfWorkload, loadFlags, operationTimeoutFlag } from './load-flags.ts';
 import { scriptsOf } from './scripts.ts';
 import { fittingNemeses, modelOf, readSystem, type System, type SystemFlags } from '../system.ts';
@@ -97,7 +98,7 @@ export interface RunConfig extends System {
  * @throws UserError (`usage`)
  */
 export async function readRunConfig(flags: RunFlags): Promise<RunConfig> {
-  const { workload: named } = flags;
+  const named = flags.workload ?? (flags.isolation === undefined ? undefined : 'list-append');
   if (named !== undefined) oneOf('--workload', named, workloads.keys());
   checkSuite(flags.suite);
   const set = flags.set.filter((pair) => !isOfWorkload(pair));
@@ -108,6 +109,7 @@ export async function readRunConfig(flags: RunFlags): Promise<RunConfig> {
   const seed = flags.seed ?? String(randomInt(1_000_000_000));
   const spares = sparesOf(flags, system);
   const plan = readPlan(flags, { ...system, spares, seed, durationNs });
+  requireFittingDefect(system, plan.length > 0);
   const scripts = scriptsOf(plan, nemeses);
   return {
     ...system,
@@ -119,6 +121,10 @@ export async function readRunConfig(flags: RunFlags): Promise<RunConfig> {
     limits: {
       operationNs: operationTimeoutFlag(flags.operationTimeout),
       ...settling(system),
+      // These workloads read every key at the end, and a longer run has more keys.
+      ...(workload.isolationBy === 'dependencies'
+        ? { finalReadsNs: 30 * SECOND + durationNs / 2 }
+        : undefined),
     },
     basePort:
       flags.basePort === undefined

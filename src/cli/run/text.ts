@@ -23,6 +23,7 @@ export function describePlan(config: RunConfig): string {
     `  cluster   ${describeCluster(config)}`,
     ...describeVersions(config),
     `  workload  ${config.workload.name}, ${pace}, ${describeReads(config)}, ${formatDuration(config.durationNs)}`,
+    ...(config.isolation === undefined ? [] : [`  isolation judged at ${config.isolation}`]),
     ...remarksOfRun(config).map((remark) => `  note      ${remark}`),
     ...(promise === undefined ? [] : [`  promise   ${promise}`]),
     ...describeFaults(plan),

@@ -75,7 +75,7 @@ export function guardedTarget(
     probe: (url, timeoutNs) =>
       probe({ definition, code, hasLeader, role: roleAt.get(url) }, url, timeoutNs),
     connect: (url: string, options: ConnectOptions): Client =>
-      new GuardedClient(code, () => definition.connect(url, options), written),
+      new GuardedClient(code, () => definition.connect(url, options), written, options.model),
     ...(definition.admin === undefined ? {} : { admin: guardedAdmin(definition.admin, code) }),
   };
 }
