@@ -307,3 +307,8 @@ test('a transaction whose condition did not hold is recorded as not applied', as
     applied: false,
   });
 });
+
+test.each(['acquire', 'renew', 'release'])('a refused %s is not recorded as granted', async (f) => {
+  const refusing = answering({ type: 'ok', value: null, applied: false });
+  expect(await refusing({ f, key: 'k', value: null })).toMatchObject({ applied: false });
+});

@@ -18,6 +18,8 @@ const CLOSE_LIMIT_MS = 1_000;
 
 /** These can answer with nothing but what was asked of them. */
 const SETTING = ['write', 'put', 'delete', 'cas'];
+/** Operations of locks, which a store may refuse with `applied: false`. */
+const REFUSABLE: readonly string[] = ['acquire', 'renew', 'release'];
 
 /** A client of a target file, held to the contract that the harness relies on. */
 export class GuardedClient implements Client {
@@ -131,8 +133,10 @@ export class GuardedClient implements Client {
       ? whyNoTransaction(this.#model, invocation.value, answer['value'])
       : undefined;
     if (unfit !== undefined) throw bad(unfit);
-    if (invocation.f !== 'cas') return { type, value, ...served };
     const { applied } = answer;
+    if (applied === false && REFUSABLE.includes(invocation.f))
+      return { type, value, applied, ...served };
+    if (invocation.f !== 'cas') return { type, value, ...served };
     if (typeof applied !== 'boolean')
       throw bad('of a cas must say applied: true or applied: false');
     return { type, value, ...(applied ? {} : { applied }), ...served };
