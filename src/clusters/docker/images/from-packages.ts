@@ -1,6 +1,15 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { chmod, copyFile, mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import {
+  appendFile,
+  chmod,
+  copyFile,
+  mkdir,
+  rename,
+  rm,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import type { Engine } from '../engine.ts';
@@ -48,7 +57,8 @@ export async function buildFromPackages(
  */
 async function packagesLayer(engine: Engine, inputs: Inputs, site: BuildSite): Promise<Layer> {
   const { recipe, name } = inputs;
-  const parts = [engine.architecture, recipe.packages, recipe.files, recipe.hasNode];
+  const users = recipe.user === undefined ? [] : [recipe.user];
+  const parts = [engine.architecture, recipe.packages, recipe.files, recipe.hasNode, ...users];
   const key = createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 32);
   const cache = path.join(process.env['XDG_CACHE_HOME'] ?? path.join(homedir(), '.cache'), 'gong');
   const kept = path.join(cache, 'layers', `${key}.tar`);
@@ -62,6 +72,10 @@ async function packagesLayer(engine: Engine, inputs: Inputs, site: BuildSite): P
   );
   const to = path.join(site.scratch, 'layer');
   await makeSkeleton(to);
+  for (const { name: user, id } of users) {
+    await appendFile(path.join(to, 'etc/passwd'), `${user}:x:${id}:${id}::/:/bin/sh\n`);
+    await appendFile(path.join(to, 'etc/group'), `${user}:x:${id}:\n`);
+  }
   const root = await RootFileSystem.open({ from, to });
   await root.add(recipe.files);
   if (recipe.hasNode) await root.addLibrariesOf(process.execPath);

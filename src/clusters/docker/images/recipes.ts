@@ -8,6 +8,8 @@ export interface Recipe {
   readonly files: readonly string[];
   /** Node, the version that runs Gong, is `/usr/local/bin/node`. */
   readonly hasNode: boolean;
+  /** A user besides root, with a group of the same name and id. */
+  readonly user?: { readonly name: string; readonly id: number };
   /** Programs of ours, each as one file: where it goes, and where its source is. */
   readonly programs: Readonly<Record<string, URL>>;
   /** What a container runs that is told nothing else; by default a shell. */
@@ -99,7 +101,10 @@ const NODE = {
   hasNode: true,
 } as const;
 
-export type ImageName = 'raft' | 'tools' | 'etcd:3.4' | 'etcd:3.5' | 'consul' | 'redis' | 'reaper';
+const POSTGRES = 'usr/lib/postgresql/15';
+
+export type ImageName =
+  'raft' | 'tools' | 'etcd:3.4' | 'etcd:3.5' | 'consul' | 'redis' | 'postgres' | 'reaper';
 
 /** By the names that `gong image build` takes. */
 export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
@@ -160,6 +165,27 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
       'gong/redis-keeper.mjs': new URL('../../../targets/redis/keeper.ts', import.meta.url),
     },
     official: withNode('redis:7.0.15-bookworm'),
+  },
+  postgres: {
+    about: 'PostgreSQL 15, psql, Node',
+    packages: { names: [...NODE_PACKAGES, 'postgresql-15', 'libc-bin'], suite: 'bookworm' },
+    files: [
+      BUSYBOX,
+      `${POSTGRES}/bin/*`,
+      `${POSTGRES}/lib/{plpgsql,dict_snowball,libpqwalreceiver}.so`,
+      'usr/share/postgresql/15/!(man)',
+      'usr/share/zoneinfo/{UTC,GMT}',
+      'usr/bin/locale',
+      'usr/lib/locale/C.utf8',
+    ],
+    hasNode: true,
+    // PostgreSQL refuses to run as root. The official image has the same user.
+    user: { name: 'postgres', id: 999 },
+    env: { PATH: `/usr/local/bin:/usr/sbin:/usr/bin:/${POSTGRES}/bin` },
+    programs: {
+      'gong/postgres-keeper.mjs': new URL('../../../targets/postgres/keeper.ts', import.meta.url),
+    },
+    official: withNode('postgres:15-bookworm'),
   },
   reaper: {
     about: 'what removes the containers of a Gong that was killed',
