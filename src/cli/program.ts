@@ -314,7 +314,10 @@ function addImage(program: Command, setExit: (code: ExitCode) => void): void {
   image
     .command('build')
     .description('make images unless they are there; without a registry of what this machine has')
-    .argument('[names...]', 'raft, tools, etcd:3.4, etcd:3.5 (also: etcd), reaper; all by default')
+    .argument(
+      '[names...]',
+      'raft, tools, etcd:3.4, etcd:3.5 (also: etcd), consul, redis, postgres, reaper; all by default',
+    )
     .addOption(
       new Option('--from <source>', 'make them again, of these and nothing else').choices([
         'official',
