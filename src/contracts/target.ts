@@ -65,6 +65,8 @@ export interface ContainerLaunch {
    * Programs in Go ask the kernel, and would feel nothing. Their answers tell the time (HTTP's `date`).
    */
   readonly hasLibcClock?: boolean;
+  /** True when the command starts its server as another user. Otherwise the container has no capabilities. */
+  readonly switchesUser?: boolean;
   /**
    * The request's host is the node's own address, which the others reach; its data directory is a volume
    * that survives the container.

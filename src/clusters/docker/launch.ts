@@ -174,6 +174,7 @@ async function createPods(start: Start): Promise<void> {
         volume: site.volumeOf(node),
         shared: features.flatMap(({ shared = [] }) => shared),
         spec: defined(specs[i], 'one for each node'),
+        switchesUser: options.container.switchesUser === true,
         logFile: join(options.logDir, `${node}.log`),
         adapt: async (creation) => {
           let adapted = creation;

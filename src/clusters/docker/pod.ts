@@ -13,6 +13,9 @@ export const PEER_PORT = 7_200;
 /** Where a node's volume is mounted. */
 export const DATA_DIR = '/data';
 
+/** What root needs to start a server as another user, to manage its files and to signal it. */
+const SWITCHING_USER = ['SETUID', 'SETGID', 'CHOWN', 'FOWNER', 'DAC_OVERRIDE', 'KILL'];
+
 export interface PodParts {
   readonly engine: Engine;
   readonly node: NodeId;
@@ -28,6 +31,8 @@ export interface PodParts {
   /** Directories that both containers have. */
   readonly shared: readonly string[];
   readonly spec: LaunchSpec;
+  /** See `ContainerLaunch.switchesUser`. */
+  readonly switchesUser: boolean;
   readonly logFile: string;
   readonly adapt: (
     options: Dockerode.ContainerCreateOptions,
@@ -88,6 +93,7 @@ function nodeOptions(parts: PodParts, holderId: string): Dockerode.ContainerCrea
       NetworkMode: `container:${holderId}`,
       Mounts: [mountOf(parts, parts.volume, DATA_DIR), ...sharedMounts(parts)],
       CapDrop: ['ALL'],
+      ...(parts.switchesUser ? { CapAdd: SWITCHING_USER } : {}),
       SecurityOpt: ['no-new-privileges'],
       // Its output goes to the run directory; the engine need not keep it as well.
       LogConfig: { Type: 'none', Config: {} },
