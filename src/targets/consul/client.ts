@@ -4,27 +4,24 @@ import { UserError } from '../../lib/user-error.ts';
 import { type Call, callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
 import { Connection } from '../http/connection.ts';
-import { isDefinite } from './errors.ts';
+import { Api, done, pathOf, unexpected } from './api.ts';
+import { Locks } from './locks.ts';
 
-/** A key's entry: its text, and the number of its last change. */
-interface Entry {
-  readonly value: string | null;
-  /** 0 while there is none, as Consul's compare-and-set has it. */
-  readonly modifyIndex: number;
+/** What a client needs to know about its server. */
+export interface Server {
+  /** Who answers stale reads. Any other request may be handed on to the leader. */
+  readonly nameOf: () => string | undefined;
+  /** The shortest time to live that it accepts for a session. */
+  readonly sessionSecondsMin: number;
 }
 
-type Answered =
-  | { readonly type: 'answer'; readonly status: number; readonly body: string }
-  | { readonly type: 'refused' | 'unknown'; readonly error: string };
-
-/** @param nameOf - who answers stale reads: any other request may be handed on to the leader */
 export function connectTo(
   url: string,
   { readMode, model }: ConnectOptions,
-  nameOf: () => string | undefined,
+  server: Server,
 ): Client {
   const connection = new Connection(url);
-  const requests = new Requests(connection, readMode, nameOf);
+  const requests = new Requests(new Api(connection), readMode, server);
   return {
     async invoke(invocation, deadlineNs) {
       const call = callOf(model, invocation);
@@ -40,12 +37,14 @@ export function connectTo(
 }
 
 class Requests {
-  readonly #connection: Connection;
+  readonly #api: Api;
+  readonly #locks: Locks;
   readonly #readMode: string;
   readonly #nameOf: () => string | undefined;
 
-  constructor(connection: Connection, readMode: string, nameOf: () => string | undefined) {
-    this.#connection = connection;
+  constructor(api: Api, readMode: string, { nameOf, sessionSecondsMin }: Server) {
+    this.#api = api;
+    this.#locks = new Locks(api, sessionSecondsMin);
     this.#readMode = readMode;
     this.#nameOf = nameOf;
   }
@@ -56,11 +55,14 @@ class Requests {
     const { command } = call;
     if (command.type === 'put') return this.#change(putOf(command.key, command.value), endMs);
     if (command.type === 'delete') return this.#change(deletionOf(command.key), endMs);
+    if (command.type === 'acquire' || command.type === 'renew' || command.type === 'release') {
+      return this.#locks.attempt(command, endMs);
+    }
     return command.type === 'cas' ? this.#compareAndSet(command, endMs) : undefined;
   }
 
   async #read(key: string, endMs: number): Promise<Attempted> {
-    const read = await this.#entry(key, this.#readMode, endMs);
+    const read = await this.#api.entry(key, this.#readMode, endMs);
     if ('error' in read) return read;
     const name = this.#readMode === 'stale' ? this.#nameOf() : undefined;
     const served: Served = name === undefined ? {} : { servedBy: name };
@@ -69,10 +71,10 @@ class Requests {
 
   /** A write without a condition. */
   async #change(request: HttpRequest, endMs: number): Promise<Attempted> {
-    const answer = await this.#ask(request, endMs);
+    const answer = await this.#api.ask(request, endMs);
     if (answer.type !== 'answer') return answer;
     if (answer.body.trim() === 'true') return done(true);
-    return { type: 'unknown', error: `an answer that nobody knows: ${answer.body.slice(0, 200)}` };
+    return unexpected(answer.body);
   }
 
   /**
@@ -87,55 +89,21 @@ class Requests {
     }: { readonly key: string; readonly from: string | null; readonly to: string | null },
     endMs: number,
   ): Promise<Attempted> {
-    const read = await this.#entry(key, 'consistent', endMs);
+    const read = await this.#api.entry(key, 'consistent', endMs);
     // Only a read came to nothing: the key was not to be changed yet.
     if ('error' in read) return { type: 'refused', error: `not compared: ${read.error}` };
     if (read.value !== from) return done(false);
     if (from === null && to === null) return done(true);
     const request = to === null ? deletionOf(key) : putOf(key, to);
     const path = `${request.path}?cas=${read.modifyIndex}`;
-    const answer = await this.#ask({ ...request, path }, endMs);
+    const answer = await this.#api.ask({ ...request, path }, endMs);
     if (answer.type !== 'answer') return answer;
     if (answer.body.trim() === 'true') return done(true);
     if (answer.body.trim() === 'false') {
       return { type: 'refused', error: 'somebody else changed the key after it was read' };
     }
-    return { type: 'unknown', error: `an answer that nobody knows: ${answer.body.slice(0, 200)}` };
+    return unexpected(answer.body);
   }
-
-  async #entry(
-    key: string,
-    readMode: string,
-    endMs: number,
-  ): Promise<Entry | Exclude<Answered, { readonly type: 'answer' }>> {
-    const mode = readMode === 'default' ? '' : `?${readMode}`;
-    const answer = await this.#ask({ method: 'GET', path: `${pathOf(key)}${mode}` }, endMs);
-    if (answer.type !== 'answer') return answer;
-    if (answer.status === 404) return { value: null, modifyIndex: 0 };
-    return entryIn(answer.body) ?? { type: 'unknown', error: 'an answer that holds no entry' };
-  }
-
-  async #ask(request: HttpRequest, endMs: number): Promise<Answered> {
-    const leftNs = (endMs - performance.now()) * 1e6;
-    if (leftNs <= 0) return { type: 'refused', error: 'not sent in time' };
-    const result = await this.#connection.exchange(request, leftNs);
-    if (result.type === 'never-sent') return { type: 'refused', error: result.error };
-    if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
-    const { status, body } = result;
-    if (status === 200) return result;
-    // Without a text: the key is absent. A proxy that knows no such path has something to say.
-    if (status === 404 && request.method === 'GET' && body === '') return result;
-    const error = `${status} ${body.trim().slice(0, 200)}`;
-    return { type: isDefinite(body) ? 'refused' : 'unknown', error };
-  }
-}
-
-function done(applied: boolean): Attempted {
-  return { type: 'ok', value: null, applied, served: {} };
-}
-
-function pathOf(key: string): string {
-  return `/v1/kv/${encodeURIComponent(key)}`;
 }
 
 function putOf(key: string, body: string): HttpRequest {
@@ -146,28 +114,12 @@ function deletionOf(key: string): HttpRequest {
   return { method: 'DELETE', path: pathOf(key) };
 }
 
-function entryIn(body: string): Entry | undefined {
-  try {
-    const [entry] = JSON.parse(body) as readonly {
-      readonly Value?: unknown;
-      readonly ModifyIndex?: unknown;
-    }[];
-    if (typeof entry?.ModifyIndex !== 'number') return undefined;
-    // An empty text is null there.
-    const { Value: value = '', ModifyIndex: modifyIndex } = entry;
-    const text = typeof value === 'string' ? Buffer.from(value, 'base64').toString() : '';
-    return { value: text, modifyIndex };
-  } catch {
-    return undefined;
-  }
-}
-
 function notKnown(f: string, model: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E404',
     what: `the consul target cannot ${f} as a ${model}`,
-    why: 'its clients read, write and compare single keys',
+    why: 'its clients read, write, compare and lock single keys',
     fix: 'choose a workload of these: gong workloads',
   });
 }

@@ -9,8 +9,10 @@ import type {
 } from '../../contracts/target.ts';
 import { requireProgram } from '../../programs/find.ts';
 import { Connection } from '../http/connection.ts';
+import { parse } from './api.ts';
 import { connectTo } from './client.ts';
-import { consulNode } from './launch.ts';
+import { consulInContainer, consulNode } from './launch.ts';
+import { SESSION_SECONDS_MIN } from './locks.ts';
 import { parseTunables, resolveSettings } from './settings.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
@@ -19,26 +21,41 @@ const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 export function makeConsulTarget(): Target & LaunchableTarget {
   /** Names of nodes by their URL, and by the address that other nodes know. */
   const names = new Map<string, string>();
+  let sessionSecondsMin: number = SESSION_SECONDS_MIN.usual;
   return {
     name: 'consul',
     readModes: ['default', 'consistent', 'stale'],
-    functions: ['read', 'write', 'cas'],
+    functions: ['read', 'write', 'cas', 'acquire', 'renew', 'release'],
     hasLeader: true,
     promises: ({ readMode }) => promises(readMode),
-    launch: (request) =>
-      consulNode(request, {
-        program: requireProgram('consul'),
+    fatalPatterns: FATAL_PATTERNS,
+    launch(request) {
+      sessionSecondsMin = SESSION_SECONDS_MIN.launched;
+      return consulNode(request, {
+        program: requireProgram('consul', request.version),
         keeper: [process.execPath, KEEPER],
-      }),
+      });
+    },
+    container: {
+      image: 'consul',
+      launch(request) {
+        sessionSecondsMin = SESSION_SECONDS_MIN.launched;
+        return consulInContainer(request);
+      },
+    },
     resolveSettings,
     // A follower waits for one to two seconds, and asks for votes for as long at most.
     electionTimeoutNsMax: (settings) => 4 * SECOND * parseTunables(settings).raftMultiplier,
     probe: (url, timeoutNs) => probe(url, timeoutNs, names),
-    connect: (url, options) => connectTo(url, options, () => names.get(url)),
+    connect: (url, options) =>
+      connectTo(url, options, { nameOf: () => names.get(url), sessionSecondsMin }),
   };
 }
 
-const MODELS = ['register', 'cas-register'];
+/** Go's own last words, and a panic in a request handler, which the process survives. */
+const FATAL_PATTERNS = [/^(panic|fatal error): /, /\bhttp: panic serving /];
+
+const MODELS = ['register', 'cas-register', 'lease-lock'];
 
 /** As Consul documents its consistency modes. */
 function promises(readMode: string): ConsistencyPromise {
@@ -75,7 +92,7 @@ async function probe(
   await using connection = new Connection(url);
   const result = await connection.exchange({ method: 'GET', path: '/v1/agent/self' }, timeoutNs);
   if (result.type !== 'answer' || result.status !== 200) return undefined;
-  const self = parse(result.body);
+  const self = parse(result.body) as AgentSelf | undefined;
   const name = self?.Config?.NodeName;
   const raft = self?.Stats?.raft;
   const role = ROLES[raft?.['state'] ?? ''];
@@ -90,12 +107,4 @@ async function probe(
     commitIndex: Number(raft['commit_index']),
     lastApplied: Number(raft['applied_index']),
   };
-}
-
-function parse(body: string): AgentSelf | undefined {
-  try {
-    return JSON.parse(body) as AgentSelf;
-  } catch {
-    return undefined;
-  }
 }

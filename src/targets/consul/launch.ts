@@ -1,6 +1,7 @@
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import type { FoundProgram } from '../../programs/find.ts';
 import type { KeptProgram } from '../relay/run-to-end.ts';
+import { SESSION_SECONDS_MIN } from './locks.ts';
 import type { RelayPlan } from './relay.ts';
 import { parseTunables } from './settings.ts';
 
@@ -63,6 +64,13 @@ export function consulNode(
   return { command: keeper[0], args: [keeper[1], JSON.stringify(kept)], env: {} };
 }
 
+/** In a container a node has an address of its own, and the cluster cuts its packets. */
+export function consulInContainer(request: LaunchRequest): LaunchSpec {
+  const { host, peerPort: port, peers } = request;
+  const addresses = { listens: host, announced: { host, port }, others: peers.map(gossipAt) };
+  return { command: 'consul', args: argsOf(request, addresses), env: {} };
+}
+
 interface Place {
   readonly host: string;
   readonly port: number;
@@ -112,6 +120,8 @@ function argsOf(
     `-hcl=performance { raft_multiplier = ${raftMultiplier} }`,
     // A server that was killed comes back, and is a member all the time.
     '-hcl=autopilot { cleanup_dead_servers = false }',
+    // Locks expire within a short run.
+    `-hcl=session_ttl_min = "${SESSION_SECONDS_MIN.launched}s"`,
     // It asks nobody outside of this machine for news.
     '-hcl=disable_update_check = true',
   ];
