@@ -26,7 +26,8 @@ async function invoke(
   invocation: Invocation,
   readMode: string = 'default',
 ): Promise<Completion> {
-  const options = { readMode, model: 'cas-register', inSessions: false };
+  const model = ['acquire', 'release'].includes(invocation.f) ? 'lease-lock' : 'cas-register';
+  const options = { readMode, model, inSessions: false };
   await using client = makeConsulTarget().connect(url, options);
   return await client.invoke(invocation, IN_TIME);
 }
@@ -116,4 +117,46 @@ test('compare-and-set certainly did nothing until its second request was sent', 
   const dropped = await answering(answerText(200, entry(5)));
   expect(await invoke(dropped, CAS)).toMatchObject({ type: 'info' });
   expect(dropped.seen).toHaveLength(2);
+});
+
+const ACQUIRE: Invocation = { f: 'acquire', key: 'k', value: 1_000 };
+const SESSION = answerText(200, '{"ID":"s"}');
+
+test('an acquire may have happened only once the lock was asked for', async () => {
+  const early = await answering((socket) => socket.destroy());
+  expect(await invoke(early, ACQUIRE)).toMatchObject({ type: 'fail' });
+  const late = await answering(SESSION, (socket) => socket.destroy());
+  expect(await invoke(late, ACQUIRE)).toMatchObject({ type: 'info' });
+  expect(late.seen).toHaveLength(2);
+  // Gong did not start this server, so the usual minimum holds.
+  expect(late.seen[0]).toContain('"TTL":"10s"');
+});
+
+test.each([
+  ['failed to lock key "k", lock is already held', { type: 'ok', applied: false }],
+  ['invalid session "s"', { type: 'fail' }],
+])('an acquire that is rolled back with %s gives %o', async (What, completion) => {
+  const rolledBack = answerText(409, JSON.stringify({ Errors: [{ What }] }));
+  const server = await answering(SESSION, rolledBack, (socket) => socket.destroy());
+  expect(await invoke(server, ACQUIRE)).toMatchObject(completion);
+  expect(server.seen[2]).toContain('/v1/session/destroy/s ');
+});
+
+test('a release checks its token by a consistent read, and may have happened without an answer', async () => {
+  const held = answerText(200, '[{"ModifyIndex":9,"LockIndex":3,"Session":"s"}]');
+  const server = await answering(held, (socket) => socket.destroy());
+  const release = { f: 'release', key: 'k', value: 3 };
+  expect(await invoke(server, release, 'stale')).toMatchObject({ type: 'info' });
+  expect(server.seen.map((text) => text.split(' ')[1])).toEqual([
+    '/v1/kv/k?consistent',
+    '/v1/kv/k?release=s',
+  ]);
+});
+
+test.each([
+  ['panic: runtime error: index out of range', true],
+  ['[ERROR] agent: http: panic serving 127.0.0.1:4000: nil map', true],
+  ['[ERROR] agent.server.raft: failed to heartbeat to: peer=127.0.0.2:8300 error=EOF', false],
+])('the log line %s is fatal: %s', (line, isFatal) => {
+  expect(makeConsulTarget().fatalPatterns?.some((one) => one.test(line))).toBe(isFatal);
 });

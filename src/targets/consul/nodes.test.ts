@@ -78,6 +78,30 @@ describe.runIf(await present('consul'))('three servers of Consul', () => {
     expect(await ask(n2, 'read')).toMatchObject({ value: null });
   });
 
+  async function lock(at: number, f: string, value: Json): Promise<Completion> {
+    const options = { readMode: 'default', model: 'lease-lock', inSessions: false };
+    await using client = target.connect(cluster.url(defined(NODES[at], 'a node')), options);
+    return await client.invoke({ f, key: 'a/lock', value }, 30 * SECOND);
+  }
+
+  test('a lock has one holder, its tokens grow, and it ends with its session', async () => {
+    expect(await lock(0, 'acquire', null)).toEqual({ type: 'ok', value: 1 });
+    expect(await lock(1, 'acquire', null)).toMatchObject({ applied: false });
+    expect(await lock(2, 'renew', [1, null])).toEqual({ type: 'ok', value: [1, null] });
+    expect(await lock(1, 'release', 1)).toEqual({ type: 'ok', value: 1 });
+    expect(await lock(0, 'renew', [1, null])).toMatchObject({ applied: false });
+    for (const [time, token] of [
+      [1_000, 2],
+      [null, 3],
+    ] as const) {
+      await vi.waitFor(
+        async () => expect(await lock(2, 'acquire', time)).toEqual({ type: 'ok', value: token }),
+        WAIT,
+      );
+    }
+    expect(await lock(0, 'release', 2)).toMatchObject({ applied: false });
+  });
+
   test('a leader behind a cut is replaced, and serves what it has to stale reads alone', async () => {
     const cutOff = await vi.waitFor(leader, WAIT);
     expect(await ask(cutOff, 'write', 1)).toMatchObject({ type: 'ok' });
