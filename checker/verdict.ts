@@ -23,6 +23,7 @@ export type EngineName =
   | 'counter'
   | 'ids'
   | 'list'
+  | 'revisions'
   | 'frontier'
   | 'wgl';
 

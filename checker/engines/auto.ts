@@ -5,6 +5,7 @@ import { laws } from './laws.ts';
 import { list } from './list.ts';
 import { lock } from './lock.ts';
 import { queue } from './queue.ts';
+import { revisions } from './revisions.ts';
 import { wgl } from './search.ts';
 import { set } from './set.ts';
 import { stack } from './stack.ts';
@@ -29,6 +30,7 @@ export const SPECIALISED: readonly Engine[] = [
   list,
   counter,
   ids,
+  revisions,
 ];
 
 /** Every engine, by name. */

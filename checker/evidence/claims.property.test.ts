@@ -120,7 +120,10 @@ function toldOf(name: string, seed: number): number {
   return count;
 }
 
-test.each([...MODELS.keys()])('every sentence about an illegal %s history is true', (name) => {
+// The sentences of kubernetes are tested one by one, beside its rules.
+const NAMES = [...MODELS.keys()].filter((name) => name !== 'kubernetes');
+
+test.each(NAMES)('every sentence about an illegal %s history is true', (name) => {
   // Sentences about etcd only list operations, and each history takes long.
   const histories = name === 'etcd' ? 200 : 4_000;
   let told = 0;

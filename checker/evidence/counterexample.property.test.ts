@@ -86,7 +86,10 @@ function optionsOf(model: string, seed: number): SimulateOptions {
   };
 }
 
-describe.each([...MODELS.values()].map((model) => [model.name, model] as const))(
+// Brute force cannot try the hidden states of kubernetes: see engines/revisions.property.test.ts.
+const TRIED = [...MODELS.values()].filter(({ name }) => name !== 'kubernetes');
+
+describe.each(TRIED.map((model) => [model.name, model] as const))(
   'histories of %s',
   (name, model) => {
     test('have minimal counterexamples that refute the whole history', () => {

@@ -1,9 +1,11 @@
 import type { Operation } from '../history.ts';
+import { kubernetes } from '../models/kubernetes/index.ts';
 import type { Model } from '../models/model.ts';
 import { show } from '../models/register.ts';
 import { Table } from '../table.ts';
 import type { Counterexample, Stuck } from '../verdict.ts';
 import { ofTheKey, Phrases, type Source } from './phrases.ts';
+import { revisionSentence } from './revision-sentence.ts';
 import type { StaleRead } from './stale-read.ts';
 import { structureSentence } from './structure-sentence.ts';
 import { valueSentence } from './value-sentence.ts';
@@ -47,6 +49,10 @@ export function sentenceOf(
   table?: Table,
 ): string {
   const say = new Phrases(table?.columns);
+  if (model === kubernetes && table !== undefined) {
+    const sentence = revisionSentence(table, counterexample, say);
+    if (sentence !== undefined) return sentence;
+  }
   if (counterexample === undefined) return stuckSentence(stuck, model, say);
   const { operations } = counterexample;
   const known = table ?? Table.of(operations.map((each) => each.operation));

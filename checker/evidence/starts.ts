@@ -2,6 +2,7 @@ import type { Refuted } from '../engines/decision.ts';
 import type { Slice } from '../engines/run.ts';
 import type { Json } from '../history.ts';
 import { sameJson } from '../json.ts';
+import { kubernetes } from '../models/kubernetes/index.ts';
 import type { Model } from '../models/model.ts';
 import type { Table } from '../table.ts';
 import { behindCut, overlappingCut } from './behind-cut.ts';
@@ -81,7 +82,8 @@ export function stagesOf(table: Table, model: Model, known: Known): readonly Sta
   if (conflict !== undefined && conflict.length > 0) {
     fromWhole(() => conflict.filter((row) => table.isCompleted(row)), false);
   }
-  for (const window of WINDOWS) {
+  // A state of kubernetes holds all earlier operations, so a cut would sum up nothing.
+  for (const window of model === kubernetes ? [] : WINDOWS) {
     const first = Math.max(0, byRank + 1 - window);
     stages.push(function* (effort) {
       const stretch = { first, last: byRank };

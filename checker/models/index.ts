@@ -2,6 +2,7 @@ import type { Operation } from '../history.ts';
 import { bank, overdraftBank } from './bank.ts';
 import { counter, growCounter } from './counter.ts';
 import { etcd } from './etcd.ts';
+import { kubernetes } from './kubernetes/index.ts';
 import { kv } from './kv.ts';
 import { laggingRegister } from './lagging-register.ts';
 import { leaseLock } from './lease-lock.ts';
@@ -39,6 +40,7 @@ export const MODELS: ReadonlyMap<string, Model> = new Map(
     uniqueIds,
     bank,
     overdraftBank,
+    kubernetes,
   ].map((model) => [model.name, model]),
 );
 

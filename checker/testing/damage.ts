@@ -1,10 +1,22 @@
 import type { Json, Operation } from '../history.ts';
 import { nudgeEtcd } from './etcd-log.ts';
+import { nudgeNamespace } from './namespace.ts';
 
 /** Functions that may answer `applied: false`. */
 const CONDITIONAL = ['cas', 'delete', 'renew'];
 /** Functions whose result says something about the object. */
-const TELLING = ['read', 'get', 'incr', 'dequeue', 'pop', 'acquire', 'renew', 'txn', 'generate'];
+const TELLING = [
+  'read',
+  'get',
+  'incr',
+  'dequeue',
+  'pop',
+  'acquire',
+  'renew',
+  'txn',
+  'generate',
+  'list',
+];
 /** What these may have returned: arguments of those. */
 const SUPPLIES: Readonly<Record<string, readonly string[]>> = {
   read: ['write'],
@@ -40,6 +52,10 @@ function change(operations: Operation[], model: string, random: () => number): v
   const at = pick(random() < 0.75 ? completed.filter(isTelling) : completed);
   const chosen = at === undefined ? undefined : operations[at];
   if (at === undefined || chosen === undefined) return;
+  if (model === 'kubernetes') {
+    operations[at] = { ...chosen, output: nudgeNamespace(chosen.output) };
+    return;
+  }
   if (model === 'etcd') {
     operations[at] = { ...chosen, output: nudgeEtcd(chosen.output, random) };
     return;

@@ -90,6 +90,7 @@ const SIMULATED: readonly (readonly [
   ['unique-ids', 22, {}],
   ['bank', 23, {}],
   ['overdraft-bank', 24, {}],
+  ['kubernetes', 25, {}],
 ];
 
 /** Small histories per model, at least one accepted and one rejected. */

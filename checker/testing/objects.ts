@@ -1,6 +1,7 @@
 import { defined } from '../assert.ts';
 import type { Json } from '../history.ts';
 import { drawEtcd, etcdObject } from './etcd-log.ts';
+import { namespaceKind } from './namespace.ts';
 
 /** How a call on a correct object ended. */
 export interface Answer {
@@ -402,6 +403,8 @@ export function kindOf(model: string, hasAppends: boolean): Kind {
       return { make: lagging, draw: drawCounting };
     case 'multi-register':
       return { make: cells, draw: drawTransaction };
+    case 'kubernetes':
+      return namespaceKind();
     case 'etcd':
       return { make: etcdObject, draw: drawEtcd };
     default:

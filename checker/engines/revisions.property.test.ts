@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest';
+import { defined } from '../assert.ts';
+import { checkKey } from '../check.ts';
+import { verifyWitness } from '../evidence/verify-witness.ts';
+import type { Operation } from '../history.ts';
+import { kubernetes } from '../models/kubernetes/index.ts';
+import { mulberry32 } from '../testing/generate.ts';
+import { NAMESPACE_FLAWS, namespaceKind } from '../testing/namespace.ts';
+import { runs } from '../testing/runs.ts';
+import { simulate } from '../testing/simulate.ts';
+import { historyOf, weaken } from '../testing/weaken.ts';
+
+const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
+const OPTIONS = { model: 'kubernetes', processes: 3, crashRate: 0.1 };
+
+function isLegalBySearch(operations: readonly Operation[]): boolean {
+  return checkKey(operations, kubernetes, UNLIMITED, { engine: 'wgl' }).valid === true;
+}
+
+test('a correct store is accepted whichever answers are lost, and the witness replays', () => {
+  for (let seed = 1; seed <= runs(1_200); seed++) {
+    const random = mulberry32(seed);
+    const values = seed % 3 === 0 ? { values: 2 } : {};
+    const operations = simulate({ ...OPTIONS, ...values, seed, operations: 50 }).flatMap((one) =>
+      random() < (seed % 4) / 5 ? weaken(one, kubernetes) : [one],
+    );
+    const verdict = checkKey(operations, kubernetes, UNLIMITED);
+    const wrong =
+      verdict.valid === true ? verifyWitness(operations, kubernetes, verdict.witness) : verdict;
+    expect(wrong, `seed ${seed}`).toBeUndefined();
+  }
+});
+
+test('on a flawed store the engine agrees with the search, and its counterexamples are minimal', () => {
+  let refuted = 0;
+  for (let seed = 1; seed <= runs(600); seed++) {
+    const random = mulberry32(seed);
+    const flaw = NAMESPACE_FLAWS[seed % NAMESPACE_FLAWS.length];
+    const kind = namespaceKind((name) => name === flaw && random() < 0.5);
+    const operations = simulate({ ...OPTIONS, seed, kind, operations: 10 });
+    const verdict = checkKey(operations, kubernetes, UNLIMITED);
+    expect(verdict.valid, `seed ${seed}`).toBe(isLegalBySearch(operations));
+    if (verdict.valid !== false) continue;
+    refuted++;
+    const found = defined(verdict.counterexample, `a counterexample, seed ${seed}`);
+    expect(isLegalBySearch(historyOf(found, kubernetes)), `seed ${seed}`).toBe(false);
+    for (const { operation } of found.operations.filter(({ isWeak }) => !isWeak)) {
+      expect(isLegalBySearch(historyOf(found, kubernetes, operation.id)), `seed ${seed}`).toBe(
+        true,
+      );
+    }
+  }
+  expect(refuted).toBeGreaterThan(runs(80));
+});
+
+test('a long history is unknown when the time is up', () => {
+  const operations = simulate({ ...OPTIONS, seed: 1, operations: 200 });
+  const verdict = checkKey(operations, kubernetes, { ...UNLIMITED, deadlineNs: 0 });
+  expect(verdict).toMatchObject({ valid: 'unknown', reason: 'time', engine: 'revisions' });
+});

@@ -1,0 +1,97 @@
+import { defined } from '../assert.ts';
+import { fieldsOf } from '../json.ts';
+import type { Breach } from '../models/kubernetes/breach.ts';
+import { factsOf } from '../models/kubernetes/facts.ts';
+import { kubernetes } from '../models/kubernetes/index.ts';
+import { breachesOf, Ledger, type Recorded } from '../models/kubernetes/ledger.ts';
+import type { Table } from '../table.ts';
+import type { Budget } from '../verdict.ts';
+import type { Decision, Engine } from './decision.ts';
+import type { Slice } from './run.ts';
+import { wgl } from './search.ts';
+import { gaveUp, refutedBy } from './slots.ts';
+
+/** Operations between two checks of the budget. */
+const SLICE = 64;
+
+/**
+ * Decides histories of the model `kubernetes` in quadratic time. Their answers carry revisions, which
+ * give the order. If the model rejects that order, a broken rule refutes all others. In the rare case
+ * that no rule does, the general search decides.
+ */
+export const revisions: Engine = {
+  name: 'revisions',
+  prepare: (table, model) => (model === kubernetes ? (budget) => decide(table, budget) : undefined),
+};
+
+function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
+  const all = table.operations().map(factsOf);
+  const rowOf = ({ call }: Recorded): number => defined(table.rowOf(call.id), 'it is in the table');
+  let steps = 0;
+  function* isOutOfTime(): Generator<Slice, boolean> {
+    if (++steps % SLICE !== 0) return false;
+    yield 'running';
+    return budget.now() >= budget.deadlineNs;
+  }
+
+  const order = byRevision(table, all);
+  const ledger = new Ledger();
+  for (const one of order) {
+    if (ledger.check(one) !== undefined) break;
+    ledger.add(one);
+    if (yield* isOutOfTime()) return gaveUp('time');
+  }
+  if (ledger.entries.length === all.length) {
+    const needed = order.filter((one) => one.call.outcome === 'ok' || ledger.causes.used.has(one));
+    return { type: 'linearizable', order: Int32Array.from(needed, rowOf) };
+  }
+  for (const breach of breachesOf(all, all)) {
+    if (breach !== undefined) return refutedBy(table, conflictOf(breach, all).map(rowOf));
+    if (yield* isOutOfTime()) return gaveUp('time');
+  }
+  return yield* defined(wgl.prepare(table, kubernetes), 'the search takes any history')(budget);
+}
+
+/**
+ * Orders operations by revision. Within a revision its write comes first. What may explain a change
+ * counts from its invocation, and all else from its completion.
+ *
+ * SAFETY: the order keeps real time whatever the answers say, since no operation is sorted under a
+ * lower revision than one that had completed before it began.
+ */
+function byRevision(table: Table, all: readonly Recorded[]): readonly Recorded[] {
+  const places = all.map((one) => ({ one, revision: one.revision ?? 0, rank: 0 }));
+  let newest = 0;
+  for (const [rank, event] of table.events.entries()) {
+    const place = defined(places[event >>> 1], 'an event belongs to a row');
+    const { call, write, watch } = place.one;
+    if ((event & 1) === 0) {
+      place.rank = write !== undefined && place.revision > newest ? -1 : rank;
+      place.revision = Math.max(place.revision, newest);
+      continue;
+    }
+    newest = Math.max(newest, place.revision);
+    if (watch !== undefined) place.revision = newest;
+    if (write === undefined && call.f !== 'revoke') place.rank = rank;
+  }
+  return places
+    .toSorted((a, b) => a.revision - b.revision || a.rank - b.rank)
+    .map(({ one }) => one);
+}
+
+/** The operations of a breach, and those that could explain it if their outcomes were unknown. */
+function conflictOf(
+  { statements, unexplained }: Breach,
+  all: readonly Recorded[],
+): readonly Recorded[] {
+  const named = all.filter((one) => statements.some(([who]) => who === one));
+  if (unexplained === undefined) return named;
+  const end = Math.max(...named.map(({ call }) => call.return));
+  const related = all.filter(
+    ({ call: { f, input, outcome, invoke } }) =>
+      outcome === 'ok' &&
+      invoke < end &&
+      (f === 'revoke' || fieldsOf(input)['name'] === unexplained.name),
+  );
+  return [...new Set([...named, ...related])];
+}

@@ -1,0 +1,102 @@
+import type { Json, Operation } from '../../history.ts';
+import { fieldsOf, isArray } from '../../json.ts';
+import { show, unknownFunction } from '../register.ts';
+import { word, type Word } from '../words.ts';
+
+/** The parts of an operation that the model looks at. */
+export type Call = Pick<Operation, 'f' | 'input' | 'output' | 'outcome' | 'applied'>;
+
+/** The input of `create`, `update` and `delete`. */
+export type Write = {
+  readonly name: string;
+  /** The guard: the revision of the object's last change. A create has none. */
+  readonly mod?: number;
+  readonly value?: Json;
+  readonly lease?: string;
+  /** True when the lease may run out during the history. */
+  readonly expires?: boolean;
+};
+
+/** An object as a list shows it. */
+export type Stored = {
+  readonly name: string;
+  readonly mod: number;
+  readonly value: Json;
+  readonly lease?: string;
+};
+
+/** A change as a watch tells it. A deletion has the value null; a creation has `previous` 0. */
+export type WatchEvent = Stored & { readonly previous: number };
+
+const A = { name: 'a', mod: 7, value: 1 };
+const UPDATE = { ...A, value: 2 };
+
+export const WORDS: readonly Word[] = [
+  word('list', null, { revision: 8, objects: [A] }, 'all objects; mod is their last change'),
+  word('watch', { after: 5 }, [{ ...A, previous: 0 }], 'the next events; value null: deleted'),
+  word('create', { name: 'a', value: 1 }, { revision: 7 }, 'if it is absent'),
+  word('update', UPDATE, { revision: 9 }, 'if it was last changed in revision mod'),
+  { ...word('update', UPDATE, { revision: 9, objects: [] }, 'what it found'), isObservation: true },
+  word('delete', { name: 'a', mod: 9 }, { revision: 10 }, 'with the same guard'),
+  word('grant', 2, '71', 'a lease of 2 s, for writes with "lease" and "expires"'),
+  word('revoke', '71', { revision: 11 }, 'deletes the objects of this lease'),
+];
+
+type Test = (value: Json | undefined) => boolean;
+
+const anything: Test = () => true;
+const given: Test = (value) => value !== undefined;
+const notNull: Test = (value) => given(value) && value !== null;
+const text: Test = (value) => typeof value === 'string';
+const whole: Test = (value) => Number.isSafeInteger(value) && Number(value) >= 0;
+const revision: Test = (value) => whole(value) && value !== 0;
+const lease: Test = (value) => value === undefined || text(value);
+
+function record(tests: Readonly<Record<string, Test>>): Test {
+  return (value) => Object.entries(tests).every(([name, test]) => test(fieldsOf(value)[name]));
+}
+
+function array(test: Test): Test {
+  return (value) => value !== undefined && isArray(value) && value.every(test);
+}
+
+const STORED = { name: text, mod: revision, value: notNull, lease };
+const LISTED = record({ revision, objects: array(record(STORED)) });
+const DONE = record({ revision });
+
+const SHAPES: ReadonlyMap<string, readonly [input: Test, output: Test]> = new Map([
+  ['list', [anything, LISTED]],
+  [
+    'watch',
+    [record({ after: whole }), array(record({ ...STORED, value: given, previous: whole }))],
+  ],
+  ['create', [record({ ...STORED, mod: (value) => !given(value) }), DONE]],
+  ['update', [record(STORED), DONE]],
+  ['delete', [record({ name: text, mod: revision }), DONE]],
+  ['grant', [anything, text]],
+  ['revoke', [text, DONE]],
+]);
+
+export const FUNCTIONS: readonly string[] = [...SHAPES.keys()];
+
+export function isWrite(f: string): boolean {
+  return f === 'create' || f === 'update' || f === 'delete';
+}
+
+/** See `Model.malformed`. The values of a call that passes have the types above. */
+export function malformedCall({ f, input, output, outcome, applied }: Call): string | undefined {
+  const shape = SHAPES.get(f);
+  const example = WORDS.find((one) => one.f === f);
+  if (shape === undefined || example === undefined) {
+    return unknownFunction('kubernetes', FUNCTIONS, { f });
+  }
+  const [isInput, isOutput] = shape;
+  if (!isInput(input)) {
+    return `${f} has value ${show(input)}, expected one like ${JSON.stringify(example.input)}`;
+  }
+  if (outcome === 'info') return undefined;
+  if (!applied && !isWrite(f)) return `${f} has "applied": false, but only writes have a guard`;
+  if ((applied ? isOutput : LISTED)(output)) return undefined;
+  const expected = applied ? `one like ${JSON.stringify(example.output)}` : '{revision, objects}';
+  return `${f} returned the value ${show(output)}, expected ${expected}`;
+}

@@ -1,0 +1,66 @@
+import { sameJson } from '../../json.ts';
+import type { Facts, Span } from './facts.ts';
+
+/**
+ * The operations that may have changed objects. One with an unknown outcome may explain a change in
+ * any revision, so losing an answer never makes a history illegal.
+ */
+export class Causes {
+  /** Those that have explained a change. */
+  readonly used: Set<Facts> = new Set();
+  readonly #writes = new Map<string, Facts[]>();
+  readonly #revokes: Facts[] = [];
+  /** The earliest revision by which the removal of a version is known to be explained. */
+  readonly #removedBy = new Map<Span, number>();
+
+  add(facts: Facts): void {
+    if (facts.call.f === 'revoke') this.#revokes.push(facts);
+    if (facts.write === undefined) return;
+    const writes = this.#writes.get(facts.write.name) ?? [];
+    writes.push(facts);
+    this.#writes.set(facts.write.name, writes);
+  }
+
+  /** Whether some write may have made this version. */
+  explainsVersion(span: Span): boolean {
+    return this.#use(this.#writes.get(span.name)?.find((one) => mayHaveMade(one, span)));
+  }
+
+  /** Whether a delete or the end of a lease may have removed an object by a later revision. */
+  explainsRemoval(present: Span, goneAt: number): boolean {
+    if ((this.#removedBy.get(present) ?? Infinity) <= goneAt) return true;
+    const isExplained = this.#use(this.#removerOf(present, goneAt));
+    if (isExplained) this.#removedBy.set(present, goneAt);
+    return isExplained;
+  }
+
+  #removerOf(present: Span, goneAt: number): Facts | undefined {
+    const isBetween = ({ revision }: Facts): boolean =>
+      revision === undefined || (revision > present.to && revision <= goneAt);
+    // The version that was removed is this one, or one that was written in between.
+    const isLater = (mod: number): boolean => mod > present.to && mod < goneAt;
+    const removes = (one: Facts): boolean => {
+      const { mod = 0, lease, expires } = one.write ?? {};
+      if (one.call.f === 'delete') return (mod === present.mod || isLater(mod)) && isBetween(one);
+      if (lease === undefined) return false;
+      if (!isLater(one.revision ?? goneAt - 1) && !mayHaveMade(one, present)) return false;
+      // Only the store's clock decides when a lease runs out.
+      if (expires === true) return true;
+      return this.#use(this.#revokes.find((end) => end.call.input === lease && isBetween(end)));
+    };
+    return this.#writes.get(present.name)?.find(removes);
+  }
+
+  #use(cause: Facts | undefined): boolean {
+    if (cause !== undefined) this.used.add(cause);
+    return cause !== undefined;
+  }
+}
+
+function mayHaveMade({ call, write, revision }: Facts, span: Span): boolean {
+  if (write === undefined || call.f === 'delete') return false;
+  const { mod: guard = 0, value = null, lease } = write;
+  if ((revision ?? span.mod) !== span.mod || guard >= span.mod) return false;
+  if ((span.previous ?? guard) !== guard) return false;
+  return span.value === undefined || (sameJson(span.value, value) && span.lease === lease);
+}

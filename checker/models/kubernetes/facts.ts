@@ -1,0 +1,101 @@
+import type { Json } from '../../history.ts';
+import { fieldsOf, listOf } from '../../json.ts';
+import { type Call, isWrite, type Stored, type WatchEvent, type Write } from './calls.ts';
+
+/** An object did not change from one revision to another, both included. */
+export interface Span {
+  readonly name: string;
+  readonly from: number;
+  readonly to: number;
+  /** The revision of its last change; 0 while it is absent. */
+  readonly mod: number;
+  /** Undefined when the operation does not tell. Then it does not tell the lease either. */
+  readonly value?: Json | undefined;
+  readonly lease?: string | undefined;
+  /** Present when the operation tells of the change in `from`: the `mod` that it replaced. */
+  readonly previous?: number | undefined;
+  /** True when the span follows from a write or an event in the revision after it. */
+  readonly isReplaced?: boolean | undefined;
+}
+
+/** What one operation says about its namespace. */
+export interface Facts<C extends Call = Call> {
+  readonly call: C;
+  /** The revision of its answer, or of a watch's last event. Undefined when it tells none. */
+  readonly revision?: number | undefined;
+  /** The first revision that it says anything about. */
+  readonly oldest: number;
+  readonly spans: readonly Span[];
+  /** A write that took effect, or may have. */
+  readonly write?: Write | undefined;
+  readonly watch?: { readonly after: number; readonly events: readonly WatchEvent[] } | undefined;
+}
+
+/** @param call - well formed */
+export function factsOf<C extends Call>(call: C): Facts<C> {
+  const { revision, spans, write, watch } = toldBy(call);
+  const oldest = spans.reduce(
+    (least, { from }) => Math.min(least, from),
+    watch?.after ?? revision ?? Infinity,
+  );
+  return { call, revision, oldest, spans: spans.map(uniform), write, watch };
+}
+
+/** Gives all spans the same fields in the same order, which makes comparing them faster. */
+function uniform({ name, from, to, mod, value, lease, previous, isReplaced }: Span): Span {
+  return { name, from, to, mod, value, lease, previous, isReplaced };
+}
+
+type Told = Omit<Facts, 'call' | 'oldest'>;
+
+function toldBy(call: Call): Told {
+  const { f, input, output, outcome, applied } = call;
+  const write = input as Write;
+  if (outcome === 'info' || f === 'grant') {
+    return isWrite(f) ? { spans: [], write } : { spans: [] };
+  }
+  if (f === 'watch') return watched(call);
+  const revision = Number(fieldsOf(output)['revision']);
+  if (f === 'revoke') return { revision, spans: [] };
+  if (f === 'list' || !applied) {
+    const objects = listOf(fieldsOf(output)['objects']) as readonly Stored[];
+    const spans = objects.map(({ name, mod, value, lease }): Span => {
+      return { name, mod, value, lease, from: mod, to: revision };
+    });
+    if (!applied && spans.length === 0) spans.push(absent(write.name, revision));
+    return { revision, spans };
+  }
+  const value = f === 'delete' ? null : (write.value ?? null);
+  const event = { ...write, value, mod: revision, previous: write.mod ?? 0 };
+  return { revision, write, spans: around(event, { from: revision - 1, to: revision }) };
+}
+
+export function absent(name: string, revision: number): Span {
+  return uniform({ name, mod: 0, from: revision, to: revision });
+}
+
+/** A watch says that nothing happened between its events. It says nothing about later revisions. */
+function watched(call: Call): Told {
+  const after = Number(fieldsOf(call.input)['after']);
+  const events = call.output as readonly WatchEvent[];
+  const revision = events.at(-1)?.mod;
+  const spans = [...Map.groupBy(events, ({ name }) => name).values()].flatMap((its) =>
+    its.flatMap((event, i) => {
+      const next = its[i + 1];
+      const to = next === undefined ? (revision ?? event.mod) : next.mod - 1;
+      return around(event, { from: its[i - 1]?.mod ?? after, to });
+    }),
+  );
+  return { revision, spans, watch: { after, events } };
+}
+
+/** The spans before and after an event, which is the object's only change in these revisions. */
+function around(event: WatchEvent, { from, to }: Pick<Span, 'from' | 'to'>): readonly Span[] {
+  const { name, mod, value, lease, previous } = event;
+  return [
+    { name, mod: previous, from: previous === 0 ? from : previous, to: mod - 1, isReplaced: true },
+    value === null
+      ? { name, mod: 0, from: mod, to, previous }
+      : { name, mod, from: mod, to, previous, value, lease },
+  ];
+}

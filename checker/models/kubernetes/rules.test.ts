@@ -1,0 +1,154 @@
+import { expect, test } from 'vitest';
+import { checkKey, findMalformed } from '../../check.ts';
+import type { Json, Operation } from '../../history.ts';
+import { RULES } from './breach.ts';
+import type { Call } from './calls.ts';
+import { kubernetes } from './index.ts';
+
+const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
+
+const ok = (f: string, input: Json, output: Json): Call => ({
+  f,
+  input,
+  output,
+  outcome: 'ok',
+  applied: true,
+});
+const lost = (call: Call): Call => ({ ...call, outcome: 'info', output: null });
+const refused = (call: Call, revision: number, ...objects: Json[]): Call => ({
+  ...call,
+  output: { revision, objects },
+  applied: false,
+});
+
+/** The object "a". Its value is ten times the revision that wrote it. */
+const a = (mod: number, more = {}) => ({ name: 'a', mod, value: 10 * mod, ...more });
+const put = (previous: number, mod: number) => a(mod, { previous });
+const gone = (previous: number, mod: number) => a(mod, { previous, value: null });
+const create = (revision: number, more = {}) =>
+  ok('create', { name: 'a', value: 10 * revision, ...more }, { revision });
+const update = (mod: number, revision: number) => ok('update', a(revision, { mod }), { revision });
+const remove = (mod: number, revision: number) => ok('delete', { name: 'a', mod }, { revision });
+const list = (revision: number, ...objects: Json[]) => ok('list', null, { revision, objects });
+const watch = (after: number, ...events: Json[]) => ok('watch', { after }, events);
+const revoke = (revision: number) => ok('revoke', 'L', { revision });
+const LEASED = { lease: 'L' };
+const EXPIRING = { ...LEASED, expires: true };
+const TWO = [create(2), update(2, 4)];
+
+/** The calls happen one after the other. */
+function historyOf(calls: readonly Call[]): readonly Operation[] {
+  return calls.map((call, process) => {
+    const invoke = 2 * process;
+    const end = call.outcome === 'ok' ? invoke + 1 : Infinity;
+    const times = { invoke, return: end, invokeTime: invoke * 1e9, returnTime: end * 1e9 };
+    return {
+      ...call,
+      ...times,
+      id: invoke,
+      process,
+      key: undefined,
+      node: undefined,
+      servedBy: undefined,
+    };
+  });
+}
+
+/** `accepted`, or the sentence without processes and times. */
+function judge(...calls: readonly Call[]): string {
+  const history = historyOf(calls);
+  expect(findMalformed(history, kubernetes)).toBeUndefined();
+  const verdict = checkKey(history, kubernetes, UNLIMITED);
+  if (verdict.valid === false) return verdict.sentence.replaceAll(/ by process \d+ at \S+ s/g, '');
+  return verdict.valid === true ? 'accepted' : 'unknown';
+}
+
+test('a list must not be stale, but a watch may lag', () => {
+  expect(judge(...TWO, list(4, a(4)), watch(1, put(0, 2)))).toBe('accepted');
+  expect(judge(...TWO, list(3, a(2)))).toBe(
+    `list was answered at revision 3, but update had already changed "a" in revision 4: ${RULES.fresh}`,
+  );
+});
+
+test('a list is the state at its revision', () => {
+  expect(judge(...TWO, list(9, a(4)))).toBe('accepted');
+  expect(judge(...TWO, list(9, a(2)))).toBe(
+    `list found "a" = 20 (written in revision 2) at revision 9, but update wrote "a" = 40 in revision 4: ${RULES.snapshot}`,
+  );
+  expect(judge(create(2), list(2))).toContain('list found no "a" at revision 2');
+  expect(judge(create(2), list(2, a(2), a(2)))).toContain('found "a" twice');
+  expect(judge(lost(create(5)), list(4, a(5)))).toContain(RULES.snapshot);
+});
+
+test('a watch delivers events in order and once, also when it resumes', () => {
+  expect(judge(...TWO, watch(1, put(0, 2)), watch(2, put(2, 4)))).toBe('accepted');
+  expect(judge(...TWO, watch(1, put(2, 4), put(0, 2)))).toBe(
+    `watch delivered the change of "a" in revision 2 after one in revision 4: ${RULES.ordered}`,
+  );
+  expect(judge(...TWO, watch(1, put(0, 2), put(0, 2)))).toContain('in revision 2 twice');
+  expect(judge(...TWO, watch(2, put(0, 2)))).toContain('although it began after revision 2');
+});
+
+test('a watch skips no event, even of a lease that ran out', () => {
+  const b = create(3, { name: 'b' });
+  expect(judge(create(2), b, update(2, 4), watch(3, put(2, 4)))).toBe('accepted');
+  expect(judge(create(2), b, update(2, 4), watch(2, put(2, 4)))).toBe(
+    `watch went from revision 2 to 4 without an event for "b" in revision 3, but create wrote "b" = 30 in revision 3: ${RULES.complete}`,
+  );
+  const again = [create(2, EXPIRING), create(5)];
+  expect(judge(...again, watch(2, gone(2, 3), put(0, 5)))).toBe('accepted');
+  expect(judge(...again, watch(2, put(0, 5)))).toContain('as its first change after revision 2');
+});
+
+test('every version comes from a write, which may have got no answer', () => {
+  expect(judge(lost(create(2)), list(1), watch(1, put(0, 2)))).toBe('accepted');
+  expect(judge(watch(1, put(0, 2)), lost(create(2)))).toBe(
+    `watch reported that somebody wrote "a" = 20 in revision 2, but no write that had begun by then can have made that version: ${RULES.written}`,
+  );
+  expect(judge(lost(create(2)), list(3, a(3)))).toContain(RULES.written);
+  expect(judge(...TWO, refused(update(2, 5), 4, a(4)), list(5, a(5)))).toContain(RULES.written);
+});
+
+test('a write succeeds exactly when its guard holds', () => {
+  expect(judge(...TWO, refused(update(2, 5), 4, a(4)), remove(4, 6), create(7))).toBe('accepted');
+  expect(judge(...TWO, update(2, 5))).toBe(
+    `update replaced "a" of revision 2 in revision 5, but update wrote "a" = 40 in revision 4: ${RULES.guarded}`,
+  );
+  expect(judge(...TWO, remove(2, 5))).toContain(RULES.guarded);
+  expect(judge(create(2), create(3))).toContain(RULES.guarded);
+  expect(judge(refused(create(2), 1))).toBe(
+    `create was refused, but it found no "a" at revision 1, as its guard demands: ${RULES.guarded}`,
+  );
+  expect(judge(...TWO, lost(update(2, 5)), watch(4, put(4, 5)))).toContain(RULES.written);
+});
+
+test('every write gets a new revision', () => {
+  expect(judge(create(2), create(3, { name: 'b' }))).toBe('accepted');
+  expect(judge(create(2), create(2, { name: 'b' }))).toContain(RULES.unique);
+});
+
+test('an object stays until it is deleted or its lease ends', () => {
+  expect(judge(create(2), lost(remove(2, 3)), list(5))).toBe('accepted');
+  expect(judge(create(2, EXPIRING), list(5))).toBe('accepted');
+  expect(judge(create(2, LEASED), lost(revoke(3)), list(5))).toBe('accepted');
+  expect(judge(create(2, LEASED), list(5))).toBe(
+    `create wrote "a" = 20 with lease "L" in revision 2, and list found no "a" at revision 5, but no delete and no lease can have removed it then: ${RULES.kept}`,
+  );
+  // The update took the object off its lease.
+  expect(judge(create(2, EXPIRING), update(2, 4), watch(4, gone(4, 5)))).toContain(RULES.kept);
+});
+
+test('an object ends with its lease', () => {
+  expect(judge(create(2, LEASED), revoke(3), list(3), watch(2, gone(2, 3)))).toBe('accepted');
+  expect(judge(create(2, LEASED), revoke(3), list(3, a(2, LEASED)))).toBe(
+    `list found "a" = 20 with lease "L" (written in revision 2) at revision 3, but revoke ended that lease by revision 3: ${RULES.revoked}`,
+  );
+  expect(judge(revoke(3), create(4, LEASED))).toContain(RULES.revoked);
+});
+
+test.each([ok('list', null, []), watch(1, a(2)), update(0, 2), create(2, { value: null })])(
+  'a $f of the wrong shape is malformed',
+  (call) => {
+    expect(findMalformed(historyOf([call]), kubernetes)?.message).toContain('expected one like');
+  },
+);

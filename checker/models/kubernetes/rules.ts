@@ -1,0 +1,196 @@
+import { sameJson } from '../../json.ts';
+import { show } from '../register.ts';
+import { type Breach, type Statement, stating } from './breach.ts';
+import type { Write } from './calls.ts';
+import type { Causes } from './causes.ts';
+import { absent, type Facts, type Span } from './facts.ts';
+
+/** What an operation is checked against. */
+export interface Context {
+  readonly others: readonly Facts[];
+  /** Those of the others that certainly took effect before it. */
+  readonly earlier: readonly Facts[];
+  readonly causes: Causes;
+}
+
+/** The first rule that an operation breaks, alone or together with one other. */
+export function breachOf(one: Facts, { others, earlier, causes }: Context): Breach | undefined {
+  const { revision, oldest } = one;
+  if (revision === undefined) return undefined;
+  const all = [one, ...others];
+  // Only operations that speak of the same revisions can contradict each other.
+  const near = all.filter((other) => other.oldest <= revision && (other.revision ?? 0) >= oldest);
+  return (
+    outOfOrder(one) ??
+    impossible(one) ??
+    wronglyRefused(one) ??
+    stale(one, earlier) ??
+    withAny(one, near, skipped) ??
+    withAny(one, near, sharedRevision) ??
+    withAny(one, all, outlived) ??
+    withAny(one, near, disagreeing) ??
+    invented(one, causes) ??
+    withAny(one, all, (a, b) => vanished(a, b, causes))
+  );
+}
+
+function withAny(
+  one: Facts,
+  others: readonly Facts[],
+  rule: (a: Facts, b: Facts) => Breach | undefined,
+): Breach | undefined {
+  for (const other of others) {
+    const breach = rule(one, other) ?? rule(other, one);
+    if (breach !== undefined) return breach;
+  }
+  return undefined;
+}
+
+function breaking(rule: Breach['rule'], ...statements: readonly Statement[]): Breach {
+  return { rule, statements };
+}
+
+function outOfOrder(one: Facts): Breach | undefined {
+  if (one.watch === undefined) return undefined;
+  const { after, events } = one.watch;
+  const lastOf = new Map<string, number>();
+  let last = after;
+  for (const { name, mod } of events) {
+    const wrong = (how: string): Breach =>
+      breaking('ordered', [one, `delivered the change of ${show(name)} in revision ${mod} ${how}`]);
+    if (mod <= after) return wrong(`although it began after revision ${after}`);
+    if (lastOf.get(name) === mod) return wrong('twice');
+    // Events may share a revision: the end of a lease deletes all its objects at once.
+    if (mod < last) return wrong(`after one in revision ${last}`);
+    lastOf.set(name, mod);
+    last = mod;
+  }
+  return undefined;
+}
+
+/** A version that is newer than the revision at which it was seen, or an object that is listed twice. */
+function impossible(one: Facts): Breach | undefined {
+  const { spans, call } = one;
+  const early = spans.find(({ from, to }) => from > to);
+  if (early !== undefined) return breaking('snapshot', stating(one, early));
+  if (call.f !== 'list') return undefined;
+  const twice = spans.find((span) => spans.find(({ name }) => name === span.name) !== span);
+  return twice && breaking('snapshot', [one, `found ${show(twice.name)} twice`]);
+}
+
+function wronglyRefused(one: Facts): Breach | undefined {
+  if (one.call.applied) return undefined;
+  const { name, mod = 0 } = one.call.input as Write;
+  const expected = one.spans.find((span) => span.name === name && span.mod === mod);
+  if (expected === undefined) return undefined;
+  const [, found] = stating(one, expected);
+  return breaking('guarded', [one, 'was refused'], [one, `${found}, as its guard demands`]);
+}
+
+/** Revisions follow real time. Only a watch may lag. */
+function stale(one: Facts, earlier: readonly Facts[]): Breach | undefined {
+  const { revision = 0, watch, write } = one;
+  if (watch !== undefined) return undefined;
+  const found = write === undefined ? revision : revision - 1;
+  const newer = earlier.filter((other) => (other.revision ?? 0) > found);
+  // A write shows best what the answer missed.
+  const other = newer.find((each) => each.write !== undefined) ?? newer[0];
+  if (other === undefined) return undefined;
+  const did = other.write === undefined ? 'seen' : `changed ${show(other.write.name)} in`;
+  return breaking(
+    other.revision === revision ? 'unique' : 'fresh',
+    [one, `was answered at revision ${revision}`],
+    [other, `had already ${did} revision ${other.revision}`],
+  );
+}
+
+function skipped(one: Facts, other: Facts): Breach | undefined {
+  const { watch, revision = 0 } = one;
+  if (watch === undefined) return undefined;
+  const missed = other.spans.find(
+    ({ name, from, mod, previous }) =>
+      // The span begins with a change.
+      (mod > 0 || previous !== undefined) &&
+      from > watch.after &&
+      from <= revision &&
+      !watch.events.some((event) => event.mod === from && event.name === name),
+  );
+  if (missed === undefined) return undefined;
+  const says = `went from revision ${watch.after} to ${revision} without an event for ${show(missed.name)} in revision ${missed.from}`;
+  return breaking('complete', [one, says], stating(other, missed));
+}
+
+function sharedRevision(one: Facts, other: Facts): Breach | undefined {
+  if (one === other || one.write === undefined || other.write === undefined) return undefined;
+  if (one.revision !== other.revision) return undefined;
+  return breaking('unique', [one, `got revision ${one.revision}`], [other, 'got the same']);
+}
+
+function outlived(one: Facts, revoke: Facts): Breach | undefined {
+  const { call, revision = Infinity } = revoke;
+  if (call.f !== 'revoke') return undefined;
+  const left = one.spans.find(({ lease, to }) => lease === call.input && to >= revision);
+  if (left === undefined) return undefined;
+  return breaking('revoked', stating(one, left), [
+    revoke,
+    `ended that lease by revision ${revision}`,
+  ]);
+}
+
+/** The spans of an operation. A list also says that these objects are absent, unless it shows them. */
+function spansWith({ call, spans, revision }: Facts, objects: readonly Span[]): readonly Span[] {
+  if (call.f !== 'list' || revision === undefined) return spans;
+  const all = [...spans];
+  for (const { name } of objects) {
+    if (!all.some((span) => span.name === name)) all.push(absent(name, revision));
+  }
+  return all;
+}
+
+function disagreeing(one: Facts, other: Facts): Breach | undefined {
+  for (const b of spansWith(other, one.spans)) {
+    for (const a of one.spans) {
+      if (a.mod === 0 || a.from > b.to || b.from > a.to) continue;
+      if (a.name !== b.name || isSameVersion(a, b)) continue;
+      const areWrites = one.write !== undefined && other.write !== undefined;
+      return breaking(areWrites ? 'guarded' : 'snapshot', stating(one, a), stating(other, b));
+    }
+  }
+  return undefined;
+}
+
+function isSameVersion(a: Span, b: Span): boolean {
+  if (a.mod !== b.mod) return false;
+  if (a.value === undefined || b.value === undefined) return true;
+  return sameJson(a.value, b.value) && a.lease === b.lease;
+}
+
+/** A write is the cause of its own result. */
+function isOwnChange({ write }: Facts, { previous }: Span): boolean {
+  return write !== undefined && previous !== undefined;
+}
+
+function invented(one: Facts, causes: Causes): Breach | undefined {
+  const span = one.spans.find(
+    (each) => each.mod > 0 && !isOwnChange(one, each) && !causes.explainsVersion(each),
+  );
+  if (span === undefined) return undefined;
+  const because = 'no write that had begun by then can have made that version';
+  return { ...breaking('written', stating(one, span)), unexplained: { name: span.name, because } };
+}
+
+function vanished(one: Facts, other: Facts, causes: Causes): Breach | undefined {
+  for (const gone of spansWith(other, one.spans)) {
+    if (gone.mod > 0 || isOwnChange(other, gone)) continue;
+    for (const present of one.spans) {
+      if (present.mod === 0 || present.to >= gone.from || present.name !== gone.name) continue;
+      if (causes.explainsRemoval(present, gone.from)) continue;
+      const because = 'no delete and no lease can have removed it then';
+      const isOneEvent = one === other && gone.previous !== undefined;
+      const before = isOneEvent ? [] : [stating(one, present)];
+      const breach = breaking('kept', ...before, stating(other, gone));
+      return { ...breach, unexplained: { name: gone.name, because } };
+    }
+  }
+  return undefined;
+}

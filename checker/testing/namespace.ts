@@ -1,0 +1,162 @@
+import type { Json } from '../history.ts';
+import { fieldsOf } from '../json.ts';
+import type { Stored, WatchEvent, Write } from '../models/kubernetes/calls.ts';
+import type { Kind } from './objects.ts';
+
+/** What a `Namespace` can do wrong. */
+export const NAMESPACE_FLAWS: readonly string[] = [
+  'stale-list',
+  'list-of-another-revision',
+  'event-skipped',
+  'event-twice',
+  'events-swapped',
+  'event-invented',
+  'resumed-too-early',
+  'guard-ignored',
+  'refused-without-reason',
+  'lost-write',
+  'deleted-by-nobody',
+  'lease-outlived',
+];
+
+interface Done {
+  readonly value: Json;
+  readonly applied?: boolean;
+}
+
+/** A lease that expires lasts for so many calls. */
+const LEASE_CALLS = 6;
+
+/** Kubernetes' objects as a log of changes. It shares no logic with the model. */
+export class Namespace {
+  readonly #isDue: (flaw: string) => boolean;
+  readonly #log: WatchEvent[] = [];
+  readonly #ended = new Set<Json>();
+  /** Leases by the call at which they expire. */
+  readonly #expiries = new Map<number, string>();
+  #revision = 1;
+  #calls = 0;
+
+  /** @param isDue - whether the flaw of this name shows this time */
+  constructor(isDue: (flaw: string) => boolean) {
+    this.#isDue = isDue;
+  }
+
+  /** Undefined when the call names a lease that has ended. Nothing has happened then. */
+  call(f: string, input: Json): Done | undefined {
+    // Other namespaces use up revisions too.
+    if (++this.#calls % 3 === 0) this.#revision++;
+    const expired = this.#expiries.get(this.#calls);
+    if (expired !== undefined) this.#end(expired);
+    if (this.#isDue('deleted-by-nobody')) this.#remove(this.#at(Infinity).slice(0, 1));
+    switch (f) {
+      case 'list':
+        return { value: this.#list() };
+      case 'watch':
+        return { value: this.#watch(Number(fieldsOf(input)['after'])) };
+      case 'grant':
+        if (input !== null) this.#expiries.set(this.#calls + LEASE_CALLS, String(this.#calls));
+        return { value: String(this.#calls) };
+      case 'revoke':
+        if (!this.#isDue('lease-outlived')) this.#end(input);
+        return { value: { revision: this.#revision } };
+      default:
+        return this.#write(input as Write);
+    }
+  }
+
+  #at(revision: number): readonly Stored[] {
+    const objects = new Map<string, Stored>();
+    for (const { previous: _, ...object } of this.#log) {
+      if (object.mod <= revision) objects.set(object.name, object);
+    }
+    return [...objects.values()].filter(({ value }) => value !== null);
+  }
+
+  #list(): Json {
+    const old = Math.max(1, this.#revision - 4);
+    const revision = this.#isDue('stale-list') ? old : this.#revision;
+    return {
+      revision,
+      objects: this.#at(this.#isDue('list-of-another-revision') ? old : revision),
+    };
+  }
+
+  #watch(after: number): Json {
+    const from = this.#isDue('resumed-too-early') ? after : after + 1;
+    const [first, ...rest] = this.#log.filter(({ mod }) => mod >= from);
+    if (first === undefined) return [];
+    if (this.#isDue('event-skipped')) return rest;
+    if (this.#isDue('event-twice')) return [first, first, ...rest];
+    if (this.#isDue('events-swapped')) return [...rest, first];
+    if (this.#isDue('event-invented')) {
+      return [first, ...rest, { name: 'z', value: -1, mod: ++this.#revision, previous: 0 }];
+    }
+    // A watch may lag.
+    const until = this.#revision - (this.#calls % 2);
+    return [first, ...rest].filter(({ mod }) => mod <= until);
+  }
+
+  #write({ name, mod = 0, value = null, lease }: Write): Done | undefined {
+    const objects = this.#at(Infinity).filter((one) => one.name === name);
+    const previous = objects[0]?.mod ?? 0;
+    if (previous === mod ? this.#isDue('refused-without-reason') : !this.#isDue('guard-ignored')) {
+      return { value: { revision: this.#revision, objects }, applied: false };
+    }
+    if (lease !== undefined && this.#ended.has(lease)) return undefined;
+    const event = { name, value, previous, mod: ++this.#revision };
+    if (!this.#isDue('lost-write'))
+      this.#log.push(lease === undefined ? event : { ...event, lease });
+    return { value: { revision: this.#revision } };
+  }
+
+  #end(lease: Json): void {
+    this.#ended.add(lease);
+    this.#remove(this.#at(Infinity).filter((one) => one.lease === lease));
+  }
+
+  #remove(objects: readonly Stored[]): void {
+    if (objects.length > 0) this.#revision++;
+    for (const { name, mod: previous } of objects) {
+      this.#log.push({ name, value: null, previous, mod: this.#revision });
+    }
+  }
+}
+
+/** Random clients of one namespace. They guard with revisions and use leases of recent answers. */
+export function namespaceKind(isDue: (flaw: string) => boolean = () => false): Kind {
+  const namespace = new Namespace(isDue);
+  const mods = new Map<Json | undefined, Json>();
+  let leased: Readonly<Record<string, Json>> = {};
+  return {
+    make: () => ({
+      call(f, value) {
+        const done = namespace.call(f, value);
+        if (done === undefined) return { type: 'fail', value };
+        if (f === 'grant') leased = { lease: done.value, expires: value !== null };
+        const { revision = 1 } = fieldsOf(done.value);
+        if (done.applied !== false) mods.set(fieldsOf(value)['name'], revision);
+        return { type: 'ok', ...done };
+      },
+    }),
+    draw({ random, below, value }) {
+      const name = below(2) === 0 ? 'a' : 'b';
+      const mod = mods.get(name) ?? 1;
+      const drawn = random();
+      if (drawn < 0.15) return { f: 'list', value: null };
+      if (drawn < 0.3) return { f: 'watch', value: { after: below(8) } };
+      if (drawn < 0.4) return { f: 'grant', value: below(2) === 0 ? null : 1 };
+      if (drawn < 0.47) return { f: 'revoke', value: leased['lease'] ?? 'none' };
+      if (drawn < 0.57) return { f: 'delete', value: { name, mod } };
+      const put = { name, value: value(), ...(below(2) === 0 ? leased : {}) };
+      return drawn < 0.8 ? { f: 'create', value: put } : { f: 'update', value: { ...put, mod } };
+    },
+  };
+}
+
+/** An answer that is nearly right: it lacks its first event, or has an older revision. */
+export function nudgeNamespace(answer: Json): Json {
+  if (Array.isArray(answer)) return answer.slice(1);
+  const { revision, ...rest } = fieldsOf(answer);
+  return typeof revision === 'number' ? { ...rest, revision: Math.max(1, revision - 3) } : answer;
+}
