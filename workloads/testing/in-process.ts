@@ -161,9 +161,10 @@ class LossyStore {
       if (this.#random.float() < 0.7) this.#sim.after(this.#random.integer(0, SECOND), perform);
       return { type: 'unknown', error: 'no answer' };
     }
-    const { value, applied = true } = perform();
+    const { value, applied = true, error } = perform();
     await this.#travel();
     if (isLost) return { type: 'unknown', error: 'no answer' };
+    if (error !== undefined) return { type: 'refused', error };
     return { type: 'ok', value: value as never, applied, served: {} };
   }
 
@@ -173,6 +174,7 @@ class LossyStore {
 }
 
 function toCompletion(ended: Attempted): Completion {
+  if (ended.type === 'refused') return { type: 'fail', error: ended.error };
   if (ended.type !== 'ok') return { type: 'info', error: ended.error };
   const value: Json = ended.value;
   return { type: 'ok', value, ...(ended.applied ? {} : { applied: false }) };

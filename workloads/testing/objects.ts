@@ -1,4 +1,5 @@
 import type { Json } from '../../checker/index.ts';
+import { Namespace, NAMESPACE_FLAWS } from '../../checker/testing/namespace.ts';
 import type { Invocation } from '../../src/contracts/client.ts';
 import { MILLISECOND, SECOND } from '../../src/lib/duration.ts';
 
@@ -13,6 +14,7 @@ export const FLAWS: Readonly<Record<string, readonly string[]>> = {
   counter: ['counted-twice', 'not-counted', 'stale-read'],
   append: ['lost-write', 'appended-twice', 'out-of-order', 'stale-read'],
   watch: ['lost-write', 'appended-twice', 'out-of-order', 'stale-read'],
+  kubernetes: NAMESPACE_FLAWS,
   set: ['lost-write', 'from-nowhere', 'stale-read'],
   queue: ['given-twice', 'lost', 'out-of-order', 'lost-write'],
   staleness: ['stale-read', 'lost-write'],
@@ -36,6 +38,8 @@ export interface ObjectsParts {
 export interface Done {
   readonly value: Json;
   readonly applied?: boolean;
+  /** Present when the store answered with an error and did nothing. */
+  readonly error?: string;
 }
 
 interface Lock {
@@ -56,6 +60,7 @@ export class Objects {
   readonly #writtenNs = new Map<string, number>();
   readonly #lists = new Map<string, Json[]>();
   readonly #locks = new Map<string, Lock>();
+  readonly #namespaces = new Map<string, Namespace>();
 
   constructor(parts: ObjectsParts) {
     this.#parts = parts;
@@ -71,6 +76,11 @@ export class Objects {
       case 'set':
       case 'queue':
         return this.#line(model, f, key, value);
+      case 'kubernetes': {
+        const namespace = this.#namespaces.get(key) ?? new Namespace(this.#parts.isDue);
+        this.#namespaces.set(key, namespace);
+        return namespace.call(f, value) ?? { value, error: 'lease not found' };
+      }
       case 'lease-lock':
         return this.#lock(f, key, value);
       case 'txn-kv':

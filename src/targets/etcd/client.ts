@@ -5,6 +5,7 @@ import { callOf } from '../../raft/client/calls.ts';
 import { type Attempted, completionAs } from '../../raft/client/session-client.ts';
 import type { Access } from './access.ts';
 import { type Fields, Gateway, numberOf } from './gateway.ts';
+import { KubernetesClient } from './kubernetes/client.ts';
 import { headerOf, type MemberNames } from './members.ts';
 import { type GatewayRequest, requestOf } from './requests.ts';
 import { Watching } from './watching.ts';
@@ -19,6 +20,9 @@ export function connectTo(
   const watching = new Watching(url, gateway, access);
   const isSerializable = readMode === 'serializable';
   const served = (answer: Fields): Served => servedBy(answer, names);
+  if (model === 'kubernetes') {
+    return new KubernetesClient({ url, access, gateway, isSerializable, served });
+  }
   return {
     async invoke(invocation, deadlineNs) {
       const { f, key = '' } = invocation;

@@ -24,6 +24,7 @@ const DEFINITE: ReadonlyMap<string, string> = new Map([
   ['etcdserver: key is not provided', 'the request is checked first'],
   ['etcdserver: duplicate key given in txn request', 'the request is checked first'],
   ['etcdserver: too many operations in txn request', 'the request is checked first'],
+  ['etcdserver: requested lease not found', 'every member looks for the lease before any change'],
   // A follower says so when it knows no leader to hand it to, a leader when it did not append it.
   ['raft proposal dropped', 'raft took it into no log, and sent it to nobody'],
   ['etcdserver: not leader', 'only who leads hands over, and a follower does not ask it to'],

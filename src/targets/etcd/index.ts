@@ -14,6 +14,7 @@ import { readMetric } from '../http/metrics.ts';
 import { type Access, openAccess, readAccess, whyShutOut } from './access.ts';
 import { etcdAdmin } from './admin.ts';
 import { connectTo } from './client.ts';
+import { FATAL_PATTERNS } from './fatal.ts';
 import { Gateway, type GatewayResult, numberOf, toBase64 } from './gateway.ts';
 import { etcdNode, requireEtcd } from './launch.ts';
 import { LaunchedNodes } from './launched-nodes.ts';
@@ -40,6 +41,7 @@ export function makeEtcdTarget(): EtcdTarget {
     readModes: ['linearizable', 'serializable'],
     functions: FUNCTIONS_KNOWN,
     hasLeader: true,
+    fatalPatterns: FATAL_PATTERNS,
     promises: ({ readMode }) => promises(readMode),
     launch(request) {
       const found = requireEtcd();

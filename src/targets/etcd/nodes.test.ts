@@ -81,6 +81,25 @@ describe.runIf(await present('etcd'))('etcd on this machine', () => {
     return completion.applied === false ? 'refused' : completion.value;
   }
 
+  test('objects of Kubernetes are guarded, listed and watched, and end with their lease', async () => {
+    const call = (f: string, value: Json = null) => told('kubernetes', f, 'pods', value);
+    const revisionOf = async (f: string, value: Json) =>
+      ((await call(f, value)) as { readonly revision: number }).revision;
+    const lease = await call('grant');
+    const first = await revisionOf('create', { name: 'a', value: 1 });
+    const mod = await revisionOf('update', { name: 'a', value: 2, mod: first, lease });
+    const objects = [{ name: 'a', value: 2, mod, lease }];
+    expect(await call('list')).toMatchObject({ objects });
+    const late = await ask(n1, 'kubernetes', ['delete', 'pods', { name: 'a', mod: first }]);
+    expect(late).toMatchObject({ applied: false, value: { objects } });
+    const until = await revisionOf('revoke', lease);
+    const orphan = await ask(n1, 'kubernetes', ['create', 'pods', { name: 'b', value: 3, lease }]);
+    expect(orphan).toMatchObject({ type: 'fail' });
+    const watched = await ask(n3, 'kubernetes', ['watch', 'pods', { after: first, until }]);
+    const deleted = { name: 'a', value: null, mod: until, previous: mod };
+    expect(watched).toEqual({ type: 'ok', value: [{ ...objects[0], previous: first }, deleted] });
+  });
+
   test('a register is written, compared and deleted', async () => {
     expect(await told('cas-register', 'read', 'r')).toBeNull();
     expect(await told('cas-register', 'cas', 'r', [null, 1])).toEqual([null, 1]);

@@ -26,6 +26,7 @@ export const MODELS_KNOWN: readonly string[] = [
   'counter',
   'append-list',
   'lease-lock',
+  'kubernetes',
   'multi-register',
   'txn-kv',
 ];
@@ -42,6 +43,12 @@ export const FUNCTIONS_KNOWN: readonly string[] = [
   'renew',
   'release',
   'txn',
+  'list',
+  'create',
+  'update',
+  'delete',
+  'grant',
+  'revoke',
 ];
 
 /**

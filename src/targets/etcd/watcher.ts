@@ -1,6 +1,7 @@
 import { Connection } from '../http/connection.ts';
 import { type Access, headersOf, openAccess } from './access.ts';
 import { type Fields, fieldsOf, fromBase64, Gateway, numberOf, recordsOf } from './gateway.ts';
+import { streamWatch } from './watch-stream.ts';
 
 /** Somebody put a key. */
 export interface PutEvent {
@@ -105,61 +106,34 @@ export class Watcher implements AsyncDisposable {
   #open(): void {
     const connection = new Connection(this.#url, this.#access.tls);
     this.#connection = connection;
-    const create_request = { ...this.#range, start_revision: String(this.#lastRevision + 1) };
+    const request = { ...this.#range, start_revision: String(this.#lastRevision + 1) };
     const end = (reason: string): void => {
       if (this.#connection !== connection) return;
       this.#connection = undefined;
       void connection[Symbol.asyncDispose]();
       this.#listener?.(reason);
     };
-    // A line for each message; a message may come in pieces.
-    const decoder = new TextDecoder();
-    let rest = '';
-    const take = (piece: Uint8Array): void => {
-      const lines = (rest + decoder.decode(piece, { stream: true })).split('\n');
-      rest = lines.pop() ?? '';
-      for (const line of lines) {
-        const trouble = line === '' ? undefined : this.#take(line);
-        if (trouble !== undefined) return end(trouble);
-      }
-      this.#listener?.();
-    };
-    const body = JSON.stringify({ create_request });
-    const headers = headersOf(this.#access, this.#url);
-    void connection
-      .exchange({ method: 'POST', path: '/v3/watch', headers, body }, Infinity, take)
-      .then((ended) => end(ended.type === 'answer' ? 'the watch was ended' : ended.error));
+    streamWatch(connection, {
+      request,
+      headers: headersOf(this.#access, this.#url),
+      onResult: (result) => this.#take(result),
+      onEnd: end,
+    });
   }
 
-  /** @returns what ends the watch */
-  #take(line: string): string | undefined {
-    const message = messageOf(line);
-    const result = fieldsOf(message?.['result']);
-    if (result === undefined) return `the watch failed: ${line.slice(0, 200)}`;
-    if (result['canceled'] === true) {
-      this.#firstRevision = numberOf(result['compact_revision']);
-      const { cancel_reason: reason } = result;
-      return `the watch was cancelled${typeof reason === 'string' ? `: ${reason}` : ''}`;
-    }
+  #take(result: Fields): void {
+    if (result['canceled'] === true) this.#firstRevision = numberOf(result['compact_revision']);
     for (const event of recordsOf(result['events'])) {
       // Of a put, which is the type 0, there is none.
       if (event['type'] !== undefined && event['type'] !== 'PUT') continue;
       this.#keep(fieldsOf(event['kv']) ?? {});
     }
-    return undefined;
+    this.#listener?.();
   }
 
   #keep(pair: Fields): void {
     const revision = numberOf(pair['mod_revision']);
     this.#events.push({ revision, value: fromBase64(pair['value']) });
     this.#lastRevision = Math.max(this.#lastRevision, revision);
-  }
-}
-
-function messageOf(line: string): Fields | undefined {
-  try {
-    return fieldsOf(JSON.parse(line));
-  } catch {
-    return undefined;
   }
 }

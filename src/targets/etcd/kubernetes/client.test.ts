@@ -1,0 +1,74 @@
+import type { Socket } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import type { Json } from '../../../../checker/index.ts';
+import { SECOND } from '../../../lib/duration.ts';
+import { answerText, startAnswering } from '../../testing/rude-server.ts';
+import { toBase64 } from '../gateway.ts';
+import { makeEtcdTarget } from '../index.ts';
+
+const OPTIONS = { readMode: 'linearizable', model: 'kubernetes', inSessions: false };
+const CREATE = { name: 'a', value: 1 };
+
+async function against(...answers: Parameters<typeof startAnswering>[0]) {
+  const server = await startAnswering(answers);
+  const client = makeEtcdTarget().connect(server.url, OPTIONS);
+  onTestFinished(async () => {
+    await client[Symbol.asyncDispose]();
+    await server[Symbol.asyncDispose]();
+  });
+  const ask = (f: string, value: Json) => client.invoke({ f, key: 'k', value }, 60 * SECOND);
+  return { server, ask };
+}
+
+function chunk(result: object): string {
+  const line = `${JSON.stringify({ result })}\n`;
+  return `${line.length.toString(16)}\r\n${line}\r\n`;
+}
+
+const STREAM = 'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n';
+const kv = { key: toBase64('k/a'), value: toBase64('1'), version: '1' };
+const created = (...revisions: number[]): string =>
+  chunk({ events: revisions.map((mod_revision) => ({ kv: { ...kv, mod_revision } })) });
+
+test.each([
+  ['before', 'info', 0],
+  ['during', 'info', -3],
+  ['after', 'ok', Infinity],
+])('a write whose connection ends %s the answer is %s, and is sent once', async (_, type, end) => {
+  const answer = answerText(200, '{"header":{"revision":"5"},"succeeded":true}');
+  const { server, ask } = await against((socket) => socket.end(answer.slice(0, end)));
+  expect(await ask('create', CREATE)).toMatchObject({ type });
+  expect(server.seen).toHaveLength(1);
+});
+
+test('a watch stays open between operations, and hands on wrong events unchanged', async () => {
+  const opened = Promise.withResolvers<Socket>();
+  const { server, ask } = await against((socket) => {
+    socket.write(STREAM + created(5));
+    opened.resolve(socket);
+  });
+  expect(await ask('watch', { after: 4, until: 5 })).toMatchObject({ value: [{ mod: 5 }] });
+  (await opened.promise).write(created(5, 7, 6));
+  const value = [{ mod: 5 }, { mod: 7 }, { mod: 6 }];
+  expect(await ask('watch', { after: 5, until: 7 })).toMatchObject({ value });
+  expect(server.seen).toHaveLength(1);
+});
+
+test('a watch that breaks returns its whole messages, and the next one resumes after them', async () => {
+  const { server, ask } = await against(
+    (socket) => socket.end(STREAM + created(5) + created(6).slice(0, 30)),
+    (socket) => socket.destroy(),
+  );
+  expect(await ask('watch', { after: 4, until: 6 })).toMatchObject({ value: [{ mod: 5 }] });
+  expect(await ask('watch', { after: 5, until: 6 })).toMatchObject({ type: 'fail' });
+  expect(server.seen[1]).toContain('"start_revision":"6"');
+});
+
+test.each([
+  ['its start', { canceled: true, compact_revision: '9' }],
+  ['a previous version', { events: [{ kv: { ...kv, version: '2', mod_revision: '5' } }] }],
+])('a watch fails when %s was compacted', async (_, result) => {
+  const { ask } = await against((socket) => socket.write(STREAM + chunk(result)));
+  const error = 'the revisions of the watch were compacted';
+  expect(await ask('watch', { after: 4, until: 5 })).toEqual({ type: 'fail', error });
+});

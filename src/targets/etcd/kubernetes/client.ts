@@ -1,0 +1,67 @@
+import type { Client, Completion, Invocation, Served } from '../../../contracts/client.ts';
+import type { Access } from '../access.ts';
+import { type Fields, fieldsOf, type Gateway, numberOf } from '../gateway.ts';
+import { Informer } from './informer.ts';
+import { requestOf } from './requests.ts';
+
+/** Namespaces that one client watches at a time. Each takes a connection. */
+const INFORMERS_MAX = 8;
+
+export interface KubernetesParts {
+  readonly url: string;
+  readonly access: Access;
+  /** The client closes it. */
+  readonly gateway: Gateway;
+  readonly isSerializable: boolean;
+  readonly served: (answer: Fields) => Served;
+}
+
+/** Does the operations of the model `kubernetes` on one node of etcd. */
+export class KubernetesClient implements Client {
+  readonly #parts: KubernetesParts;
+  /** By namespace; the one that was used last is at the end. */
+  readonly #informers = new Map<string, Informer>();
+
+  constructor(parts: KubernetesParts) {
+    this.#parts = parts;
+  }
+
+  async invoke(invocation: Invocation, deadlineNs: number): Promise<Completion> {
+    const { gateway, isSerializable, served } = this.#parts;
+    if (invocation.f === 'watch') {
+      const { after, until } = fieldsOf(invocation.value) ?? {};
+      return this.#informerOf(invocation.key ?? '', numberOf(after)).take(
+        numberOf(until),
+        deadlineNs,
+      );
+    }
+    const { path, body, told } = requestOf(invocation, isSerializable);
+    const result = await gateway.ask(path, body, deadlineNs);
+    if (result.type === 'answer')
+      return { type: 'ok', ...told(result.answer), ...served(result.answer) };
+    // A list changes nothing. After a `fail` the client goes on, and its watches stay open.
+    const isCertain = result.type === 'refused' || invocation.f === 'list';
+    return { type: isCertain ? 'fail' : 'info', error: result.error };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const all = [this.#parts.gateway, ...this.#informers.values()];
+    await Promise.all(all.map((one) => one[Symbol.asyncDispose]()));
+  }
+
+  #informerOf(namespace: string, after: number): Informer {
+    const { url, access } = this.#parts;
+    if (this.#informers.get(namespace)?.continues(after) === false) this.#close(namespace);
+    const informer =
+      this.#informers.get(namespace) ?? new Informer(url, access, { namespace, after });
+    this.#informers.delete(namespace);
+    this.#informers.set(namespace, informer);
+    for (const oldest of [...this.#informers.keys()].slice(0, -INFORMERS_MAX)) this.#close(oldest);
+    return informer;
+  }
+
+  #close(namespace: string): void {
+    void this.#informers.get(namespace)?.[Symbol.asyncDispose]();
+    this.#informers.delete(namespace);
+  }
+}

@@ -1,0 +1,98 @@
+import type { Json } from '../../../../checker/index.ts';
+import type { Invocation } from '../../../contracts/client.ts';
+import { type Fields, fieldsOf, fromBase64, numberOf, recordsOf, toBase64 } from '../gateway.ts';
+import { headerOf } from '../members.ts';
+import { under } from '../requests.ts';
+
+/** The time to live of a lease that must outlast the run: 30 days. */
+const LASTING_SECONDS = 30 * 24 * 3600;
+
+export interface Request {
+  readonly path: string;
+  readonly body: object;
+  readonly told: (answer: Fields) => { readonly value: Json; readonly applied?: boolean };
+}
+
+export type Stored = {
+  readonly name: string;
+  readonly mod: number;
+  readonly value: Json;
+  readonly lease?: string;
+};
+
+/** The one request that does an operation of the model `kubernetes`, other than a watch. */
+export function requestOf({ f, key = '', value }: Invocation, serializable: boolean): Request {
+  switch (f) {
+    case 'list':
+      return {
+        path: '/v3/kv/range',
+        body: { ...under(key), serializable },
+        told: (answer) => ({ value: { ...revisionOf(answer), objects: objectsOf(key, answer) } }),
+      };
+    case 'grant':
+      return {
+        path: '/v3/lease/grant',
+        body: { TTL: value ?? LASTING_SECONDS },
+        told: (answer) => ({ value: String(answer['ID']) }),
+      };
+    case 'revoke':
+      return {
+        path: '/v3/lease/revoke',
+        body: { ID: value },
+        told: (answer) => ({ value: revisionOf(answer) }),
+      };
+    default:
+      return guarded(f, key, fieldsOf(value) ?? {});
+  }
+}
+
+/** Compares `mod_revision`, which is 0 for an absent key. If it differs, the object is read instead. */
+function guarded(f: string, namespace: string, { name, mod, value, lease }: Fields): Request {
+  const key = toBase64(`${namespace}/${String(name)}`);
+  const change =
+    f === 'delete'
+      ? { request_delete_range: { key } }
+      : { request_put: { key, value: toBase64(JSON.stringify(value)), lease } };
+  return {
+    path: '/v3/kv/txn',
+    body: {
+      compare: [{ key, target: 'MOD', result: 'EQUAL', mod_revision: String(numberOf(mod)) }],
+      success: [change],
+      failure: [{ request_range: { key } }],
+    },
+    told(answer) {
+      if (answer['succeeded'] === true) return { value: revisionOf(answer) };
+      const range = fieldsOf(recordsOf(answer['responses'])[0]?.['response_range']) ?? {};
+      return {
+        value: { ...revisionOf(answer), objects: objectsOf(namespace, range) },
+        applied: false,
+      };
+    },
+  };
+}
+
+function revisionOf(answer: Fields): { readonly revision: number } {
+  return { revision: numberOf(headerOf(answer)['revision']) };
+}
+
+function objectsOf(namespace: string, range: Fields): readonly Stored[] {
+  return recordsOf(range['kvs']).map((pair) => storedOf(namespace, pair));
+}
+
+export function storedOf(namespace: string, { key, value, mod_revision, lease }: Fields): Stored {
+  return {
+    name: fromBase64(key).slice(namespace.length + 1),
+    mod: numberOf(mod_revision),
+    value: decoded(fromBase64(value)),
+    ...(typeof lease === 'string' && lease !== '0' ? { lease } : {}),
+  };
+}
+
+/** A damaged value stays a text, so that the checker finds that nobody wrote it. */
+function decoded(text: string): Json {
+  try {
+    return (JSON.parse(text) as Json) ?? text;
+  } catch {
+    return text;
+  }
+}

@@ -1,0 +1,47 @@
+import type { Connection } from '../http/connection.ts';
+import { type Fields, fieldsOf } from './gateway.ts';
+
+export interface WatchStream {
+  /** etcd's `create_request`. */
+  readonly request: object;
+  readonly headers: Readonly<Record<string, string>>;
+  /** Gets each message, also one that cancels the watch. A message holds whole revisions. */
+  readonly onResult: (result: Fields) => void;
+  /** May be called more than once. The caller then closes the connection. */
+  readonly onEnd: (reason: string) => void;
+}
+
+/** Opens a watch on a connection that does nothing else. */
+export function streamWatch(
+  connection: Connection,
+  { request, headers, onResult, onEnd }: WatchStream,
+): void {
+  // A line for each message; a message may come in pieces.
+  const decoder = new TextDecoder();
+  let rest = '';
+  const take = (piece: Uint8Array): void => {
+    const lines = (rest + decoder.decode(piece, { stream: true })).split('\n');
+    rest = lines.pop() ?? '';
+    for (const line of lines.filter((each) => each !== '')) {
+      const result = resultOf(line);
+      if (result === undefined) return onEnd(`the watch failed: ${line.slice(0, 200)}`);
+      onResult(result);
+      const { canceled, cancel_reason: reason } = result;
+      if (canceled === true) {
+        return onEnd(`the watch was cancelled${typeof reason === 'string' ? `: ${reason}` : ''}`);
+      }
+    }
+  };
+  const body = JSON.stringify({ create_request: request });
+  void connection
+    .exchange({ method: 'POST', path: '/v3/watch', headers, body }, Infinity, take)
+    .then((ended) => onEnd(ended.type === 'answer' ? 'the watch was ended' : ended.error));
+}
+
+function resultOf(line: string): Fields | undefined {
+  try {
+    return fieldsOf(fieldsOf(JSON.parse(line))?.['result']);
+  } catch {
+    return undefined;
+  }
+}

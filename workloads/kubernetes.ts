@@ -1,0 +1,208 @@
+import type { Json } from '../checker/index.ts';
+import type { Completion, Invocation } from '../src/contracts/client.ts';
+import type { Asked, Draw, Source, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
+import { invoke } from '../src/generator/draws.ts';
+import type { Random } from '../src/lib/prng.ts';
+import { KEYS, onKeys } from './keys.ts';
+import { settingOf } from './settings.ts';
+
+const NAMESPACES: WorkloadSetting = {
+  ...KEYS,
+  what: 'how many namespaces are active at a time',
+  fallback: 4,
+};
+
+const OBJECTS: WorkloadSetting = {
+  name: 'objects',
+  what: 'how many objects a namespace holds at most',
+  fallback: 4,
+  min: 1,
+  max: 32,
+  isWhole: true,
+};
+
+/** The checker compares all operations of a namespace with each other, so namespaces stay short. */
+const OPERATIONS_MAX = 200;
+/** The time to live of leases that expire. etcd grants no less with its default election timeout. */
+const LEASE_SECONDS = 2;
+
+/** Shares of all operations. The others are writes. */
+const SHARES = { list: 0.1, lease: 0.12, watch: 0.25 };
+/** Shares of writes: guarded by the client's own cache, which may be old; deletes; with a lease. */
+const WRITES = { cached: 0.3, deleting: 0.25, leased: 0.6 };
+
+/**
+ * What Kubernetes asks of etcd. A key of the history is a namespace. Each client is a controller with
+ * an informer: it lists the namespace, watches from the list's revision, and guards every write with
+ * the revision that it knows of the object. It keeps an object alive by updating it with a new lease.
+ */
+export const kubernetes: Workload = {
+  name: 'kubernetes',
+  about: 'controllers that list, watch, write with guards and keep leases',
+  finds: 'stale lists, events that are skipped, doubled or invented, broken guards and leases',
+  model: 'kubernetes',
+  functions: ['list', 'watch', 'create', 'update', 'delete', 'grant', 'revoke'],
+  mutations: ['create', 'update', 'delete', 'grant', 'revoke'],
+  settings: [NAMESPACES, OBJECTS],
+  effects(invocation, ok) {
+    const type = isAppliedWrite(invocation, ok) ? 'wrote' : 'read';
+    return versionsIn(invocation, ok).flatMap(({ value }) =>
+      value === null ? [] : [{ type, value }],
+    );
+  },
+  lookAt: (key) => [{ f: 'list', key, value: null }],
+  generator(options, random) {
+    const names = Array.from({ length: settingOf(options, OBJECTS) }, (_, i) => `pod-${i}`);
+    const sources = new Map<string, Controllers>();
+    const keys = settingOf(options, NAMESPACES);
+    return onKeys({
+      keys,
+      finalKeys: 2 * keys,
+      options: { ...options, keyOps: Math.min(options.keyOps, OPERATIONS_MAX) },
+      random,
+      source(key) {
+        const source = new Controllers(key, names, random);
+        sources.set(key, source);
+        return source;
+      },
+      lookAt: (key) => [...kubernetes.lookAt(key), ...(sources.get(key)?.watchOfAll() ?? [])],
+      finished: (key) => sources.delete(key),
+    });
+  },
+};
+
+type Ok = Extract<Completion, { type: 'ok' }>;
+/** An object as of revision `mod`. Its value is null when it is absent. */
+type Version = { readonly name: string; readonly mod: number; readonly value: Json };
+type Answer = { readonly revision?: number; readonly objects?: readonly Version[] };
+type Cache = Map<string, Version>;
+
+function isAppliedWrite({ f }: Invocation, { applied }: Ok): boolean {
+  return ['create', 'update', 'delete'].includes(f) && applied !== false;
+}
+
+/** The changes that an answer tells of. The checker reports an answer of the wrong shape. */
+function versionsIn(invocation: Invocation, ok: Ok): readonly Version[] {
+  const { revision = 0, objects } = (ok.value ?? {}) as Answer;
+  if (isAppliedWrite(invocation, ok)) {
+    const { name, value = null } = invocation.value as { name: string; value?: Json };
+    return [{ name, mod: revision, value }];
+  }
+  const versions = invocation.f === 'watch' ? ok.value : objects;
+  return Array.isArray(versions) ? (versions.filter(Boolean) as readonly Version[]) : [];
+}
+
+function learn(cache: Cache, versions: readonly Version[]): Cache {
+  for (const version of versions) {
+    if (version.mod > (cache.get(version.name)?.mod ?? 0)) cache.set(version.name, version);
+  }
+  return cache;
+}
+
+/** Makes the operations on one namespace. */
+class Controllers implements Source {
+  readonly #key: string;
+  readonly #names: readonly string[];
+  readonly #random: Random;
+  /** By client: what it has listed and watched, and up to which revision. */
+  readonly #informers = new Map<number, { revision: number; readonly cache: Cache }>();
+  /** The client behind each process with an operation under way. */
+  readonly #asking = new Map<number, number>();
+  /** The newest versions that any client has seen. */
+  readonly #newest: Cache = new Map();
+  /** The revisions of the first and the last change that any client has seen. */
+  #first = Infinity;
+  #last = 0;
+  /** Leases that are granted and not revoked, oldest first. */
+  #leases: { readonly lease: Json; readonly expires: boolean }[] = [];
+  #written = 0;
+
+  constructor(key: string, names: readonly string[], random: Random) {
+    this.#key = key;
+    this.#names = names;
+    this.#random = random;
+  }
+
+  next({ client, process }: Asked): Draw {
+    this.#asking.set(process, client);
+    return invoke({ ...this.#draw(client), key: this.#key });
+  }
+
+  /** A watch of all known changes, if there are any. */
+  watchOfAll(): readonly Invocation[] {
+    const value = { after: this.#first - 1, until: this.#last };
+    return this.#last === 0 ? [] : [{ f: 'watch', key: this.#key, value }];
+  }
+
+  completed(process: number, invocation: Invocation, completion: Completion): void {
+    const { f, key, value } = invocation;
+    const client = this.#asking.get(process);
+    if (key !== this.#key || client === undefined) return;
+    this.#asking.delete(process);
+    if (completion.type === 'ok') this.#answered(client, invocation, completion);
+    // After any other error an informer resumes where it was.
+    else if (f === 'watch' && completion.error.includes('compacted'))
+      this.#informers.delete(client);
+    else if (completion.error.includes('lease not found')) {
+      const named = (value as { readonly lease?: Json } | null)?.lease;
+      this.#leases = this.#leases.filter(({ lease }) => lease !== named);
+    }
+  }
+
+  #answered(client: number, invocation: Invocation, ok: Ok): void {
+    const { f, value } = invocation;
+    const versions = versionsIn(invocation, ok);
+    const { revision = 0 } = (ok.value ?? {}) as Answer;
+    learn(this.#newest, versions);
+    for (const { mod } of versions) {
+      this.#first = Math.min(this.#first, mod);
+      this.#last = Math.max(this.#last, mod);
+    }
+    if (ok.applied === false && versions.length === 0) {
+      learn(this.#newest, [{ name: (value as Version).name, mod: revision, value: null }]);
+    }
+    if (f === 'grant') this.#leases.push({ lease: ok.value, expires: value !== null });
+    if (f === 'list') this.#informers.set(client, { revision, cache: learn(new Map(), versions) });
+    const informer = this.#informers.get(client);
+    if (f === 'watch' && informer !== undefined) {
+      learn(informer.cache, versions);
+      informer.revision = versions.at(-1)?.mod ?? informer.revision;
+    }
+  }
+
+  #draw(client: number): Invocation {
+    const informer = this.#informers.get(client);
+    const { list, lease, watch } = SHARES;
+    const drawn = this.#random.float();
+    if (drawn < list) return { f: 'list', value: null };
+    if (drawn < list + lease) return this.#lease();
+    if (drawn < list + lease + watch) {
+      if (informer === undefined) return { f: 'list', value: null };
+      // A watch waits for an event, so there must be one.
+      const value = { after: informer.revision, until: this.#last };
+      if (value.until > value.after) return { f: 'watch', value };
+    }
+    const isCached = informer !== undefined && this.#random.float() < WRITES.cached;
+    return this.#write(isCached ? informer.cache : this.#newest);
+  }
+
+  /** Revokes a lease that would not expire, or grants a new one. */
+  #lease(): Invocation {
+    const lasting = this.#leases.find(({ expires }) => !expires);
+    if (lasting === undefined)
+      return { f: 'grant', value: this.#random.pick([null, null, LEASE_SECONDS]) };
+    this.#leases = this.#leases.filter((one) => one !== lasting);
+    return { f: 'revoke', value: lasting.lease };
+  }
+
+  #write(cache: Cache): Invocation {
+    const name = this.#random.pick(this.#names);
+    const { mod = 0, value: known = null } = cache.get(name) ?? {};
+    if (known !== null && this.#random.float() < WRITES.deleting) {
+      return { f: 'delete', value: { name, mod } };
+    }
+    const lease = this.#random.float() < WRITES.leased ? this.#leases.at(-1) : undefined;
+    const put = { name, value: ++this.#written, ...lease };
+    return known === null ? { f: 'create', value: put } : { f: 'update', value: { ...put, mod } };
+  }
+}
