@@ -46,7 +46,9 @@ describe.each([...workloads.values()])('$name', (workload) => {
     const seeds = ['1', '2', '3'];
     const found: boolean[] = [];
     for (const seed of seeds) {
-      const options = { seed, workload, flaw, durationNs: 20 * SECOND };
+      // The flaws of kubernetes show early, and its histories take longer to judge.
+      const seconds = name !== 'kubernetes' || flaw === 'lease-outlived' ? 20 : 4;
+      const options = { seed, workload, flaw, durationNs: seconds * SECOND };
       found.push(decideHistory(name, await recordInProcess(options)).valid === false);
     }
     expect(found).toEqual(seeds.map(() => true));

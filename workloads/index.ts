@@ -3,6 +3,7 @@ import { append } from './append.ts';
 import { bank } from './bank.ts';
 import { churn } from './churn.ts';
 import { counter } from './counter.ts';
+import { kubernetes } from './kubernetes.ts';
 import { kv } from './kv.ts';
 import { lock } from './lock.ts';
 import { queue } from './queue.ts';
@@ -33,5 +34,6 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
     staleness,
     churn,
     watch,
+    kubernetes,
   ].map((workload) => [workload.name, workload]),
 );

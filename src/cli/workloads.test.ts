@@ -70,9 +70,9 @@ test('the same as JSON', () => {
   });
 });
 
-test('the reference node can do every workload but watch, which etcd can; their models know what they do', () => {
-  for (const { name, model, functions, mutations, inSessions = false } of all) {
-    const target = name === 'watch' ? makeEtcdTarget() : makeRaftTarget();
+test('the reference node can do every workload but those that watch, which etcd can; their models know what they do', () => {
+  for (const { model, functions, mutations, inSessions = false } of all) {
+    const target = functions.includes('watch') ? makeEtcdTarget() : makeRaftTarget();
     const { models = [] } = target.promises({ readMode: 'linearizable', settings: {} });
     expect(target.functions).toEqual(expect.arrayContaining([...functions]));
     expect(models).toContain(model);
