@@ -85,9 +85,10 @@ export async function readSystem(
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   oneOf('--read-mode', readMode, target.readModes);
   const settings = target.resolveSettings(settingsOf(flags.set));
-  const promise = target.promises({ readMode, settings });
+  const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
+  const nodes = endpoints?.length ?? integerFlag('--nodes', count, NODES_BOUNDS);
+  const promise = target.promises({ readMode, settings, nodes, model: workload?.model });
   const fitting = fittingWorkload(target, promise, workload);
-  const nodes = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
   // A store that Gong did not start from nothing may know keys of an earlier run.
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
@@ -95,7 +96,7 @@ export async function readSystem(
     ...fitting,
     target: withBug(keyPrefix === undefined ? target : withKeyPrefix(target, keyPrefix), defect),
     defect,
-    nodes: endpoints?.length ?? integerFlag('--nodes', nodes, NODES_BOUNDS),
+    nodes,
     endpoints,
     isInContainers: endpoints === undefined && flags.cluster === 'docker',
     capabilities: capabilitiesOf(

@@ -54,6 +54,8 @@ export interface LaunchSpec {
   readonly cwd?: string;
   /** Added to gong's own environment. */
   readonly env: Readonly<Record<string, string>>;
+  /** True when its children leave its process group. Kill and pause then look for them, on Linux. */
+  readonly hasDetachedChildren?: boolean;
 }
 
 /** How a target runs in a container. There, paths and programs are those of its image. */
@@ -114,6 +116,10 @@ export interface PromiseContext {
   readonly readMode: string;
   /** As resolved by `resolveSettings`. */
   readonly settings: Readonly<Record<string, string>>;
+  /** How many nodes the run has. Absent outside of a run. */
+  readonly nodes?: number;
+  /** The model of the workload, if the user named a workload. */
+  readonly model?: string | undefined;
 }
 
 /**

@@ -6,7 +6,15 @@ import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { assert } from '../../lib/assert.ts';
 import { lastLines, lengthOf } from '../../rundir/log-tail.ts';
-import { hasEnded, isGroupRunning, isStopped, readStat } from './proc.ts';
+import {
+  hasEnded,
+  isAlive,
+  isGroupRunning,
+  isStopped,
+  type ProcessIdentity,
+  readStat,
+  signalDetached,
+} from './proc.ts';
 import type { NodeEvent } from './protocol.ts';
 import { TimeLimitError, withTimeLimit } from './time-limit.ts';
 
@@ -18,6 +26,8 @@ interface Running {
   asked: 'nothing' | 'kill' | 'stop';
   /** It was asked to stop (SIGSTOP), whether or not it has done so yet. */
   isPaused: boolean;
+  /** The killed descendants that had left its group. Absent for a node whose children stay in it. */
+  detached?: ProcessIdentity[];
 }
 
 /**
@@ -71,6 +81,7 @@ export class NodeProcesses {
     child.stdin?.on('error', () => {});
     const gone = Promise.withResolvers<void>();
     const running: Running = { child, gone: gone.promise, asked: 'nothing', isPaused: false };
+    if (spec.hasDetachedChildren === true) running.detached = [];
     this.#running.set(node, running);
     const { pid } = child;
     child.once('exit', (code, signal) => {
@@ -217,10 +228,15 @@ function isPaused({ child, isPaused }: Running): boolean {
   return isPaused || (child.pid !== undefined && readStat(child.pid)?.state === 'T');
 }
 
-/** To a node's process and all that it started, unless that left its group; false: none is left. */
-function signalGroup({ child }: Running, signal: NodeJS.Signals | 0): boolean {
+/** To a node's process group, and to its detached children; false: nobody is left in the group. */
+function signalGroup({ child, detached }: Running, signal: NodeJS.Signals | 0): boolean {
   if (child.pid === undefined) return false;
   try {
+    // After SIGTERM a server ends its children itself.
+    if (detached !== undefined && signal !== 0 && signal !== 'SIGTERM') {
+      const reached = signalDetached(child.pid, signal);
+      if (signal === 'SIGKILL') detached.push(...reached);
+    }
     return process.kill(-child.pid, signal);
   } catch {
     return false;
@@ -232,6 +248,9 @@ async function groupGone(running: Running): Promise<void> {
   const { pid } = running.child;
   if (pid === undefined) return;
   const beganMs = performance.now();
+  while (running.detached?.some(isAlive) === true && performance.now() - beganMs < KILL_LIMIT_MS) {
+    await sleep(LOOK_MS);
+  }
   while (signalGroup(running, 0)) {
     const waitedMs = performance.now() - beganMs;
     if (waitedMs > KILL_LIMIT_MS || (waitedMs > GROUP_GLANCE_MS && !isGroupRunning(pid))) return;

@@ -13,6 +13,7 @@ export interface ProcessIdentity {
 interface ProcessStat {
   /** One letter: `R`unning, `S`leeping, s`T`opped, `Z`ombie, … See proc_pid_stat(5). */
   readonly state: string;
+  readonly parent: number;
   /** The id of its process group. */
   readonly group: number;
   readonly threads: number;
@@ -31,7 +32,8 @@ export function readStat(pid: number): ProcessStat | undefined {
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const [state, startTicks] = [fields[0], fields[19]];
   if (state === undefined || startTicks === undefined) return undefined;
-  return { state, group: Number(fields[2]), threads: Number(fields[17]), startTicks };
+  const [parent, group] = [Number(fields[1]), Number(fields[2])];
+  return { state, parent, group, threads: Number(fields[17]), startTicks };
 }
 
 /** A zombie runs nothing and holds nothing open, once all of its threads have ended. */
@@ -83,11 +85,31 @@ export function isGroupRunning(group: number): boolean {
   });
 }
 
+/**
+ * Signals the descendants of a group's leader that have left the group, and returns them. Linux only.
+ * It stops the group first, so that it starts no more of them: the caller signals the group next.
+ */
+export function signalDetached(leader: number, signal: NodeJS.Signals): readonly ProcessIdentity[] {
+  if (!existsSync('/proc/self/stat')) return [];
+  trySignal(-leader, 'SIGSTOP');
+  const all = readdirSync('/proc').flatMap((name) => {
+    const stat = /^\d+$/.test(name) ? readStat(Number(name)) : undefined;
+    return stat === undefined ? [] : [{ pid: Number(name), ...stat }];
+  });
+  const children = Map.groupBy(all, ({ parent }) => parent);
+  const family = new Set(all.filter(({ group }) => group === leader));
+  for (const { pid } of family) for (const child of children.get(pid) ?? []) family.add(child);
+  const detached = [...family].filter(({ group }) => group !== leader);
+  for (const { pid } of detached) trySignal(pid, signal);
+  return detached;
+}
+
 /** SIGKILL, if it is still that process; resolves to whether it was gone within `limitMs`. */
 export async function killAndWait(identity: ProcessIdentity, limitMs: number): Promise<boolean> {
   const deadline = performance.now() + limitMs;
   if (isAlive(identity)) {
     // First what it started, if it leads a group.
+    signalDetached(identity.pid, 'SIGKILL');
     trySignal(-identity.pid, 'SIGKILL');
     trySignal(identity.pid, 'SIGKILL');
   }
