@@ -77,7 +77,10 @@ export async function startRelay(plan: RelayPlan): Promise<void> {
 }
 
 /** The client's half of SOCKS5 with a user name (RFC 1928, RFC 1929). */
-async function throughLink({ proxy, proxyHost }: RelayPlan, caller: string): Promise<Socket> {
+export async function throughLink(
+  { proxy, proxyHost }: Pick<RelayPlan, 'proxy' | 'proxyHost'>,
+  caller: string,
+): Promise<Socket> {
   const socket = await open(proxy);
   try {
     const user = Buffer.from(caller);
