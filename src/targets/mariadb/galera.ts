@@ -1,0 +1,87 @@
+import type { LaunchRequest } from '../../contracts/target.ts';
+import { addressAt, addressesOf } from '../relay/announced.ts';
+import type { Place } from '../relay/tcp.ts';
+import type { Member, RelayPlan } from './relay.ts';
+
+/** What a node of a Galera cluster needs beyond a single server. */
+export interface GaleraNode {
+  readonly args: readonly string[];
+  /** True for the node that founds the cluster. The others get their data from it. */
+  readonly isFounder: boolean;
+  /** Undefined when nodes reach each other directly. */
+  readonly relay: RelayPlan | undefined;
+}
+
+/** Shorter than Galera's defaults, so that the cluster reacts within a fault of a few seconds. */
+const TIMEOUTS = [
+  'evs.keepalive_period=PT0.3S',
+  'evs.inactive_check_period=PT0.2S',
+  'evs.suspect_timeout=PT2S',
+  'evs.inactive_timeout=PT4S',
+  'evs.install_timeout=PT4S',
+  'evs.join_retrans_period=PT0.3S',
+  'gmcast.time_wait=PT1S',
+];
+
+/** @param base - the folder `usr` of the unpacked packages */
+export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
+  const {
+    listens: { host, port },
+    others,
+    relay,
+  } = placesOf(request);
+  const provider = [
+    `gmcast.listen_addr=tcp://${host}:${port}`,
+    `ist.recv_addr=${host}:${port + 1}`,
+    'gcache.size=32M',
+    // A node that starts during a fault waits for the others.
+    'pc.wait_prim_timeout=PT1H',
+    ...TIMEOUTS,
+  ];
+  const args = [
+    '--wsrep-on=ON',
+    `--wsrep-provider=${base}/lib/galera/libgalera_smm.so`,
+    `--wsrep-provider-options=${provider.join(';')}`,
+    '--wsrep-cluster-name=gong',
+    `--wsrep-cluster-address=gcomm://${others.map((one) => `${one.host}:${one.port}`).join(',')}`,
+    `--wsrep-node-name=${request.node}`,
+    `--wsrep-node-address=${host}:${port}`,
+    '--wsrep-sst-method=rsync',
+    `--wsrep-sst-receive-address=${host}:${port + 2}`,
+    '--binlog-format=ROW',
+    '--innodb-autoinc-lock-mode=2',
+  ];
+  return { args, isFounder: request.node === request.initial[0], relay };
+}
+
+interface Places {
+  readonly listens: Place;
+  readonly others: readonly Place[];
+  readonly relay: RelayPlan | undefined;
+}
+
+/** Each node gets loopback addresses of its own, so that it has room for three ports. */
+function placesOf(request: LaunchRequest): Places {
+  const { node, common, peerPort, peers } = request;
+  const addresses = addressesOf(request);
+  if (addresses === undefined) {
+    const at = (port: number): Place => ({ host: addressAt(port, 1 + (port % 2)), port });
+    return { listens: at(peerPort), others: peers.map(({ port }) => at(port)), relay: undefined };
+  }
+  const { announcedBy, sourceOf, planFor } = addresses;
+  const memberOf = (name: string): Member => ({
+    name,
+    announced: announcedBy(name).host,
+    listens: sourceOf(name),
+    proxyHost: common?.hosts[name] ?? '',
+  });
+  const { port } = announcedBy(node);
+  const listens = { host: sourceOf(node), port };
+  const { proxy, behindLinks } = planFor(listens);
+  const names = peers.map(({ id }) => id);
+  return {
+    listens,
+    others: names.map(announcedBy),
+    relay: { own: memberOf(node), others: names.map(memberOf), port, proxy, behindLinks },
+  };
+}

@@ -1,0 +1,79 @@
+/** Sets up the data of one MariaDB node, and runs it: `node keeper.ts JSON`. */
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { OWN_NAME } from '../sql/settings.ts';
+import { Steps } from '../sql/steps.ts';
+import type { GaleraNode } from './galera.ts';
+import type { KeptMariadb } from './launch.ts';
+import { startRelay } from './relay.ts';
+
+// Gong's own launch wrote it.
+const { command, env, base, home, args, galera } = JSON.parse(process.argv[2] ?? '') as KeptMariadb;
+const data = path.join(home, 'data');
+const wrappers = path.join(home, 'bin');
+const PATH = [wrappers, path.join(base, 'bin'), process.env['PATH']].join(path.delimiter);
+const steps = new Steps({
+  cwd: home,
+  env: { ...process.env, ...env, PATH, GONG_RSYNC: path.join(base, 'bin/rsync') },
+  stopSignal: 'SIGTERM',
+});
+const serverArgs = [...args, `--datadir=${data}`, ...(galera?.args ?? [])];
+
+if (!existsSync(data)) {
+  if (galera?.isFounder === false) mkdirSync(data);
+  else await install();
+}
+process.exit(await (galera === undefined ? steps.run(command, serverArgs) : runInCluster(galera)));
+
+/** Makes the system tables, and one user who has rights in one database. Root cannot log in over TCP. */
+async function install(): Promise<void> {
+  // A node that is killed in the middle of this begins again.
+  const draft = path.join(home, 'draft');
+  rmSync(draft, { recursive: true, force: true });
+  mkdirSync(draft);
+  const scripts = ['system_tables', 'performance_tables', 'system_tables_data'];
+  const statements = [
+    'CREATE DATABASE IF NOT EXISTS mysql;',
+    'USE mysql;',
+    "SET @auth_root_socket = 'root';",
+    ...scripts.map((name) => readFileSync(`${base}/share/mysql/mysql_${name}.sql`, 'utf8')),
+    'FLUSH PRIVILEGES;',
+    `CREATE DATABASE ${OWN_NAME};`,
+    `CREATE USER ${OWN_NAME};`,
+    `GRANT ALL ON ${OWN_NAME}.* TO ${OWN_NAME};\n`,
+  ];
+  await steps.must(command, [...args, `--datadir=${draft}`, '--bootstrap'], statements.join('\n'));
+  renameSync(draft, data);
+}
+
+async function runInCluster({ isFounder, relay }: GaleraNode): Promise<number> {
+  if (relay !== undefined) await startRelay(relay);
+  if (process.getuid?.() === 0) wrapRsync();
+  const isNew = !existsSync(path.join(data, 'grastate.dat'));
+  // SAFETY: only the very first start founds a cluster. A second one would split it.
+  const start = isNew && isFounder ? ['--wsrep-new-cluster'] : await recoverPosition();
+  return steps.run(command, [...serverArgs, ...start]);
+}
+
+/** Asks InnoDB for the last transaction that it has, as MariaDB's own service does before each start. */
+async function recoverPosition(): Promise<readonly string[]> {
+  if (!existsSync(path.join(data, 'ibdata1'))) return [];
+  const log = path.join(home, 'recovery.log');
+  writeFileSync(log, '');
+  await steps.run(command, [...serverArgs, '--wsrep-recover', `--log-error=${log}`]);
+  const said = readFileSync(log, 'utf8');
+  process.stderr.write(said);
+  const position = /Recovered position: (\S+)/.exec(said)?.[1];
+  return position === undefined ? [] : [`--wsrep-start-position=${position}`];
+}
+
+/** An rsync daemon that root starts becomes the user nobody, who cannot write the node's data. */
+function wrapRsync(): void {
+  const lines = [
+    '#!/bin/sh',
+    '[ "$1" = --daemon ] && set -- "$@" --dparam=uid=0 --dparam=gid=0',
+    'exec "$GONG_RSYNC" "$@"\n',
+  ];
+  mkdirSync(wrappers, { recursive: true });
+  writeFileSync(path.join(wrappers, 'rsync'), lines.join('\n'), { mode: 0o755 });
+}

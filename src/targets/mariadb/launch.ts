@@ -1,0 +1,56 @@
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
+import { defined } from '../../lib/assert.ts';
+import { requireServer } from '../sql/program.ts';
+import { galeraNode, type GaleraNode } from './galera.ts';
+
+const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+
+/** What `keeper.ts` is told. */
+export interface KeptMariadb {
+  readonly command: string;
+  readonly env: Readonly<Record<string, string>>;
+  /** The folder `usr` of the unpacked packages. */
+  readonly base: string;
+  /** The node's own directory. The server's data are in its folder `data`. */
+  readonly home: string;
+  /** The server's options, except for its data directory. */
+  readonly args: readonly string[];
+  /** Undefined for a single server. */
+  readonly galera: GaleraNode | undefined;
+}
+
+/** The command of one node. Two nodes or more form a Galera cluster. */
+export function mariadbNode(request: LaunchRequest): LaunchSpec {
+  const { file: command, env, root } = requireServer('mariadb', request.version);
+  const base = path.join(defined(root, 'MariaDB is always fetched'), 'usr');
+  const home = path.resolve(request.dataDir);
+  const args = [
+    '--no-defaults',
+    ...(process.getuid?.() === 0 ? ['--user=root'] : []),
+    `--basedir=${base}`,
+    `--lc-messages-dir=${base}/share/mysql`,
+    `--plugin-dir=${base}/lib/mysql/plugin`,
+    `--tmpdir=${home}`,
+    // Relative to the data directory, since the path of a socket must be short.
+    '--socket=../mariadb.sock',
+    `--pid-file=${home}/mariadb.pid`,
+    `--bind-address=${request.host}`,
+    `--port=${request.clientPort}`,
+    '--skip-name-resolve',
+    '--max-connections=500',
+    '--log-warnings=1',
+    '--innodb-flush-log-at-trx-commit=1',
+    '--innodb-log-file-size=16M',
+  ];
+  const galera = request.peers.length === 0 ? undefined : galeraNode(request, base);
+  const kept: KeptMariadb = { command, env, base, home, args, galera };
+  // Galera's scripts for state transfers lead process groups of their own.
+  return {
+    command: process.execPath,
+    args: [KEEPER, JSON.stringify(kept)],
+    env: {},
+    hasDetachedChildren: true,
+  };
+}

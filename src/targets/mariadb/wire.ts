@@ -1,0 +1,71 @@
+import type { createConnection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
+import { type ErrorKind, type LogIn, TABLE, type Wire } from '../sql/wire.ts';
+
+/**
+ * Error numbers after which a statement certainly had no effect (the error references of MariaDB and TiDB).
+ *
+ * After every other one a commit may have happened. Among them are 1180 (error during COMMIT), 1047 and 1205
+ * (Galera lost its quorum, or waited too long), 1053 and 1927 (shutdown), and TiDB's 1105 ("execution result
+ * undetermined") and 9001 to 9005 (PD or TiKV did not answer).
+ */
+const KINDS: ReadonlyMap<number, ErrorKind> = new Map([
+  [1213, 'aborted'], // Deadlock, or a conflict in Galera: the server rolled back.
+  [1020, 'aborted'], // The row changed after the snapshot: the server rolled back.
+  [1290, 'aborted'], // A read-only server refuses the write.
+  [8002, 'aborted'], // TiDB: a conflict at commit, rolled back.
+  [8005, 'aborted'], // TiDB: a write conflict, found before the commit.
+  [8022, 'aborted'], // TiDB: the commit failed, and was rolled back.
+  [9007, 'aborted'], // TiDB: a write conflict in TiKV, found before the commit.
+  [1062, 'duplicate'],
+  [1146, 'no-table'],
+  [1044, 'denied'], // No access to the database.
+  [1045, 'denied'], // Wrong user or password.
+  [1049, 'denied'], // No such database.
+  [1142, 'denied'], // The user lacks a privilege.
+  [1698, 'denied'], // The user cannot log in by password.
+]);
+
+const INSERT = `INSERT INTO ${TABLE} (k, v) VALUES (?, ?) ON DUPLICATE KEY UPDATE v =`;
+
+let driver: Promise<LogIn> | undefined;
+
+/** MySQL's protocol, which MariaDB and TiDB speak. */
+export const MYSQL_WIRE: Wire = {
+  passwordVariable: 'MYSQL_PWD',
+  // Binary columns: text would be compared without regard to case.
+  createTable: `CREATE TABLE IF NOT EXISTS ${TABLE} (k VARBINARY(255) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE=InnoDB`,
+  upsert: `${INSERT} VALUES(v)`,
+  append: `${INSERT} CONCAT(v, VALUES(v))`,
+  loadDriver: () =>
+    (driver ??= import('mysql2/promise').then((mysql) => logInBy(mysql.createConnection))),
+  errorOf(error) {
+    const number = error instanceof Error && 'errno' in error ? Number(error.errno) : 0;
+    // Errors of sockets have negative numbers.
+    return number > 0 ? { code: String(number), kind: KINDS.get(number) ?? 'other' } : undefined;
+  },
+};
+
+function logInBy(connect: typeof createConnection): LogIn {
+  return async (socket, { hasTls, ...to }) => {
+    const connection = await connect({
+      ...to,
+      ...(hasTls ? { ssl: { rejectUnauthorized: true, verifyIdentity: true } } : {}),
+      stream: socket.connect(to.port, to.host),
+      // The caller has a deadline.
+      connectTimeout: 0,
+      rowsAsArray: true,
+    });
+    connection.on('error', () => socket.destroy());
+    return {
+      async query(sql, parameters = []) {
+        // The driver writes buffers in hexadecimal, which is safe in every sql_mode.
+        const values = parameters.map((text) => Buffer.from(text));
+        const [result] = await connection.query<RowDataPacket[] | ResultSetHeader>(sql, values);
+        if (!Array.isArray(result)) return { value: undefined, matched: result.affectedRows };
+        const [row] = result;
+        return { value: row === undefined ? undefined : String(row[0]), matched: 0 };
+      },
+      logOut: () => void connection.end().catch(() => {}),
+    };
+  };
+}

@@ -1,0 +1,75 @@
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+} from 'node:fs';
+import path from 'node:path';
+import type { StepsOptions } from '../sql/steps.ts';
+import type { Programs } from './launch.ts';
+
+/** The id of the user nobody on Linux. */
+const NOBODY = 65_534;
+
+/** How PostgreSQL's programs are started, and the paths that they can reach. */
+export interface Access {
+  readonly programs: Programs;
+  readonly home: string;
+  readonly options: Pick<StepsOptions, 'uid' | 'gid' | 'descriptors'>;
+}
+
+/**
+ * PostgreSQL refuses to run as root, and another user usually cannot enter root's cache or data folders. Their
+ * rights stay as they are. The user gets the folder `home` as an open descriptor, and a copy of fetched programs.
+ */
+export async function accessFor(user: string, programs: Programs, home: string): Promise<Access> {
+  if (process.getuid?.() !== 0) return { programs, home, options: {} };
+  const accounts = readFileSync('/etc/passwd', 'utf8').split('\n');
+  const fields = accounts.find((line) => line.startsWith(`${user}:`))?.split(':');
+  const [uid, gid] = [Number(fields?.[2] ?? NOBODY), Number(fields?.[3] ?? NOBODY)];
+  const descriptors = [openSync(home, 'r')];
+  chownSync(home, uid, gid);
+  return {
+    programs: await reachable(programs),
+    home: '/proc/self/fd/3',
+    options: { uid, gid, descriptors },
+  };
+}
+
+/** A descriptor is no use for the programs: they find their files by their own real path. */
+async function reachable(programs: Programs): Promise<Programs> {
+  const { root, folder, env } = programs;
+  if (root === undefined) return programs;
+  // Not in TMPDIR, which may be private as well.
+  const copy = mkdtempSync('/tmp/gong-postgres-');
+  await removeAtEnd(copy);
+  const parts = ['lib', 'usr/lib', 'usr/share/postgresql'].filter((part) =>
+    existsSync(path.join(root, part)),
+  );
+  const args = ['--archive', '--parents', ...parts, copy];
+  // Hard links cost nothing, but work only within one file system.
+  if (spawnSync('cp', ['--link', ...args], { cwd: root }).status !== 0) {
+    execFileSync('cp', ['--remove-destination', ...args], { cwd: root });
+  }
+  chmodSync(copy, 0o755);
+  const moved = (text: string): string => text.replaceAll(root, copy);
+  return {
+    folder: moved(folder),
+    env: Object.fromEntries(Object.entries(env).map(([name, value]) => [name, moved(value)])),
+  };
+}
+
+/** Removes a folder when this process ends. For SIGKILL, a shell outside of the node waits for a pipe to close. */
+async function removeAtEnd(folder: string): Promise<void> {
+  process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
+  const shell = spawn('sh', ['-c', '(read -r _ <&3; rm -rf -- "$1") &', 'sh', folder], {
+    detached: true,
+    stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
+  });
+  await once(shell, 'exit');
+}

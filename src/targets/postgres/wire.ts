@@ -1,0 +1,71 @@
+import type { Client } from 'pg';
+import { type ErrorKind, type LogIn, TABLE, type Wire } from '../sql/wire.ts';
+
+/**
+ * SQLSTATEs after which a statement certainly had no effect (PostgreSQL's manual, appendix A).
+ *
+ * After every other one a commit may have happened. Among them are 40003 (CockroachDB's "result is ambiguous"),
+ * XX000 (YugabyteDB's time-outs between nodes), class 08 (connections), and 57P01 and 57014 (a shutdown or a
+ * cancellation, which may come while a finished commit waits for a standby).
+ */
+const KINDS: ReadonlyMap<string, ErrorKind> = new Map([
+  ['40001', 'aborted'], // Serialization failure: the server rolled back.
+  ['40P01', 'aborted'], // Deadlock: the server rolled back.
+  ['55P03', 'aborted'], // The statement did not get its lock.
+  ['25006', 'aborted'], // A standby refuses a write before it runs it.
+  ['23505', 'duplicate'],
+  ['42P01', 'no-table'],
+  ['28000', 'denied'], // No such user, or not from this host.
+  ['28P01', 'denied'], // Wrong password.
+  ['3D000', 'denied'], // No such database.
+  ['42501', 'denied'], // The user lacks a privilege.
+]);
+
+const INSERT = `INSERT INTO ${TABLE} (k, v) VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET v =`;
+
+let driver: Promise<LogIn> | undefined;
+
+/** PostgreSQL's protocol, which CockroachDB and YugabyteDB speak as well. */
+export const POSTGRES_WIRE: Wire = {
+  passwordVariable: 'PGPASSWORD',
+  createTable: `CREATE TABLE IF NOT EXISTS ${TABLE} (k TEXT PRIMARY KEY, v TEXT NOT NULL)`,
+  upsert: `${INSERT} excluded.v`,
+  append: `${INSERT} ${TABLE}.v || excluded.v`,
+  loadDriver: () => (driver ??= import('pg').then((pg) => logInBy(pg.Client))),
+  errorOf(error) {
+    // Errors of sockets have a code as well, but no severity.
+    if (!(error instanceof Error && 'severity' in error && 'code' in error)) return undefined;
+    const code = String(error.code);
+    const kind = KINDS.get(code) ?? 'other';
+    // FATAL ends the session wherever it is, so it proves no rollback.
+    return { code, kind: kind === 'aborted' && error.severity === 'FATAL' ? 'other' : kind };
+  },
+};
+
+function logInBy(Driver: typeof Client): LogIn {
+  return async (socket, { hasTls, password, ...to }) => {
+    const client = new Driver({
+      ...to,
+      // As a function, so that the driver looks for no other password.
+      password: () => password,
+      ssl: hasTls,
+      application_name: 'gong',
+      stream: () => socket,
+    });
+    client.on('error', () => socket.destroy());
+    await client.connect();
+    return {
+      async query(sql, parameters = []) {
+        let count = 0;
+        const text = sql.replaceAll('?', () => `$${++count}`);
+        const { rows, rowCount } = await client.query<[string]>({
+          text,
+          values: [...parameters],
+          rowMode: 'array',
+        });
+        return { value: rows[0]?.[0], matched: rowCount ?? 0 };
+      },
+      logOut: () => void client.end().catch(() => {}),
+    };
+  };
+}

@@ -1,0 +1,77 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Json } from '../../../checker/index.ts';
+import type { Completion, Invocation } from '../../contracts/client.ts';
+import { UserError } from '../../lib/user-error.ts';
+import type { Table } from './table.ts';
+
+const REGISTER_MODELS = ['register', 'cas-register'];
+
+/** The words that the parts of a transaction may have, by model. */
+const PARTS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['txn-kv', ['if', 'read', 'write', 'delete']],
+  ['list-append', ['r', 'append']],
+  ['rw-transactions', ['r', 'w']],
+]);
+
+export const FUNCTIONS: readonly string[] = ['read', 'write', 'cas', 'txn'];
+export const MODELS: readonly string[] = [...REGISTER_MODELS, ...PARTS.keys()];
+
+type Part = readonly [word: string, key: string | number, value: Json];
+
+/** The statements of an operation, without BEGIN and COMMIT. */
+export type Operation = (table: Table) => Promise<Completion>;
+
+/** @throws UserError (`usage`, GONG-E465) for an operation that SQL targets do not know */
+export function operationOf(model: string, invocation: Invocation): Operation {
+  const operation = REGISTER_MODELS.includes(model)
+    ? onRegister(invocation)
+    : transactionOf(model, invocation);
+  if (operation !== undefined) return operation;
+  throw new UserError({
+    kind: 'usage',
+    code: 'GONG-E465',
+    what: `a SQL target cannot do ${invocation.f} ${JSON.stringify(invocation.value)} as a ${model}`,
+    why: `it knows the operations of ${MODELS.join(', ')}`,
+    fix: 'choose a workload with one of these models: gong workloads',
+  });
+}
+
+function onRegister({ f, key = '', value }: Invocation): Operation | undefined {
+  if (f === 'read') return async (table) => ({ type: 'ok', value: await table.read(key) });
+  if (f === 'write') {
+    return async (table) => {
+      await table.write(key, value);
+      return { type: 'ok', value };
+    };
+  }
+  if (f !== 'cas' || !Array.isArray(value)) return undefined;
+  const [from = null, to = null] = value as readonly Json[];
+  return async (table) =>
+    (await table.compareAndSet(key, from, to))
+      ? { type: 'ok', value }
+      : { type: 'ok', value, applied: false };
+}
+
+/** Reads ask for no locks: only the isolation level protects a transaction, and that is what is tested. */
+function transactionOf(model: string, { f, key: group, value }: Invocation): Operation | undefined {
+  if (f !== 'txn' || !Array.isArray(value)) return undefined;
+  const parts = value as readonly Part[];
+  if (!parts.every(([word]) => PARTS.get(model)?.includes(word) === true)) return undefined;
+  return async (table) => {
+    const done: Part[] = [];
+    for (const [word, name, given] of parts) {
+      const key = group === undefined ? String(name) : `${group}/${name}`;
+      let result = given;
+      if (word === 'if') {
+        // Comparisons come first, so nothing has been written yet.
+        const isEqual = isDeepStrictEqual(await table.read(key), given);
+        if (!isEqual) return { type: 'ok', value, applied: false };
+      } else if (word === 'r' || word === 'read') {
+        result = await (model === 'list-append' ? table.readList(key) : table.read(key));
+      } else if (word === 'append') await table.append(key, given);
+      else await table.write(key, word === 'delete' ? null : given);
+      done.push([word, name, result]);
+    }
+    return { type: 'ok', value: done };
+  };
+}

@@ -1,0 +1,60 @@
+import { type ChildProcess, spawn, type SpawnOptions } from 'node:child_process';
+import { once } from 'node:events';
+import { constants } from 'node:os';
+
+export interface StepsOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'uid' | 'gid'> {
+  /** The signal that makes the programs end in good order. */
+  readonly stopSignal: NodeJS.Signals;
+  /** Open files that each program inherits, from descriptor 3 on. */
+  readonly descriptors?: readonly number[];
+}
+
+/**
+ * Runs the programs of one node in turn: those that set up its data, and then the server. This process ends
+ * with the running one after SIGTERM, or when its standard input closes.
+ */
+export class Steps {
+  readonly #options: StepsOptions;
+  #child: ChildProcess | undefined;
+  #isStopping = false;
+
+  constructor(options: StepsOptions) {
+    this.#options = options;
+    process.on('SIGTERM', () => this.#stop(options.stopSignal));
+    process.stdin.on('close', () => this.#stop('SIGKILL')).resume();
+  }
+
+  /** Resolves to the exit code; as in a shell, it is 128 plus the number of a signal that ended the program. */
+  async run(command: string, args: readonly string[], input: string = ''): Promise<number> {
+    const { descriptors = [], stopSignal: _, ...options } = this.#options;
+    const child = spawn(command, args, {
+      ...options,
+      stdio: ['pipe', 'inherit', 'inherit', ...descriptors],
+    });
+    this.#child = child;
+    child.stdin?.on('error', () => {}).end(input);
+    try {
+      await once(child, 'exit');
+    } catch (error) {
+      const user = options.uid === undefined ? '' : ` as user ${options.uid}`;
+      process.stderr.write(`gong: cannot run ${command}${user}: ${String(error)}\n`);
+      process.exit(127);
+    }
+    this.#child = undefined;
+    if (this.#isStopping) process.exit(0);
+    const { exitCode, signalCode } = child;
+    return signalCode === null ? (exitCode ?? 1) : 128 + constants.signals[signalCode];
+  }
+
+  /** Ends this process when the program fails. Its own output says why. */
+  async must(command: string, args: readonly string[], input?: string): Promise<void> {
+    const code = await this.run(command, args, input);
+    if (code !== 0) process.exit(code);
+  }
+
+  #stop(signal: NodeJS.Signals): void {
+    this.#isStopping = true;
+    if (this.#child === undefined) process.exit(0);
+    this.#child.kill(signal);
+  }
+}

@@ -1,0 +1,67 @@
+import type { Json } from '../../../checker/index.ts';
+import { type Query, TABLE, type Wire } from './wire.ts';
+
+/** Gong's table as a key-value store. Each method is one statement; null stands for an absent key. */
+export class Table {
+  readonly #wire: Wire;
+  readonly #query: Query;
+
+  constructor(wire: Wire, query: Query) {
+    this.#wire = wire;
+    this.#query = query;
+  }
+
+  async read(key: string): Promise<Json> {
+    return parsed((await this.#text(key)) ?? 'null');
+  }
+
+  /** A list is stored with a comma before each element. */
+  async readList(key: string): Promise<Json> {
+    return parsed(`[${((await this.#text(key)) ?? '').replace(/^,/, '')}]`);
+  }
+
+  async append(key: string, element: Json): Promise<void> {
+    await this.#query(this.#wire.append, [key, `,${JSON.stringify(element)}`]);
+  }
+
+  async write(key: string, value: Json): Promise<void> {
+    if (value === null) await this.#query(`DELETE FROM ${TABLE} WHERE k = ?`, [key]);
+    else await this.#query(this.#wire.upsert, [key, JSON.stringify(value)]);
+  }
+
+  /** Resolves to whether the key held `from`. Not for use inside a transaction. */
+  async compareAndSet(key: string, from: Json, to: Json): Promise<boolean> {
+    if (from === null) return to === null ? (await this.read(key)) === null : this.#insert(key, to);
+    const expected = [key, JSON.stringify(from)];
+    const { matched } = await (to === null
+      ? this.#query(`DELETE FROM ${TABLE} WHERE k = ? AND v = ?`, expected)
+      : this.#query(`UPDATE ${TABLE} SET v = ? WHERE k = ? AND v = ?`, [
+          JSON.stringify(to),
+          ...expected,
+        ]));
+    return matched > 0;
+  }
+
+  async #insert(key: string, value: Json): Promise<boolean> {
+    try {
+      await this.#query(`INSERT INTO ${TABLE} (k, v) VALUES (?, ?)`, [key, JSON.stringify(value)]);
+      return true;
+    } catch (error) {
+      if (this.#wire.errorOf(error)?.kind === 'duplicate') return false;
+      throw error;
+    }
+  }
+
+  async #text(key: string): Promise<string | undefined> {
+    return (await this.#query(`SELECT v FROM ${TABLE} WHERE k = ?`, [key])).value;
+  }
+}
+
+/** A text that no client wrote goes into the history as it is, so that the checker sees it. */
+function parsed(text: string): Json {
+  try {
+    return JSON.parse(text) as Json;
+  } catch {
+    return text;
+  }
+}

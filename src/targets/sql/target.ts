@@ -1,0 +1,143 @@
+import type { IsolationLevel } from '../../../checker/index.ts';
+import type {
+  ConsistencyPromise,
+  LaunchRequest,
+  LaunchSpec,
+  NodeStatus,
+  ProbeFailure,
+  PromiseContext,
+  Target,
+} from '../../contracts/target.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { connectTo } from './client.ts';
+import { Connection, type ConnectionOptions, describeError } from './connection.ts';
+import { FUNCTIONS, MODELS } from './operations.ts';
+import { parseTunables, requireOwnLogin, type SettingsOwner, type Tunables } from './settings.ts';
+import { Table } from './table.ts';
+import type { Query } from './wire.ts';
+
+type Launch = (request: LaunchRequest, tunables: Tunables) => LaunchSpec;
+
+/** What a system documents for its settings. */
+export interface Documented {
+  readonly isolation: IsolationLevel;
+  /** Why even single statements need not be linearizable; absent when they must be. */
+  readonly weakness?: string | undefined;
+}
+
+/** What sets one SQL database apart from the others. */
+export interface SqlSystem extends SettingsOwner {
+  readonly portDefault: number;
+  readonly readModes?: readonly string[];
+  documented(
+    tunables: Tunables,
+    run: { readonly nodes: number; readonly readMode: string },
+  ): Documented;
+  /** Sets up a client's session: its isolation level, at least. */
+  prepare(query: Query, tunables: Tunables, readMode: string): Promise<void>;
+  /** See `Target.answersAlone`. */
+  answersAlone?(tunables: Tunables): boolean;
+  /** Absent: it is reached by `--endpoints` only. */
+  readonly launch?: Launch;
+  readonly launchInContainer?: Launch;
+  readonly fatalPatterns?: readonly RegExp[];
+}
+
+/** The target for a SQL database. `configured` makes it again with the settings of a run. */
+export function sqlTarget(
+  system: SqlSystem,
+  settings: Readonly<Record<string, string>> = {},
+  endpoints?: readonly string[],
+): Target {
+  const { name, wire, portDefault, launch, launchInContainer } = system;
+  const tunables = parseTunables(system, settings);
+  const isLaunched = endpoints === undefined;
+  /** URLs of nodes that have accepted the login. */
+  const admitted = new Set<string>();
+  const reach = (url: string): ConnectionOptions => {
+    const { user, database, tls } = tunables;
+    const password = isLaunched ? '' : (process.env[wire.passwordVariable] ?? '');
+    return { url, portDefault, wire, login: { user, database, password, hasTls: tls === 'true' } };
+  };
+  const launching = (how: Launch) => (request: LaunchRequest) => {
+    const its = parseTunables(system, request.settings);
+    requireOwnLogin(name, its);
+    return how(request, its);
+  };
+  return {
+    name,
+    readModes: system.readModes ?? ['default'],
+    functions: FUNCTIONS,
+    isolation: { setting: `${name}.isolation`, levels: system.levels },
+    nodesDefault: () => 1,
+    answersAlone: system.answersAlone?.(tunables) ?? false,
+    fatalPatterns: system.fatalPatterns ?? [],
+    promises: (context) => promiseOf(system, context),
+    ...(launch && { launch: launching(launch) }),
+    ...(launchInContainer && {
+      container: { image: name, switchesUser: true, launch: launching(launchInContainer) },
+    }),
+    configured: (...run) => sqlTarget(system, ...run),
+    resolveSettings(given) {
+      const entries = Object.entries(parseTunables(system, given));
+      return Object.fromEntries(entries.map(([key, value]) => [`${name}.${key}`, value]));
+    },
+    async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
+      try {
+        await ensureTable(reach(url), timeoutNs);
+        admitted.add(url);
+        return {};
+      } catch (error) {
+        const failure = describeError(wire, error);
+        const isDenied = wire.errorOf(error)?.kind === 'denied';
+        if (isDenied && !isLaunched && !admitted.has(url)) throw denied(system, url, failure);
+        return { failure };
+      }
+    },
+    connect(url, { readMode, model }) {
+      const prepare = (query: Query): Promise<void> => system.prepare(query, tunables, readMode);
+      return connectTo({ ...reach(url), prepare }, model);
+    },
+  };
+}
+
+function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
+  const { settings, readMode, nodes = 1, model } = context;
+  const tunables = parseTunables(system, settings);
+  const { isolation, weakness } = system.documented(tunables, { nodes, readMode });
+  // The workloads bank and txn are judged by linearizability, whatever the level.
+  const isTooWeak = model === 'txn-kv' && isolation !== 'serializable';
+  const note =
+    weakness ??
+    (isTooWeak ? `transactions get ${isolation}, which is less than serializable` : undefined);
+  const common = { models: MODELS, isolation };
+  return note === undefined
+    ? { consistency: 'linearizable', ...common }
+    : { consistency: 'weaker', note, ...common };
+}
+
+/** A node serves when it has the table. The first probe of a node that takes writes creates it. */
+async function ensureTable(options: ConnectionOptions, timeoutNs: number): Promise<void> {
+  const { wire } = options;
+  using connection = new Connection(options);
+  await connection.within(timeoutNs, async (query) => {
+    try {
+      await new Table(wire, query).read('gong-probe');
+    } catch (error) {
+      if (wire.errorOf(error)?.kind !== 'no-table') throw error;
+      await query(wire.createTable);
+    }
+  });
+}
+
+function denied({ name, wire }: SqlSystem, url: string, why: string): UserError {
+  return new UserError({
+    kind: 'usage',
+    code: 'GONG-E467',
+    what: `${url} refuses Gong's user or database`,
+    why,
+    fix:
+      `name a user who may create a table: --set ${name}.user=NAME --set ${name}.database=NAME, ` +
+      `with the password in the environment variable ${wire.passwordVariable}`,
+  });
+}
