@@ -12,6 +12,12 @@ import { makeEtcdTarget } from '../targets/etcd/index.ts';
 import { CLIENT_BUGS, type ClientBug, withClientBug } from '../targets/client-bugs.ts';
 import { isTargetFile, loadTargetFile } from '../targets/file/load.ts';
 import { withKeyPrefix } from '../targets/key-prefix.ts';
+import { makeMariadbTarget, makeTidbTarget } from '../targets/mariadb/index.ts';
+import {
+  makeCockroachTarget,
+  makePostgresTarget,
+  makeYugabyteTarget,
+} from '../targets/postgres/index.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
 import { makeRedisTarget } from '../targets/redis/index.ts';
 import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
@@ -60,6 +66,11 @@ export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => 
   ['etcd', makeEtcdTarget],
   ['consul', makeConsulTarget],
   ['redis', makeRedisTarget],
+  ['postgres', makePostgresTarget],
+  ['mariadb', makeMariadbTarget],
+  ['cockroachdb', makeCockroachTarget],
+  ['yugabytedb', makeYugabyteTarget],
+  ['tidb', makeTidbTarget],
 ]);
 const NODES_DEFAULT = 5;
 const NODES_MAX = 15;
