@@ -71,7 +71,10 @@ async function recoverPosition(): Promise<readonly string[]> {
 function wrapRsync(): void {
   const lines = [
     '#!/bin/sh',
-    '[ "$1" = --daemon ] && set -- "$@" --dparam=uid=0 --dparam=gid=0',
+    'for word; do',
+`  [ "$last" = --config ] && sed -i '1i uid = 0\\ngid = 0' "$word"`,
+'  last=$word',
+'done',
     'exec "$GONG_RSYNC" "$@"\n',
   ];
   mkdirSync(wrappers, { recursive: true });
