@@ -106,7 +106,7 @@ export async function readSystem(
   );
   const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
   const nodes = endpoints?.length ?? integerFlag('--nodes', count, NODES_BOUNDS);
-  const promise = target.promises({ readMode, settings, nodes, model: workload?.model });
+  const promise = target.promises({ readMode, settings, nodes });
 
   const fitting = fittingWorkload(target, promise, workload);
   // A store that Gong did not start from nothing may know keys of an earlier run.

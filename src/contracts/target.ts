@@ -121,8 +121,6 @@ export interface PromiseContext {
   readonly settings: Readonly<Record<string, string>>;
   /** How many nodes the run has. Absent outside of a run. */
   readonly nodes?: number;
-  /** The model of the workload, if the user named a workload. */
-  readonly model?: string | undefined;
 }
 
 /**
@@ -251,6 +249,8 @@ export interface Target {
   resolveSettings(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
   /** What is possible with these settings and seldom meant, each in a sentence: shown before a run begins. */
   remarks?(settings: Readonly<Record<string, string>>): readonly string[];
+  /** How long a node may need from its start until it serves, in nanoseconds, for a store that starts slowly. */
+  readonly startNsMax?: number;
   /** The longest time a healthy cluster may need to notice a dead leader, in nanoseconds. */
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
   /** Undefined when the node does not answer within `timeoutNs`. Never rejects for what a node did. */

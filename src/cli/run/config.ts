@@ -169,7 +169,9 @@ function whyNotMeasured(model: string, values: string | undefined): string | und
 }
 
 /** The nodes that a run starts begin all at once: a busy machine takes its time with each, and more in containers. */
-function settling({ isInContainers, endpoints }: System): Partial<RunLimits> {
+function settling({ isInContainers, endpoints, target }: System): Partial<RunLimits> {
+  const ownNs = endpoints === undefined ? target.startNsMax : undefined;
+  if (ownNs !== undefined) return { settleNs: ownNs, settleAgainNs: ownNs };
   if (isInContainers) return { settleNs: 60 * SECOND, settleAgainNs: 60 * SECOND };
   return endpoints === undefined ? { settleNs: 30 * SECOND } : {};
 }
