@@ -11,7 +11,7 @@ import { startRelay } from './relay.ts';
 const { command, env, base, home, args, galera } = JSON.parse(process.argv[2] ?? '') as KeptMariadb;
 const data = path.join(home, 'data');
 const wrappers = path.join(home, 'bin');
-const PATH = [wrappers, path.join(base, 'bin'), process.env['PATH']].join(path.delimiter);
+const PATH = [path.join(base, 'bin'), process.env['PATH']].join(path.delimiter);
 const steps = new Steps({
   cwd: home,
   env: { ...process.env, ...env, PATH, GONG_RSYNC: path.join(base, 'bin/rsync') },
@@ -71,10 +71,7 @@ async function recoverPosition(): Promise<readonly string[]> {
 function wrapRsync(): void {
   const lines = [
     '#!/bin/sh',
-    'for word; do',
-`  [ "$last" = --config ] && sed -i '1i uid = 0\\ngid = 0' "$word"`,
-'  last=$word',
-'done',
+    '[ "$1" = --daemon ] && set -- "$@" --dparam=uid=0 --dparam=gid=0',
     'exec "$GONG_RSYNC" "$@"\n',
   ];
   mkdirSync(wrappers, { recursive: true });

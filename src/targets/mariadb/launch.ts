@@ -29,7 +29,9 @@ export function mariadbNode(request: LaunchRequest): LaunchSpec {
   const args = [
     '--no-defaults',
     ...(process.getuid?.() === 0 ? ['--user=root'] : []),
-    `--basedir=${base}`,
+    // The server puts the folder `bin` below this first in PATH. The keeper has its wrapper of rsync there.
+    `--basedir=${home}`,
+    `--character-sets-dir=${base}/share/mysql/charsets`,
     `--lc-messages-dir=${base}/share/mysql`,
     `--plugin-dir=${base}/lib/mysql/plugin`,
     `--tmpdir=${home}`,

@@ -8,6 +8,7 @@ import type {
   PromiseContext,
   Target,
 } from '../../contracts/target.ts';
+import { SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { connectTo } from './client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
@@ -70,6 +71,8 @@ export function sqlTarget(
     functions: FUNCTIONS,
     isolation: { setting: `${name}.isolation`, levels: system.levels },
     nodesDefault: () => 1,
+    // Nodes copy their data from each other, one at a time.
+    startNsMax: 90 * SECOND,
     answersAlone: system.answersAlone?.(tunables) ?? false,
     fatalPatterns: system.fatalPatterns ?? [],
     promises: (context) => promiseOf(system, context),
@@ -102,14 +105,9 @@ export function sqlTarget(
 }
 
 function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
-  const { settings, readMode, nodes = 1, model } = context;
+  const { settings, readMode, nodes = 1 } = context;
   const tunables = parseTunables(system, settings);
-  const { isolation, weakness } = system.documented(tunables, { nodes, readMode });
-  // The workloads bank and txn are judged by linearizability, whatever the level.
-  const isTooWeak = model === 'txn-kv' && isolation !== 'serializable';
-  const note =
-    weakness ??
-    (isTooWeak ? `transactions get ${isolation}, which is less than serializable` : undefined);
+  const { isolation, weakness: note } = system.documented(tunables, { nodes, readMode });
   const common = { models: MODELS, isolation };
   return note === undefined
     ? { consistency: 'linearizable', ...common }
