@@ -1,0 +1,83 @@
+import { expect, test } from 'vitest';
+import type { Invocation } from '../../contracts/client.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { MYSQL_WIRE } from '../mariadb/wire.ts';
+import { POSTGRES_WIRE } from '../postgres/wire.ts';
+import { startRudeServer } from '../testing/rude-server.ts';
+import { connectTo } from './client.ts';
+import type { Query, Wire } from './wire.ts';
+
+const APPEND: Invocation = { f: 'txn', value: [['append', 1, 1]] };
+const LOGIN = { user: 'gong', database: 'gong', password: '', hasTls: false };
+const WIRES = { postgres: POSTGRES_WIRE, mysql: MYSQL_WIRE };
+
+/** Runs a transaction on a driver that answers some statements with an error. */
+async function failingAt(statements: readonly string[], real: Wire, code: string | number) {
+  const sent: string[] = [];
+  const fields = typeof code === 'string' ? { code, severity: 'ERROR' } : { errno: code };
+  const query: Query = async (sql) => {
+    const [word = ''] = sql.split(' ');
+    sent.push(word);
+    if (statements.includes(word)) throw Object.assign(new Error('no'), fields);
+    return { value: undefined, matched: 1 };
+  };
+  let isClosed = (): boolean => false;
+  const wire: Wire = {
+    ...real,
+    loadDriver: async () => async (socket) => {
+      isClosed = () => socket.destroyed;
+      return { query, logOut() {} };
+    },
+  };
+  await using client = connectTo(
+    { url: 'sql://127.0.0.1', portDefault: 0, wire, login: LOGIN },
+    'list-append',
+  );
+  const { type } = await client.invoke(APPEND, 60 * SECOND);
+  return { type, sent: sent.join(' '), isClosed: isClosed() };
+}
+
+test.each([
+  ['postgres', '40001'],
+  ['postgres', '40P01'],
+  ['mysql', 1213],
+  ['mysql', 9007],
+] as const)('%s: a commit that gets %s failed, and is not repeated', async (wire, code) => {
+  const expected = { type: 'fail', sent: 'BEGIN INSERT COMMIT ROLLBACK', isClosed: false };
+  expect(await failingAt(['COMMIT'], WIRES[wire], code)).toEqual(expected);
+});
+
+test.each([
+  ['postgres', '40003'],
+  ['postgres', 'XX000'],
+  ['postgres', '57P01'],
+  ['mysql', 1105],
+  ['mysql', 1180],
+  ['mysql', 1205],
+] as const)('%s: %s leaves the outcome unknown only at the commit', async (wire, code) => {
+  const atCommit = await failingAt(['COMMIT'], WIRES[wire], code);
+  expect(atCommit).toEqual({ type: 'info', sent: 'BEGIN INSERT COMMIT', isClosed: true });
+  const before = await failingAt(['INSERT'], WIRES[wire], code);
+  expect(before).toEqual({ type: 'fail', sent: 'BEGIN INSERT', isClosed: true });
+});
+
+test('a session whose rollback fails is closed', async () => {
+  expect(await failingAt(['INSERT', 'ROLLBACK'], MYSQL_WIRE, 1213)).toMatchObject({
+    type: 'fail',
+    isClosed: true,
+  });
+});
+
+test.each(Object.entries(WIRES))(
+  '%s: a write fails when the login gets no answer',
+  async (_, wire) => {
+    await using server = await startRudeServer(() => {});
+    await using client = connectTo(
+      { url: server.url, portDefault: 0, wire, login: LOGIN },
+      'register',
+    );
+    const completion = await client.invoke({ f: 'write', key: 'k', value: 1 }, 50 * MILLISECOND);
+    expect(completion).toEqual({ type: 'fail', error: 'timeout' });
+    await server.idle();
+  },
+);

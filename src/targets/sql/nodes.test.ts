@@ -1,0 +1,274 @@
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import type { Json } from '../../../checker/index.ts';
+import { launchLocalCluster } from '../../clusters/local/launch.ts';
+import type { LocalCluster } from '../../clusters/local/local-cluster.ts';
+import { identify, isAlive, isStopped } from '../../clusters/local/proc.ts';
+import type { Invocation } from '../../contracts/client.ts';
+import { type NodeId, nodeId } from '../../contracts/names.ts';
+import type { LaunchableTarget, Target } from '../../contracts/target.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { present } from '../../testing/present.ts';
+import { makeMariadbTarget } from '../mariadb/index.ts';
+import { MYSQL_WIRE } from '../mariadb/wire.ts';
+import { makePostgresTarget } from '../postgres/index.ts';
+import { POSTGRES_WIRE } from '../postgres/wire.ts';
+import { startRudeServer } from '../testing/rude-server.ts';
+import { Connection } from './connection.ts';
+import { Table } from './table.ts';
+import type { Wire } from './wire.ts';
+
+// Generous: a busy machine is no bug.
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+const WAIT = { timeout: 180_000, interval: 100 };
+const IN_TIME = 60 * SECOND;
+const [n1, n2] = ['n1', 'n2'].map(nodeId) as [NodeId, NodeId];
+
+/** A cluster for the tests of one `describe`. */
+function running(target: Target, wire: Wire, nodes: number) {
+  let directory = '';
+  let cluster: LocalCluster;
+  const untilServing = (node: NodeId) =>
+    vi.waitFor(
+      async () => expect(await target.probe(cluster.url(node), IN_TIME)).toEqual({}),
+      WAIT,
+    );
+  beforeAll(async () => {
+    directory = mkdtempSync(join(tmpdir(), 'gong-sql-'));
+    const folders = { dataDir: directory, logDir: join(directory, 'logs') };
+    cluster = await launchLocalCluster({
+      ...folders,
+      target: target as LaunchableTarget,
+      nodes,
+      settings: {},
+      clusterId: 'test',
+    });
+    for (const node of cluster.nodes) await untilServing(node);
+  });
+  afterAll(async () => {
+    await cluster[Symbol.asyncDispose]();
+    rmSync(directory, { recursive: true, force: true });
+  });
+  const clientOf = (url: string, model: string) =>
+    target.connect(url, { readMode: target.readModes[0] ?? '', model, inSessions: false });
+  const login = { user: 'gong', database: 'gong', password: '', hasTls: false };
+  return {
+    target,
+    untilServing,
+    clientOf,
+    cluster: () => cluster,
+    directory: () => directory,
+    session: (node: NodeId) =>
+      new Connection({ url: cluster.url(node), portDefault: 0, wire, login }),
+    async ask(node: NodeId, invocation: Invocation, model = 'cas-register', deadlineNs = IN_TIME) {
+      await using client = clientOf(cluster.url(node), model);
+      return await client.invoke(invocation, deadlineNs);
+    },
+  };
+}
+
+type Running = ReturnType<typeof running>;
+
+const read = (key: string): Invocation => ({ f: 'read', key, value: null });
+const write = (key: string, value: Json): Invocation => ({ f: 'write', key, value });
+const txn = (...value: readonly Json[]): Invocation => ({ f: 'txn', value });
+
+function testOperations(its: Running): void {
+  test('a register compares and sets, whatever its key and its values hold', async () => {
+    const [key, odd] = ["k'; -- \\ ? $1", "'ä\\?"];
+    const steps = [
+      [null, 1, true],
+      [null, 2, false],
+      [2, 3, false],
+      [1, 1, true],
+      [1, null, true],
+      [null, odd, true],
+    ] as const;
+    for (const [from, to, applied] of steps) {
+      const value = [from, to];
+      const completion = await its.ask(n1, { f: 'cas', key, value });
+      expect({ applied: true, ...completion }).toEqual({ type: 'ok', value, applied });
+    }
+    expect(await its.ask(n1, read(key))).toEqual({ type: 'ok', value: odd });
+    expect(await its.ask(n1, read(key.toUpperCase()))).toEqual({ type: 'ok', value: null });
+  });
+
+  test.each([
+    ['list-append', '[["r",1,[]],["append",1,5],["append",1,6],["r",1,[5,6]]]'],
+    ['rw-transactions', '[["r","x",null],["w","x",5],["w","x",6],["r","x",6]]'],
+    [
+      'txn-kv',
+      '[["if","a",null],["write","a",1],["read","a",1],["delete","a",null],["read","a",null]]',
+    ],
+  ])('a transaction of %s sees its own writes', async (model, text) => {
+    const value = JSON.parse(text) as [string, Json, Json][];
+    const parts = value.map(([word, key, given]) => [
+      word,
+      key,
+      word.startsWith('r') ? null : given,
+    ]);
+    expect(await its.ask(n1, txn(...parts), model)).toEqual({ type: 'ok', value });
+  });
+
+  test('a transaction whose comparison fails writes nothing', async () => {
+    expect(await its.ask(n1, txn(['if', 'b', 1], ['write', 'b', 2]), 'txn-kv')).toMatchObject({
+      applied: false,
+    });
+    expect(await its.ask(n1, read('b'))).toMatchObject({ value: null });
+  });
+
+  test.each(['root', 'postgres'])('the user %s is refused with a usage error', async (user) => {
+    const url = its.cluster().url(n1);
+    const target = its.target.configured?.({ [`${its.target.name}.user`]: user }, [url]);
+    await expect(target?.probe(url, IN_TIME)).rejects.toMatchObject({ code: 'GONG-E467' });
+  });
+}
+
+function testDrops(its: Running): void {
+  test.each([
+    ['before', 'INSERT', 'fail', 0, []],
+    ['before', 'COMMIT', 'info', 0, [1]],
+    ['during', 'COMMIT', 'info', 3, [1]],
+    ['after', 'COMMIT', 'ok', Infinity, [1]],
+  ])('a connection dropped %s the answer to %s gives %s', async (when, word, type, bytes, list) => {
+    await using proxy = await startRudeServer((socket) => {
+      const server = connect(Number(new URL(its.cluster().url(n1)).port), '127.0.0.1');
+      let isDue = false;
+      socket.on('data', (chunk: Buffer) => (isDue ||= chunk.includes(word))).pipe(server);
+      socket.on('close', () => server.destroy());
+      server.on('error', () => socket.destroy());
+      server.on('data', (chunk: Buffer) =>
+        isDue ? socket.end(chunk.subarray(0, bytes)) : socket.write(chunk),
+      );
+    });
+    const key = `${when} ${type}`;
+    await using client = its.clientOf(proxy.url, 'list-append');
+    expect(await client.invoke(txn(['append', key, 1]), IN_TIME)).toMatchObject({ type });
+    await proxy.idle();
+    expect(proxy.accepted()).toBe(1);
+    expect(await its.ask(n1, txn(['r', key, null]), 'list-append')).toMatchObject({
+      value: [['r', key, list]],
+    });
+    await client.invoke(txn(), IN_TIME);
+    expect(proxy.accepted(), 'the next operation connects again').toBe(2);
+  });
+}
+
+function testKill(its: Running): void {
+  test('a server that was killed keeps what it acknowledged, and ends on SIGTERM', async () => {
+    const { processes } = its.cluster();
+    expect(await its.ask(n1, write('kept', 3))).toMatchObject({ type: 'ok' });
+    await processes.kill(n1);
+    expect(await its.ask(n1, write('kept', 4))).toMatchObject({ type: 'fail' });
+    await processes.start(n1);
+    await its.untilServing(n1);
+    await using client = its.clientOf(its.cluster().url(n1), 'register');
+    expect(await client.invoke(read('kept'), IN_TIME)).toEqual({ type: 'ok', value: 3 });
+    expect(await processes.stop?.(n1, IN_TIME)).toBe(true);
+  });
+}
+
+describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
+  const its = running(makePostgresTarget(), POSTGRES_WIRE, 2);
+  testOperations(its);
+  testDrops(its);
+
+  test('a standby refuses writes, serves old data behind a cut, and catches up', async () => {
+    expect(await its.ask(n2, write('cut', 2))).toMatchObject({ type: 'fail' });
+    {
+      await using _cut = await its.cluster().links.cut([{ from: n2, to: n1 }]);
+      expect(await its.ask(n1, write('cut', 1))).toMatchObject({ type: 'ok' });
+      expect(await its.ask(n2, read('cut'))).toEqual({ type: 'ok', value: null });
+    }
+    await vi.waitFor(
+      async () => expect(await its.ask(n2, read('cut'))).toMatchObject({ value: 1 }),
+      WAIT,
+    );
+  });
+
+  test('pause and kill reach a backend, and no shared memory is left', async () => {
+    using session = its.session(n2);
+    const { value } = await session.within(IN_TIME, (query) =>
+      query('SELECT pg_backend_pid()::text'),
+    );
+    const backend = identify(Number(value));
+    const lock = readFileSync(join(its.directory(), 'n2/postgres/data/postmaster.pid'), 'utf8');
+    const id = lock.split('\n')[6]?.split(' ').at(-1);
+    const segments = (): string => readFileSync('/proc/sysvipc/shm', 'utf8');
+    // A segment that is marked as removed has the key 0.
+    const marked = new RegExp(`^ *0 +${id} `, 'm');
+    await vi.waitFor(() => expect(segments()).toMatch(marked), WAIT);
+    await its.cluster().processes.pause(n2);
+    await vi.waitFor(async () => expect(await isStopped(backend.pid)).toBe(true), WAIT);
+    await its.cluster().processes.kill(n2);
+    expect(isAlive(backend)).toBe(false);
+    await vi.waitFor(() => expect(segments()).not.toMatch(marked), WAIT);
+  });
+
+  test('the folder around the data stays private', () => {
+    expect(statSync(its.directory()).mode & 0o777).toBe(0o700);
+  });
+
+  testKill(its);
+});
+
+describe.runIf(await present('mariadb'))('a single MariaDB', () => {
+  const its = running(makeMariadbTarget(), MYSQL_WIRE, 1);
+  testOperations(its);
+  testDrops(its);
+  testKill(its);
+});
+
+describe.runIf(await present('mariadb'))('two nodes of Galera', () => {
+  const its = running(makeMariadbTarget(), MYSQL_WIRE, 2);
+  let keys = 0;
+
+  test.each([
+    ['OFF', 'committed'],
+    ['ON', '1020'],
+  ])(
+    "with innodb_snapshot_isolation=%s, overwriting another node's update ends as %s",
+    async (setting, end) => {
+      // A starved cluster may lose its quorum for a moment: then the steps begin again.
+      await vi.waitFor(
+        async () => {
+          const key = `lost-${keys++}`;
+          expect(await its.ask(n1, write(key, 10))).toMatchObject({ type: 'ok' });
+          using session = its.session(n1);
+          const ended = session.within(IN_TIME, async (query) => {
+            const table = new Table(MYSQL_WIRE, query);
+            await query(`SET innodb_snapshot_isolation = ${setting}`);
+            await query('BEGIN');
+            expect(await table.read(key)).toBe(10);
+            expect(await its.ask(n2, write(key, 20))).toMatchObject({ type: 'ok' });
+            expect(await its.ask(n1, read(key))).toMatchObject({ value: 20 });
+            expect(await table.read(key)).toBe(10);
+            await query('UPDATE gong_kv SET v = 11 WHERE k = ?', [key]);
+            await query('COMMIT');
+            return 'committed';
+          });
+          expect(
+            await ended.catch((error: unknown) => MYSQL_WIRE.errorOf(error)?.code ?? error),
+          ).toBe(end);
+        },
+        WAIT,
+      );
+    },
+  );
+
+  test.each([
+    { from: n1, to: n2 },
+    { from: n2, to: n1 },
+  ])('no write is acknowledged while the link from $from to $to is cut', async (link) => {
+    await vi.waitFor(
+      async () => expect(await its.ask(n1, write('cut', 1))).toMatchObject({ type: 'ok' }),
+      WAIT,
+    );
+    await using _cut = await its.cluster().links.cut([link]);
+    const { type } = await its.ask(n1, write('cut', 2), 'register', 500 * MILLISECOND);
+    expect(type).not.toBe('ok');
+  });
+});

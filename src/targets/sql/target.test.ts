@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest';
+import { makeMariadbTarget, makeTidbTarget } from '../mariadb/index.ts';
+import { makeCockroachTarget, makePostgresTarget } from '../postgres/index.ts';
+
+const TARGETS = {
+  postgres: makePostgresTarget(),
+  cockroachdb: makeCockroachTarget(),
+  mariadb: makeMariadbTarget(),
+  tidb: makeTidbTarget(),
+};
+const SNAPSHOTS = { 'mariadb.snapshotIsolation': 'true' };
+
+test.each([
+  ['postgres', 1, 'repeatable-read', {}, 'snapshot-isolation', 'linearizable'],
+  ['postgres', 1, 'serializable', {}, 'serializable', 'linearizable'],
+  ['postgres', 3, 'serializable', {}, 'snapshot-isolation', 'weaker'],
+  ['cockroachdb', 3, 'serializable', {}, 'serializable', 'linearizable'],
+  ['mariadb', 1, 'read-uncommitted', {}, 'read-uncommitted', 'weaker'],
+  ['mariadb', 1, 'repeatable-read', {}, 'read-committed', 'linearizable'],
+  ['mariadb', 3, 'repeatable-read', SNAPSHOTS, 'snapshot-isolation', 'linearizable'],
+  ['mariadb', 3, 'serializable', {}, 'read-committed', 'linearizable'],
+  ['tidb', 3, 'repeatable-read', {}, 'snapshot-isolation', 'linearizable'],
+] as const)(
+  '%s with %i nodes at %s and %j promises %s',
+  (name, nodes, level, more, isolation, consistency) => {
+    const target = TARGETS[name];
+    const settings = target.resolveSettings({ [`${name}.isolation`]: level, ...more });
+    const readMode = target.readModes[0] ?? '';
+    expect(target.promises({ readMode, settings, nodes })).toMatchObject({
+      isolation,
+      consistency,
+    });
+  },
+);
+
+test.each([
+  ['postgres.password', 'secret'],
+  ['postgres.user', 'me:secret'],
+  ['postgres.isolation', 'secret'],
+])('%s=%s is refused, and the error does not repeat the value', (name, value) => {
+  const discreet: unknown = expect.not.stringContaining('secret');
+  const error = { code: 'GONG-E466', message: discreet, why: discreet, fix: discreet };
+  expect(() => TARGETS.postgres.resolveSettings({ [name]: value })).toThrow(
+    expect.objectContaining(error) as Error,
+  );
+});
