@@ -1,3 +1,4 @@
+import { SESSION } from './edges.ts';
 import { INNER, type Graph } from './graph.ts';
 
 /** One edge of a cycle, between nodes of `Edges` that are transactions. */
@@ -5,6 +6,12 @@ export interface Link {
   readonly from: number;
   readonly to: number;
   readonly kind: number;
+}
+
+/** The same cycle without the transactions that it only passes on its way through a session. */
+export function withSessionsJoined<T extends Link>(cycle: readonly T[]): readonly T[] {
+  const kept = cycle.filter(({ kind }, i) => kind !== SESSION || cycle.at(i - 1)?.kind !== SESSION);
+  return kept.map((link, i) => ({ ...link, to: (kept[(i + 1) % kept.length] as T).from }));
 }
 
 /** How many edges the search for a shorter cycle looks at. */
@@ -15,20 +22,20 @@ const EDGES_MAX = 30_000_000;
  *
  * @param component - the number of the component of each node
  * @param transactions - nodes of `Edges` below are transactions
+ * @param starts - each cycle passes the beginning of one of these transactions
  * @returns undefined when no cycle has two transactions
  */
 export function shortestCycle(
   graph: Graph,
   component: Int32Array,
   transactions: number,
+  starts: readonly number[],
 ): readonly Link[] | undefined {
   const search = new Search(graph, component, transactions);
   const { origin } = graph;
   let best: readonly Link[] | undefined;
-  for (let node = 0; node < graph.size; node++) {
-    // Where a transaction is two nodes, each cycle passes the first one of some transaction.
-    if (origin !== undefined && node % 2 === 1) continue;
-    if ((origin?.[node] ?? node) >= transactions) continue;
+  for (const start of starts) {
+    const node = origin === undefined ? start : 2 * start;
     if (best !== undefined && (search.looked > EDGES_MAX || best.length === 2)) break;
     best = search.from(node, best?.length ?? Infinity) ?? best;
   }

@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { endAll, nothingLeft, signalAll } from './processes.ts';
 import type { Scenario } from './scenario.ts';
+import { assertion } from './scenarios/assertion.ts';
 import { badInputs } from './scenarios/bad-inputs.ts';
 import { bench } from './scenarios/bench.ts';
 import { brokenTargets } from './scenarios/broken-targets.ts';
@@ -31,6 +32,7 @@ import { membership } from './scenarios/membership.ts';
 import { mutants } from './scenarios/mutants.ts';
 import { outside } from './scenarios/outside.ts';
 import { plantedBugs } from './scenarios/planted-bugs.ts';
+import { plantedIsolation } from './scenarios/planted-isolation.ts';
 import { powerFailure } from './scenarios/power-failure.ts';
 import { readAnywhere } from './scenarios/read-anywhere.ts';
 import { raftCompaction } from './scenarios/raft-compaction.ts';
@@ -51,6 +53,7 @@ import { readModes } from './scenarios/read-modes.ts';
 import { staleRead } from './scenarios/stale-read.ts';
 import { stopOnViolation } from './scenarios/stop-on-violation.ts';
 import { undecided } from './scenarios/undecided.ts';
+import { upgrade } from './scenarios/upgrade.ts';
 import { sweep } from './scenarios/sweep.ts';
 import { thresholds } from './scenarios/thresholds.ts';
 import { workloads } from './scenarios/workloads.ts';
@@ -93,6 +96,7 @@ const SCENARIOS: readonly Scenario[] = [
   simulatorReplay,
   simulatorDefects,
   plantedBugs,
+  plantedIsolation,
   simulatorSpeed,
   mutants,
   faults,
@@ -100,6 +104,7 @@ const SCENARIOS: readonly Scenario[] = [
   membership,
   readAnywhere,
   brokenTargets,
+  assertion,
   openLoop,
   raftCompaction,
   bench,
@@ -107,6 +112,7 @@ const SCENARIOS: readonly Scenario[] = [
   raftFailover,
   etcd,
   etcdRate,
+  upgrade,
   gates,
   installedPackage,
 ];

@@ -46,10 +46,13 @@ export interface RunOptions {
   readonly keyOps?: string | number | undefined;
   readonly values?: string | number | undefined;
   readonly nemesisInterval?: string | undefined;
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
   readonly hookTimeout?: string | undefined;
   readonly basePort?: string | number | undefined;
   readonly spares?: string | number | undefined;
   readonly readMode?: string | undefined;
+  readonly isolation?: string | undefined;
   readonly readFrom?: string | undefined;
   readonly threshold?: readonly string[] | undefined;
   readonly budget?: string | undefined;

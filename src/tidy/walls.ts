@@ -138,6 +138,8 @@ export const WALLS: readonly Wall[] = [
   {
     room: 'src/programs',
     imports: [
+      'src/contracts',
+      'src/clusters/docker/images/bundle.ts',
       'src/clusters/docker/images/command.ts',
       'src/clusters/docker/images/debian-packages.ts',
       'src/lib',
@@ -151,12 +153,27 @@ export const WALLS: readonly Wall[] = [
       'src/contracts',
       'src/lib',
       'checker',
+      'src/programs',
       'src/raft/client',
       'src/raft/node/config.ts',
       // What a node stores, for those who damage it on purpose.
       'src/raft/driver/wal-segments.ts',
       'src/raft/driver/snapshot-format.ts',
       'src/targets',
+    ],
+    isShell: true,
+  },
+  // Stores with weaker isolation than they promise, behind the reference node's `/txn`.
+  {
+    room: 'src/targets/planted',
+    imports: [
+      'checker',
+      'src/contracts',
+      'src/lib',
+      'src/raft/client',
+      'src/raft/kv',
+      'src/targets',
+      'src/targets/raft',
     ],
     isShell: true,
   },
