@@ -23,6 +23,7 @@ import { makePlantedTarget } from '../targets/planted/index.ts';
 import { PLANTED_STORES, type PlantedStore } from '../targets/planted/stores.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
 import { makeRedisTarget } from '../targets/redis/index.ts';
+import { makeRedlockTarget } from '../targets/redis/redlock/index.ts';
 import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
 import { usageError } from './failure-message.ts';
 import { durationFlag, integerFlag, oneOf } from './flag-values.ts';
@@ -80,6 +81,8 @@ export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => 
   ['cockroachdb', makeCockroachTarget],
   ['yugabytedb', makeYugabyteTarget],
   ['tidb', makeTidbTarget],
+  ['valkey', () => makeRedisTarget('valkey')],
+  ['redlock', makeRedlockTarget],
 ]);
 const NODES_DEFAULT = 5;
 const NODES_MAX = 15;

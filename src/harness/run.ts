@@ -4,7 +4,7 @@ import {
   isCapableOf,
   type UnexpectedExit,
 } from '../contracts/cluster.ts';
-import { nodeId } from '../contracts/names.ts';
+import { type NodeId, nodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
 import type { Generator } from '../contracts/workload.ts';
 import { firstError } from '../lib/first-error.ts';
@@ -229,6 +229,7 @@ class RunSession {
       members: this.#isMembershipPlanned ? membership?.members : undefined,
       hasLeader: target.hasLeader ?? false,
       roles: assignRoles(target.roles, cluster),
+      onlyFollowersDial: target.onlyFollowersDial,
       isMeasuring,
       probe: (node, timeoutNs) => target.probe(cluster.url(node), timeoutNs),
       record: (event) => this.#note(event),
