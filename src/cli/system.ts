@@ -1,9 +1,11 @@
 import { fileURLToPath } from 'node:url';
+import type { IsolationLevel } from '../../checker/index.ts';
 import { steeringOf } from '../clusters/steering.ts';
 import type { Capability } from '../contracts/cluster.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
 import type { ConsistencyPromise, Target } from '../contracts/target.ts';
 import type { Workload } from '../contracts/workload.ts';
+import { dealRoles } from '../lib/roles.ts';
 import type { UserError } from '../lib/user-error.ts';
 import { type Defect, DEFECTS } from '../raft/defects/index.ts';
 import { makeConsulTarget } from '../targets/consul/index.ts';
@@ -11,11 +13,21 @@ import { makeEtcdTarget } from '../targets/etcd/index.ts';
 import { CLIENT_BUGS, type ClientBug, withClientBug } from '../targets/client-bugs.ts';
 import { isTargetFile, loadTargetFile } from '../targets/file/load.ts';
 import { withKeyPrefix } from '../targets/key-prefix.ts';
+import { makeMariadbTarget, makeTidbTarget } from '../targets/mariadb/index.ts';
+import {
+  makeCockroachTarget,
+  makePostgresTarget,
+  makeYugabyteTarget,
+} from '../targets/postgres/index.ts';
+import { makePlantedTarget } from '../targets/planted/index.ts';
+import { PLANTED_STORES, type PlantedStore } from '../targets/planted/stores.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
 import { makeRedisTarget } from '../targets/redis/index.ts';
+import { makeRedlockTarget } from '../targets/redis/redlock/index.ts';
 import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
 import { usageError } from './failure-message.ts';
 import { durationFlag, integerFlag, oneOf } from './flag-values.ts';
+import { judgingLevel, promiseFor, withIsolation } from './isolation-flag.ts';
 import { type FittingWorkload, fittingWorkload, misfit } from './workload-fit.ts';
 
 /** The options of `gong run` that say what is tested, and where it runs. */
@@ -27,16 +39,19 @@ export interface SystemFlags {
   readonly endpoints?: string;
   readonly nodes?: string;
   readonly readMode?: string;
+  readonly isolation?: string;
   readonly set: readonly string[];
   readonly basePort?: string;
   readonly hookTimeout: string;
 }
 
+type PlantedBug = Defect | ClientBug | PlantedStore;
+
 /** A system under test that can be brought up, or reached. */
 export interface System extends FittingWorkload {
   readonly target: Target;
   /** What is wrong with every node of it, or with the clients, on purpose. */
-  readonly defect: Defect | ClientBug | undefined;
+  readonly defect: PlantedBug | undefined;
   readonly nodes: number;
   /** Where the nodes of a cluster that runs already are reached; undefined for one that Gong starts. */
   readonly endpoints: readonly string[] | undefined;
@@ -46,6 +61,8 @@ export interface System extends FittingWorkload {
   readonly readMode: string;
   readonly settings: Readonly<Record<string, string>>;
   readonly promise: ConsistencyPromise;
+  /** The level that judges the run; undefined where linearizability does. */
+  readonly isolation: IsolationLevel | undefined;
   /** Before every key as the store sees it. */
   readonly keyPrefix: string | undefined;
   readonly hookTimeoutNs: number;
@@ -59,6 +76,13 @@ export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => 
   ['etcd', makeEtcdTarget],
   ['consul', makeConsulTarget],
   ['redis', makeRedisTarget],
+  ['postgres', makePostgresTarget],
+  ['mariadb', makeMariadbTarget],
+  ['cockroachdb', makeCockroachTarget],
+  ['yugabytedb', makeYugabyteTarget],
+  ['tidb', makeTidbTarget],
+  ['valkey', () => makeRedisTarget('valkey')],
+  ['redlock', makeRedlockTarget],
 ]);
 const NODES_DEFAULT = 5;
 const NODES_MAX = 15;
@@ -84,18 +108,23 @@ export async function readSystem(
   if (endpoints === undefined) requireLaunch(flags, target, isFile);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   oneOf('--read-mode', readMode, target.readModes);
-  const settings = target.resolveSettings(settingsOf(flags.set));
-  const promise = target.promises({ readMode, settings });
+  const settings = target.resolveSettings(
+    withIsolation(target, settingsOf(flags.set), flags.isolation),
+  );
+  const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
+  const nodes = endpoints?.length ?? integerFlag('--nodes', count, NODES_BOUNDS);
+  const promise = target.promises({ readMode, settings, nodes });
+
   const fitting = fittingWorkload(target, promise, workload);
-  const nodes = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
   // A store that Gong did not start from nothing may know keys of an earlier run.
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
+  const ready = forRun(target, { settings, endpoints, nodes });
   return {
     ...fitting,
-    target: withBug(keyPrefix === undefined ? target : withKeyPrefix(target, keyPrefix), defect),
+    target: withBug(keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix), defect),
     defect,
-    nodes: endpoints?.length ?? integerFlag('--nodes', nodes, NODES_BOUNDS),
+    nodes,
     endpoints,
     isInContainers: endpoints === undefined && flags.cluster === 'docker',
     capabilities: capabilitiesOf(
@@ -104,11 +133,25 @@ export async function readSystem(
     ),
     readMode,
     settings,
-    promise,
+    promise: promiseFor(promise, fitting.workload),
+    isolation: judgingLevel({ target, promise, ...fitting }, flags.isolation),
     keyPrefix,
     hookTimeoutNs,
     escaped,
   };
+}
+
+/** The target as this run uses it. @throws UserError (`usage`) when its roles need more nodes */
+function forRun(
+  found: Target,
+  { settings, endpoints, nodes }: Pick<System, 'settings' | 'endpoints' | 'nodes'>,
+): Target {
+  const target = found.configured?.(settings, endpoints) ?? found;
+  if (target.roles === undefined) return target;
+  // Endpoints name only the nodes that clients talk to.
+  if (endpoints !== undefined) return { ...target, roles: undefined };
+  dealRoles(target.roles, nodes);
+  return target;
 }
 
 /** What the cluster can do, and of what it can be asked for that of which the target says how. */
@@ -145,10 +188,10 @@ async function findTarget(word: string): Promise<FoundTarget> {
 }
 
 /** @throws UserError (`usage`): GONG-E063 for no such bug, GONG-E280 where it cannot be planted */
-function defectFlag(flags: SystemFlags): Defect | ClientBug | undefined {
+function defectFlag(flags: SystemFlags): PlantedBug | undefined {
   const { defect: name, target, cluster, endpoints } = flags;
   if (name === undefined) return undefined;
-  oneOf('--defect', name, [...DEFECTS.keys(), ...CLIENT_BUGS.keys()]);
+  oneOf('--defect', name, [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()]);
   const ofClients = CLIENT_BUGS.get(name);
   if (ofClients !== undefined) return ofClients;
   const stranger = [
@@ -156,7 +199,7 @@ function defectFlag(flags: SystemFlags): Defect | ClientBug | undefined {
     endpoints === undefined ? undefined : '--endpoints',
     cluster === 'local' ? undefined : `--cluster ${cluster}`,
   ].find((word) => word !== undefined);
-  if (stranger === undefined) return DEFECTS.get(name);
+  if (stranger === undefined) return DEFECTS.get(name) ?? PLANTED_STORES.get(name);
   throw usageError({
     code: 'GONG-E280',
     what: `--defect ${name} does not go with ${stranger}`,
@@ -166,15 +209,17 @@ function defectFlag(flags: SystemFlags): Defect | ClientBug | undefined {
 }
 
 /** A bug of the clients needs nothing of the nodes. */
-function withBug(target: Target, defect: Defect | ClientBug | undefined): Target {
+function withBug(target: Target, defect: PlantedBug | undefined): Target {
   return defect !== undefined && 'lie' in defect ? withClientBug(target, defect) : target;
 }
 
 const PLANTED_ENTRY = fileURLToPath(new URL('../raft/defects/process/main.ts', import.meta.url));
 
 /** The production node has no switch for defects: this is another program. */
-function plantedTarget({ name }: Defect): FoundTarget {
-  const target = makeRaftTarget(PLANTED_ENTRY, [name]);
+function plantedTarget({ name }: PlantedBug): FoundTarget {
+  const store = PLANTED_STORES.get(name);
+  const target =
+    store !== undefined ? makePlantedTarget(store) : makeRaftTarget(PLANTED_ENTRY, [name]);
   return { target, escaped: () => undefined, isFile: false };
 }
 
@@ -330,6 +375,8 @@ export function describePromise({
   workload,
 }: Pick<System, 'promise' | 'readMode'> & { readonly workload: Workload }): string | undefined {
   if (promise.consistency === 'linearizable') return undefined;
+  // The run is judged at the level that the target names, so no violation is allowed.
+  if (workload.isolationBy !== undefined && promise.isolation !== undefined) return undefined;
   const isMeasured = modelOf(workload, promise) !== workload.model;
   return (
     `with reads ${readMode} this target promises less than linearizability: ${promise.note}; ` +

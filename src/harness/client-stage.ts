@@ -1,6 +1,7 @@
 import type { Cluster } from '../contracts/cluster.ts';
 import type { Generator } from '../contracts/workload.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
+import { withClients } from '../lib/roles.ts';
 import type { ClusterEvent } from '../rundir/cluster-log.ts';
 import { PhaseTracker } from '../statistics/phase.ts';
 import type { LoadReport } from '../statistics/load.ts';
@@ -23,6 +24,7 @@ import { ProgressMeter } from './progress.ts';
 import type { FinishedOperation, HistoryRecorder } from './recorder.ts';
 import type { RunLimits, RunOptions } from './run-options.ts';
 import { shapeOf } from './faults/selection.ts';
+import { TransactionContention } from './transaction-contention.ts';
 
 const PROGRESS_INTERVAL_NS = 2_000_000_000;
 /** How long clients stay with their node after it was removed from the cluster. */
@@ -53,6 +55,8 @@ export class ClientStage {
   readonly #statistics: RunStatistics;
   readonly #victimOperations = new VictimOperationCounter();
   readonly #contention: Contention;
+  /** Undefined unless an isolation level judges the run. */
+  readonly #transactions: TransactionContention | undefined;
   /** Measures how stale reads are. Undefined unless the workload writes version numbers. */
   readonly #staleness: StalenessWatch | undefined;
   readonly #nemesis: NemesisRunner;
@@ -67,7 +71,7 @@ export class ClientStage {
 
   constructor(parts: ClientStageParts) {
     this.#parts = parts;
-    const { clock, durationNs, workload, load } = parts.options;
+    const { clock, durationNs, workload, load, isolation } = parts.options;
     const { ratePerSecond } = load;
     const { nodes, processes } = parts.cluster;
     // It takes some milliseconds, which are not the clients'.
@@ -82,6 +86,7 @@ export class ClientStage {
     });
     this.#statistics = new RunStatistics({ startNs: this.#beganNs, phases: this.#phases });
     this.#contention = new Contention(workload);
+    this.#transactions = isolation === undefined ? undefined : new TransactionContention(workload);
     this.#staleness = workload.countsUp === true ? new StalenessWatch() : undefined;
     this.#mutations = new Set(workload.mutations);
     this.#nemesis = this.#nemesisRunner();
@@ -130,10 +135,15 @@ export class ClientStage {
 
   #placement(): Placement {
     const { options, cluster, observer } = this.#parts;
+    const { roles } = observer.view();
+    const nodes = withClients(cluster.nodes, roles);
     return placement({
-      nodes: cluster.nodes,
-      members: () => observer.voters,
-      leader: () => observer.leader(),
+      nodes,
+      members: () => withClients(observer.voters, roles),
+      leader: () => {
+        const leader = observer.leader();
+        return nodes.find((node) => node === leader);
+      },
       readFrom: options.readFrom ?? 'any',
       isRead: (f) => !this.#mutations.has(f),
       nowNs: () => options.clock.now(),
@@ -155,6 +165,7 @@ export class ClientStage {
     if (completion.type !== 'ok') this.#lastErrors.set(invocation.f, completion.error);
     this.#victimOperations.record(operation);
     this.#contention.record(operation);
+    this.#transactions?.record(operation);
     this.#noteVersions(operation);
     this.#meter.record(operation);
     this.#load.record(operation);
@@ -205,8 +216,9 @@ export class ClientStage {
       hasNodeLogs: cluster.processes !== undefined,
       refusedCount: (f) => this.#contention.refused(f),
       okMin,
+      transactions: this.#transactions,
       contention:
-        load.concurrency > 1
+        load.concurrency > 1 && this.#transactions === undefined
           ? { overlaps, readsOfOthers: isUnique ? readsOfOthers : undefined }
           : undefined,
       phases: {
@@ -271,6 +283,7 @@ export class ClientStage {
       observer,
       recordEvent: (f, value) => recorder.nemesis(f, value),
       log,
+      answersAlone: target.answersAlone,
       windows: this.#victimOperations,
       electionTimeoutNsMax: target.electionTimeoutNsMax?.(settings) ?? ELECTION_TIMEOUT_NS_MAX,
       phases: this.#phases,
@@ -305,7 +318,7 @@ export class ClientStage {
       await clock.sleep(progressIntervalNs, end);
       if (end.aborted) return;
       const judged =
-        judge === undefined
+        judge?.counts === undefined
           ? undefined
           : { judgedNs: Math.max(0, judge.counts.timeNs - this.#beganNs) };
       onProgress({ ...this.#meter.take(), ...judged });
