@@ -1,7 +1,7 @@
 /** Runs consul behind a relay: `node keeper.ts JSON`. */
+import { startRelay } from '../relay/announced.ts';
 import { runToEnd } from '../relay/run-to-end.ts';
 import type { KeptConsul } from './launch.ts';
-import { startRelay } from './relay.ts';
 
 // Gong's own launch wrote it.
 const kept = JSON.parse(process.argv[2] ?? '') as KeptConsul;

@@ -52,10 +52,10 @@ test('with links a relay knows each node by the address that it listens on', () 
     common: { ...common, proxy: 'socks5://n2:gong@127.0.0.1:7110' },
   });
   expect(one.relay.callers).toEqual({
-    [one.relay.consul.host]: 'n1',
-    [other.relay.consul.host]: 'n2',
+    [one.relay.server.host]: 'n1',
+    [other.relay.server.host]: 'n2',
   });
-  expect(one.args).toContain(`-bind=${one.relay.consul.host}`);
+  expect(one.args).toContain(`-bind=${one.relay.server.host}`);
   expect(one.args).toContain(`-advertise=${one.relay.announced.host}`);
   expect(one.relay).toMatchObject({
     behindLinks: { host: '127.0.0.1', port: 7_103 },

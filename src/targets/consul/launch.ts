@@ -1,8 +1,9 @@
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import type { FoundProgram } from '../../programs/find.ts';
+import { addressAt, addressesOf, type RelayPlan } from '../relay/announced.ts';
 import type { KeptProgram } from '../relay/run-to-end.ts';
+import type { Place } from '../relay/tcp.ts';
 import { SESSION_SECONDS_MIN } from './locks.ts';
-import type { RelayPlan } from './relay.ts';
 import { parseTunables } from './settings.ts';
 
 /** What `keeper.ts` is told. */
@@ -19,9 +20,7 @@ export interface ConsulNodeParts {
 /**
  * The command of one node.
  *
- * Consul's servers know one address of each other, the same for all, and dial it without a proxy. But each
- * dials from the address that it listens on. So a node gets two addresses of this machine: it listens on one
- * and announces the other. There a relay sees from the caller's address which link a connection belongs to.
+ * Consul dials from the address that it listens on, so a relay can tell its links apart: see `addressesOf`.
  *
  * Links carry consensus and forwarded requests. Gossip is not cut: it says who is there, and carries no data.
  *
@@ -31,35 +30,24 @@ export function consulNode(
   request: LaunchRequest,
   { program, keeper }: ConsulNodeParts,
 ): LaunchSpec {
-  const { common, host, peerPort, peers } = request;
+  const { peerPort, peers } = request;
   const { file: command, env } = program;
-  if (common === undefined) {
+  const addresses = addressesOf(request);
+  if (addresses === undefined) {
     // Nothing lies between the nodes, and each has a port of its own.
     const own = { host: addressAt(peerPort, 1), port: peerPort };
     const others = peers.map(({ port }) => gossipAt({ host: addressAt(port, 1), port }));
     return { command, args: argsOf(request, { listens: own.host, announced: own, others }), env };
   }
-  const names = Object.keys(common.hosts);
-  const proxy = new URL(common.proxy);
-  const port = Number(proxy.port);
-  const announcedBy = (name: string) => ({ host: addressAt(port, 1 + names.indexOf(name)), port });
-  const listensAt = (name: string) => addressAt(port, 128 + names.indexOf(name));
+  const { announcedBy, sourceOf, planFor } = addresses;
   const announced = announcedBy(request.node);
-  const listens = listensAt(request.node);
+  const listens = sourceOf(request.node);
   const others = peers.map(({ id }) => gossipAt(announcedBy(id)));
   const kept: KeptConsul = {
     command,
     args: argsOf(request, { listens, announced, others }),
     env,
-    relay: {
-      node: request.node,
-      consul: { host: listens, port },
-      announced,
-      behindLinks: { host, port: peerPort },
-      proxy: { host: proxy.hostname, port },
-      proxyHost: common.hosts[request.node] ?? '',
-      callers: Object.fromEntries(names.map((name) => [listensAt(name), name])),
-    },
+    relay: planFor({ host: listens, port: announced.port }),
   };
   return { command: keeper[0], args: [keeper[1], JSON.stringify(kept)], env: {} };
 }
@@ -69,16 +57,6 @@ export function consulInContainer(request: LaunchRequest): LaunchSpec {
   const { host, peerPort: port, peers } = request;
   const addresses = { listens: host, announced: { host, port }, others: peers.map(gossipAt) };
   return { command: 'consul', args: argsOf(request, addresses), env: {} };
-}
-
-interface Place {
-  readonly host: string;
-  readonly port: number;
-}
-
-/** Linux answers on all of 127.0.0.0/8. A port that belongs to this cluster alone makes the address its own. */
-function addressAt(port: number, last: number): string {
-  return `127.${64 + (port >> 9)}.${(port >> 1) & 255}.${last}`;
 }
 
 function gossipAt({ host, port }: Place): string {
