@@ -27,7 +27,7 @@ const NO_ENGINE = { DOCKER_HOST: 'unix:///nowhere/docker.sock' };
 test('an image that Gong does not have is refused before an engine is looked for', () => {
   const { status, stderr } = gong(['build', 'rfat'], NO_ENGINE);
   expect(status).toBe(64);
-  expect(stderr).toMatch(/^GONG-E206 .*rfat\n.*raft, tools, etcd:3\.4, etcd:3\.5, reaper\n/);
+  expect(stderr).toMatch(/^GONG-E206 .*rfat\n.*raft, tools, etcd:3\.4, etcd:3\.5, .*reaper\n/);
   expect(gong(['build', '--from', 'air'], NO_ENGINE)).toMatchObject({
     status: 64,
     stderr: expect.stringContaining('official, packages'),

@@ -202,12 +202,24 @@ describe.skipIf(!hasEngine)('with an engine', () => {
           asked.push(image);
           return planted;
         };
-        for (const name of Object.keys(RECIPES).map(imageNamed)) {
-          const tag = await build(name, RECIPES[name].official, mirror);
-          if (name !== 'raft') continue;
-          const printed = await runInContainer(engine, tag, 'cat /gong/x.mjs /asked');
-          expect(printed).toMatch(/^from the context\nupdate\ninstall .* libfaketime\n$/);
-        }
+        // Dockerfiles that begin alike are built in turn, so that they share the engine's cache.
+        const alike = Map.groupBy(
+          Object.keys(RECIPES).map(imageNamed),
+          (name) => RECIPES[name].official[1],
+        );
+        const built = new Map<ImageName, string>();
+        await Promise.all(
+          alike.values().map(async (names) => {
+            for (const name of names)
+              built.set(name, await build(name, RECIPES[name].official, mirror));
+          }),
+        );
+        const printed = await runInContainer(
+          engine,
+          built.get('raft') ?? '',
+          'cat /gong/x.mjs /asked',
+        );
+        expect(printed).toMatch(/^from the context\nupdate\ninstall .* libfaketime\n$/);
         expect(asked).toContain(`node:${process.versions.node}-bookworm-slim`);
         expect(asked).toContain('quay.io/coreos/etcd:v3.5.16');
       } finally {

@@ -1,8 +1,9 @@
-import type { Json } from '../../../../checker/index.ts';
 import type { Invocation } from '../../../contracts/client.ts';
 import { type Fields, fieldsOf, fromBase64, numberOf, recordsOf, toBase64 } from '../gateway.ts';
 import { headerOf } from '../members.ts';
 import { under } from '../requests.ts';
+
+type Json = Invocation['value'];
 
 /** The time to live of a lease that must outlast the run: 30 days. */
 const LASTING_SECONDS = 30 * 24 * 3600;
