@@ -199,6 +199,7 @@ export const WALLS: readonly Wall[] = [
       'checker',
       // What the operations of a history mean.
       'src/raft/client',
+      'src/raft/kv/limits.ts',
       'src/targets',
       'src/targets/sql',
     ],
