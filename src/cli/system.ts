@@ -13,6 +13,12 @@ import { makeEtcdTarget } from '../targets/etcd/index.ts';
 import { CLIENT_BUGS, type ClientBug, withClientBug } from '../targets/client-bugs.ts';
 import { isTargetFile, loadTargetFile } from '../targets/file/load.ts';
 import { withKeyPrefix } from '../targets/key-prefix.ts';
+import { makeMariadbTarget, makeTidbTarget } from '../targets/mariadb/index.ts';
+import {
+  makeCockroachTarget,
+  makePostgresTarget,
+  makeYugabyteTarget,
+} from '../targets/postgres/index.ts';
 import { makePlantedTarget } from '../targets/planted/index.ts';
 import { PLANTED_STORES, type PlantedStore } from '../targets/planted/stores.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
@@ -70,6 +76,11 @@ export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => 
   ['etcd', makeEtcdTarget],
   ['consul', makeConsulTarget],
   ['redis', makeRedisTarget],
+  ['postgres', makePostgresTarget],
+  ['mariadb', makeMariadbTarget],
+  ['cockroachdb', makeCockroachTarget],
+  ['yugabytedb', makeYugabyteTarget],
+  ['tidb', makeTidbTarget],
   ['valkey', () => makeRedisTarget('valkey')],
   ['redlock', makeRedlockTarget],
 ]);
@@ -100,19 +111,20 @@ export async function readSystem(
   const settings = target.resolveSettings(
     withIsolation(target, settingsOf(flags.set), flags.isolation),
   );
-  const promise = target.promises({ readMode, settings });
+  const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
+  const nodes = endpoints?.length ?? integerFlag('--nodes', count, NODES_BOUNDS);
+  const promise = target.promises({ readMode, settings, nodes });
+
   const fitting = fittingWorkload(target, promise, workload);
-  const nodes = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
   // A store that Gong did not start from nothing may know keys of an earlier run.
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
-  const count = endpoints?.length ?? integerFlag('--nodes', nodes, NODES_BOUNDS);
-  const ready = forRun(target, { settings, endpoints, nodes: count });
+  const ready = forRun(target, { settings, endpoints, nodes });
   return {
     ...fitting,
     target: withBug(keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix), defect),
     defect,
-    nodes: count,
+    nodes,
     endpoints,
     isInContainers: endpoints === undefined && flags.cluster === 'docker',
     capabilities: capabilitiesOf(

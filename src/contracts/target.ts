@@ -57,6 +57,8 @@ export interface LaunchSpec {
   readonly cwd?: string;
   /** Added to gong's own environment. */
   readonly env: Readonly<Record<string, string>>;
+  /** True when its children leave its process group. Kill and pause then look for them, on Linux. */
+  readonly hasDetachedChildren?: boolean;
 }
 
 /** How a target runs in a container. There, paths and programs are those of its image. */
@@ -68,6 +70,8 @@ export interface ContainerLaunch {
    * Programs in Go ask the kernel, and would feel nothing. Their answers tell the time (HTTP's `date`).
    */
   readonly hasLibcClock?: boolean;
+  /** True when the command starts its server as another user. Otherwise the container has no capabilities. */
+  readonly switchesUser?: boolean;
   /**
    * The request's host is the node's own address, which the others reach; its data directory is a volume
    * that survives the container.
@@ -117,6 +121,8 @@ export interface PromiseContext {
   readonly readMode: string;
   /** As resolved by `resolveSettings`. */
   readonly settings: Readonly<Record<string, string>>;
+  /** How many nodes the run has. Absent outside of a run. */
+  readonly nodes?: number;
 }
 
 /**
@@ -269,6 +275,8 @@ export interface Target {
   resolveSettings(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
   /** What is possible with these settings and seldom meant, each in a sentence: shown before a run begins. */
   remarks?(settings: Readonly<Record<string, string>>): readonly string[];
+  /** How long a node may need from its start until it serves, in nanoseconds, for a store that starts slowly. */
+  readonly startNsMax?: number;
   /** The longest time a healthy cluster may need to notice a dead leader, in nanoseconds. */
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
   /** Undefined when the node does not answer within `timeoutNs`. Never rejects for what a node did. */

@@ -27,6 +27,7 @@ export const MODELS_KNOWN: readonly string[] = [
   'counter',
   'append-list',
   'lease-lock',
+  'kubernetes',
   'multi-register',
   'txn-kv',
   ...TRANSACTION_MODELS,
@@ -44,6 +45,12 @@ export const FUNCTIONS_KNOWN: readonly string[] = [
   'renew',
   'release',
   'txn',
+  'list',
+  'create',
+  'update',
+  'delete',
+  'grant',
+  'revoke',
 ];
 
 /**
