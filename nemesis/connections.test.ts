@@ -131,6 +131,7 @@ const PROMISES: Readonly<Record<string, (seen: Seen) => void>> = {
   one: victimsAreAlone,
   minority: victimsAreAlone,
   leader: victimsAreAlone,
+  follower: victimsAreAlone,
   majority(seen) {
     victimsAreAlone(seen);
     for (const some of seen.reached.values()) expect(isQuorum(some, seen.nodes)).toBe(false);

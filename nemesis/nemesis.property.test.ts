@@ -111,12 +111,22 @@ test('exactly the shapes that are about the leader wait for one to be known', ()
     const isUnresolved = (hasLeader?: boolean): boolean =>
       shape.resolve(hasLeader === undefined ? view : { ...view, hasLeader }, makeRandom(1)) ===
       undefined;
-    const isAbout = isAboutLeader(shape);
+    const isAbout = isAboutLeader(shape) || shape.shape === 'follower';
     expect(isUnresolved()).toBe(isAbout);
     expect(isUnresolved(false)).toBe(isAbout);
     // It must not stand in the middle: over it nobody would send anything to the other side.
     expect(isUnresolved(true)).toBe(isAbout || shape.shape === 'bridge');
   }
+});
+
+test('the shape follower hits one voter, and never the leader', () => {
+  const some = situations((_, { shape }) => shape === 'follower');
+  fc.assert(
+    fc.property(some, ({ nodes, leader, fault }) => {
+      expect(fault.victims).toHaveLength(1);
+      expect(nodes.filter((node) => node !== leader)).toContain(fault.victims[0]);
+    }),
+  );
 });
 
 test('an election is required exactly where a leader loses its office, and can be held', () => {
@@ -155,6 +165,7 @@ test('what simply happens to nodes hits as many as its shape says', () => {
         majority: quorum(nodes.length),
         all: nodes.length,
         leader: 1,
+        follower: 1,
       };
       expect(fault.victims.length).toBe(sizes[shape.shape]);
     }),

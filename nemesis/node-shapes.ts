@@ -59,8 +59,22 @@ const CHOICES: readonly Choice[] = [
   { shape: 'all', about: 'every node', nodesMin: 2, choose: ({ voters }) => voters },
 ];
 
+/** One random voter that does not lead; undefined while no leader is known. */
+export function oneFollower({ leader, voters }: ClusterView, random: Random): NodeId[] | undefined {
+  const followers = voters.filter((node) => node !== leader);
+  return leader === undefined || followers.length === 0 ? undefined : [random.pick(followers)];
+}
+
+const FOLLOWER: Choice = {
+  shape: 'follower',
+  about: 'one random node that does not lead',
+  // Of two nodes, the leader would lose its quorum.
+  nodesMin: 3,
+  choose: oneFollower,
+};
+
 /**
- * The shapes `one`, `minority`, `majority`, `all` and `leader`. Only of the last a higher term can be
+ * The shapes `one`, `minority`, `majority`, `all`, `leader` and `follower`. Only of `leader` a higher term can be
  * asked, if the kind deposes leaders: without a quorum nobody is elected before the heal, and whoever
  * is hit at random need not lead.
  */
@@ -75,13 +89,14 @@ export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] 
     choose: ({ leader, voters }) =>
       leader === undefined || !voters.includes(leader) ? undefined : [leader],
   };
-  return [...CHOICES, leader].map((choice) => {
+  return [...CHOICES, leader, FOLLOWER].map((choice) => {
     const isLeader = choice === leader;
     const hitsLeader = isLeader && deposesLeader;
     return {
       shape: choice.shape,
       about: choice.about,
       hitsLeader,
+      ...(choice === FOLLOWER && { sparesLeader: true, isOnlyByName: true }),
       nodesMin: Math.max(nodesMin, choice.nodesMin),
       evidence: hitsLeader ? [...evidence, election] : evidence,
       resolve(view, random) {

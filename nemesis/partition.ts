@@ -12,7 +12,7 @@ import { leavesMajorities } from '../src/lib/roles.ts';
 import { cutOffSide, linksCut } from './cut-evidence.ts';
 import { election } from './evidence.ts';
 import { eachAlone, linksIn, linksOf, namingLinks } from './fault-value.ts';
-import { largestMinority, quorum } from './node-shapes.ts';
+import { largestMinority, oneFollower, quorum } from './node-shapes.ts';
 
 /** Shapes that cut some nodes off from every quorum: those nodes are the victims. */
 const CUT_OFF: readonly NemesisShape[] = [
@@ -77,6 +77,20 @@ const CUT_OFF: readonly NemesisShape[] = [
       const { nodes, leader } = view;
       if (leader === undefined) return undefined;
       return together(nodes, [leader, ...companions(view, leader, random)], leader);
+    },
+  },
+  {
+    shape: 'follower',
+    about: 'one random node that does not lead, alone',
+    hitsLeader: false,
+    sparesLeader: true,
+    isOnlyByName: true,
+    nodesMin: 3,
+    evidence: [cutOffSide],
+    valueOn: sides,
+    resolve(view, random) {
+      const follower = oneFollower(view, random);
+      return follower && together(view.nodes, follower);
     },
   },
 ];

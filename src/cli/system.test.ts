@@ -174,6 +174,7 @@ test('a target without a leader has no shape that hits it, and whoever asks for 
   expect(() => fittingNemeses(target, nemeses, 'kill, kill:leader')).toThrow(
     expect.objectContaining({ code: 'GONG-E154', kind: 'usage' }),
   );
+  expect(() => fittingNemeses(target, nemeses, 'kill:follower')).toThrow('needs a leader');
   const raft = makeRaftTarget();
   expect(fittingNemeses(raft, nemeses, 'kill:leader').get('kill')).toBe(nemeses.get('kill'));
 });

@@ -21,8 +21,10 @@ import {
 } from '../targets/postgres/index.ts';
 import { makePlantedTarget } from '../targets/planted/index.ts';
 import { PLANTED_STORES, type PlantedStore } from '../targets/planted/stores.ts';
+import { makeNatsTarget } from '../targets/nats/index.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
 import { makeRedisTarget } from '../targets/redis/index.ts';
+import { makeZooKeeperTarget } from '../targets/zookeeper/index.ts';
 import { makeRedlockTarget } from '../targets/redis/redlock/index.ts';
 import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
 import { usageError } from './failure-message.ts';
@@ -75,6 +77,8 @@ export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => 
   ['raft', () => makeRaftTarget()],
   ['etcd', makeEtcdTarget],
   ['consul', makeConsulTarget],
+  ['zookeeper', makeZooKeeperTarget],
+  ['nats', makeNatsTarget],
   ['redis', makeRedisTarget],
   ['postgres', makePostgresTarget],
   ['mariadb', makeMariadbTarget],
@@ -343,7 +347,7 @@ export function fittingNemeses(
   for (const word of words.split(',').map((one) => one.trim())) {
     const [kind = '', shape] = word.split(':');
     const named = nemeses.get(kind)?.shapes.find((one) => one.shape === shape);
-    if (named?.hitsLeader !== true) continue;
+    if (named?.hitsLeader !== true && named?.sparesLeader !== true) continue;
     throw usageError({
       code: 'GONG-E154',
       what: `--nemesis ${word} needs a leader, and ${target.name} does not say that it has one`,

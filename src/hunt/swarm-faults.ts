@@ -61,8 +61,12 @@ const BREAKING = [...nemeses.values()].filter(({ requires }) => SIMULATED.has(re
 const TOGETHER: ReadonlySet<string> = new Set(['partition', 'kill', 'pause', 'slow', 'reset']);
 const drawnTogether = BREAKING.filter(({ kind }) => TOGETHER.has(kind));
 
+function drawnShapesOf(kind: string): readonly NemesisShape[] {
+  return (nemeses.get(kind)?.shapes ?? []).filter(({ isOnlyByName }) => isOnlyByName !== true);
+}
+
 function drawShapes(random: Random): ReadonlyMap<NemesisShape, number> {
-  const all = drawnTogether.flatMap(({ shapes }) => shapes);
+  const all = drawnTogether.flatMap(({ kind }) => drawnShapesOf(kind));
   return new Map(all.map((shape) => [shape, logUniform(random, 1, 100)]));
 }
 
@@ -94,7 +98,7 @@ const RARE: readonly RareFamily[] = [
 ];
 
 function ofNemesis(kind: string): Family {
-  const shapes = nemeses.get(kind)?.shapes ?? [];
+  const shapes = drawnShapesOf(kind);
   return {
     name: kind,
     nodesMin: Math.min(...shapes.map(({ nodesMin }) => nodesMin)),

@@ -41,7 +41,11 @@ test('every fault there is comes up, and every size of a cluster', () => {
   // All else has faults of the simulation's own.
   const isShared = (requires: string): boolean => requires === 'processes' || requires === 'links';
   const shapes = [...nemeses.values()].flatMap(({ kind, requires, shapes: all }) =>
-    isShared(requires) ? all.map(({ shape }) => `${kind}:${shape}`) : [],
+    isShared(requires)
+      ? all
+          .filter(({ isOnlyByName }) => isOnlyByName !== true)
+          .map(({ shape }) => `${kind}:${shape}`)
+      : [],
   );
   expect(shapes.filter((shape) => !seen.has(shape))).toEqual([]);
   const drawnApart = ['membership', 'snapshot-sender'];

@@ -202,9 +202,16 @@ export const WALLS: readonly Wall[] = [
       'src/raft/kv/limits.ts',
       'src/targets',
       'src/targets/sql',
+      'src/targets/stepwise',
     ],
     isShell: true,
   })),
+  // Clients whose operations take several requests.
+  {
+    room: 'src/targets/stepwise',
+    imports: ['src/contracts', 'src/lib', 'src/raft/client'],
+    isShell: true,
+  },
   {
     room: 'src/harness/interpreter',
     imports: ['src/contracts', 'src/generator', 'checker', 'src/lib'],

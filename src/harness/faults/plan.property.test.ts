@@ -114,9 +114,12 @@ test('the same request gives the same plan, and another seed gives another plan'
   expect(new Set(seeds.map((plan) => JSON.stringify(plan))).size).toBe(10);
 });
 
-test('a long plan with one kind of fault has all shapes of that kind', () => {
+test('a long plan with one kind of fault has all shapes of that kind except follower', () => {
   const plan = planFaults({ ...request, words: 'partition', durationNs: 60 * SECOND });
-  const all = nemeses.get('partition')?.shapes.map(({ shape }) => shape);
+  const all = nemeses
+    .get('partition')
+    ?.shapes.filter(({ shape }) => shape !== 'follower')
+    .map(({ shape }) => shape);
   expect(new Set(plan.map(({ shape }) => shape))).toEqual(new Set(all));
 });
 

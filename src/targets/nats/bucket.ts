@@ -1,0 +1,57 @@
+/** A register is a key of the bucket. Its revision is the sequence number of its last message. */
+import type { Attempted } from '../../raft/client/session-client.ts';
+import { done, NOT_APPLIED, StepError } from '../stepwise/client.ts';
+import { getFromLeader, publish, type Stored } from './api.ts';
+import type { Ask } from './connection.ts';
+import { BUCKET, subjectOf } from './streams.ts';
+
+export async function readFromLeader(ask: Ask, key: string): Promise<Attempted> {
+  return done(valueOf((await last(ask, key))?.text));
+}
+
+/** Any replica may answer. The answer does not say which one did. */
+export async function readDirect(ask: Ask, key: string): Promise<Attempted> {
+  const subject = `$JS.API.DIRECT.GET.${BUCKET.name}.${subjectOf(BUCKET, key)}`;
+  const answer = await ask({ subject, isChange: false });
+  const { headers } = answer;
+  if (headers?.code === 404) return done(null);
+  if (headers?.has('Nats-Sequence') === true) return done(valueOf(answer.string()));
+  throw new StepError('fail', `direct get gave no message: ${headers?.status ?? 'no status'}`);
+}
+
+/** @param revision - the one that the key must have; 0 for a key that was never written */
+export async function write(
+  ask: Ask,
+  key: string,
+  value: string | null,
+  revision?: number,
+): Promise<Attempted> {
+  const headers = {
+    ...(value === null && { 'KV-Operation': 'DEL' }),
+    ...(revision !== undefined && { 'Nats-Expected-Last-Subject-Sequence': String(revision) }),
+  };
+  await publish(ask, { subject: subjectOf(BUCKET, key), body: value ?? '', headers });
+  return done();
+}
+
+/**
+ * NATS compares revisions. So the value is read first, from the leader in every read mode. A new revision may
+ * hold the same value, so a wrong revision is only `fail`.
+ */
+export async function compareAndSet(
+  ask: Ask,
+  key: string,
+  { from, to }: { readonly from: string | null; readonly to: string | null },
+): Promise<Attempted> {
+  const found = await last(ask, key);
+  return valueOf(found?.text) === from ? write(ask, key, to, found?.sequence ?? 0) : NOT_APPLIED;
+}
+
+function last(ask: Ask, key: string): Promise<Stored | undefined> {
+  return getFromLeader(ask, BUCKET.name, { last_by_subj: subjectOf(BUCKET, key) });
+}
+
+/** Values are JSON and never empty. The message that marks a deletion is. */
+function valueOf(text: string = ''): string | null {
+  return text === '' ? null : text;
+}

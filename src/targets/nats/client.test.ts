@@ -1,0 +1,133 @@
+import type { Socket } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import type { Json } from '../../../checker/index.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { startRudeServer } from '../testing/rude-server.ts';
+import { makeNatsTarget } from './index.ts';
+
+type Answer = (socket: Socket, inbox: string) => void;
+
+const IN_TIME = 60 * SECOND;
+const INFO = { server_name: 'n1', version: '2.10.0', headers: true, proto: 1, max_payload: 4096 };
+
+function message(inbox: string, body: Json): string {
+  const text = JSON.stringify(body);
+  return `MSG ${inbox} 1 ${text.length}\r\n${text}\r\n`;
+}
+const json =
+  (body: Json): Answer =>
+  (socket, inbox) =>
+    socket.write(message(inbox, body));
+const error = (code: number): Answer =>
+  json({ seq: 0, error: { err_code: code, description: 'no' } });
+const status =
+  (code: number): Answer =>
+  (socket, inbox) =>
+    socket.write(`HMSG ${inbox} 1 16 16\r\nNATS/1.0 ${code}\r\n\r\n\r\n`);
+const stored = (seq: number, text: string): Answer => json({ message: { seq, data: btoa(text) } });
+const drop: Answer = (socket) => socket.destroy();
+
+/** A server that greets, and gives each request the next answer. */
+async function serving(...answers: readonly Answer[]) {
+  const subjects: string[] = [];
+  const server = await startRudeServer((socket) => {
+    socket.write(`INFO ${JSON.stringify(INFO)}\r\n`);
+    socket.on('data', (chunk: Buffer) => {
+      if (chunk.includes('PING\r\n')) socket.write('PONG\r\n');
+      const [, subject, inbox = ''] = /^H?PUB (\S+) (\S+)/m.exec(chunk.toString()) ?? [];
+      if (subject !== undefined) (answers[subjects.push(subject) - 1] ?? drop)(socket, inbox);
+    });
+  });
+  onTestFinished(() => server[Symbol.asyncDispose]());
+  return { ...server, subjects };
+}
+
+function clientOf({ url }: { url: string }, model = 'cas-register', readMode = 'leader') {
+  const client = makeNatsTarget().connect(url, { readMode, model, inSessions: false });
+  onTestFinished(async () => client[Symbol.asyncDispose]());
+  return (f: string, value: Json = null, deadlineNs = IN_TIME) =>
+    client.invoke({ f, key: 'k', value }, deadlineNs);
+}
+
+test.each<[string, string, Answer]>([
+  ['info', 'a drop before the answer', drop],
+  [
+    'info',
+    'a drop during the answer',
+    (socket, inbox) => socket.end(message(inbox, { seq: 1 }).slice(0, -5)),
+  ],
+  ['info', 'an answer without a sequence number', json({})],
+  ['info', 'an answer that is no object', json(null)],
+  ['info', '"temporarily unavailable"', error(10_008)],
+  ['fail', '"wrong last sequence"', error(10_071)],
+  ['fail', '"no responders"', status(503)],
+])('a write is %s after %s, and is sent once', async (type, _, answer) => {
+  const server = await serving(answer);
+  expect(await clientOf(server)('write', 5)).toMatchObject({ type });
+  expect([server.subjects, server.accepted()]).toEqual([['$KV.gong.k'], 1]);
+});
+
+test('a drop after the answer keeps the result, and the client connects again', async () => {
+  const server = await serving(
+    (socket, inbox) => socket.end(message(inbox, { seq: 1 })),
+    stored(1, '5'),
+  );
+  const invoke = clientOf(server);
+  expect(await invoke('write', 5)).toEqual({ type: 'ok', value: 5 });
+  await server.idle();
+  await expect.poll(() => invoke('read'), { timeout: 60_000 }).toEqual({ type: 'ok', value: 5 });
+  expect(server.subjects).toEqual(['$KV.gong.k', '$JS.API.STREAM.MSG.GET.KV_gong']);
+});
+
+test('a write fails for certain when the server drops the connection or is silent before its greeting', async () => {
+  await using dropping = await startRudeServer((socket) => socket.destroy());
+  expect(await clientOf(dropping)('write', 5)).toMatchObject({ type: 'fail' });
+  await using silent = await startRudeServer(() => {});
+  expect(await clientOf(silent)('write', 5, 50 * MILLISECOND)).toMatchObject({ type: 'fail' });
+  expect(silent.seen).toEqual([]);
+});
+
+test('compare-and-set names the revision that it read from the leader', async () => {
+  const server = await serving(stored(17, '1'), json({ seq: 18 }));
+  const invoke = clientOf(server, 'cas-register', 'direct');
+  expect(await invoke('cas', [1, 2])).toEqual({ type: 'ok', value: [1, 2] });
+  expect(server.seen.join('')).toContain('Nats-Expected-Last-Subject-Sequence: 17\r\n');
+});
+
+test('a read takes only "not found" for an absent key', async () => {
+  const fromLeader = clientOf(await serving(error(10_037), error(10_059)));
+  const direct = clientOf(await serving(status(404), status(408)), 'register', 'direct');
+  for (const invoke of [fromLeader, direct]) {
+    expect(await invoke('read')).toEqual({ type: 'ok', value: null });
+    expect(await invoke('read')).toMatchObject({ type: 'fail' });
+  }
+});
+
+test('a dequeue goes on after a lost race, and stops after an unknown deletion', async () => {
+  const won = json({ success: true });
+  const server = await serving(
+    stored(1, '7'),
+    error(10_043),
+    stored(2, '8'),
+    won,
+    stored(3, '9'),
+    error(10_057),
+  );
+  const invoke = clientOf(server, 'queue');
+  expect(await invoke('dequeue')).toEqual({ type: 'ok', value: 8 });
+  expect(await invoke('dequeue')).toMatchObject({ type: 'info' });
+  expect(server.subjects).toHaveLength(6);
+});
+
+test('the probe does not create a stream again that has vanished', async () => {
+  const led = json({ state: {}, cluster: { leader: 'n2' } });
+  const server = await serving(led, led, led, error(10_059));
+  const target = makeNatsTarget();
+  expect(await target.probe(server.url, IN_TIME)).toMatchObject({ role: 'follower', leader: 'n2' });
+  expect(await target.probe(server.url, IN_TIME)).toHaveProperty('failure');
+  expect(server.subjects.join()).not.toContain('CREATE');
+});
+
+test('a setting is refused', () => {
+  expect(() => makeNatsTarget().resolveSettings({ 'nats.x': '1' })).toThrow('not a setting');
+});

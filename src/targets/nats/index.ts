@@ -1,0 +1,56 @@
+import type { LaunchableTarget, Target } from '../../contracts/target.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { requireProgram } from '../../programs/find.ts';
+import { debianVersions } from '../../programs/versions.ts';
+import { connectTo, MODELS } from './client.ts';
+import { natsNode } from './launch.ts';
+import { StreamProbe } from './probe.ts';
+import { BUCKET, QUEUES } from './streams.ts';
+
+/** NATS JetStream: a key-value bucket, and a stream of queues. */
+export function makeNatsTarget(): Target & LaunchableTarget {
+  let streams = new StreamProbe();
+  return {
+    name: 'nats',
+    readModes: ['leader', 'direct'],
+    functions: ['read', 'write', 'cas', 'enqueue', 'dequeue'],
+    hasLeader: true,
+    nodesDefault: () => 3,
+    versions: debianVersions('nats'),
+    fatalPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
+    promises: ({ readMode }) => ({
+      consistency: 'weaker',
+      models: MODELS,
+      note:
+        readMode === 'direct'
+          ? 'any replica answers reads from its own copy, which may be behind'
+          : 'the leader asks no quorum before a read, so it may answer with old data when leaders change',
+    }),
+    launch(request) {
+      // All commands are made before a cluster starts, and a new cluster has no streams.
+      streams = new StreamProbe();
+      return natsNode(request, requireProgram('nats', request.version));
+    },
+    resolveSettings: refuseSettings,
+    // Fixed in the server: a follower waits for four to nine seconds.
+    electionTimeoutNsMax: () => 9 * SECOND,
+    probe: (url, timeoutNs) => streams.probe(url, timeoutNs),
+    connect(url, options) {
+      streams.watched = options.model === 'queue' ? QUEUES : BUCKET;
+      return connectTo(url, options);
+    },
+  };
+}
+
+function refuseSettings(settings: Readonly<Record<string, string>>): Record<string, string> {
+  const [name] = Object.keys(settings);
+  if (name === undefined) return {};
+  throw new UserError({
+    kind: 'usage',
+    code: 'GONG-E440',
+    what: `${name} is not a setting of nats`,
+    why: 'this target has no settings',
+    fix: 'leave it out; --read-mode direct turns direct get on',
+  });
+}

@@ -1,0 +1,87 @@
+import type { ServerInfo } from '@nats-io/transport-node';
+import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { StepError } from '../stepwise/client.ts';
+import { askApi, errorOf, type Reply } from './api.ts';
+import { type Ask, Connection, type Request } from './connection.ts';
+import { BUCKET, configOf, QUEUES, type Stream } from './streams.ts';
+import { Terms } from './terms.ts';
+
+const STREAM_NOT_FOUND = 10_059;
+/** NATS allows no more. */
+const REPLICAS_MAX = 5;
+/** Three heartbeats. */
+const SILENCE_NS_MAX = 3 * SECOND;
+/** Time for a creation to finish before another probe asks for it. */
+const CREATION_PAUSE_MS = 1_000;
+
+/** Creates the streams of one cluster, and tells who leads the one that clients use. */
+export class StreamProbe {
+  /** Each stream has a leader of its own. */
+  watched: Stream = BUCKET;
+  readonly #terms = new Terms();
+  readonly #urls = new Set<string>();
+  /** Streams that were seen with a leader. One that vanishes later is not created again: that would hide the loss. */
+  readonly #seen = new Set<Stream>();
+  readonly #createdAtMs = new Map<Stream, number>();
+
+  /** A server serves when the stream's leader answers through it. */
+  async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure> {
+    this.#urls.add(url);
+    const endMs = performance.now() + timeoutNs / MILLISECOND;
+    await using connection = new Connection(url);
+    const ask: Ask = (request) => connection.ask(request, endMs);
+    try {
+      for (const stream of [BUCKET, QUEUES]) {
+        if (!this.#seen.has(stream)) await this.#prepare(ask, stream);
+      }
+      const reply = await askApi(ask, infoOf(this.watched));
+      requireLeader(this.watched, reply);
+      const { server } = connection;
+      return server === undefined
+        ? { failure: 'the connection was lost' }
+        : this.#status(server, reply);
+    } catch (error) {
+      if (error instanceof StepError) return { failure: `JetStream: ${error.message}` };
+      throw error;
+    }
+  }
+
+  async #prepare(ask: Ask, stream: Stream): Promise<void> {
+    let reply = await askApi(ask, infoOf(stream));
+    const waitedMs = performance.now() - (this.#createdAtMs.get(stream) ?? -Infinity);
+    if (reply.error?.err_code === STREAM_NOT_FOUND && waitedMs > CREATION_PAUSE_MS) {
+      this.#createdAtMs.set(stream, performance.now());
+      const body = configOf(stream, Math.min(this.#urls.size, REPLICAS_MAX));
+      const subject = `$JS.API.STREAM.CREATE.${stream.name}`;
+      reply = await askApi(ask, { subject, body, isChange: false });
+    }
+    requireLeader(stream, reply);
+    this.#seen.add(stream);
+  }
+
+  #status(
+    { server_name: server, version }: ServerInfo,
+    { cluster }: Reply,
+  ): NodeStatus | ProbeFailure {
+    const leader = cluster?.leader ?? server;
+    const silenceNs = cluster?.replicas?.find(({ name }) => name === server)?.active;
+    if (silenceNs !== undefined && (silenceNs === 0 || silenceNs > SILENCE_NS_MAX)) {
+      return { failure: `the stream's leader ${leader} does not hear from this replica` };
+    }
+    const role = leader === server ? 'leader' : 'follower';
+    return { id: server, role, leader, version, term: this.#terms.of({ server, leader }) };
+  }
+}
+
+function infoOf({ name }: Stream): Request {
+  return { subject: `$JS.API.STREAM.INFO.${name}`, isChange: false };
+}
+
+function requireLeader(stream: Stream, reply: Reply): void {
+  if (reply.error !== undefined || reply.state === undefined) throw errorOf(infoOf(stream), reply);
+  // A server without a cluster names no leader.
+  if (reply.cluster !== undefined && reply.cluster.leader === undefined) {
+    throw new StepError('fail', `the stream ${stream.name} has no leader`);
+  }
+}

@@ -1,0 +1,33 @@
+/** A stream that Gong creates, with a subject for each key. */
+export interface Stream {
+  readonly name: string;
+  readonly prefix: string;
+  readonly options: Readonly<Record<string, string | number | boolean>>;
+}
+
+/** The key-value bucket `gong`, as NATS's own clients create it. Source: NATS ADR-8. */
+export const BUCKET: Stream = {
+  name: 'KV_gong',
+  prefix: '$KV.gong',
+  options: {
+    max_msgs_per_subject: 1,
+    discard: 'new',
+    allow_direct: true,
+    allow_rollup_hdrs: true,
+    deny_delete: true,
+  },
+};
+
+export const QUEUES: Stream = { name: 'gong-queues', prefix: 'gong.queues', options: {} };
+
+/** A key becomes one token. Dots, wildcards and spaces would have a meaning in a subject. */
+export function subjectOf({ prefix }: Stream, key: string): string {
+  const token = key.replace(/[^\w-]/gu, (character) => `=${character.codePointAt(0)}=`);
+  return `${prefix}.${token === '' ? '=' : token}`;
+}
+
+/** The body of the request that creates a stream. */
+export function configOf({ name, prefix, options }: Stream, replicas: number): string {
+  const subjects = [`${prefix}.>`];
+  return JSON.stringify({ name, subjects, storage: 'file', num_replicas: replicas, ...options });
+}

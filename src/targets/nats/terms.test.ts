@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { Terms } from './terms.ts';
+
+/** Each report is a server and the leader that it names. */
+function termsOf(...reports: readonly string[]): number[] {
+  const terms = new Terms();
+  return reports.map((report) => terms.of({ server: report.charAt(0), leader: report.charAt(1) }));
+}
+
+test('a replaced leader that still names itself stays in its old term', () => {
+  expect(termsOf('aa', 'ba', 'bb', 'aa', 'cb', 'aa', 'ab')).toEqual([1, 1, 2, 1, 2, 1, 2]);
+});
+
+test('a leader that is elected again gets a new term', () => {
+  expect(termsOf('aa', 'bb', 'ba', 'aa')).toEqual([1, 2, 3, 3]);
+});

@@ -1,0 +1,133 @@
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, vi } from 'vitest';
+import type { Json } from '../../../checker/index.ts';
+import { launchLocalCluster } from '../../clusters/local/launch.ts';
+import type { Completion } from '../../contracts/client.ts';
+import type { Cluster } from '../../contracts/cluster.ts';
+import type { NodeId } from '../../contracts/names.ts';
+import type { LaunchableTarget, Target } from '../../contracts/target.ts';
+import { defined } from '../../lib/assert.ts';
+import { SECOND } from '../../lib/duration.ts';
+
+/** Waits until `check` stops throwing. The limit is generous, since the machine may be busy. */
+export function eventually<T>(check: () => Promise<T>): Promise<T> {
+  return vi.waitFor(check, { timeout: 110_000, interval: 250 });
+}
+
+/** Does one operation on a key, through a new client. */
+export type Operate = (node: NodeId, f: string, value?: Json) => Promise<Completion>;
+
+/** Three real nodes of a target that has a leader. */
+export class ThreeNodes implements AsyncDisposable {
+  readonly #target: Target & LaunchableTarget;
+  readonly #closing = new AsyncDisposableStack();
+  #started: Cluster | undefined;
+  #keys = 0;
+
+  constructor(target: Target & LaunchableTarget) {
+    this.#target = target;
+  }
+
+  get #cluster(): Cluster {
+    return defined(this.#started, 'the nodes were started');
+  }
+
+  async start(): Promise<void> {
+    const { path } = this.#closing.use(await mkdtempDisposable(join(tmpdir(), 'gong-nodes-')));
+    const places = { dataDir: join(path, 'data with spaces'), logDir: join(path, 'logs') };
+    const options = { target: this.#target, nodes: 3, settings: {}, clusterId: 'test' };
+    this.#started = this.#closing.use(await launchLocalCluster({ ...options, ...places }));
+  }
+
+  /** Waits until these nodes are in the term of a leader among them. */
+  settled(
+    nodes: readonly NodeId[] = this.#cluster.nodes,
+  ): Promise<{ leader: NodeId; follower: NodeId; followers: NodeId[]; term: number }> {
+    return eventually(async () => {
+      const probes = nodes.map((node) => this.#target.probe(this.#cluster.url(node), 2 * SECOND));
+      const all = (await Promise.all(probes)).map((one) => (one && 'role' in one ? one : {}));
+      const at = all.findIndex(({ role }) => role === 'leader');
+      const term = defined(all[at]?.term, 'a node leads');
+      expect(all.map((one) => one.term)).toEqual(nodes.map(() => term));
+      const followers = nodes.toSpliced(at, 1);
+      const follower = defined(followers[0], 'a node follows');
+      return { leader: defined(nodes[at], 'found above'), follower, followers, term };
+    });
+  }
+
+  /** A new key, with characters that have a meaning in paths and subjects. */
+  newKey(): string {
+    return `../a b.*>ä${this.#keys++}`;
+  }
+
+  on(key: string, model: string, readMode: string): Operate {
+    return async (node, f, value = null) => {
+      const options = { readMode, model, inSessions: false };
+      await using client = this.#target.connect(this.#cluster.url(node), options);
+      return await client.invoke({ f, key, value }, 10 * SECOND);
+    };
+  }
+
+  /**
+   * Runs steps on a new key. On a busy machine a leader may be lost at any time, so the steps start again
+   * when an operation has no result. A wrong result fails at once.
+   */
+  async onNewKey(
+    { model, readMode }: { readonly model: string; readonly readMode: string },
+    steps: (operate: (f: string, value?: Json) => Promise<Completion>) => Promise<void>,
+  ): Promise<void> {
+    const { nodes } = this.#cluster;
+    for (let attempt = 1; ; attempt++) {
+      const operate = this.on(this.newKey(), model, readMode);
+      const ended: Completion[] = [];
+      let turn = 0;
+      await this.settled();
+      try {
+        return await steps(async (f, value) => {
+          const completion = await operate(defined(nodes[turn++ % 3], 'of three'), f, value);
+          ended.push(completion);
+          expect(completion).toMatchObject({ type: 'ok' });
+          return completion;
+        });
+      } catch (error) {
+        if (attempt === 5 || ended.every(({ type }) => type === 'ok')) throw error;
+      }
+    }
+  }
+
+  isolate(node: NodeId): Promise<AsyncDisposable> {
+    const { nodes, links } = this.#cluster;
+    const all = nodes.flatMap((from) => nodes.map((to) => ({ from, to })));
+    const its = all.filter(({ from, to }) => (from === node) !== (to === node));
+    return defined(links, 'links go through proxies').cut(its);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#closing.disposeAsync();
+  }
+}
+
+export function checkRegister(nodes: ThreeNodes, readMode: string): Promise<void> {
+  return nodes.onNewKey({ model: 'cas-register', readMode }, async (operate) => {
+    expect(await operate('read')).toEqual({ type: 'ok', value: null });
+    expect(await operate('cas', [null, 1])).toEqual({ type: 'ok', value: [null, 1] });
+    expect(await operate('cas', [null, 2])).toMatchObject({ applied: false });
+    expect(await operate('cas', [1, 'ä'])).toEqual({ type: 'ok', value: [1, 'ä'] });
+    expect(await operate('read')).toEqual({ type: 'ok', value: 'ä' });
+    await operate('write', null);
+    expect(await operate('read')).toEqual({ type: 'ok', value: null });
+    expect(await operate('cas', [null, 4])).toEqual({ type: 'ok', value: [null, 4] });
+  });
+}
+
+export function checkQueue(nodes: ThreeNodes, readMode: string): Promise<void> {
+  return nodes.onNewKey({ model: 'queue', readMode }, async (operate) => {
+    expect(await operate('dequeue')).toEqual({ type: 'ok', value: null });
+    for (const element of [0, 1, 2]) await operate('enqueue', element);
+    expect(await operate('dequeue')).toEqual({ type: 'ok', value: 0 });
+    const taken = await Promise.all([1, 2, 3].map(() => operate('dequeue')));
+    expect(new Set(taken)).toEqual(new Set([1, 2, null].map((value) => ({ type: 'ok', value }))));
+  });
+}

@@ -1,0 +1,112 @@
+import type { Socket } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import type { Json } from '../../../checker/index.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { startAnswering } from '../testing/rude-server.ts';
+import { makeZooKeeperTarget } from './index.ts';
+import { type Field, packetOf } from './jute.ts';
+
+type Answer = (socket: Socket) => void;
+
+const target = makeZooKeeperTarget();
+const IN_TIME = 60 * SECOND;
+/** Of a node with the version 7. */
+const STAT = [0n, 0n, 0n, 0n, 7, 0, 0, 0n, 0, 0, 0n];
+const WRITTEN = packetOf([1, 0n, 0, ...STAT]);
+
+const send =
+  (...fields: readonly Field[]): Answer =>
+  (socket) =>
+    socket.write(packetOf(fields));
+const SESSION = send(0, 30_000, 1n, 'password');
+const CHECKED = send(1, 0n, 0, 13, false, 0, -1, true, -1);
+const drop: Answer = (socket) => socket.destroy();
+
+async function clientOf(answers: readonly Answer[], readMode: string = 'sync') {
+  const server = await startAnswering(answers);
+  const client = target.connect(server.url, { readMode, model: 'cas-register', inSessions: false });
+  onTestFinished(async () => {
+    await client[Symbol.asyncDispose]();
+    await server[Symbol.asyncDispose]();
+  });
+  const invoke = (f: string, value: Json = null, deadlineNs: number = IN_TIME) =>
+    client.invoke({ f, key: 'k', value }, deadlineNs);
+  return { server, invoke };
+}
+
+test.each<[string, string, Answer]>([
+  ['info', 'a drop before the answer', drop],
+  ['info', 'a drop during the answer', (socket) => socket.end(WRITTEN.subarray(0, 30))],
+  ['info', 'an answer without its body', send(1, 0n, 0)],
+  ['info', 'an answer to another request', send(9, 0n, 0, ...STAT)],
+  ['info', 'SessionExpired', send(1, 0n, -112)],
+  ['info', 'an unknown code', send(1, 0n, -999)],
+  ['fail', 'NoAuth', send(1, 0n, -102)],
+])('a write is %s after %s, and is sent once', async (type, _, answer) => {
+  const { server, invoke } = await clientOf([SESSION, answer]);
+  expect(await invoke('write', 5)).toMatchObject({ type });
+  expect([server.seen.length, server.accepted()]).toEqual([2, 1]);
+});
+
+test.each<[string, Answer, number]>([
+  ['drops the connection', drop, IN_TIME],
+  ['refuses', send(0, 0, 0n, ''), IN_TIME],
+  ['speaks HTTP', (socket) => socket.write('HTTP/1.1 400\r\n'), IN_TIME],
+  ['is silent', () => {}, 50 * MILLISECOND],
+])(
+  'a write is not sent when the server %s instead of granting a session',
+  async (_, answer, ns) => {
+    const { server, invoke } = await clientOf([answer]);
+    expect(await invoke('write', 5, ns)).toMatchObject({ type: 'fail' });
+    expect(server.seen.join()).not.toContain('/gong');
+  },
+);
+
+test('a drop after the answer keeps the result, and the next write gets a new session', async () => {
+  const last: Answer = (socket) => socket.end(WRITTEN);
+  const { server, invoke } = await clientOf([SESSION, last, SESSION, last]);
+  expect(await invoke('write', 5)).toEqual({ type: 'ok', value: 5 });
+  await server.idle();
+  expect(await invoke('write', 6)).toEqual({ type: 'ok', value: 6 });
+  expect(server.seen).toHaveLength(4);
+});
+
+test.each<[string, number[], Answer[]]>([
+  ['local', [4], []],
+  ['sync', [9, 4], [send(1, 0n, 0, '/')]],
+  ['quorum', [14, 4], [CHECKED]],
+])('a read in the mode %s sends the operation codes %j', async (mode, codes, barrier) => {
+  const data = send(codes.length, 0n, 0, '3', ...STAT);
+  const { server, invoke } = await clientOf([SESSION, ...barrier, data], mode);
+  expect(await invoke('read')).toEqual({ type: 'ok', value: 3 });
+  expect(server.seen.slice(1).map((packet) => packet.codePointAt(11))).toEqual(codes);
+});
+
+test('compare-and-set names the version that it read, and fails on BadVersion', async () => {
+  const { server, invoke } = await clientOf([
+    SESSION,
+    CHECKED,
+    send(2, 0n, 0, '3', ...STAT),
+    send(3, 0n, -103),
+  ]);
+  expect(await invoke('cas', [3, 4])).toMatchObject({ type: 'fail' });
+  expect(server.seen.at(-1)).toBe(packetOf([3, 5, '/gong/key-k', '4', 7]).toString());
+});
+
+test.each([
+  [
+    'Zookeeper version: 3.9.3-1, built on x\nZxid: 0xb0000002a\nMode: follower\n',
+    { role: 'follower', term: 11, version: '3.9.3' },
+  ],
+  ['not currently serving requests\n', { failure: 'not currently serving requests' }],
+])('the probe reads %j', async (text, status) => {
+  await using server = await startAnswering([(socket) => socket.end(text)]);
+  expect(await target.probe(server.url, IN_TIME)).toEqual(status);
+});
+
+test('settings are checked', () => {
+  const name = 'zookeeper.tickTime';
+  expect(target.resolveSettings({ [name]: '2s' })).toEqual({ [name]: '2000ms' });
+  expect(() => target.resolveSettings({ [name]: '2s\nx=1' })).toThrow('not a value');
+  expect(() => target.resolveSettings({ tick: '2s' })).toThrow('not a setting');
+});

@@ -1,0 +1,48 @@
+import type { Client } from '../../contracts/client.ts';
+import type { ConnectOptions } from '../../contracts/target.ts';
+import type { Call } from '../../raft/client/calls.ts';
+import type { Attempted } from '../../raft/client/session-client.ts';
+import { stepwiseClient } from '../stepwise/client.ts';
+import { acquire, release, renew } from './locks.ts';
+import { dequeue, enqueue } from './queues.ts';
+import { type Barrier, compareAndSet, read, write } from './registers.ts';
+import { EMPTY_WRITE, SYNC } from './requests.ts';
+import { type Ask, Session } from './session.ts';
+import { pathOf } from './tree.ts';
+
+export const MODELS: readonly string[] = ['register', 'cas-register', 'queue', 'lease-lock'];
+
+/** By read mode, the default first. */
+export const BARRIERS: ReadonlyMap<string, Barrier> = new Map([
+  ['sync', SYNC],
+  ['local', undefined],
+  ['quorum', EMPTY_WRITE],
+]);
+
+/** A client of one server. */
+export function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
+  const session = new Session(url);
+  return stepwiseClient({
+    target: 'zookeeper',
+    model,
+    models: MODELS,
+    connection: session,
+    perform: (call, endMs) =>
+      perform((request) => session.ask(request, endMs), call, BARRIERS.get(readMode)),
+  });
+}
+
+function perform(ask: Ask, call: Call, barrier: Barrier): Promise<Attempted> | undefined {
+  if (call.type === 'read') return read(ask, pathOf(call.key), barrier);
+  const { command } = call;
+  if (!('key' in command)) return undefined;
+  const path = pathOf(command.key);
+  if (command.type === 'put') return write(ask, path, command.value);
+  if (command.type === 'delete') return write(ask, path, null);
+  if (command.type === 'cas') return compareAndSet(ask, path, command);
+  if (command.type === 'enqueue') return enqueue(ask, path, command.element);
+  if (command.type === 'dequeue') return dequeue(ask, path);
+  if (command.type === 'acquire') return acquire(ask, path, command.ttlMs);
+  if (command.type === 'renew') return renew(ask, path, command);
+  return command.type === 'release' ? release(ask, path, command.token) : undefined;
+}

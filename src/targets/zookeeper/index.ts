@@ -1,0 +1,49 @@
+import { fileURLToPath } from 'node:url';
+import type { ConsistencyPromise, LaunchableTarget, Target } from '../../contracts/target.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
+import { requireProgram } from '../../programs/find.ts';
+import { debianVersions } from '../../programs/versions.ts';
+import { BARRIERS, connectTo, MODELS } from './client.ts';
+import { zooKeeperNode } from './launch.ts';
+import { probe } from './probe.ts';
+import { INIT_LIMIT, resolveSettings, SYNC_LIMIT, tickTimeMs } from './settings.ts';
+
+const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+
+/** ZooKeeper, spoken to through its own wire protocol. */
+export function makeZooKeeperTarget(): Target & LaunchableTarget {
+  return {
+    name: 'zookeeper',
+    readModes: [...BARRIERS.keys()],
+    functions: ['read', 'write', 'cas', 'enqueue', 'dequeue', 'acquire', 'renew', 'release'],
+    hasLeader: true,
+    nodesDefault: () => 3,
+    versions: debianVersions('zookeeper'),
+    // Not "Severe unrecoverable error": a follower may log that when it loses its leader, and then recovers.
+    fatalPatterns: [
+      /Unable to load database on disk/,
+      /java\.lang\.(OutOfMemoryError|AssertionError)/,
+    ],
+    promises: ({ readMode }) => promises(readMode),
+    launch(request) {
+      const kept = zooKeeperNode(request, requireProgram('zookeeper', request.version));
+      return { command: process.execPath, args: [KEEPER, JSON.stringify(kept)], env: {} };
+    },
+    resolveSettings,
+    // Followers notice the silence, elect another server, and join it.
+    electionTimeoutNsMax: (settings) =>
+      (SYNC_LIMIT + INIT_LIMIT) * tickTimeMs(settings) * MILLISECOND,
+    probe,
+    connect: connectTo,
+  };
+}
+
+/** Source: "Consistency Guarantees" in ZooKeeper Internals. */
+function promises(readMode: string): ConsistencyPromise {
+  if (readMode === 'quorum') return { consistency: 'linearizable', models: MODELS };
+  const note =
+    readMode === 'sync'
+      ? 'sync asks no quorum, so a leader that was just replaced may answer with old data'
+      : 'a server answers reads from its own copy, which may be behind';
+  return { consistency: 'weaker', models: MODELS, note };
+}

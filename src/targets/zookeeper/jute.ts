@@ -1,0 +1,53 @@
+/** Jute, the encoding of ZooKeeper's records: big-endian numbers, and a length before each text or list. */
+
+/** A number is a 32-bit integer, a bigint a 64-bit one. A string stands for a text or a buffer. */
+export type Field = number | bigint | boolean | string;
+
+/** One packet: its length, then the fields. */
+export function packetOf(fields: readonly Field[]): Buffer {
+  return withLength(Buffer.concat(fields.map(bytesOf)));
+}
+
+function withLength(bytes: Buffer): Buffer {
+  return Buffer.concat([bytesOf(bytes.length), bytes]);
+}
+
+export function bytesOf(field: Field): Buffer {
+  if (typeof field === 'string') return withLength(Buffer.from(field));
+  if (typeof field === 'boolean') return Buffer.of(Number(field));
+  const bytes = Buffer.alloc(typeof field === 'bigint' ? 8 : 4);
+  if (typeof field === 'bigint') bytes.writeBigInt64BE(field);
+  else bytes.writeInt32BE(field);
+  return bytes;
+}
+
+/** Reads the fields of a packet in order. Every method throws a RangeError when the packet is too short. */
+export class Reader {
+  #rest: Buffer;
+
+  constructor(packet: Buffer) {
+    this.#rest = packet;
+  }
+
+  bytes(count: number): Buffer {
+    if (count > this.#rest.length) throw new RangeError('the answer is too short');
+    const taken = this.#rest.subarray(0, count);
+    this.#rest = this.#rest.subarray(count);
+    return taken;
+  }
+
+  int(): number {
+    return this.bytes(4).readInt32BE();
+  }
+
+  /** A null buffer has the length -1, and is read as an empty text. */
+  text(): string {
+    return this.bytes(Math.max(0, this.int())).toString();
+  }
+
+  texts(): string[] {
+    const texts: string[] = [];
+    for (let left = this.int(); left > 0; left--) texts.push(this.text());
+    return texts;
+  }
+}

@@ -1,0 +1,16 @@
+/** Writes a server's configuration, and runs it behind a relay: `node keeper.ts JSON`. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { runToEnd } from '../relay/run-to-end.ts';
+import type { KeptZooKeeper } from './launch.ts';
+import { startRelay } from './relay.ts';
+
+// Gong's own launch wrote it.
+const kept = JSON.parse(process.argv[2] ?? '') as KeptZooKeeper;
+process.chdir(kept.dataDir);
+for (const [name, lines] of Object.entries(kept.files)) {
+  mkdirSync(dirname(name), { recursive: true });
+  writeFileSync(name, `${lines.join('\n')}\n`);
+}
+if (kept.relay !== undefined) await startRelay(kept.relay);
+await runToEnd(kept);

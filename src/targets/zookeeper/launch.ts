@@ -1,0 +1,116 @@
+import { delimiter, join, resolve } from 'node:path';
+import type { NodeId } from '../../contracts/names.ts';
+import type { LaunchRequest } from '../../contracts/target.ts';
+import { defined } from '../../lib/assert.ts';
+import type { FoundProgram } from '../../programs/find.ts';
+import type { KeptProgram } from '../relay/run-to-end.ts';
+import { ELECTION_PORT, QUORUM_PORT, type RelayPlan } from './relay.ts';
+import { SESSION_TIMEOUT_MS } from './session.ts';
+import { INIT_LIMIT, SYNC_LIMIT, tickTimeMs } from './settings.ts';
+
+/** What `keeper.ts` is told. */
+export interface KeptZooKeeper extends KeptProgram {
+  /** The server runs in it, so no path has to be quoted in a file. */
+  readonly dataDir: string;
+  /** Lines by file name. */
+  readonly files: Readonly<Record<string, readonly string[]>>;
+  /** Undefined when nodes reach each other directly. */
+  readonly relay: RelayPlan | undefined;
+}
+
+const JARS = [
+  'zookeeper',
+  'zookeeper-jute',
+  'slf4j-api',
+  'slf4j-simple',
+  'metrics-core',
+  'snappy-java',
+  'commons-io',
+  'netty-buffer',
+  'netty-common',
+  'netty-handler',
+  'netty-transport',
+];
+
+const JVM_FLAGS = [
+  // Several servers share a small machine, and restart often.
+  '-Xms32m',
+  '-Xmx512m',
+  '-XX:+UseSerialGC',
+  '-XX:TieredStopAtLevel=1',
+  '-XX:-UsePerfData',
+  '-XX:+ExitOnOutOfMemoryError',
+  '-Djava.net.preferIPv4Stack=true',
+  '-Djdk.net.hosts.file=hosts',
+  '-Dzookeeper.jmx.log4j.disable=true',
+  '-Dorg.slf4j.simpleLogger.showDateTime=true',
+  '-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS',
+  '-Dorg.slf4j.simpleLogger.showShortLogName=true',
+  '-Dorg.slf4j.simpleLogger.showThreadName=false',
+  // It would log every probe, and a stack for every client that leaves.
+  '-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.NIOServerCnxn=error',
+];
+
+/**
+ * How one node is run.
+ *
+ * All servers have the same list of members, by name. Each has its own hosts file, in which the name of
+ * another server leads to this node's relay, and so to the link.
+ *
+ * @throws UserError those of the settings
+ */
+export function zooKeeperNode(request: LaunchRequest, program: FoundProgram): KeptZooKeeper {
+  const { node, dataDir, host, peerPort, initial, common } = request;
+  const root = defined(program.root, 'ZooKeeper is always fetched');
+  const java = defined(program.runtime, 'ZooKeeper comes with Java');
+  const idOf = (name: NodeId): number => initial.indexOf(name) + 1;
+  const isDirect = common === undefined;
+  const server = addressAt(peerPort, idOf(node));
+  const peers = request.peers.map(({ id, ...link }) => ({
+    name: id,
+    id: idOf(id),
+    host: addressAt(isDirect ? link.port : peerPort, idOf(id)),
+    link,
+  }));
+  const classPath = JARS.map((jar) => join(root, 'usr/share/java', `${jar}.jar`)).join(delimiter);
+  const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
+  return {
+    command: resolve(java.file),
+    args: [...JVM_FLAGS, '-cp', classPath, main, './zoo.cfg'],
+    env: java.env,
+    dataDir,
+    files: {
+      'data/myid': [String(idOf(node))],
+      hosts: [`${server} ${node}`, ...peers.map((peer) => `${peer.host} ${peer.name}`)],
+      'zoo.cfg': configOf(request),
+    },
+    relay: isDirect ? undefined : { server, behindLinks: { host, port: peerPort }, peers },
+  };
+}
+
+/** Linux answers on all of 127.0.0.0/8. A port that one node owns gives it addresses that no other uses. */
+export function addressAt(port: number, id: number): string {
+  return `127.${128 + (port >> 8)}.${port & 255}.${id}`;
+}
+
+function configOf({ host, clientPort, initial, settings }: LaunchRequest): readonly string[] {
+  const tickMs = tickTimeMs(settings);
+  return [
+    'dataDir=./data',
+    `clientPortAddress=${host}`,
+    `clientPort=${clientPort}`,
+    `tickTime=${tickMs}`,
+    `initLimit=${INIT_LIMIT}`,
+    `syncLimit=${SYNC_LIMIT}`,
+    `maxSessionTimeout=${SESSION_TIMEOUT_MS}`,
+    // All clients come from one address.
+    'maxClientCnxns=0',
+    'standaloneEnabled=false',
+    'admin.enableServer=false',
+    // In KiB. By default every log file takes 64 MiB.
+    'preAllocSize=1024',
+    // By default a server without a leader waits up to a minute before it asks again.
+    `fastleader.maxNotificationInterval=${SYNC_LIMIT * tickMs}`,
+    ...initial.map((name, i) => `server.${i + 1}=${name}:${QUORUM_PORT}:${ELECTION_PORT}`),
+  ];
+}

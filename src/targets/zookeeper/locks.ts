@@ -1,0 +1,71 @@
+/**
+ * A lock is a node with one sequential child while it is held. The child's number is the fencing token, and
+ * its data says when the lease ends.
+ *
+ * The child is not ephemeral: in the workload a lock outlives the connection of the client that took it.
+ */
+import type { Attempted } from '../../raft/client/session-client.ts';
+import { done, NOT_APPLIED } from '../stepwise/client.ts';
+import {
+  ANY_VERSION,
+  create,
+  EMPTY_WRITE,
+  getChildren,
+  getData,
+  multi,
+  remove,
+  type Request,
+  setData,
+} from './requests.ts';
+import { type Ask, type Result, valueOf } from './session.ts';
+import { askWithNode } from './tree.ts';
+
+const HOLDER = 'holder-';
+const SEQUENCE_DIGITS = 10;
+
+export async function acquire(ask: Ask, path: string, ttlMs: number): Promise<Attempted> {
+  valueOf(await ask(EMPTY_WRITE));
+  // Each grant raises the version of the lock's node, so only one of two racing clients gets the lock.
+  const { content: holders, version } = valueOf(await askWithNode(ask, path, getChildren(path)));
+  const guards: Request<unknown>[] = [setData(path, '', version)];
+  for (const name of holders) {
+    const found = await ask(getData(`${path}/${name}`));
+    // It was held a moment ago, during this operation.
+    if (found === 'NoNode') return NOT_APPLIED;
+    const lease = valueOf(found);
+    if (Number(lease.content) > Date.now()) return NOT_APPLIED;
+    // A renewal in between changes this version, and keeps the lock.
+    guards.push(remove(`${path}/${name}`, lease.version));
+  }
+  const grant = create(`${path}/${HOLDER}`, leaseEnd(ttlMs), 'sequential');
+  const granted = await ask(multi(guards, grant));
+  // Another client got or renewed the lock since it was read, so it was held during this operation.
+  if (granted === 'BadVersion') return NOT_APPLIED;
+  return done(Number(valueOf(granted).slice(-SEQUENCE_DIGITS)));
+}
+
+export async function renew(
+  ask: Ask,
+  path: string,
+  { token, ttlMs }: { readonly token: number; readonly ttlMs: number },
+): Promise<Attempted> {
+  return ifHeld(await ask(setData(holderPath(path, token), leaseEnd(ttlMs), ANY_VERSION)));
+}
+
+export async function release(ask: Ask, path: string, token: number): Promise<Attempted> {
+  return ifHeld(await ask(remove(holderPath(path, token), ANY_VERSION)));
+}
+
+function ifHeld(result: Result<unknown>): Attempted {
+  if (result === 'NoNode') return NOT_APPLIED;
+  valueOf(result);
+  return done();
+}
+
+function holderPath(path: string, token: number): string {
+  return `${path}/${HOLDER}${String(token).padStart(SEQUENCE_DIGITS, '0')}`;
+}
+
+function leaseEnd(ttlMs: number): string {
+  return String(Date.now() + ttlMs);
+}

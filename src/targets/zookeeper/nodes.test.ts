@@ -1,0 +1,53 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { Completion } from '../../contracts/client.ts';
+import { present } from '../../testing/present.ts';
+import { checkQueue, checkRegister, eventually, ThreeNodes } from '../testing/three-nodes.ts';
+import { makeZooKeeperTarget } from './index.ts';
+
+const LOCK = { model: 'lease-lock', readMode: 'sync' };
+const isGranted = (one: Completion): boolean => one.type === 'ok' && one.applied !== false;
+const tokenOf = (one?: Completion): number => (one?.type === 'ok' ? Number(one.value) : NaN);
+
+describe.runIf(await present('zookeeper'))('three servers of ZooKeeper', () => {
+  const nodes = new ThreeNodes(makeZooKeeperTarget());
+  beforeAll(() => nodes.start());
+  afterAll(() => nodes[Symbol.asyncDispose]());
+
+  test('a key is written, compared and deleted through any server', async () => {
+    await expect(checkRegister(nodes, 'quorum')).resolves.toBeUndefined();
+  });
+
+  test('a queue gives each element once, the oldest first', async () => {
+    await expect(checkQueue(nodes, 'sync')).resolves.toBeUndefined();
+  });
+
+  test('one of several clients gets a lock, and its token is void after the release', () =>
+    nodes.onNewKey(LOCK, async (operate) => {
+      const tries = await Promise.all([1, 2, 3].map(() => operate('acquire')));
+      expect(tries.filter(isGranted)).toHaveLength(1);
+      const token = tokenOf(tries.find(isGranted));
+      expect(isGranted(await operate('renew', [token, null]))).toBe(true);
+      expect(isGranted(await operate('release', token))).toBe(true);
+      expect(tokenOf(await operate('acquire'))).toBeGreaterThan(token);
+      expect(isGranted(await operate('release', token))).toBe(false);
+    }));
+
+  test('an expired lock goes to the next client with a greater token', () =>
+    nodes.onNewKey(LOCK, async (operate) => {
+      const token = tokenOf(await operate('acquire', 0));
+      expect(tokenOf(await operate('acquire'))).toBeGreaterThan(token);
+      expect(isGranted(await operate('renew', [token, null]))).toBe(false);
+    }));
+
+  test('a leader behind a cut is replaced in a higher epoch, and catches up after the heal', async () => {
+    const { leader, follower, followers, term } = await nodes.settled();
+    const operate = nodes.on(nodes.newKey(), 'register', 'sync');
+    {
+      await using _cut = await nodes.isolate(leader);
+      expect((await nodes.settled(followers)).term).toBeGreaterThan(term);
+      await eventually(async () => expect((await operate(follower, 'write', 2)).type).toBe('ok'));
+      expect((await operate(leader, 'read')).type).toBe('fail');
+    }
+    await eventually(async () => expect(await operate(leader, 'read')).toMatchObject({ value: 2 }));
+  });
+});

@@ -1,0 +1,30 @@
+/** A queue is a node with a sequential child for each element. */
+import type { Attempted } from '../../raft/client/session-client.ts';
+import { done } from '../stepwise/client.ts';
+import { ANY_VERSION, create, EMPTY_WRITE, getChildren, getData, remove } from './requests.ts';
+import { type Ask, valueOf } from './session.ts';
+import { askWithNode } from './tree.ts';
+
+export async function enqueue(ask: Ask, path: string, element: string): Promise<Attempted> {
+  valueOf(await askWithNode(ask, path, create(`${path}/element-`, element, 'sequential')));
+  return done();
+}
+
+/** The client that deletes a child has taken it. It tries a child only when all older ones are gone. */
+export async function dequeue(ask: Ask, path: string): Promise<Attempted> {
+  valueOf(await ask(EMPTY_WRITE));
+  const listed = await ask(getChildren(path));
+  const names = listed === 'NoNode' ? [] : valueOf(listed).content;
+  if (names.length === 0) return done(null);
+  for (const name of names) {
+    const element = await ask(getData(`${path}/${name}`));
+    if (element === 'NoNode') continue;
+    const { content } = valueOf(element);
+    const removed = await ask(remove(`${path}/${name}`, ANY_VERSION));
+    if (removed === 'NoNode') continue;
+    valueOf(removed);
+    return done(content);
+  }
+  // Others took them all. More may have come meanwhile, so the queue need not be empty. The deadline ends this.
+  return dequeue(ask, path);
+}

@@ -1,0 +1,88 @@
+import type { Server, Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { open, type Place, relay } from '../relay/tcp.ts';
+import { bytesOf } from './jute.ts';
+
+/** The same for all servers, since each has its own address. Not the usual ones, which may be in use. */
+export const QUORUM_PORT = 9288;
+export const ELECTION_PORT = 9388;
+
+/** Leads both kinds of traffic between two servers through their one link. */
+export interface RelayPlan {
+  /** The address that this node's server listens on. */
+  readonly server: string;
+  /** Where connections arrive that came through a link. */
+  readonly behindLinks: Place;
+  /** For each other node: its server id, the address that this server dials, and the link to it. */
+  readonly peers: readonly { readonly id: number; readonly host: string; readonly link: Place }[];
+}
+
+/** An election connection starts with a negative protocol version, a follower's with a small packet type. */
+const ELECTION_FIRST_BYTE = 0xff;
+/** That version and the caller's id; its address follows. A follower's first packet is longer than this. */
+const GREETING_BYTES = 16;
+const LEADER_DIALS_MAX = 40;
+const LEADER_DIAL_PAUSE_MS = 50;
+
+/** Rejects when a port is taken. */
+export function startRelay(plan: RelayPlan): Promise<Server[]> {
+  const outgoing = plan.peers.flatMap(({ host, link }) =>
+    [QUORUM_PORT, ELECTION_PORT].map((port) =>
+      relay({ host, port }, (socket) => {
+        socket.setNoDelay();
+        return open(link);
+      }),
+    ),
+  );
+  const incoming = relay(plan.behindLinks, (socket) => toServer(socket.setNoDelay(), plan));
+  return Promise.all([...outgoing, incoming]);
+}
+
+/** Dials the port of the server that a connection from a link is meant for. */
+async function toServer(socket: Socket, { server, peers }: RelayPlan): Promise<Socket> {
+  const start = await take(socket, GREETING_BYTES);
+  if (start[0] !== ELECTION_FIRST_BYTE) return beginWith(await openLeader(server), start);
+  // A server dials back to the address in the greeting. The caller's real one would lead around the link.
+  await take(socket, (await take(socket, 4)).readUInt32BE());
+  const caller = peers.find(({ id }) => id === Number(start.readBigInt64BE(8)));
+  if (caller === undefined) throw new Error('the caller is no member');
+  const address = bytesOf(`${caller.host}:${ELECTION_PORT}`);
+  const election = await open({ host: server, port: ELECTION_PORT });
+  return beginWith(election, Buffer.concat([start, address]));
+}
+
+function beginWith(socket: Socket, bytes: Buffer): Socket {
+  socket.write(bytes);
+  return socket;
+}
+
+/** Takes the next bytes out of the stream, and leaves it paused. Rejects when it ends before. */
+function take(socket: Socket, count: number): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    let received = Buffer.alloc(0);
+    const onEnd = (): void => reject(new Error('the caller left'));
+    const onData = (chunk: Buffer): void => {
+      received = Buffer.concat([received, chunk]);
+      if (received.length < count) return;
+      socket.pause().off('data', onData).off('end', onEnd).off('close', onEnd);
+      if (received.length > count) socket.unshift(received.subarray(count));
+      resolve(received.subarray(0, count));
+    };
+    socket.on('data', onData).on('end', onEnd).on('close', onEnd).resume();
+  });
+}
+
+/**
+ * A leader opens its port only after it has won, and followers dial again when they are refused. Behind a
+ * link they are never refused, so the relay dials again for them.
+ */
+async function openLeader(host: string): Promise<Socket> {
+  for (let dials = 1; ; dials++) {
+    try {
+      return await open({ host, port: QUORUM_PORT });
+    } catch (error) {
+      if (dials === LEADER_DIALS_MAX) throw error;
+      await sleep(LEADER_DIAL_PAUSE_MS);
+    }
+  }
+}

@@ -1,0 +1,95 @@
+/** The requests that Gong sends. Sources: `zookeeper.jute` and `ZooDefs.OpCode` of ZooKeeper 3.8. */
+import type { Field, Reader } from './jute.ts';
+
+export interface Request<T> {
+  readonly opCode: number;
+  readonly fields: readonly Field[];
+  /** False when it changes nothing that a history can see. Without an answer it is then `fail`. */
+  readonly isChange: boolean;
+  /** Reads the body of an answer whose header has no error. */
+  readonly read: (reader: Reader) => Answer<T>;
+}
+
+export type Answer<T> = { readonly value: T } | { readonly code: number };
+
+/** A node's data or children, with the version of its data. */
+export interface Versioned<T> {
+  readonly content: T;
+  readonly version: number;
+}
+
+export const ANY_VERSION = -1;
+/** A list of one entry: all permissions for everybody. */
+const OPEN_ACL = [1, 31, 'world', 'anyone'];
+const CREATE_FLAGS = { persistent: 0, sequential: 2 };
+const NO_WATCH = false;
+const NOTHING = { value: null };
+
+/** Answers with the path of the new node. */
+export function create(
+  path: string,
+  data: string,
+  mode: 'persistent' | 'sequential',
+): Request<string> {
+  const fields = [path, data, ...OPEN_ACL, CREATE_FLAGS[mode]];
+  return { opCode: 1, fields, isChange: true, read: (reader) => ({ value: reader.text() }) };
+}
+
+export function remove(path: string, version: number): Request<null> {
+  return { opCode: 2, fields: [path, version], isChange: true, read: () => NOTHING };
+}
+
+export function getData(path: string): Request<Versioned<string>> {
+  const read = (reader: Reader) => withStat(reader.text(), reader);
+  return { opCode: 4, fields: [path, NO_WATCH], isChange: false, read };
+}
+
+export function setData(path: string, data: string, version: number): Request<Versioned<null>> {
+  const read = (reader: Reader) => withStat(null, reader);
+  return { opCode: 5, fields: [path, data, version], isChange: true, read };
+}
+
+/** Answers with the names in order. */
+export function getChildren(path: string): Request<Versioned<readonly string[]>> {
+  const read = (reader: Reader) => withStat(reader.texts().toSorted(), reader);
+  return { opCode: 12, fields: [path, NO_WATCH], isChange: false, read };
+}
+
+/** Does all parts or none. Answers as the last part does, or with the code of the part that failed. */
+export function multi<T>(before: readonly Request<unknown>[], last: Request<T>): Request<T> {
+  const parts = [...before, last];
+  const fields = parts.flatMap((part) => [part.opCode, false, -1, ...part.fields]);
+  return {
+    opCode: 14,
+    fields: [...fields, -1, true, -1],
+    isChange: parts.some(({ isChange }) => isChange),
+    read(reader) {
+      // Parts before the one that failed have the code 0.
+      const answers = before.map((part) => readPart(part, reader));
+      const failed = answers.filter((one) => 'code' in one).find(({ code }) => code !== 0);
+      return failed ?? readPart(last, reader);
+    },
+  };
+}
+
+function readPart<T>(part: Request<T>, reader: Reader): Answer<T> {
+  const opCode = reader.bytes(9).readInt32BE();
+  return opCode === part.opCode ? part.read(reader) : { code: reader.int() };
+}
+
+/** A Stat record has 68 bytes. The version follows two transaction ids and two times. */
+function withStat<T>(content: T, reader: Reader): Answer<Versioned<T>> {
+  return { value: { content, version: reader.bytes(68).readInt32BE(32) } };
+}
+
+function withoutResult(opCode: number, fields: readonly Field[]): Request<null> {
+  return { opCode, fields, isChange: false, read: () => NOTHING };
+}
+
+/** Waits until the server has what its leader has sent so far. The leader asks nobody. */
+export const SYNC: Request<null> = withoutResult(9, ['/']);
+
+/** A transaction that only checks that the root exists. A quorum must commit it like any write. */
+export const EMPTY_WRITE: Request<null> = multi([], withoutResult(13, ['/', ANY_VERSION]));
+
+export const CLOSE_SESSION: Request<null> = withoutResult(-11, []);

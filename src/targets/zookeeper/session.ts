@@ -1,0 +1,93 @@
+import { messageOf, StepError } from '../stepwise/client.ts';
+import { type Conflict, CONFLICTS, isDefinite, nameOf } from './errors.ts';
+import { packetOf, Reader } from './jute.ts';
+import { type Answer, CLOSE_SESSION, type Request } from './requests.ts';
+import { Wire } from './wire.ts';
+
+/** The client sends no pings. When an idle session expires, the next request opens a new one. */
+export const SESSION_TIMEOUT_MS = 30_000;
+
+/** Protocol version, last transaction seen, time-out, no session id, no password, not read-only. */
+const NEW_SESSION = packetOf([0, 0n, SESSION_TIMEOUT_MS, 0n, '\0'.repeat(16), false]);
+
+export type Result<T> = { readonly value: T } | Conflict;
+
+/** Sends one request within the deadline of its operation: see `Session.ask`. */
+export type Ask = <T>(request: Request<T>) => Promise<Result<T>>;
+
+/** A session with one server, opened when it is needed. One request at a time, each sent once. */
+export class Session implements AsyncDisposable {
+  readonly #url: string;
+  #wire: Wire | undefined;
+  #xid = 0;
+  #isIdle = false;
+  #isDisposed = false;
+
+  constructor(url: string) {
+    this.#url = url;
+  }
+
+  /** @throws StepError for anything but a result or a conflict */
+  async ask<T>(request: Request<T>, endMs: number): Promise<Result<T>> {
+    this.#isIdle = false;
+    const wire = this.#wire?.isOpen === true ? this.#wire : await this.#open(endMs);
+    if (performance.now() >= endMs) throw new StepError('fail', 'not sent in time');
+    const unanswered = request.isChange ? 'info' : 'fail';
+    const answer = await this.#exchange(wire, request, endMs).catch((error: unknown) => {
+      wire[Symbol.dispose]();
+      throw new StepError(unanswered, messageOf(error));
+    });
+    this.#isIdle = true;
+    if ('value' in answer) return answer;
+    const conflict = CONFLICTS.get(answer.code);
+    if (conflict !== undefined) return conflict;
+    if (isDefinite(answer.code)) throw new StepError('fail', nameOf(answer.code));
+    wire[Symbol.dispose]();
+    throw new StepError(unanswered, nameOf(answer.code));
+  }
+
+  /** Does not wait for the server: a session that it does not close expires. */
+  [Symbol.asyncDispose](): Promise<void> {
+    this.#isDisposed = true;
+    if (this.#isIdle && this.#wire?.isOpen === true) this.#send(this.#wire, CLOSE_SESSION);
+    this.#wire?.[Symbol.dispose]();
+    return Promise.resolve();
+  }
+
+  /** No request is sent before the server has granted the session, so every failure here is certain. */
+  async #open(endMs: number): Promise<Wire> {
+    if (this.#isDisposed) throw new StepError('fail', 'the client is closed');
+    const wire = new Wire(this.#url);
+    this.#wire = wire;
+    this.#xid = 0;
+    try {
+      wire.send(NEW_SESSION);
+      const grantedTimeoutMs = (await wire.packet(endMs)).readInt32BE(4);
+      if (grantedTimeoutMs <= 0) throw new Error('the server refused it');
+      return wire;
+    } catch (error) {
+      wire[Symbol.dispose]();
+      throw new StepError('fail', `no session: ${messageOf(error)}`);
+    }
+  }
+
+  async #exchange<T>(wire: Wire, request: Request<T>, endMs: number): Promise<Answer<T>> {
+    this.#send(wire, request);
+    const reader = new Reader(await wire.packet(endMs));
+    if (reader.int() !== this.#xid) throw new Error('the answer belongs to another request');
+    // The server's last transaction id.
+    reader.bytes(8);
+    const code = reader.int();
+    return code === 0 ? request.read(reader) : { code };
+  }
+
+  #send(wire: Wire, { opCode, fields }: Request<unknown>): void {
+    wire.send(packetOf([++this.#xid, opCode, ...fields]));
+  }
+}
+
+/** @throws StepError (`fail`) for a conflict: the request changed nothing */
+export function valueOf<T>(result: Result<T>): T {
+  if (typeof result !== 'string') return result.value;
+  throw new StepError('fail', `another client changed the node first: ${result}`);
+}

@@ -1,0 +1,76 @@
+import { connect, type Socket } from 'node:net';
+
+const CLIENT_PORT = 2181;
+/** ZooKeeper's own limit is 1 MiB unless it is raised. Far more than that comes from another kind of server. */
+const ANSWER_BYTES_MAX = 16 * 1024 * 1024;
+
+/** One socket to one server. Deadlines are on the clock of `performance.now()`. */
+export class Wire implements Disposable {
+  readonly #socket: Socket;
+  #received: Buffer = Buffer.alloc(0);
+  /** Why the socket is closed. */
+  #lost: string | undefined;
+  #hasEnded = false;
+  #wake: () => void = () => {};
+
+  /** @param url - `zk://127.0.0.1:2181`, or with any other scheme */
+  constructor(url: string) {
+    const { hostname, port } = new URL(url);
+    const host = hostname.replace(/^\[|\]$/g, '');
+    this.#socket = connect({ host, port: Number(port || CLIENT_PORT), noDelay: true })
+      .on('data', (chunk: Buffer) => {
+        this.#received = Buffer.concat([this.#received, chunk]);
+        if (this.#received.length > ANSWER_BYTES_MAX) this.#lose('the answer is too long');
+        this.#wake();
+      })
+      .on('error', (error) => this.#lose(error.message || error.name))
+      .on('end', () => {
+        this.#hasEnded = true;
+        this.#lose('the server closed the connection');
+      });
+  }
+
+  get isOpen(): boolean {
+    return this.#lost === undefined;
+  }
+
+  send(bytes: Buffer | string): void {
+    this.#socket.write(bytes);
+  }
+
+  /** The next packet, without its length. Rejects when it does not arrive whole and in time. */
+  async packet(endMs: number): Promise<Buffer> {
+    await this.#until(() => this.#received.length >= 4, endMs);
+    const end = 4 + this.#received.readUInt32BE();
+    if (end > ANSWER_BYTES_MAX) throw new Error('the answer is not from ZooKeeper');
+    await this.#until(() => this.#received.length >= end, endMs);
+    const packet = this.#received.subarray(4, end);
+    this.#received = this.#received.subarray(end);
+    return packet;
+  }
+
+  /** All that the server sends before it closes the connection. */
+  async text(endMs: number): Promise<string> {
+    await this.#until(() => this.#hasEnded, endMs);
+    return this.#received.toString();
+  }
+
+  [Symbol.dispose](): void {
+    this.#lose('the client closed the connection');
+  }
+
+  async #until(holds: () => boolean, endMs: number): Promise<void> {
+    const leftMs = Math.max(0, endMs - performance.now());
+    using _timer = setTimeout(() => this.#lose('no answer in time'), leftMs);
+    while (!holds()) {
+      if (this.#lost !== undefined) throw new Error(this.#lost);
+      await new Promise<void>((resolve) => (this.#wake = resolve));
+    }
+  }
+
+  #lose(why: string): void {
+    this.#lost ??= why;
+    this.#socket.destroy();
+    this.#wake();
+  }
+}
