@@ -77,7 +77,7 @@ function planOf(program: Program): string {
 
 function targetsAsJson(): TargetsJson {
   const targets = [...TARGETS].map(([name, make]) => {
-    const program = PROGRAMS.get(name);
+    const program = programOf(name);
     const found = program === undefined ? undefined : findProgram(program);
     const { readModes, versions } = make();
     return {

@@ -123,7 +123,9 @@ export function versionsOf(target: string): readonly string[] {
  * since that may hold any version.
  */
 export function programOf(target: string, version?: string): Program | undefined {
-  const all = CATALOG.filter((one) => one.target === target);
+  // Redlock is a library: its nodes are servers of Redis.
+  const name = target === 'redlock' ? 'redis' : target;
+  const all = CATALOG.filter((one) => one.target === name);
   if (version === undefined) return all[0];
   const found = all.find((one) => one.version === version);
   return found === undefined ? undefined : { ...found, isOnlyFetched: true };

@@ -1,0 +1,155 @@
+import { forbiddenAnomalies } from '../../rundir/run-isolation.ts';
+import type { JudgeVerdict } from '../../rundir/verdict.ts';
+
+/** One system with one setting: a row of the track record. */
+export interface Case {
+  readonly name: string;
+  readonly target: string;
+  /** What the system's documentation promises with this setting. */
+  readonly promise: string;
+  /** More words for `gong run`. */
+  readonly flags: string;
+  /** What every run must find. Absent: every run must pass. */
+  readonly finding?: Finding;
+}
+
+interface Finding {
+  readonly name: string;
+  /** Whether the violation is of this kind, and not just any. */
+  readonly isIn: (verdict: JudgeVerdict) => boolean;
+}
+
+const STALE: Finding = { name: 'stale reads', isIn: ({ stale }) => stale.total > 0 };
+
+/** The old primary acknowledged a write, and the new one answers without it. */
+const LOST: Finding = {
+  name: 'lost writes',
+  isIn: ({ failures }) =>
+    failures.some(({ couldNotPlace: { node }, counterexample }) => {
+      const proof = counterexample?.operations.filter(({ isWeak }) => !isWeak) ?? [];
+      return node !== 'n1' && proof.some((one) => one.node === 'n1');
+    }),
+};
+
+const TWO_HOLDERS: Finding = {
+  name: 'two holders',
+  isIn: ({ failures }) =>
+    failures.some(({ couldNotPlace: { f, applied } }) => f === 'acquire' && applied),
+};
+
+const BROKEN_SNAPSHOTS: Finding = {
+  name: 'snapshot isolation broken',
+  isIn: ({ transactions }) => forbiddenAnomalies(transactions).length > 0,
+};
+
+const FOLLOWERS = '--nemesis partition:follower,kill:follower,pause:follower';
+const OLD = 'reads may be old';
+
+function failover(name: string, target: string): Case {
+  // With these settings the old primary stops before the new one serves, so no read is merely stale.
+  const settings = ['sentinels=3', 'minReplicas=1', 'downAfter=4s'];
+  const set = settings.map((one) => `--set ${target}.${one}`).join(' ');
+  return {
+    name: `${name} with Sentinel`,
+    target,
+    promise: 'a failover may lose writes',
+    flags: `${set} --read-mode primary --nemesis partition:leader`,
+    finding: LOST,
+  };
+}
+
+export const CASES: readonly Case[] = [
+  {
+    name: 'etcd',
+    target: 'etcd',
+    promise: 'linearizable',
+    flags: '--nodes 3 --nemesis partition,kill,pause',
+  },
+  {
+    name: 'etcd, `serializable`',
+    target: 'etcd',
+    promise: OLD,
+    flags: '--nodes 3 --read-mode serializable --nemesis partition:leader',
+    finding: STALE,
+  },
+  {
+    name: 'Consul, `consistent`',
+    target: 'consul',
+    promise: 'linearizable',
+    flags: '--nodes 3 --read-mode consistent --nemesis partition,kill',
+  },
+  {
+    name: 'Consul, `stale`',
+    target: 'consul',
+    promise: OLD,
+    flags: '--nodes 3 --read-mode stale --nemesis partition',
+    finding: STALE,
+  },
+  {
+    name: 'ZooKeeper with `sync`',
+    target: 'zookeeper',
+    promise: 'current under one leader',
+    flags: FOLLOWERS,
+  },
+  {
+    name: 'ZooKeeper without `sync`',
+    target: 'zookeeper',
+    promise: OLD,
+    flags: '--read-mode local --nemesis slow:follower',
+    finding: STALE,
+  },
+  {
+    name: 'NATS, leader reads',
+    target: 'nats',
+    promise: 'current under one leader',
+    flags: FOLLOWERS,
+  },
+  {
+    name: 'NATS, direct get',
+    target: 'nats',
+    promise: OLD,
+    flags: '--read-mode direct --nemesis slow:follower',
+    finding: STALE,
+  },
+  failover('Redis', 'redis'),
+  failover('Valkey', 'valkey'),
+  {
+    name: '`redlock`, no persistence',
+    target: 'redlock',
+    promise: 'one holder, unless restarted',
+    flags: '--set redlock.fsync=never --nemesis kill:majority',
+    finding: TWO_HOLDERS,
+  },
+  {
+    name: 'PostgreSQL alone',
+    target: 'postgres',
+    promise: 'linearizable',
+    flags: '--nemesis kill,pause',
+  },
+  {
+    name: 'PostgreSQL, async standby',
+    target: 'postgres',
+    promise: OLD,
+    flags: '--nodes 3 --nemesis partition',
+    finding: STALE,
+  },
+  {
+    name: 'MariaDB alone',
+    target: 'mariadb',
+    promise: 'linearizable',
+    flags: '--nemesis kill,pause',
+  },
+  {
+    name: 'MariaDB with Galera',
+    target: 'mariadb',
+    promise: 'snapshot isolation',
+    flags: '--nodes 3 --workload list-append',
+    finding: BROKEN_SNAPSHOTS,
+  },
+];
+
+/** The words after `gong` that run a case. */
+export function argsOf({ target, flags, finding }: Case): readonly string[] {
+  const end = finding === undefined ? '--duration 20s' : '--stop-on-violation';
+  return `run --target ${target} ${flags} --rate 300/s ${end}`.split(' ');
+}

@@ -1,0 +1,31 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { ROOT } from '../gong.ts';
+import { argsOf, CASES } from './cases.ts';
+import { rowsOf, withTable } from './table.ts';
+
+const page = readFileSync(`${ROOT}/docs/systems.md`, 'utf8');
+
+test('a run that ends differently than expected shows in its row, and its operations do not count', () => {
+  const of = { name: 'store', target: 'store', promise: 'linearizable', flags: '' };
+  const trials = [
+    { of, seed: 1, seconds: 10.2, operations: 1_200, surprise: undefined },
+    { of, seed: 2, seconds: 14.7, operations: 900, surprise: 'exit 1' },
+  ];
+  expect(rowsOf([of], trials)[1]?.slice(2, 4)).toEqual([
+    'nothing in 1,200 operations, 1 of 2: UNEXPECTED',
+    '10 to 15 s',
+  ]);
+});
+
+test('a new table replaces the old one, and keeps the text around it', () => {
+  const written = withTable(withTable(page, [['old'], ['1']]), [['new'], ['2']]);
+  expect(written).toContain('| new |\n| --- |\n| 2 |');
+  expect(written).not.toContain('| old |');
+  expect(written.match(/^#.*/gm)).toEqual(page.match(/^#.*/gm));
+});
+
+test('the manual has the command of every case', () => {
+  const commands = CASES.map((one) => `gong ${argsOf(one).join(' ')}`);
+  expect(commands.filter((command) => !page.includes(command))).toEqual([]);
+});

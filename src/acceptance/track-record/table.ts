@@ -1,0 +1,40 @@
+import { argsOf, type Case } from './cases.ts';
+import type { Trial } from './trials.ts';
+
+const BEGIN = '<!-- npm run track-record writes this table. -->';
+const END = '<!-- End of the track record. -->';
+
+/** A header, and a row for each case. The last column is the command. */
+export function rowsOf(
+  cases: readonly Case[],
+  trials: readonly Trial[],
+): readonly (readonly string[])[] {
+  const rows = cases.map((of) => {
+    const own = trials.filter((trial) => trial.of === of);
+    const command = `\`gong ${argsOf(of).join(' ')}\``;
+    return [of.name, of.promise, foundIn(own, of), timeOf(own), command];
+  });
+  return [['system, setting', 'promises', 'found', 'time', 'command'], ...rows];
+}
+
+function foundIn(trials: readonly Trial[], { finding }: Case): string {
+  const expected = trials.filter(({ surprise }) => surprise === undefined);
+  const operations = expected.reduce((sum, trial) => sum + trial.operations, 0);
+  const what = finding?.name ?? `nothing in ${operations.toLocaleString('en')} operations`;
+  const mark = expected.length === trials.length ? '' : ': UNEXPECTED';
+  return `${what}, ${expected.length} of ${trials.length}${mark}`;
+}
+
+function timeOf(trials: readonly Trial[]): string {
+  const times = trials.map(({ seconds }) => Math.round(seconds));
+  return `${[...new Set([Math.min(...times), Math.max(...times)])].join(' to ')} s`;
+}
+
+/** The page with these rows in place of its table. @throws when the page has lost the marks around it */
+export function withTable(page: string, rows: readonly (readonly string[])[]): string {
+  const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
+  if (begin < 0 || end < begin) throw new Error(`the page needs the lines ${BEGIN} and ${END}`);
+  const [header = [], ...body] = rows;
+  const lines = [header, header.map(() => '---'), ...body].map((row) => `| ${row.join(' | ')} |`);
+  return `${page.slice(0, begin)}${BEGIN}\n\n${lines.join('\n')}\n\n${page.slice(end)}`;
+}
