@@ -199,7 +199,12 @@ test('the examples of the checker print what its page says', async () => {
   const said = vi.spyOn(console, 'log').mockImplementation(() => {});
   await import('../../checker/testing/examples/stale-read.ts');
   await import('../../checker/testing/examples/check-account.ts');
-  expect(said.mock.calls).toEqual([[false, expect.stringContaining('returned 1, but 2')], [[]]]);
+  await import('../../checker/testing/examples/lost-update.ts');
+  expect(said.mock.calls).toEqual([
+    [false, expect.stringContaining('returned 1, but 2')],
+    [[]],
+    [false, 'lost-update'],
+  ]);
 });
 
 test('every piece of JSON can be read', () => {
