@@ -177,6 +177,7 @@ const COMPILED = {
   'bounded-queue.ts': 'checker/models/examples/bounded-queue.ts',
   'rate-limiter.ts': 'checker/models/examples/rate-limiter.ts',
   'stale-read.ts': 'checker/testing/examples/stale-read.ts',
+  'lost-update.ts': 'checker/testing/examples/lost-update.ts',
   'check-account.ts': 'checker/testing/examples/check-account.ts',
 };
 
