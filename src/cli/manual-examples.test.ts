@@ -177,6 +177,7 @@ const COMPILED = {
   'bounded-queue.ts': 'checker/models/examples/bounded-queue.ts',
   'rate-limiter.ts': 'checker/models/examples/rate-limiter.ts',
   'stale-read.ts': 'checker/testing/examples/stale-read.ts',
+  'lost-update.ts': 'checker/testing/examples/lost-update.ts',
   'check-account.ts': 'checker/testing/examples/check-account.ts',
 };
 
@@ -199,7 +200,12 @@ test('the examples of the checker print what its page says', async () => {
   const said = vi.spyOn(console, 'log').mockImplementation(() => {});
   await import('../../checker/testing/examples/stale-read.ts');
   await import('../../checker/testing/examples/check-account.ts');
-  expect(said.mock.calls).toEqual([[false, expect.stringContaining('returned 1, but 2')], [[]]]);
+  await import('../../checker/testing/examples/lost-update.ts');
+  expect(said.mock.calls).toEqual([
+    [false, expect.stringContaining('returned 1, but 2')],
+    [[]],
+    [false, 'lost-update'],
+  ]);
 });
 
 test('every piece of JSON can be read', () => {
