@@ -54,7 +54,6 @@ test.each([
   ],
   ['{"type":"invoke","value":[["w","x",1],["w","x",1]]}', '1: 1 is written to x again'],
   ['{"type":"invoke","value":[["w","x",null]]}', '1: a write has no value'],
-  ['{"type":"info","value":[["w","x",1]]}', '1: a transaction ends that has not begun'],
   [
     '{"type":"invoke","value":[["r","x",null]]}{"type":"ok"}',
     'does not say what its reads returned',

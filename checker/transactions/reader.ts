@@ -184,7 +184,7 @@ export class TransactionReader {
     }
     if (transaction === undefined) {
       // What the nemesis does may have any name.
-      if (type === words.info && !(hasValue && this.#event.steps.length > 0)) return;
+      if (type === words.info) return;
       throw new Malformed('a transaction ends that has not begun');
     }
     this.#pending.delete(process);

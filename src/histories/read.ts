@@ -56,6 +56,8 @@ export interface ReadHistoryOptions {
   /** Present: the bytes come from here, and the path only names them. */
   readonly source?: Source | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** Gets each piece, the whole head first. Its memory may be used again after the call. */
+  readonly onBytes?: ((piece: Uint8Array) => void) | undefined;
   /** Called after each piece. @param position - of `size` bytes, which some sources do not know */
   readonly onRead?:
     ((read: { readonly position: number; readonly size: number | undefined }) => void) | undefined;
@@ -173,12 +175,13 @@ function formatOf(path: string, head: Uint8Array): FormatName {
 async function readAll(
   path: string,
   parts: { readonly source: Source; readonly reader: ColumnReader; readonly head: Uint8Array },
-  { signal, onRead }: ReadHistoryOptions,
+  { signal, onRead, onBytes }: ReadHistoryOptions,
 ): Promise<boolean> {
   const { source, reader } = parts;
   let chunk = parts.head;
   while (chunk.length > 0) {
     if (signal?.aborted === true) return false;
+    onBytes?.(chunk);
     const error = reader.push(chunk);
     if (error !== undefined) throw notHistory(path, error);
     onRead?.({ position: source.position, size: source.size });

@@ -64,7 +64,8 @@ export async function readTransactions(
     const reading = { ...options.reading, nil: 'absent' } as const;
     return transactionsIn(path, await readHistory(path, { ...options, reading, source }));
   };
-  if (Object.keys(told).length > 0) return readAnyFormat();
+  if (Object.keys(told).length > 0 || options.source !== undefined)
+    return readAnyFormat(options.source);
   const kept: Uint8Array[] = [];
   const fast = await readEvents(path, options, kept);
   if ('history' in fast && (fast.isPlain || !fast.isWhole)) return fast;
@@ -123,6 +124,25 @@ export async function transactionsIn(path: string, read: ReadHistory): Promise<R
   const history = transactionsOf(read);
   if ('message' in history) throw noTransactions(path, history);
   return { history, isTorn: read.isTorn, isWhole: read.isWhole, remarks: read.remarks };
+}
+
+/** Keeps the bytes of a pipe that begins with transactions, since those may be read a second time. */
+export class PipeCopy {
+  #pieces: Buffer[] | undefined;
+
+  constructor(path: string) {
+    this.#pieces = isPipe(path) ? [] : undefined;
+  }
+
+  add(piece: Uint8Array): void {
+    const count = this.#pieces?.push(Buffer.from(piece));
+    if (count === 1 && this.#pieces?.[0]?.includes('txn') === false) this.#pieces = undefined;
+  }
+
+  /** Undefined when nothing was kept. */
+  async open(): Promise<Source | undefined> {
+    return this.#pieces && streamSource(Readable.from(this.#pieces), undefined);
+  }
 }
 
 /** A pipe can be read only once. */

@@ -1,10 +1,11 @@
-import { createReadStream, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import type { Json } from '../../checker/index.ts';
 import type { FaultName, FaultRecord } from '../contracts/fault-record.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { AppliedExpectations } from './expectations.ts';
 import { LineWriter } from './line-writer.ts';
 import type { PLANTED_BUG } from './planted-bug.ts';
+import { wholeLines } from './whole-lines.ts';
 
 /** A node as it described itself; null for what it did not tell. */
 export interface ObservedStatus {
@@ -148,13 +149,7 @@ export class ClusterLog implements Disposable {
  */
 export async function* readClusterLog(path: string): AsyncGenerator<ClusterEvent> {
   let number = 0;
-  let torn = '';
-  // Not readline: it ends a line at U+2028, too, which may stand inside a JSON text.
-  for await (const chunk of createReadStream(path, 'utf8')) {
-    const lines = (torn + String(chunk)).split('\n');
-    torn = lines.pop() ?? '';
-    for (const line of lines) yield parse(line, ++number, path);
-  }
+  for await (const line of wholeLines(path)) yield parse(line, ++number, path);
 }
 
 /** The same of a whole log at once, for those that look for a few of its events. @param text - of the file */

@@ -1,6 +1,9 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { expect, test } from 'vitest';
 import type { FaultRecord } from '../contracts/fault-record.ts';
-import { servedVersions } from './served-versions.ts';
+import { servedVersions, withVersions } from './served-versions.ts';
+import type { JudgeVerdict } from './verdict.ts';
 
 const changed = (node: string, after: string, atNs: number) =>
   ({
@@ -18,4 +21,25 @@ test.each([
   const operation = { node: 'n1', servedBy: 'n2', invokeTime, returnTime: invokeTime + 10 };
   const versions = servedVersions([operation, operation], history);
   expect(versions.map(({ node, version }) => `${node} ${version}`)).toEqual(expected);
+});
+
+test('the sentence of a failed key begins with its versions', async () => {
+  const couldNotPlace = { node: 'n2', servedBy: null, invokeTime: 150, returnTime: 160 };
+  const verdict = { failures: [{ couldNotPlace, sentence: 'read' }], stale: { worst: null } };
+  const { failures } = await withVersions(verdict as unknown as JudgeVerdict, history, '');
+  expect(failures).toMatchObject([
+    { sentence: '[n2 ran new] read', versions: [{ node: 'n2', version: 'new' }] },
+  ]);
+});
+
+test('each transaction of an anomaly ends with the version of its node', async () => {
+  using directory = mkdtempDisposableSync(`${tmpdir()}/gong-versions-`);
+  const file = `${directory.path}/history.jsonl`;
+  writeFileSync(file, '{"node":"n2","time":5}\n{}\n{"node":"n2","time":150}\n');
+  const verdict = { transactions: { anomalies: [{ transactions: ['line 3: r', 'line 1: w'] }] } };
+  const { transactions } = await withVersions(verdict as unknown as JudgeVerdict, history, file);
+  expect(transactions?.anomalies[0]?.transactions).toEqual([
+    'line 3: r [n2 ran new]',
+    'line 1: w [n2 ran old]',
+  ]);
 });

@@ -1,5 +1,8 @@
+import type { HistoryEvent } from '../../checker/index.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
+import type { RunIsolation } from './run-isolation.ts';
 import type { JudgeVerdict, ReportedOperation, ServedVersion } from './verdict.ts';
+import { wholeLines } from './whole-lines.ts';
 
 /** What says which version a node ran at which time. */
 export interface VersionHistory {
@@ -11,16 +14,25 @@ export interface VersionHistory {
 type Served = Pick<ReportedOperation, 'node' | 'servedBy' | 'invokeTime' | 'returnTime'>;
 
 /** Adds to each violation the versions that served its operations. Its sentence then begins with them. */
-export function withVersions(verdict: JudgeVerdict, history: VersionHistory): JudgeVerdict {
+export async function withVersions(
+  verdict: JudgeVerdict,
+  history: VersionHistory,
+  historyFile: string,
+): Promise<JudgeVerdict> {
+  if (verdict.transactions !== undefined) {
+    return {
+      ...verdict,
+      transactions: await labelTransactions(verdict.transactions, history, historyFile),
+    };
+  }
   const labelled = <T extends { readonly sentence: string }>(
     violation: T,
     operations: readonly Served[],
   ): T => {
     const versions = servedVersions(operations, history);
-    const label = versions.map(({ node, version }) => `${node} ran ${version}`).join(', ');
-    return label === ''
+    return versions.length === 0
       ? violation
-      : { ...violation, versions, sentence: `[${label}] ${violation.sentence}` };
+      : { ...violation, versions, sentence: `${labelOf(versions)} ${violation.sentence}` };
   };
   const { total, worst } = verdict.stale;
   return {
@@ -31,6 +43,34 @@ export function withVersions(verdict: JudgeVerdict, history: VersionHistory): Ju
     }),
     stale: { total, worst: worst && labelled(worst, [worst.read, worst.overwrittenBy]) },
   };
+}
+
+/** Anomalies name their transactions by lines of the history, and those say which node was asked when. */
+async function labelTransactions(
+  result: RunIsolation,
+  history: VersionHistory,
+  historyFile: string,
+): Promise<RunIsolation> {
+  const lineOf = (transaction: string): number => Number(/^line (\d+)/.exec(transaction)?.[1]);
+  const lines = new Set(result.anomalies.flatMap(({ transactions }) => transactions.map(lineOf)));
+  const labels = new Map<number, string>();
+  let number = 0;
+  for await (const line of wholeLines(historyFile)) {
+    if (labels.size === lines.size) break;
+    if (!lines.has(++number)) continue;
+    const { node, time }: Required<HistoryEvent> = JSON.parse(line);
+    const asked = { node, servedBy: null, invokeTime: time, returnTime: null };
+    labels.set(number, ` ${labelOf(servedVersions([asked], history))}`);
+  }
+  const anomalies = result.anomalies.map((anomaly) => ({
+    ...anomaly,
+    transactions: anomaly.transactions.map((one) => one + (labels.get(lineOf(one)) ?? '')),
+  }));
+  return { ...result, anomalies };
+}
+
+function labelOf(versions: readonly ServedVersion[]): string {
+  return `[${versions.map(({ node, version }) => `${node} ran ${version}`).join(', ')}]`;
 }
 
 /** The versions of the nodes that were asked or that answered. A node that changed meanwhile has two. */

@@ -6,7 +6,7 @@ import type { MergeOptions, Merging } from '../../judge/judge-merged.ts';
 import type { Reading } from '../../histories/read.ts';
 import { findHistory } from '../../histories/find-history.ts';
 import { textAt } from '../../histories/source.ts';
-import { holdsTransactions } from '../../histories/transactions.ts';
+import { holdsTransactions, PipeCopy } from '../../histories/transactions.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { CHECK_SCHEMA, type CheckJson } from '../../rundir/check-line.ts';
 import type { AppliedExpectations } from '../../rundir/expectations.ts';
@@ -221,7 +221,8 @@ async function judgeWatched(
   if (model === undefined && options.merging === undefined) {
     const { readHistory } = await import('../../histories/read.ts');
     const begin = performance.now();
-    const history = await readHistory(path, watched);
+    const copy = new PipeCopy(path);
+    const history = await readHistory(path, { ...watched, onBytes: (piece) => copy.add(piece) });
     const readNs = (performance.now() - begin) * MILLISECOND;
     if (history.columns.functions.every((f) => f === 'txn')) {
       const { checkIfTransactions } = await import('./transactions.ts');
@@ -229,6 +230,7 @@ async function judgeWatched(
         ...watched,
         path,
         history,
+        copy,
         readNs,
         budgetNs: options.budgetNs,
       });

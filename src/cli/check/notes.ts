@@ -20,9 +20,9 @@ export function provedNothing(file: string, verdict: Pick<JudgeVerdict, 'operati
 
 export function nilDecides(file: string): string {
   return (
-    `GONG-E414  ${file} is not strictly serializable if its reads of nil count\n` +
-    '  why   for Knossos nil means that the result is unknown, for Elle that the key was absent\n' +
-    '  fix   pass --isolation strict-serializable for the meaning of Elle, or --nil unknown\n'
+    `GONG-E414  ${file} breaks strict serializability only by its reads of nil\n` +
+    '  why   as for Elle, nil means that the key was absent; for Knossos it means that the result is unknown\n' +
+    '  fix   if the history was recorded for Knossos, pass --nil unknown\n'
   );
 }
 

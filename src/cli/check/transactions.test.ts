@@ -69,16 +69,25 @@ test('transactions on registers are judged by their isolation', () => {
   expect(gong(['-', '--isolation', 'snapshot-isolation'], REGISTERS).code).toBe(0);
 });
 
-test('in EDN, reads of nil refute registers only with --isolation, and a warning says so', () => {
+test('in EDN, a read of nil found its register absent, unless --nil says otherwise', () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-nil-'));
   const file = join(directory.path, 'history.edn');
   writeFileSync(file, REGISTERS.replaceAll(/"(\w+)":?/g, ':$1 ').replaceAll('null', 'nil'));
   expect(gong([file])).toMatchObject({
-    code: 0,
-    out: expect.stringContaining('reads of nil were not judged'),
+    code: 1,
+    out: expect.stringContaining('write skew'),
     error: expect.stringContaining('GONG-E414'),
   });
-  expect(gong([file, '--isolation', 'strict-serializable']).code).toBe(1);
+  expect(gong(['-'], readFileSync(file)).code).toBe(1);
+  expect(gong([file, '--nil', 'unknown']).code).toBe(0);
+});
+
+test('--json of registers has the fields of the model multi-register, and the levels', () => {
+  const byModel = JSON.parse(gong(['-', '--json', '--model', 'multi-register'], REGISTERS).out);
+  const both = JSON.parse(gong(['-', '--json'], REGISTERS).out);
+  expect(Object.keys(both)).toEqual(expect.arrayContaining(Object.keys(byModel)));
+  const { model, failures } = byModel;
+  expect(both).toMatchObject({ model, failures, strongest: ['strong-snapshot-isolation'] });
 });
 
 test.each([

@@ -4,6 +4,7 @@ import type { ReadHistory, ReadHistoryOptions } from '../../histories/read.ts';
 import {
   isPipe,
   noTransactions,
+  type PipeCopy,
   readTransactions,
   type ReadTransactions,
   transactionsIn,
@@ -32,6 +33,9 @@ export interface CheckedTransactions {
 
 const WITHOUT_NIL =
   'reads of nil were not judged: for a history of Elle, pass --isolation strict-serializable';
+
+/** The model's search can take exponential time, and the verdict is known without it. */
+const MODEL_NS_MAX = 5_000 * MILLISECOND;
 
 const now = (): number => performance.now() * MILLISECOND;
 
@@ -66,7 +70,11 @@ export async function checkTransactionFile(
 export async function checkIfTransactions(
   file: string,
   flags: CheckFlags,
-  parts: Parts & { readonly history: ReadHistory; readonly readNs: number },
+  parts: Parts & {
+    readonly history: ReadHistory;
+    readonly copy: PipeCopy;
+    readonly readNs: number;
+  },
 ): Promise<CheckedTransactions | undefined> {
   const { recognize } = await import('./recognize.ts');
   const found = recognize(parts.history);
@@ -77,21 +85,36 @@ export async function checkIfTransactions(
     const read = await transactionsIn(parts.path, parts.history);
     const judge = (its: ReadTransactions, caveat?: string): CheckedTransactions =>
       judged(file, flags, { ...parts, isolation: levelOf(), read: its, caveat });
-    let checked = judge(read, found.lacksNilReads ? WITHOUT_NIL : undefined);
-    if (found.lacksNilReads && !isPipe(parts.path)) {
-      // Reads of nil are evidence too, but only --isolation lets them overrule the model.
-      const whole = judge(await readTransactions(parts.path, parts));
-      const isSame = whole.verdict.valid === checked.verdict.valid;
-      if (isSame || !hasModel) checked = whole;
-      else if (whole.verdict.valid === false) process.stderr.write(nilDecides(file));
-    }
+    const asRead = judge(read, found.lacksNilReads ? WITHOUT_NIL : undefined);
+    if (hasModel && found.readsZero && asRead.verdict.valid === false) return undefined;
+    // For Elle a read of nil found the key absent, so the history is read again with those.
+    await using source = await parts.copy.open();
+    const isReread = found.lacksNilReads && (source !== undefined || !isPipe(parts.path));
+    const checked = isReread
+      ? judge(await readTransactions(parts.path, { ...parts, source }))
+      : asRead;
+    if (!hasModel) return checked;
     const { valid } = checked.verdict;
-    const isDoubtful = valid === 'unknown' || (!valid && found.readsZero);
-    return hasModel && isDoubtful ? undefined : checked;
+    if (valid === 'unknown') return isReread ? checked : undefined;
+    if (!valid && asRead.verdict.valid === true) process.stderr.write(nilDecides(file));
+    return flags.json === true ? await withModelFields(checked, parts) : checked;
   } catch (error) {
     if (hasModel && error instanceof UserError) return undefined;
     throw error;
   }
+}
+
+/** Programs read the JSON of the model `multi-register` for such files, so its fields stay where it agrees. */
+async function withModelFields(
+  checked: CheckedTransactions,
+  parts: Parts & { readonly history: ReadHistory; readonly readNs: number },
+): Promise<CheckedTransactions> {
+  const { judgeRead } = await import('../../judge/judge.ts');
+  const budgetNs = Math.min(parts.budgetNs, MODEL_NS_MAX);
+  const { verdict, remarks } = await judgeRead(parts.path, parts.history, { ...parts, budgetNs });
+  if (verdict.valid !== checked.verdict.valid) return checked;
+  const json = { ...checked.verdict, ...verdict, remarks };
+  return { ...checked, text: `${JSON.stringify(json)}\n` };
 }
 
 function judged(

@@ -173,7 +173,11 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
       verdict = { ...(await judge(parts, background)), nodeCrashes: exits.filter(hasCrashed) };
       const first = parts.config.versions?.first;
       if (first !== undefined && result !== undefined) {
-        verdict = withVersions(verdict, { first, faults: result.faults });
+        verdict = await withVersions(
+          verdict,
+          { first, faults: result.faults },
+          parts.paths.history,
+        );
       }
       parts.hooks.onStage?.('report');
       // A disk that is full now must not take the verdict with it.

@@ -12,7 +12,7 @@ import {
 } from './wording.ts';
 
 /** All anomalies are named; so many are shown with an example. */
-const EXAMPLES_MAX = 5;
+const EXAMPLES_MAX = 3;
 const PICTURE_WIDTH = 76;
 
 /** The result for a terminal: plain text that ends with a newline. */
