@@ -23,10 +23,10 @@ export function makePostgresTarget(): Target {
     documented: (tunables, { nodes }) =>
       nodes === 1 ? COMMON.documented(tunables) : withStandbys(tunables),
     async prepare(query, { isolation }) {
-      const { value } = await query('SELECT pg_is_in_recovery()::text');
-      await setLevel(query, value === 'true' ? onStandby(isolation) : isolation);
+      await setLevel(query, (await isStandby(query)) ? onStandby(isolation) : isolation);
     },
     answersAlone: ({ replication }) => replication === 'async',
+    isStandby,
     launch: localNode,
     launchInContainer: containerNode,
     fatalPatterns: [/\bPANIC: /, /^TRAP: /],
@@ -61,6 +61,10 @@ function withStandbys(tunables: Tunables): Documented {
         ? 'a standby shows a write before the primary and other standbys do'
         : 'a standby answers reads from what it has replayed',
   };
+}
+
+async function isStandby(query: Query): Promise<boolean> {
+  return (await query('SELECT pg_is_in_recovery()::text')).value === 'true';
 }
 
 async function setLevel(query: Query, level: SqlLevel): Promise<void> {

@@ -33,7 +33,8 @@ function running(target: Target, wire: Wire, nodes: number) {
   let cluster: LocalCluster;
   const untilServing = (node: NodeId) =>
     vi.waitFor(
-      async () => expect(await target.probe(cluster.url(node), IN_TIME)).toEqual({}),
+      async () =>
+        expect(await target.probe(cluster.url(node), IN_TIME)).not.toHaveProperty('failure'),
       WAIT,
     );
   beforeAll(async () => {
@@ -233,29 +234,26 @@ describe.runIf(await present('mariadb'))('two nodes of Galera', () => {
     "with innodb_snapshot_isolation=%s, overwriting another node's update ends as %s",
     async (setting, end) => {
       // A starved cluster may lose its quorum for a moment: then the steps begin again.
-      await vi.waitFor(
-        async () => {
-          const key = `lost-${keys++}`;
-          expect(await its.ask(n1, write(key, 10))).toMatchObject({ type: 'ok' });
-          using session = its.session(n1);
-          const ended = session.within(IN_TIME, async (query) => {
-            const table = new Table(MYSQL_WIRE, query);
-            await query(`SET innodb_snapshot_isolation = ${setting}`);
-            await query('BEGIN');
-            expect(await table.read(key)).toBe(10);
-            expect(await its.ask(n2, write(key, 20))).toMatchObject({ type: 'ok' });
-            expect(await its.ask(n1, read(key))).toMatchObject({ value: 20 });
-            expect(await table.read(key)).toBe(10);
-            await query('UPDATE gong_kv SET v = 11 WHERE k = ?', [key]);
-            await query('COMMIT');
-            return 'committed';
-          });
-          expect(
-            await ended.catch((error: unknown) => MYSQL_WIRE.errorOf(error)?.code ?? error),
-          ).toBe(end);
-        },
-        WAIT,
-      );
+      await vi.waitFor(async () => {
+        const key = `lost-${keys++}`;
+        expect(await its.ask(n1, write(key, 10))).toMatchObject({ type: 'ok' });
+        using session = its.session(n1);
+        const ended = session.within(IN_TIME, async (query) => {
+          const table = new Table(MYSQL_WIRE, query);
+          await query(`SET innodb_snapshot_isolation = ${setting}`);
+          await query('BEGIN');
+          expect(await table.read(key)).toBe(10);
+          expect(await its.ask(n2, write(key, 20))).toMatchObject({ type: 'ok' });
+          expect(await its.ask(n1, read(key))).toMatchObject({ value: 20 });
+          expect(await table.read(key)).toBe(10);
+          await query('UPDATE gong_kv SET v = 11 WHERE k = ?', [key]);
+          await query('COMMIT');
+          return 'committed';
+        });
+        expect(
+          await ended.catch((error: unknown) => MYSQL_WIRE.errorOf(error)?.code ?? error),
+        ).toBe(end);
+      }, WAIT);
     },
   );
 

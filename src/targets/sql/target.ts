@@ -38,6 +38,8 @@ export interface SqlSystem extends SettingsOwner {
   prepare(query: Query, tunables: Tunables, readMode: string): Promise<void>;
   /** See `Target.answersAlone`. */
   answersAlone?(tunables: Tunables): boolean;
+  /** For a primary with standbys, which dial it. */
+  readonly isStandby?: (query: Query) => Promise<boolean>;
   /** Absent: it is reached by `--endpoints` only. */
   readonly launch?: Launch;
   readonly launchInContainer?: Launch;
@@ -74,6 +76,7 @@ export function sqlTarget(
     // Nodes copy their data from each other, one at a time.
     startNsMax: 90 * SECOND,
     answersAlone: system.answersAlone?.(tunables) ?? false,
+    onlyFollowersDial: system.isStandby !== undefined,
     fatalPatterns: system.fatalPatterns ?? [],
     promises: (context) => promiseOf(system, context),
     ...(launch && { launch: launching(launch) }),
@@ -87,9 +90,10 @@ export function sqlTarget(
     },
     async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
       try {
-        await ensureTable(reach(url), timeoutNs);
+        using connection = new Connection(reach(url));
+        const status = await connection.within(timeoutNs, (query) => statusOf(system, query));
         admitted.add(url);
-        return {};
+        return status;
       } catch (error) {
         const failure = describeError(wire, error);
         const isDenied = wire.errorOf(error)?.kind === 'denied';
@@ -115,17 +119,15 @@ function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromi
 }
 
 /** A node serves when it has the table. The first probe of a node that takes writes creates it. */
-async function ensureTable(options: ConnectionOptions, timeoutNs: number): Promise<void> {
-  const { wire } = options;
-  using connection = new Connection(options);
-  await connection.within(timeoutNs, async (query) => {
-    try {
-      await new Table(wire, query).read('gong-probe');
-    } catch (error) {
-      if (wire.errorOf(error)?.kind !== 'no-table') throw error;
-      await query(wire.createTable);
-    }
-  });
+async function statusOf({ wire, isStandby }: SqlSystem, query: Query): Promise<NodeStatus> {
+  try {
+    await new Table(wire, query).read('gong-probe');
+  } catch (error) {
+    if (wire.errorOf(error)?.kind !== 'no-table') throw error;
+    await query(wire.createTable);
+  }
+  if (isStandby === undefined) return {};
+  return { role: (await isStandby(query)) ? 'follower' : 'leader', term: 0 };
 }
 
 function denied({ name, wire }: SqlSystem, url: string, why: string): UserError {
