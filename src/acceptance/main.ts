@@ -23,6 +23,7 @@ import { faults } from './scenarios/faults.ts';
 import { gates } from './scenarios/gates.ts';
 import { histories } from './scenarios/histories.ts';
 import { harnessKilled } from './scenarios/harness-killed.ts';
+import { isolation } from './scenarios/isolation.ts';
 import { longRun } from './scenarios/long-run.ts';
 import { blindNight } from './scenarios/blind-night.ts';
 import { nightShards } from './scenarios/night-shards.ts';
@@ -112,6 +113,7 @@ const SCENARIOS: readonly Scenario[] = [
   raftFailover,
   etcd,
   etcdRate,
+  isolation,
   upgrade,
   gates,
   installedPackage,
