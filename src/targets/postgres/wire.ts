@@ -23,6 +23,8 @@ const KINDS: ReadonlyMap<string, ErrorKind> = new Map([
 
 const INSERT = `INSERT INTO ${TABLE} (k, v) VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET v =`;
 
+const NO_PASSWORD = new Error('the server asks for a password, and PGPASSWORD is not set');
+
 let driver: Promise<LogIn> | undefined;
 
 /** PostgreSQL's protocol, which CockroachDB and YugabyteDB speak as well. */
@@ -33,6 +35,7 @@ export const POSTGRES_WIRE: Wire = {
   append: `${INSERT} ${TABLE}.v || excluded.v`,
   loadDriver: () => (driver ??= import('pg').then((pg) => logInBy(pg.Client))),
   errorOf(error) {
+    if (error === NO_PASSWORD) return { code: '28P01', kind: 'denied' };
     // Errors of sockets have a code as well, but no severity.
     if (!(error instanceof Error && 'severity' in error && 'code' in error)) return undefined;
     const code = String(error.code);
@@ -46,8 +49,8 @@ function logInBy(Driver: typeof Client): LogIn {
   return async (socket, { hasTls, password, ...to }) => {
     const client = new Driver({
       ...to,
-      // As a function, so that the driver looks for no other password.
-      password: () => password,
+      // The driver calls this when the server asks, and looks for no other password.
+      password: () => (password === '' ? Promise.reject(NO_PASSWORD) : Promise.resolve(password)),
       ssl: hasTls,
       application_name: 'gong',
       stream: () => socket,

@@ -1,6 +1,8 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { SECOND } from '../../lib/duration.ts';
 import { makeMariadbTarget, makeTidbTarget } from '../mariadb/index.ts';
 import { makeCockroachTarget, makePostgresTarget } from '../postgres/index.ts';
+import { startAnswering } from '../testing/rude-server.ts';
 
 const TARGETS = {
   postgres: makePostgresTarget(),
@@ -43,4 +45,13 @@ test.each([
   expect(() => TARGETS.postgres.resolveSettings({ [name]: value })).toThrow(
     expect.objectContaining(error) as Error,
   );
+});
+
+test('a missing password is a usage error as soon as the server asks for it', async () => {
+  vi.stubEnv('PGPASSWORD', '');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  // AuthenticationCleartextPassword.
+  await using server = await startAnswering(['R\0\0\0\x08\0\0\0\x03']);
+  const probed = TARGETS.postgres.configured?.({}, [server.url]).probe(server.url, 60 * SECOND);
+  await expect(probed).rejects.toMatchObject({ code: 'GONG-E467' });
 });
