@@ -3,6 +3,7 @@ import { append } from './append.ts';
 import { bank } from './bank.ts';
 import { churn } from './churn.ts';
 import { counter } from './counter.ts';
+import { kubernetes } from './kubernetes.ts';
 import { kv } from './kv.ts';
 import { listAppend } from './list-append.ts';
 import { lock } from './lock.ts';
@@ -37,6 +38,7 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
     staleness,
     churn,
     watch,
+    kubernetes,
     listAppend,
     rwTransactions,
     longFork,

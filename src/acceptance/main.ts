@@ -53,6 +53,7 @@ import { simulatorSpeed } from './scenarios/simulator-speed.ts';
 import { readModes } from './scenarios/read-modes.ts';
 import { staleRead } from './scenarios/stale-read.ts';
 import { stopOnViolation } from './scenarios/stop-on-violation.ts';
+import { transactions } from './scenarios/transactions.ts';
 import { undecided } from './scenarios/undecided.ts';
 import { upgrade } from './scenarios/upgrade.ts';
 import { sweep } from './scenarios/sweep.ts';
@@ -74,6 +75,7 @@ const SCENARIOS: readonly Scenario[] = [
   nightShards,
   blindNight,
   corpus,
+  transactions,
   counterexamples,
   undecided,
   checkerAlone,

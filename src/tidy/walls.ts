@@ -199,11 +199,19 @@ export const WALLS: readonly Wall[] = [
       'checker',
       // What the operations of a history mean.
       'src/raft/client',
+      'src/raft/kv/limits.ts',
       'src/targets',
       'src/targets/sql',
+      'src/targets/stepwise',
     ],
     isShell: true,
   })),
+  // Clients whose operations take several requests.
+  {
+    room: 'src/targets/stepwise',
+    imports: ['src/contracts', 'src/lib', 'src/raft/client'],
+    isShell: true,
+  },
   {
     room: 'src/harness/interpreter',
     imports: ['src/contracts', 'src/generator', 'checker', 'src/lib'],
@@ -365,7 +373,8 @@ export function breach(edge: ImportOf): string | undefined {
   const isAllowed = wall.imports.includes(target.room) || wall.imports.includes(to);
   if (!isAllowed) return `${from} (${wall.room}) imports ${to} (${target.room})`;
   const isOfTests = usesTests && to.startsWith('checker/testing/');
-  if (target.room === 'checker' && to !== 'checker/index.ts' && !isOfTests) {
+  const isDoor = to === 'checker/index.ts' || to === 'checker/transactions/index.ts';
+  if (target.room === 'checker' && !isDoor && !isOfTests) {
     return `${from} goes round the door of checker: ${to}`;
   }
   return undefined;

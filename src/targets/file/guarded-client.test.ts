@@ -281,7 +281,7 @@ test.each([
   [[APPEND, ['r', 'x', ['1']]], 'must read a list of integers'],
   [TXN.value, 'must read a list of integers'],
 ])('%j is refused as the answer to a transaction', async (value, why) => {
-  const invoke = async (): Promise<Answer> => ({ type: 'ok', ...(value && { value }) }) as Answer;
+  const invoke = async (): Promise<Answer> => ({ type: 'ok', ...(value && { value }) });
   const { target } = targetWith({ connect: () => ({ invoke }) });
   await expect(target.connect('x:', LISTS).invoke(TXN, SECOND)).rejects.toThrow(why);
 });
@@ -306,4 +306,9 @@ test('a transaction whose condition did not hold is recorded as not applied', as
   expect(await answering({ type: 'ok', applied: false })(conditional)).toMatchObject({
     applied: false,
   });
+});
+
+test.each(['acquire', 'renew', 'release'])('a refused %s is not recorded as granted', async (f) => {
+  const refusing = answering({ type: 'ok', value: null, applied: false });
+  expect(await refusing({ f, key: 'k', value: null })).toMatchObject({ applied: false });
 });
