@@ -91,12 +91,17 @@ function targetsAsJson(): TargetsJson {
   return { schema: 1, targets };
 }
 
+function withoutProgram(name: string): string {
+  const isStarted = TARGETS.get(name)?.().launch !== undefined;
+  return isStarted ? 'comes with Gong' : 'your own: --endpoints URL,…';
+}
+
 function targetsText({ targets }: TargetsJson): string {
   const rows = targets.map(({ name, readModes, versions, program, canBeFetched }) => [
     name,
     readModes.join(', '),
     [versions].flat().join(', '),
-    program ?? (canBeFetched ? `not there: npx gong target fetch ${name}` : 'comes with Gong'),
+    program ?? (canBeFetched ? `not there: npx gong target fetch ${name}` : withoutProgram(name)),
   ]);
   return `${aligned([['TARGET', 'READ MODES', 'UPGRADES', 'PROGRAM'], ...rows]).join('\n')}\n`;
 }
