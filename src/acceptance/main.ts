@@ -57,6 +57,7 @@ import { transactions } from './scenarios/transactions.ts';
 import { undecided } from './scenarios/undecided.ts';
 import { upgrade } from './scenarios/upgrade.ts';
 import { sweep } from './scenarios/sweep.ts';
+import { systems, systemsDocker } from './scenarios/systems.ts';
 import { thresholds } from './scenarios/thresholds.ts';
 import { workloads } from './scenarios/workloads.ts';
 import { InOrder, sideBySide } from './side-by-side.ts';
@@ -117,6 +118,8 @@ const SCENARIOS: readonly Scenario[] = [
   etcdRate,
   isolation,
   upgrade,
+  systems,
+  systemsDocker,
   gates,
   installedPackage,
 ];

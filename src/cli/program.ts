@@ -122,7 +122,10 @@ function addRun(
       ),
     )
     .option('--endpoints <urls>', 'the nodes of a cluster that runs already, by comma')
-    .option('--nodes <n>', 'number of nodes (default: 5)')
+    .option(
+      '--nodes <n>',
+      'number of nodes (default: 5, or what the target prefers; required for a target file)',
+    )
     .option('--workload <name>', 'what clients do (default: register, or what the target can do)')
     .option('--duration <time>', 'how long clients run', USUAL_FLAGS.duration)
     .option(

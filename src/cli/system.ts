@@ -8,29 +8,19 @@ import type { Workload } from '../contracts/workload.ts';
 import { dealRoles } from '../lib/roles.ts';
 import type { UserError } from '../lib/user-error.ts';
 import { type Defect, DEFECTS } from '../raft/defects/index.ts';
-import { makeConsulTarget } from '../targets/consul/index.ts';
-import { makeEtcdTarget } from '../targets/etcd/index.ts';
 import { CLIENT_BUGS, type ClientBug, withClientBug } from '../targets/client-bugs.ts';
 import { isTargetFile, loadTargetFile } from '../targets/file/load.ts';
 import { withKeyPrefix } from '../targets/key-prefix.ts';
-import { makeMariadbTarget, makeTidbTarget } from '../targets/mariadb/index.ts';
-import {
-  makeCockroachTarget,
-  makePostgresTarget,
-  makeYugabyteTarget,
-} from '../targets/postgres/index.ts';
 import { makePlantedTarget } from '../targets/planted/index.ts';
 import { PLANTED_STORES, type PlantedStore } from '../targets/planted/stores.ts';
-import { makeNatsTarget } from '../targets/nats/index.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
-import { makeRedisTarget } from '../targets/redis/index.ts';
-import { makeZooKeeperTarget } from '../targets/zookeeper/index.ts';
-import { makeRedlockTarget } from '../targets/redis/redlock/index.ts';
+import { TARGETS } from './built-in-targets.ts';
 import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
+import { NODES_MAX, readEndpoints } from './endpoints-flag.ts';
 import { usageError } from './failure-message.ts';
 import { durationFlag, integerFlag, oneOf } from './flag-values.ts';
 import { judgingLevel, promiseFor, withIsolation } from './isolation-flag.ts';
-import { type FittingWorkload, fittingWorkload, misfit } from './workload-fit.ts';
+import { type FittingWorkload, fittingWorkload } from './workload-fit.ts';
 
 /** The options of `gong run` that say what is tested, and where it runs. */
 export interface SystemFlags {
@@ -72,24 +62,7 @@ export interface System extends FittingWorkload {
   readonly escaped: () => UserError | undefined;
 }
 
-/** What comes with Gong, by the words of `--target`. */
-export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => Target>([
-  ['raft', () => makeRaftTarget()],
-  ['etcd', makeEtcdTarget],
-  ['consul', makeConsulTarget],
-  ['zookeeper', makeZooKeeperTarget],
-  ['nats', makeNatsTarget],
-  ['redis', makeRedisTarget],
-  ['postgres', makePostgresTarget],
-  ['mariadb', makeMariadbTarget],
-  ['cockroachdb', makeCockroachTarget],
-  ['yugabytedb', makeYugabyteTarget],
-  ['tidb', makeTidbTarget],
-  ['valkey', () => makeRedisTarget('valkey')],
-  ['redlock', makeRedlockTarget],
-]);
 const NODES_DEFAULT = 5;
-const NODES_MAX = 15;
 
 /**
  * Finds the target, loads it when it is a file, and checks that it, the cluster and the workload fit.
@@ -117,9 +90,9 @@ export async function readSystem(
   );
   const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
   const nodes = endpoints?.length ?? integerFlag('--nodes', count, NODES_BOUNDS);
-  const promise = target.promises({ readMode, settings, nodes });
-
-  const fitting = fittingWorkload(target, promise, workload);
+  const context = { readMode, settings, nodes };
+  const fitting = fittingWorkload(target, target.promises(context), workload);
+  const promise = target.promises({ ...context, model: fitting.workload.model });
   // A store that Gong did not start from nothing may know keys of an earlier run.
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
@@ -227,65 +200,6 @@ function plantedTarget({ name }: PlantedBug): FoundTarget {
   return { target, escaped: () => undefined, isFile: false };
 }
 
-/** `URL,URL,…`; undefined when the option is absent. */
-function readEndpoints(flags: SystemFlags): readonly string[] | undefined {
-  if (flags.endpoints === undefined) return undefined;
-  const urls = flags.endpoints.split(',').map((url) => url.trim());
-  const bad = urls.find((url) => !/^[a-z][a-z0-9+.-]*:\/\/[^/\s]/i.test(url) || !URL.canParse(url));
-  const refuse = (what: string, why: string, fix: string): Error =>
-    usageError({ code: 'GONG-E149', what, why, fix });
-  if (bad !== undefined) {
-    throw refuse(
-      `--endpoints: ${JSON.stringify(bad)} is no URL`,
-      'it takes the URLs of the nodes, parted by commas, each with its scheme',
-      'for example --endpoints http://10.0.0.1:8080,http://10.0.0.2:8080',
-    );
-  }
-  const isSecret = urls.some((url) => {
-    const { username, password } = new URL(url);
-    return username !== '' || password !== '';
-  });
-  if (isSecret) {
-    throw refuse(
-      '--endpoints holds a user name or a password',
-      'it would stand in the run directory, which is there to be shown to others',
-      'have the target file read it from the environment and send it',
-    );
-  }
-  const normal = urls.map((url) => new URL(url).href.replace(/\/+$/, ''));
-  const twice = urls.find((_, i) => normal.indexOf(normal[i] ?? '') !== i);
-  if (twice !== undefined) {
-    throw refuse(
-      `--endpoints names ${twice} twice`,
-      'each URL is a node of its own',
-      'name each node once',
-    );
-  }
-  if (urls.length > NODES_MAX) {
-    throw refuse(
-      `--endpoints names ${urls.length} nodes`,
-      `a run has ${NODES_MAX} at most`,
-      'name fewer of them',
-    );
-  }
-  if (flags.nodes !== undefined && flags.nodes !== String(urls.length)) {
-    throw refuse(
-      `--nodes ${flags.nodes} does not fit --endpoints, which names ${urls.length}`,
-      'the nodes are those that --endpoints names',
-      'leave --nodes out',
-    );
-  }
-  if (flags.basePort !== undefined) {
-    throw refuse(
-      '--base-port does not fit --endpoints',
-      'Gong starts no node of a cluster that runs already',
-      'leave --base-port out',
-    );
-  }
-  // Without a slash at the end, so that a path can follow.
-  return urls.map((url) => url.replace(/\/+$/, ''));
-}
-
 function requireLaunch(flags: SystemFlags, target: Target, isFile: boolean): void {
   if (flags.cluster === 'docker') {
     if (target.container !== undefined) return;
@@ -320,16 +234,6 @@ function settingsOf(pairs: readonly string[]): Readonly<Record<string, string>> 
       return [pair.slice(0, at), pair.slice(at + 1)];
     }),
   );
-}
-
-/** What of Gong's own targets can do a workload, with their own way to read. */
-export function targetsFor(workload: Workload): readonly string[] {
-  return [...TARGETS].flatMap(([name, make]) => {
-    const target = make();
-    const settings = target.resolveSettings({});
-    const promise = target.promises({ readMode: target.readModes[0] ?? '', settings });
-    return misfit(target, promise, workload) === undefined ? [name] : [];
-  });
 }
 
 /**

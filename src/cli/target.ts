@@ -5,7 +5,7 @@ import { aligned } from './columns.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { usageError } from './failure-message.ts';
 import { onSignals } from './signals.ts';
-import { TARGETS } from './system.ts';
+import { TARGETS } from './built-in-targets.ts';
 
 /** What `gong target --json` prints. */
 export interface TargetsJson {

@@ -3,7 +3,7 @@ import type { Workload, WorkloadSetting } from '../contracts/workload.ts';
 import { aligned } from './columns.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { oneOf } from './flag-values.ts';
-import { targetsFor } from './system.ts';
+import { targetsFor } from './built-in-targets.ts';
 
 /** The options of `gong workloads` as the parser gives them. */
 export interface WorkloadsFlags {

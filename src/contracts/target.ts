@@ -123,6 +123,8 @@ export interface PromiseContext {
   readonly settings: Readonly<Record<string, string>>;
   /** How many nodes the run has. Absent outside of a run. */
   readonly nodes?: number;
+  /** The model of the workload. Absent until the workload is chosen. */
+  readonly model?: string;
 }
 
 /**

@@ -1,4 +1,3 @@
-import { forbiddenAnomalies } from '../../rundir/run-isolation.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 
 /** One system with one setting: a row of the track record. */
@@ -15,8 +14,10 @@ export interface Case {
 
 interface Finding {
   readonly name: string;
-  /** Whether the violation is of this kind, and not just any. */
+  /** Whether the run found this, and not just anything. */
   readonly isIn: (verdict: JudgeVerdict) => boolean;
+  /** True for an anomaly that the run reports and its level allows, so that it ends with 0. */
+  readonly isAllowed?: boolean;
 }
 
 const STALE: Finding = { name: 'stale reads', isIn: ({ stale }) => stale.total > 0 };
@@ -37,9 +38,11 @@ const TWO_HOLDERS: Finding = {
     failures.some(({ couldNotPlace: { f, applied } }) => f === 'acquire' && applied),
 };
 
-const BROKEN_SNAPSHOTS: Finding = {
-  name: 'snapshot isolation broken',
-  isIn: ({ transactions }) => forbiddenAnomalies(transactions).length > 0,
+const LOST_UPDATES: Finding = {
+  name: 'lost updates',
+  isIn: ({ transactions }) =>
+    transactions?.anomalies.some(({ name }) => name === 'lost-update') === true,
+  isAllowed: true,
 };
 
 const FOLLOWERS = '--nemesis partition:follower,kill:follower,pause:follower';
@@ -142,9 +145,10 @@ export const CASES: readonly Case[] = [
   {
     name: 'MariaDB with Galera',
     target: 'mariadb',
-    promise: 'snapshot isolation',
-    flags: '--nodes 3 --workload list-append',
-    finding: BROKEN_SNAPSHOTS,
+    promise: 'no lost update between nodes',
+    // With one client for each node, transactions that overlap are on different nodes.
+    flags: '--nodes 3 --concurrency 3 --isolation repeatable-read --set workload.length=12',
+    finding: LOST_UPDATES,
   },
 ];
 

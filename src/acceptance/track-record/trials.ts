@@ -73,11 +73,11 @@ async function runTrial(of: Case, seed: number, options: TrialOptions): Promise<
   const run: RunJson | undefined = stdout === '' ? undefined : JSON.parse(stdout);
   const { finding } = of;
   const problems = [...left];
-  if (code !== (finding === undefined ? 0 : 1) || !run?.verdict) {
+  if (code !== (finding === undefined || finding.isAllowed === true ? 0 : 1) || !run?.verdict) {
     const error = /^GONG-E.*/m.exec(stderr)?.[0] ?? gatesIn(stdout);
     problems.push(`exit ${code} ${error}`.trim());
   } else if (finding !== undefined) {
-    if (!finding.isIn(run.verdict)) problems.push(`a violation, but no ${finding.name}`);
+    if (!finding.isIn(run.verdict)) problems.push(`exit ${code}, but no ${finding.name}`);
     if (!isShort && seconds > FOUND_SECONDS_MAX) problems.push('found too late');
   }
   if (run !== undefined && problems.length === 0) await rm(run.directory, { recursive: true });

@@ -7,7 +7,7 @@ import { usageError } from '../failure-message.ts';
 import { durationFlag, integerFlag, oneOf, rateFlag } from '../flag-values.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/config.ts';
 import { USUAL_FLAGS } from '../run/usual-flags.ts';
-import { TARGETS } from '../system.ts';
+import { TARGETS } from '../built-in-targets.ts';
 import { CANARY_CLIENTS, canariesOf } from './canaries.ts';
 import { operationsFlag } from './operations-flag.ts';
 

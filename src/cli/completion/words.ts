@@ -11,7 +11,7 @@ import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 import { TRACE_LEVELS } from '../../sim/trace.ts';
 import { STARTED } from '../clusters.ts';
-import { TARGETS } from '../system.ts';
+import { TARGETS } from '../built-in-targets.ts';
 
 /**
  * What Gong knows that options and arguments take, by their place: `run --workload`, `nemeses kind`. What the

@@ -1,6 +1,6 @@
 import type { Manifest } from '../../rundir/manifest.ts';
 import { workloads } from '../../../workloads/index.ts';
-import { TARGETS } from '../system.ts';
+import { TARGETS } from '../built-in-targets.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './config.ts';
 import { USUAL_FLAGS } from './usual-flags.ts';
 

@@ -27,7 +27,9 @@ export function makeConsulTarget(): Target & LaunchableTarget {
     readModes: ['default', 'consistent', 'stale'],
     functions: ['read', 'write', 'cas', 'acquire', 'renew', 'release'],
     hasLeader: true,
-    promises: ({ readMode }) => promises(readMode),
+    // The read mode applies to registers only.
+    promises: ({ readMode, model = 'register' }) =>
+      promises(model.endsWith('register') ? readMode : 'consistent'),
     fatalPatterns: FATAL_PATTERNS,
     launch(request) {
       sessionSecondsMin = SESSION_SECONDS_MIN.launched;

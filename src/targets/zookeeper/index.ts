@@ -24,7 +24,9 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
       /Unable to load database on disk/,
       /java\.lang\.(OutOfMemoryError|AssertionError)/,
     ],
-    promises: ({ readMode }) => promises(readMode),
+    // The read mode applies to registers only.
+    promises: ({ readMode, model = 'register' }) =>
+      promises(model.endsWith('register') ? readMode : 'quorum'),
     launch(request) {
       const kept = zooKeeperNode(request, requireProgram('zookeeper', request.version));
       return { command: process.execPath, args: [KEEPER, JSON.stringify(kept)], env: {} };

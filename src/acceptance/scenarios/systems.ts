@@ -1,0 +1,58 @@
+import { isPresent } from '../../testing/needs.ts';
+import { gatesIn, gong, ROOT, temporary, UNHURRIED } from '../gong.ts';
+import { must, type Scenario } from '../scenario.ts';
+import { CASES } from '../track-record/cases.ts';
+import { runTrials } from '../track-record/trials.ts';
+
+/** In these a replica is held back for seconds, so a stale read needs no luck. */
+const SHORT = ['zookeeper', 'nats', 'postgres'] as const;
+
+/** The runs of `npm run track-record`, without its table. */
+export const systems: Scenario = {
+  name: 'systems',
+  promise:
+    'what real systems are known to get wrong is found within a minute, five of five; what they promise ' +
+    'holds through ten seeds',
+  isQuiet: true,
+  async run({ isShort, id, say }) {
+    for (const need of isShort ? SHORT : []) if (!(await isPresent(need, say))) return;
+    const cases = CASES.filter(
+      ({ target, finding }) =>
+        !isShort || (finding !== undefined && SHORT.some((one) => one === target)),
+    );
+    const trials = await runTrials(cases, { id, isShort, resultsDir: `${ROOT}/results`, say });
+    const unexpected = trials.filter(({ surprise }) => surprise !== undefined);
+    must(unexpected.length === 0, `${unexpected.length} runs ended differently than expected`);
+  },
+};
+
+/** Each run with its exit code. The short form takes the first. */
+const IN_CONTAINERS = [
+  ['--target redis --nodes 3 --nemesis partition:one --stop-on-violation', 1],
+  ['--target redis --nodes 3 --read-mode primary --nemesis partition,kill,pause', 0],
+  ['--target etcd --nodes 3 --nemesis partition,kill,pause', 0],
+  ['--target consul --nodes 3 --read-mode stale --nemesis partition --stop-on-violation', 1],
+  ['--target consul --nodes 3 --read-mode consistent --nemesis partition,kill,pause', 0],
+  ['--target postgres --nodes 3 --nemesis partition:one --stop-on-violation', 1],
+  ['--target postgres --nemesis kill,pause', 0],
+] as const;
+
+/** Where no registry answers, the images are made from Debian's packages. */
+export const systemsDocker: Scenario = {
+  name: 'systems-docker',
+  promise:
+    'etcd, Consul, Redis and PostgreSQL run in containers, with the same verdicts as outside',
+  isQuiet: true,
+  async run({ isShort, id, say }) {
+    if (!(await isPresent('docker', say))) return;
+    await using results = await temporary();
+    for (const [flags, exit] of isShort ? IN_CONTAINERS.slice(0, 1) : IN_CONTAINERS) {
+      const words = `run --cluster docker ${flags} --seed 1 --json --no-html`.split(' ');
+      const args = [...words, ...UNHURRIED, '--results-dir', results.path];
+      const { code, stdout, stderr } = await gong(args, { id });
+      must(code === exit, `${flags} ended with ${code}\n${gatesIn(stdout)}\n${stderr}`);
+      const { completed, stale } = JSON.parse(stdout).verdict;
+      say(`${flags}: exit ${code}, ${completed} operations, ${stale.total} stale reads`);
+    }
+  },
+};
