@@ -105,7 +105,10 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 
 function runFlagsOf(flags: BenchFlags): RunFlags {
   const { target, endpoints, nodes, defect, readMode, basePort, seed, set, resultsDir } = flags;
-  const isCounted = nodes !== undefined || endpoints !== undefined || !TARGETS.has(target);
+  // A store that runs alone by default is measured alone: its standbys would give stale answers.
+  const isAlone = TARGETS.get(target)?.().nodesDefault?.({}) === 1;
+  const isCounted =
+    nodes !== undefined || endpoints !== undefined || !TARGETS.has(target) || isAlone;
   const given = { defect, endpoints, readMode, basePort, seed };
   const present = Object.entries(given).filter(([, value]) => value !== undefined);
   return {
