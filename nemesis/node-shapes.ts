@@ -96,7 +96,8 @@ export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] 
       shape: choice.shape,
       about: choice.about,
       hitsLeader,
-      ...(choice === FOLLOWER && { sparesLeader: true, isOnlyByName: true }),
+      ...(isLeader && { needsLeader: true }),
+      ...(choice === FOLLOWER && { needsLeader: true, isOnlyByName: true }),
       nodesMin: Math.max(nodesMin, choice.nodesMin),
       evidence: hitsLeader ? [...evidence, election] : evidence,
       resolve(view, random) {

@@ -83,7 +83,7 @@ const CUT_OFF: readonly NemesisShape[] = [
     shape: 'follower',
     about: 'one random node that does not lead, alone',
     hitsLeader: false,
-    sparesLeader: true,
+    needsLeader: true,
     isOnlyByName: true,
     nodesMin: 3,
     evidence: [cutOffSide],

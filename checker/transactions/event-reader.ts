@@ -28,6 +28,8 @@ const WORDS = [
   'time',
   'timestamp',
   'nemesis',
+  'applied',
+  'false',
 ] as const;
 
 /** Reads one event after the other, with the operations of its transaction. */
@@ -66,6 +68,7 @@ export class EventReader {
     let hasValue = false;
     let time = this.#time;
     let key = NIL;
+    let isApplied = true;
     while (forms.peek() !== CLOSE_MAP) {
       const field = forms.atom();
       if (field === words.type) type = forms.atom();
@@ -73,6 +76,7 @@ export class EventReader {
       else if (field === words.value) hasValue = this.#value();
       else if (field === words.time || field === words.timestamp) time = forms.digits();
       else if (field === words.key) key = forms.atom();
+      else if (field === words.applied) isApplied = forms.atom() !== words.false;
       else forms.pass();
     }
     forms.at++;
@@ -80,6 +84,8 @@ export class EventReader {
     if (this.#strange !== undefined) throw strange(forms.textOf(this.#strange));
     if (time < this.#time || key !== NIL) this.isPlain = false;
     this.#time = time;
+    // A transaction whose condition did not hold has changed nothing.
+    if (!isApplied && type === words.ok) type = words.fail;
     return { type, process, hasValue, line };
   }
 

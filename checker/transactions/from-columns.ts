@@ -47,10 +47,10 @@ export function transactionsOf({
 function* eventsOf(columns: Columns, otherwise: 'info' | 'fail'): Generator<Placed> {
   const cursor = new Cursor(columns);
   for (let row = 0; row < columns.size; row++) {
-    const { input, invoke, key, outcome, output, process, return: end } = cursor.at(row);
+    const { applied, input, invoke, key, outcome, output, process, return: end } = cursor.at(row);
     yield { at: invoke, type: 'invoke', process, value: within(key, input) };
     yield outcome === 'ok'
-      ? { at: end, type: 'ok', process, value: within(key, output) }
+      ? { at: end, type: applied ? 'ok' : 'fail', process, value: within(key, output) }
       : { at: invoke, type: otherwise, process, value: null };
   }
 }

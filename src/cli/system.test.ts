@@ -170,7 +170,7 @@ test('a target without a leader has no shape that hits it, and whoever asks for 
   expect([...fitting.keys()]).toEqual([...nemeses.keys()]);
   const shapes = [...fitting.values()].flatMap((nemesis) => nemesis.shapes);
   expect(shapes.length).toBeGreaterThan(0);
-  expect(shapes.filter(({ hitsLeader }) => hitsLeader)).toEqual([]);
+  expect(shapes.filter(({ shape }) => shape === 'leader')).toEqual([]);
   expect(() => fittingNemeses(target, nemeses, 'kill, kill:leader')).toThrow(
     expect.objectContaining({ code: 'GONG-E154', kind: 'usage' }),
   );

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import type { IsolationLevel } from '../../checker/index.ts';
 import { steeringOf } from '../clusters/steering.ts';
 import type { Capability } from '../contracts/cluster.ts';
-import type { Nemesis } from '../contracts/nemesis.ts';
+import type { Nemesis, NemesisShape } from '../contracts/nemesis.ts';
 import type { ConsistencyPromise, Target } from '../contracts/target.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { dealRoles } from '../lib/roles.ts';
@@ -248,10 +248,13 @@ export function fittingNemeses(
   words: string,
 ): ReadonlyMap<string, Nemesis> {
   if (target.hasLeader === true) return nemeses;
+  // A fixed primary is known, though nobody would replace it.
+  const isPossible = ({ hitsLeader, needsLeader = false }: NemesisShape): boolean =>
+    !hitsLeader && (!needsLeader || target.onlyFollowersDial === true);
   for (const word of words.split(',').map((one) => one.trim())) {
     const [kind = '', shape] = word.split(':');
     const named = nemeses.get(kind)?.shapes.find((one) => one.shape === shape);
-    if (named?.hitsLeader !== true && named?.sparesLeader !== true) continue;
+    if (named === undefined || isPossible(named)) continue;
     throw usageError({
       code: 'GONG-E154',
       what: `--nemesis ${word} needs a leader, and ${target.name} does not say that it has one`,
@@ -262,7 +265,7 @@ export function fittingNemeses(
   return new Map(
     [...nemeses].map(([kind, nemesis]) => [
       kind,
-      { ...nemesis, shapes: nemesis.shapes.filter(({ hitsLeader }) => !hitsLeader) },
+      { ...nemesis, shapes: nemesis.shapes.filter(isPossible) },
     ]),
   );
 }

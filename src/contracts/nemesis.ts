@@ -100,8 +100,8 @@ export interface NemesisShape {
   readonly about: string;
   /** True when the leader is a victim because it leads: such a fault is held until an election. */
   readonly hitsLeader: boolean;
-  /** True when the leader is never a victim. Such a shape needs a target that has one. */
-  readonly sparesLeader?: boolean;
+  /** True when victims are chosen by who leads, whether or not an election must follow. */
+  readonly needsLeader?: boolean;
   /** True when a plan has it only if `--nemesis` names it: its kind alone does not draw it. */
   readonly isOnlyByName?: boolean;
   /** Fewest nodes for which the shape makes sense. */

@@ -276,7 +276,7 @@ export interface Target {
    */
   resolveSettings(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
   /** What is possible with these settings and seldom meant, each in a sentence: shown before a run begins. */
-  remarks?(settings: Readonly<Record<string, string>>): readonly string[];
+  remarks?(settings: Readonly<Record<string, string>>, nodes?: number): readonly string[];
   /** How long a node may need from its start until it serves, in nanoseconds, for a store that starts slowly. */
   readonly startNsMax?: number;
   /** The longest time a healthy cluster may need to notice a dead leader, in nanoseconds. */

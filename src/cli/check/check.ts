@@ -189,7 +189,7 @@ async function checkOne(
 }
 
 async function toldTransactions(
-  { verdict, isWhole, text }: CheckedTransactions,
+  { verdict, isWhole, text, byModel }: CheckedTransactions,
   flags: CheckFlags,
   stem: string,
 ): Promise<ExitCode> {
@@ -199,7 +199,13 @@ async function toldTransactions(
   const code = exitOfVerdict(verdict);
   if (verdict.anomalies.length === 0) return code;
   const parts = { directory: flags.explainDir, stem };
-  return worstExit([code, await explained(flags, (its) => its.explainIsolation(verdict, parts))]);
+  const write = async (explain: typeof Explain): Promise<string> => {
+    // The model leaves its minimal history and its timeline. The anomalies then replace its document.
+    if (byModel !== undefined)
+      await explain.explainCheck(verdict.file, byModel.verdict, { ...parts, ...byModel });
+    return explain.explainIsolation(verdict, parts);
+  };
+  return worstExit([code, await explained(flags, write)]);
 }
 
 /** By a model of Gong or the user, or by isolation, with a word now and then where it takes long. */

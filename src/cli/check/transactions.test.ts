@@ -129,6 +129,26 @@ test('--explain-dir writes the anomalies, also those that the level allows', () 
   );
 });
 
+test('--explain-dir of registers also writes a minimal history', () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'gong-explain-'));
+  const file = (name: string): string => join(directory.path, name);
+  writeFileSync(file('history.jsonl'), REGISTERS);
+  expect(gong([file('history.jsonl'), '--explain-dir', directory.path]).code).toBe(1);
+  expect(readFileSync(file('explain.md'), 'utf8')).toContain('write skew');
+  expect(readFileSync(file('explain-1.jsonl'), 'utf8')).toContain('"txn"');
+});
+
+test.each([[[]], [['--order', 'lines']]])(
+  'a transaction that was not applied counts as aborted, with %j',
+  (args) => {
+    const refused = WRITE_SKEW.replace('"ok",', '"ok","applied":false,');
+    expect(gong(['-', ...args], refused)).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('1 aborted'),
+    });
+  },
+);
+
 test('a history in which no transaction ended proves nothing', () => {
   const begun = WRITE_SKEW.slice(0, WRITE_SKEW.indexOf('{"type":"ok"'));
   const { code, out, error } = gong(['-'], begun);

@@ -14,6 +14,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { isolationText } from '../../report/isolation/text.ts';
 import { CHECK_SCHEMA } from '../../rundir/check-line.ts';
 import type { TransactionJson } from '../../rundir/transaction-line.ts';
+import type { JudgeVerdict } from '../../rundir/verdict.ts';
 import { coloured } from '../coloured.ts';
 import { usageError } from '../failure-message.ts';
 import type { CheckFlags } from './check.ts';
@@ -29,6 +30,11 @@ export interface CheckedTransactions {
   readonly verdict: TransactionJson;
   readonly isWhole: boolean;
   readonly text: string;
+  /** For registers: the same verdict from the model `multi-register`, and what it was made from. */
+  readonly byModel?: Pick<Parts, 'reading'> & {
+    readonly verdict: JudgeVerdict;
+    readonly history: string;
+  };
 }
 
 const WITHOUT_NIL =
@@ -97,24 +103,28 @@ export async function checkIfTransactions(
     const { valid } = checked.verdict;
     if (valid === 'unknown') return isReread ? checked : undefined;
     if (!valid && asRead.verdict.valid === true) process.stderr.write(nilDecides(file));
-    return flags.json === true ? await withModelFields(checked, parts) : checked;
+    return await withModelVerdict(checked, flags, parts);
   } catch (error) {
     if (hasModel && error instanceof UserError) return undefined;
     throw error;
   }
 }
 
-/** Programs read the JSON of the model `multi-register` for such files, so its fields stay where it agrees. */
-async function withModelFields(
+/** Programs read the JSON and the files of the model `multi-register`, so those stay where it agrees. */
+async function withModelVerdict(
   checked: CheckedTransactions,
+  flags: CheckFlags,
   parts: Parts & { readonly history: ReadHistory; readonly readNs: number },
 ): Promise<CheckedTransactions> {
+  const isExplained = flags.explain === true || flags.explainDir !== undefined;
+  if (flags.json !== true && !isExplained) return checked;
   const { judgeRead } = await import('../../judge/judge.ts');
   const budgetNs = Math.min(parts.budgetNs, MODEL_NS_MAX);
   const { verdict, remarks } = await judgeRead(parts.path, parts.history, { ...parts, budgetNs });
   if (verdict.valid !== checked.verdict.valid) return checked;
   const json = { ...checked.verdict, ...verdict, remarks };
-  return { ...checked, text: `${JSON.stringify(json)}\n` };
+  const text = flags.json === true ? `${JSON.stringify(json)}\n` : checked.text;
+  return { ...checked, text, byModel: { verdict, history: parts.path, reading: parts.reading } };
 }
 
 function judged(

@@ -29,7 +29,7 @@ type Asked = Pick<
 export function remarksOfRun(asked: Asked): readonly string[] {
   return [
     ...(asked.workloadRemark === undefined ? [] : [asked.workloadRemark]),
-    ...(asked.target.remarks?.(asked.settings) ?? []),
+    ...(asked.target.remarks?.(asked.settings, asked.nodes) ?? []),
     ...remarksOnClients(asked),
     ...remarksOnTime(asked),
     ...remarksOnVersions(asked),

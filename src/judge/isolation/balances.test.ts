@@ -20,9 +20,9 @@ test.each([
   ['txn-g2-item', 'snapshot-isolation', true, []],
   ['txn-g-single', 'snapshot-isolation', false, ['wrong-total']],
   ['txn-g-single', 'repeatable-read', false, ['wrong-total']],
-  ['txn-lost-update', 'read-committed', true, ['wrong-total']],
-  ['txn-dirty-update', 'read-committed', false, ['G1a']],
-  ['txn-dirty-update', 'read-uncommitted', true, ['G1a']],
+  ['txn-lost-update', 'read-committed', true, ['wrong-total', 'lost-update']],
+  ['txn-dirty-update', 'read-committed', false, ['G1a', 'lost-update']],
+  ['txn-dirty-update', 'read-uncommitted', true, ['G1a', 'lost-update']],
 ] as const)('a bank on %s keeps %s: %s, with %j', async (store, level, valid, names) => {
   const result = judged(await recordPlanted({ store, workload: 'bank' }), level);
   expect(result.anomalies.map(({ name }) => name)).toEqual(names);
@@ -49,4 +49,37 @@ test.each([
     return { index, time: index, process, type, f: 'txn', key: 'k0', value };
   });
   expect(judged(events, 'serializable').anomalies.map(({ name }) => name)).toEqual(names);
+});
+
+test.each([
+  [
+    'a store that acknowledges transfers and applies none',
+    [
+      [null, 5],
+      [5, 4],
+      [5, 3],
+    ],
+    false,
+  ],
+  [
+    'a balance that comes back and is replaced again',
+    [
+      [null, 5],
+      [5, 4],
+      [4, 5],
+      [5, 3],
+    ],
+    true,
+  ],
+] as const)('%s: %j keeps snapshot isolation: %s', (_, changes, valid) => {
+  const events = changes.flatMap(([from, to], i) =>
+    (['invoke', 'ok'] as const).map((type, j) => {
+      const value = [
+        ['if', 'a', from],
+        ['write', 'a', to],
+      ];
+      return { index: 2 * i + j, time: 0, process: 0, type, f: 'txn', key: 'k0', value };
+    }),
+  );
+  expect(judged(events, 'snapshot-isolation').valid).toBe(valid);
 });

@@ -13,6 +13,7 @@ const BREAKS = {
   'unwritten-balance': ['read-uncommitted'],
   G1a: ['read-committed'],
   'wrong-total': ['snapshot-isolation', 'repeatable-read'],
+  'lost-update': ['snapshot-isolation', 'repeatable-read'],
 } as const satisfies Record<string, readonly IsolationLevel[]>;
 
 const CAVEAT =
@@ -24,6 +25,8 @@ interface Written {
   writers: number;
   aborted?: string;
   reader?: string;
+  /** The committed transfers that found this balance and replaced it. */
+  readonly replacers: string[];
 }
 
 /**
@@ -34,6 +37,7 @@ interface Written {
  * - From read committed on, not all of its writers aborted.
  * - From snapshot isolation and repeatable read on, a read of all accounts finds the opening total,
  *   or no account yet. A transfer writes both accounts that it reads, so write skew cannot occur.
+ *   Also, transfers replace a balance no more often than it was written.
  */
 export class BalanceCheck {
   readonly #counts = { completed: 0, crashed: 0, failed: 0 };
@@ -53,13 +57,20 @@ export class BalanceCheck {
     this.#counts.crashed--;
     const isAborted = event.type === 'fail' || event.applied === false;
     this.#counts[isAborted ? 'failed' : 'completed']++;
-    if (isAborted) this.#abort(invoke);
-    else this.#read({ ...invoke, value: event.value });
+    if (isAborted) return this.#abort(invoke);
+    this.#read({ ...invoke, value: event.value });
+    for (const part of partsOf(invoke, 'if')) {
+      this.#written.get(balanceOf(invoke, part))?.replacers.push(describe(invoke));
+    }
   }
 
   /** Call it once, after the last event. */
   finish(isolation: IsolationLevel): IsolationResult {
-    for (const [balance, { writers, reader, aborted }] of this.#written) {
+    for (const [balance, { writers, reader, aborted, replacers }] of this.#written) {
+      if (writers > 0 && replacers.length > writers) {
+        const sentence = `${replacers.length} transfers each found ${balance} and replaced it, but only ${writers} wrote it`;
+        this.#note('lost-update', sentence, replacers);
+      }
       if (writers > 0 || reader === undefined || aborted === undefined) continue;
       const sentence = `T1 read ${balance}, which only aborted transactions wrote, such as T2`;
       this.#note('G1a', sentence, [reader, aborted]);
@@ -76,7 +87,7 @@ export class BalanceCheck {
     const isOpening = partsOf(invoke, 'if').some(([, , balance]) => balance === null);
     if (isOpening) this.#totals.set(invoke.key, sumOf(writes));
     for (const part of writes) {
-      const written = this.#written.get(balanceOf(invoke, part)) ?? { writers: 0 };
+      const written = this.#written.get(balanceOf(invoke, part)) ?? { writers: 0, replacers: [] };
       written.writers++;
       this.#written.set(balanceOf(invoke, part), written);
     }

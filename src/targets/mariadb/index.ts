@@ -28,6 +28,8 @@ export function makeMariadbTarget(): Target {
       await setIfKnown(query, `wsrep_sync_wait = ${wait}, wsrep_retry_autocommit = 0`);
     },
     launch: mariadbNode,
+    remarks: (tunables, { nodes, isLaunched }) =>
+      nodes === 1 ? [] : remarksOnGalera(tunables, isLaunched),
     fatalPatterns: [
       /InnoDB: Assertion failure/,
       /Assertion `.*' failed/,
@@ -75,6 +77,18 @@ function withGalera(tunables: Tunables, readMode: string): Documented {
     isolation: isolation === 'serializable' ? 'read-committed' : isolation,
     weakness: readMode === 'local' ? 'a node answers from what it has applied' : weakness,
   };
+}
+
+function remarksOnGalera({ isolation }: Tunables, isLaunched: boolean): readonly string[] {
+  const weak =
+    'Galera keeps serializable only within a node, so transactions are judged as read-committed. A stronger ' +
+    'test is --isolation repeatable-read --set mariadb.snapshotIsolation=true';
+  const open =
+    "Galera runs as root, and its ports on loopback ask this machine's other users for no password";
+  return [
+    ...(isolation === 'serializable' ? [weak] : []),
+    ...(isLaunched && process.getuid?.() === 0 ? [open] : []),
+  ];
 }
 
 async function prepareSession(query: Query, { isolation }: Tunables): Promise<void> {

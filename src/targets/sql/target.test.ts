@@ -55,3 +55,17 @@ test('a missing password is a usage error as soon as the server asks for it', as
   const probed = TARGETS.postgres.configured?.({}, [server.url]).probe(server.url, 60 * SECOND);
   await expect(probed).rejects.toMatchObject({ code: 'GONG-E467' });
 });
+
+test.each(['/app', '?password=secret'])(
+  'an endpoint that ends with %s is refused, and not repeated',
+  (end) => {
+    expect(() => TARGETS.postgres.configured?.({}, [`postgres://127.0.0.1:5432${end}`])).toThrow(
+      /^the endpoint 127.0.0.1:5432 has a path or a query$/,
+    );
+  },
+);
+
+test('a run on Galera says that its default level is judged weakly', () => {
+  expect(TARGETS.mariadb.remarks?.({}, 3)[0]).toContain('judged as read-committed');
+  expect(TARGETS.mariadb.remarks?.({}, 1)).toEqual([]);
+});

@@ -44,6 +44,11 @@ export interface SqlSystem extends SettingsOwner {
   readonly launch?: Launch;
   readonly launchInContainer?: Launch;
   readonly fatalPatterns?: readonly RegExp[];
+  /** See `Target.remarks`. */
+  remarks?(
+    tunables: Tunables,
+    run: { readonly nodes: number; readonly isLaunched: boolean },
+  ): readonly string[];
 }
 
 /** The target for a SQL database. `configured` makes it again with the settings of a run. */
@@ -55,6 +60,7 @@ export function sqlTarget(
   const { name, wire, portDefault, launch, launchInContainer } = system;
   const tunables = parseTunables(system, settings);
   const isLaunched = endpoints === undefined;
+  for (const url of endpoints ?? []) requireAddressOnly(system, url);
   /** URLs of nodes that have accepted the login. */
   const admitted = new Set<string>();
   const reach = (url: string): ConnectionOptions => {
@@ -78,6 +84,7 @@ export function sqlTarget(
     answersAlone: system.answersAlone?.(tunables) ?? false,
     onlyFollowersDial: system.isStandby !== undefined,
     fatalPatterns: system.fatalPatterns ?? [],
+    remarks: (_, nodes = 1) => system.remarks?.(tunables, { nodes, isLaunched }) ?? [],
     promises: (context) => promiseOf(system, context),
     ...(launch && { launch: launching(launch) }),
     ...(launchInContainer && {
@@ -128,6 +135,19 @@ async function statusOf({ wire, isStandby }: SqlSystem, query: Query): Promise<N
   }
   if (isStandby === undefined) return {};
   return { role: (await isStandby(query)) ? 'follower' : 'leader', term: 0 };
+}
+
+/** A password in a query would be stored with the run, and `sslmode` would be ignored. */
+function requireAddressOnly({ name, wire }: SqlSystem, url: string): void {
+  const { host, pathname, search } = new URL(url);
+  if (pathname.length <= 1 && search === '') return;
+  throw new UserError({
+    kind: 'usage',
+    code: 'GONG-E484',
+    what: `the endpoint ${host} has a path or a query`,
+    why: 'Gong would ignore them, and store them in the run directory',
+    fix: `name host and port only; use --set ${name}.database=NAME, --set ${name}.tls=true and ${wire.passwordVariable}`,
+  });
 }
 
 function denied({ name, wire }: SqlSystem, url: string, why: string): UserError {
