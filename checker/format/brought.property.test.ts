@@ -33,6 +33,9 @@ function verdictOfFile(text: string, model: string, options: ReadOptions): boole
   return verdictOf(new Table(read.history.columns).operations(), model);
 }
 
+/** Only a delete that found nothing makes this history invalid. */
+const REFUSED_DELETE = { seed: 644_402_675, model: 'kv', operations: 8, changes: 1 } as const;
+
 /** Of all ways together. */
 const tried = { files: 0, refused: 0 };
 
@@ -48,7 +51,13 @@ test.each(WAYS)('a history that was written by $name keeps its verdict', ({ writ
   fc.assert(
     fc.property(recordings, (chosen) => {
       const recording = record(chosen);
-      const paired = pair(recording.events);
+      // Jepsen's formats write a refused condition as `fail`, which says less.
+      const written = recording.events.map((event) =>
+        options !== undefined && event.applied === false
+          ? { ...event, type: 'fail' as const }
+          : event,
+      );
+      const paired = pair(written);
       if (!paired.ok) throw new Error(paired.error.message);
       const expected = verdictOf(paired.history.operations, chosen.model);
       const text = write(recording, new Dice(chosen.seed + 1));
@@ -66,7 +75,7 @@ test.each(WAYS)('a history that was written by $name keeps its verdict', ({ writ
       expect(isRefused ? expected : found, text).toBe(expected);
       seen[expected === true ? 'valid' : 'invalid']++;
     }),
-    { numRuns },
+    { numRuns, examples: [[REFUSED_DELETE]] },
   );
   // How many there are is for chance to decide.
   expect(Math.min(seen.valid, seen.invalid)).toBeGreaterThan(0);

@@ -44,7 +44,9 @@ export const outside: Scenario = {
       { DOCKER_HOST: `unix://${socket}` },
       { DOCKER_HOST: `unix://${socket}`, TESTCONTAINERS_HOST_OVERRIDE: 'localhost' },
     ];
-    for (const [i, spelled] of spellings.entries()) {
+    // The short form takes a name, an address of IPv6, and a socket.
+    const tried = spellings.filter((_, i) => !isShort || [0, 2, 5].includes(i));
+    for (const [i, spelled] of tried.entries()) {
       const name = Object.values(spelled).join(' and ');
       const args = [...RUN, ...UNHURRIED, '--seed', String(i), '--results-dir', place.path];
       const env = { TESTCONTAINERS_HOST_OVERRIDE: undefined, ...spelled };
