@@ -1,24 +1,12 @@
-import {
-  type Capability,
-  type Cluster,
-  isCapableOf,
-  type UnexpectedExit,
-} from '../contracts/cluster.ts';
-import { type NodeId, nodeId } from '../contracts/names.ts';
+import { type Capability, type Cluster, isCapableOf } from '../contracts/cluster.ts';
+import type { NodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
 import type { Generator } from '../contracts/workload.ts';
 import { firstError } from '../lib/first-error.ts';
 import { makeRandom } from '../lib/prng.ts';
 import { assignRoles, withClients } from '../lib/roles.ts';
 import { UserError } from '../lib/user-error.ts';
-import {
-  type ClusterEvent,
-  type EarlyEnd,
-  type GateFailure,
-  NODE_CRASHED,
-  type NodeExit,
-} from '../rundir/cluster-log.ts';
-import { nodeLogPath } from '../rundir/paths.ts';
+import type { ClusterEvent, EarlyEnd, GateFailure } from '../rundir/cluster-log.ts';
 import { describePlantedBug, PLANTED_BUG } from '../rundir/planted-bug.ts';
 import { writeSummaryCsv } from '../rundir/summary.ts';
 import { writeJson } from '../rundir/whole-file.ts';
@@ -27,12 +15,12 @@ import type { StalenessReport } from '../staleness/report.ts';
 import type { RunStatisticsSnapshot } from '../statistics/run-statistics.ts';
 import { ClientStage } from './client-stage.ts';
 import { EarlyEndWatch } from './early-end.ts';
-import { FatalLineWatch } from './fatal-lines.ts';
 import { FinishedKeys } from './finished-keys.ts';
 import { checkGates } from './gates/gates.ts';
 import { gatesKept } from './gates/asked.ts';
 import { askEveryNode, type FinalAnswers } from './interpreter/final-reads.ts';
 import type { ClientPorts } from './interpreter/ports.ts';
+import { NodeExits } from './node-exits.ts';
 import { Observer } from './observer.ts';
 import { healEverything } from './faults/final-heal.ts';
 import { HistoryRecorder } from './recorder.ts';
@@ -88,11 +76,8 @@ class RunSession {
   readonly #stop: AbortSignal;
   readonly #early: EarlyEndWatch;
   readonly #keys: FinishedKeys;
-  readonly #exits: (UnexpectedExit & NodeExit)[] = [];
-  /** Nodes that have answered at least once. */
-  readonly #ready = new Set<string>();
+  readonly #exits: NodeExits;
   #clients: ClientStage | undefined;
-  #fatalLines: FatalLineWatch | undefined;
   #firstUnusedProcess = 0;
   #isHealed = false;
 
@@ -101,6 +86,7 @@ class RunSession {
     this.#files = files;
     this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
     this.#stop = AbortSignal.any([options.signal, this.#failed.signal]);
+    this.#exits = new NodeExits({ options, files, fail: (error) => this.#fail(error) });
     this.#recorder = new HistoryRecorder({
       clock: options.clock,
       sink: files.history,
@@ -152,7 +138,7 @@ class RunSession {
       faults,
       gateFailures,
       gatesKept: kept,
-      unexpectedExits: this.#exits,
+      unexpectedExits: this.#exits.all,
       settledAgain,
       silentNodes: finalAnswers.filter(({ ok, reads }) => ok < reads).map(({ node }) => node),
     };
@@ -210,8 +196,8 @@ class RunSession {
     this.#owned.use(cluster);
     // Heals the faults of a run that fails before its regular heal.
     this.#owned.defer(() => this.#healAll(cluster));
-    this.#watchLogs(cluster);
-    cluster.onUnexpectedExit((exit) => this.#noteExit(exit));
+    this.#runInBackground((ended) => this.#exits.watch(cluster, ended));
+    this.#owned.defer(() => this.#exits.reportFatalLines(this.#clients?.faults() ?? []));
     for (const { kind } of plan) {
       const requires = nemeses.get(kind)?.requires;
       if (requires === undefined || !isCapableOf(cluster, requires)) throw cannotDo(kind, requires);
@@ -238,22 +224,6 @@ class RunSession {
     return observer;
   }
 
-  /** Fatal lines are reported before the cluster stops: what nodes log while all of them end does not count. */
-  #watchLogs({ nodes }: Cluster): void {
-    const { clock, target, paths } = this.#options;
-    const logs = new Map(nodes.map((node) => [node, nodeLogPath(paths, node)]));
-    const watch = new FatalLineWatch({ clock, logs, patterns: target.fatalPatterns ?? [] });
-    this.#fatalLines = watch;
-    this.#runInBackground((signal) => watch.run(signal));
-    this.#owned.defer(() => {
-      for (const { node, text, atNs } of watch.unexplained(this.#clients?.faults() ?? [])) {
-        if (!this.#ready.has(node)) continue;
-        const logged = { fatalLine: text, isLoggedOnly: true, finding: NODE_CRASHED };
-        this.#recordExit({ node: nodeId(node), code: null, signal: null, ...logged, atNs });
-      }
-    });
-  }
-
   /** Runs a task until the run ends. An error in it fails the run. */
   #runInBackground(task: (signal: AbortSignal) => Promise<void>): void {
     const ended = new AbortController();
@@ -271,13 +241,13 @@ class RunSession {
     const { clock, paths, signal } = this.#options;
     const beganNs = clock.now();
     // Stop waiting when a node has exited: it will not answer any more.
-    const isOver = (): boolean => observer.isSettled() || this.#exits.length > 0;
+    const isOver = (): boolean => observer.isSettled() || this.#exits.all.length > 0;
     await observer.until(isOver, this.#limits.settleNs, this.#stop);
     this.#throwIfFailed();
     if (observer.isSettled() || signal.aborted) return;
     const waitedNs = clock.now() - beganNs;
     const notes = this.#options.target.launchNotes?.() ?? [];
-    throw notSettled({ cluster, observer, paths, waitedNs, exits: this.#exits, notes });
+    throw notSettled({ cluster, observer, paths, waitedNs, exits: this.#exits.all, notes });
   }
 
   async #runClients(cluster: Cluster, observer: Observer, generator: Generator): Promise<void> {
@@ -416,44 +386,11 @@ class RunSession {
   }
 
   #note(event: ClusterEvent): void {
-    if (event.type === 'status') this.#ready.add(event.node);
+    if (event.type === 'status') this.#exits.noteReady(event.node);
     this.#files.cluster.append(event);
     if (event.type === 'inject') {
       const on = event.victims.length === 0 ? '' : ` on ${event.victims.join(', ')}`;
       this.#files.log.line(`${event.kind}:${event.shape}${on}`);
-    }
-  }
-
-  /**
-   * Records that a node exited on its own. This counts as a crash of the store only if the node had
-   * answered before and its exit code or signal is known. Otherwise the fault may lie with how it
-   * was started, or with whoever ran it.
-   */
-  #noteExit(ended: UnexpectedExit): void {
-    const { node, code, signal, explainedBy } = ended;
-    const wasSeen = code !== null || signal !== null;
-    const isFinding = this.#ready.has(node) && wasSeen && explainedBy === undefined;
-    const fatalLine = this.#fatalLines?.takeCauseOfExit(node);
-    this.#recordExit({
-      ...ended,
-      ...(isFinding ? { finding: NODE_CRASHED } : {}),
-      ...(fatalLine === undefined ? {} : { fatalLine }),
-      atNs: this.#options.clock.now(),
-    });
-  }
-
-  #recordExit(exit: UnexpectedExit & NodeExit): void {
-    const { atNs, ...event } = exit;
-    const { node, code, signal, isLoggedOnly = false } = exit;
-    this.#exits.push(exit);
-    this.#options.onNodeExit?.(exit);
-    try {
-      this.#files.cluster.append({ time: atNs, type: 'unexpected-exit', ...event });
-      const ended = `ended by itself (code ${code}, signal ${signal})`;
-      this.#files.log.line(`${node} ${isLoggedOnly ? 'logged a fatal error' : ended}`);
-    } catch (error) {
-      // The cluster calls this function, and can do nothing about an error such as a full disk.
-      this.#fail(error);
     }
   }
 
