@@ -20,7 +20,13 @@ interface Finding {
   readonly isAllowed?: boolean;
 }
 
-const STALE: Finding = { name: 'stale reads', isIn: ({ stale }) => stale.total > 0 };
+/** Where writes overlap, it may take two reads to prove that one of them is old. */
+const STALE: Finding = {
+  name: 'stale reads',
+  isIn: ({ stale, failures }) =>
+    stale.total > 0 ||
+    failures.some(({ counterexample }) => counterexample?.operations.some(({ f }) => f === 'read')),
+};
 
 /** The old primary acknowledged a write, and the new one answers without it. */
 const LOST: Finding = {

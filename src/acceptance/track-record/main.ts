@@ -8,7 +8,7 @@ import { onSignals } from '../../cli/signals.ts';
 import { ROOT } from '../gong.ts';
 import { endAll } from '../processes.ts';
 import { CASES } from './cases.ts';
-import { rowsOf, withTable } from './table.ts';
+import { rowsOf, withKeptRows, withTable } from './table.ts';
 import { runTrials } from './trials.ts';
 
 const PAGE = path.join(ROOT, 'docs/systems.md');
@@ -35,10 +35,11 @@ async function main(words: readonly string[]): Promise<number> {
   const rows = rowsOf(cases, trials);
   const shown = rows.map((row) => row.slice(0, -1).map((cell) => cell.replaceAll('`', '')));
   process.stdout.write(`\n${aligned(shown).join('\n')}\n`);
-  if (!isShort && names.length === 0) {
-    const page = withTable(await readFile(PAGE, 'utf8'), rows);
+  if (!isShort) {
+    const before = await readFile(PAGE, 'utf8');
+    const page = withTable(before, withKeptRows(before, CASES, rows));
     await writeFile(PAGE, await format(page, { ...(await resolveConfig(PAGE)), filepath: PAGE }));
-    say('docs/systems.md has this table now, with the commands');
+    say('docs/systems.md has these rows now, with the commands');
   }
   return trials.every(({ surprise }) => surprise === undefined) ? 0 : 1;
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ROOT } from '../gong.ts';
 import { argsOf, CASES } from './cases.ts';
-import { rowsOf, withTable } from './table.ts';
+import { rowsOf, withKeptRows, withTable } from './table.ts';
 
 const page = readFileSync(`${ROOT}/docs/systems.md`, 'utf8');
 
@@ -23,6 +23,13 @@ test('a new table replaces the old one, and keeps the text around it', () => {
   expect(written).toContain('| new |\n| --- |\n| 2 |');
   expect(written).not.toContain('| old |');
   expect(written.match(/^#.*/gm)).toEqual(page.match(/^#.*/gm));
+});
+
+test('a run of some cases keeps the rows of the others', () => {
+  const cases = ['a', 'b'].map((name) => ({ name, target: name, promise: '', flags: '' }));
+  const before = withTable(page, [['name'], ['a', 'old'], ['b', 'old'], ['gone', 'old']]);
+  const rows = withKeptRows(before, cases, [['name'], ['b', 'new']]);
+  expect(rows.map(String)).toEqual(['name', 'a,old', 'b,new']);
 });
 
 test('the manual has the command of every case', () => {

@@ -38,3 +38,21 @@ export function withTable(page: string, rows: readonly (readonly string[])[]): s
   const lines = [header, header.map(() => '---'), ...body].map((row) => `| ${row.join(' | ')} |`);
   return `${page.slice(0, begin)}${BEGIN}\n\n${lines.join('\n')}\n\n${page.slice(end)}`;
 }
+
+/** The rows of all cases: these new ones, and for the others those that the page has. */
+export function withKeptRows(
+  page: string,
+  cases: readonly Case[],
+  rows: readonly (readonly string[])[],
+): readonly (readonly string[])[] {
+  const lines = page.slice(page.indexOf(BEGIN), page.indexOf(END)).split('\n');
+  const kept = lines.map((line) =>
+    line
+      .split('|')
+      .slice(1, -1)
+      .map((cell) => cell.trim()),
+  );
+  const all = [...rows, ...kept];
+  const body = cases.map(({ name }) => all.find(([first]) => first === name));
+  return [rows[0], ...body].filter((row) => row !== undefined);
+}
