@@ -17,6 +17,8 @@ interface Case {
   readonly keeps: IsolationLevel;
   readonly shows: readonly string[];
   readonly isOnlyLong?: boolean;
+  /** In place of those of the long form. */
+  readonly durations?: readonly string[];
 }
 
 const LOST = 'lost-update';
@@ -45,6 +47,8 @@ const CASES: Readonly<Record<'postgres' | 'mariadb', readonly Case[]>> = {
       keeps: 'read-committed',
       shows: [LOST],
       isOnlyLong: true,
+      // The anomaly is rare, and a minute has no room for a second start of the cluster.
+      durations: ['30s'],
     },
   ],
 };
@@ -74,14 +78,14 @@ export const isolation: Scenario = {
 
 async function showAnomalies(
   target: string,
-  { flags, keeps, shows }: Case,
+  { flags, keeps, shows, durations = DURATIONS.long }: Case,
   { isShort, id, say }: ScenarioContext,
 ): Promise<void> {
   const name = `${target} ${flags}`;
   const seen = new Set<string>();
   const beganMs = performance.now();
   let gates = '';
-  for (const duration of isShort ? DURATIONS.short : DURATIONS.long) {
+  for (const duration of isShort ? DURATIONS.short : durations) {
     const run = await mustKeep(keeps, `--target ${name} --duration ${duration}`, id);
     for (const { name: kind, knownAs } of run.anomalies) seen.add(kind).add(knownAs ?? kind);
     ({ gates } = run);

@@ -126,7 +126,9 @@ export const CASES: readonly Case[] = [
     name: '`redlock`, no persistence',
     target: 'redlock',
     promise: 'one holder, unless restarted',
-    flags: '--set redlock.fsync=never --nemesis kill:majority',
+    // A lock must be held through a restart, so it neither expires nor makes room for a new key.
+    flags:
+      '--set redlock.fsync=never --set workload.expiringShare=0 --key-ops 2000 --nemesis kill:majority',
     finding: TWO_HOLDERS,
   },
   {
