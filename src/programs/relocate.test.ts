@@ -28,3 +28,15 @@ test('unpacked packages use their own files and loader, also in a folder with a 
       .map((word) => path.normalize(word)),
   ).toEqual(['--library-path', `${moved}/${libraries}`, `${moved}/usr/bin/store`, 'a b']);
 });
+
+test('a folder outside of the packages is left alone, even if they link to it', async () => {
+  const place = fs.mkdtempSync(path.join(tmpdir(), 'gong-relocate-'));
+  onTestFinished(() => fs.rmSync(place, { recursive: true }));
+  for (const name of ['root', 'outside']) fs.mkdirSync(`${place}/${name}`);
+  fs.symlinkSync(`${place}/file`, `${place}/outside/link`);
+  fs.symlinkSync(`${place}/outside`, `${place}/root/certs`);
+
+  await relocate(`${place}/root`, 'usr/bin/store');
+
+  expect(fs.readlinkSync(`${place}/outside/link`)).toBe(`${place}/file`);
+});

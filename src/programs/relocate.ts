@@ -15,8 +15,10 @@ export async function relocate(root: string, file: string): Promise<void> {
 }
 
 /** Packages expect to lie at `/`: their absolute links would lead to this machine's files. */
-async function makeLinksRelative(root: string): Promise<void> {
-  for (const entry of await readdir(root, { recursive: true, withFileTypes: true })) {
+async function makeLinksRelative(root: string, folder: string = root): Promise<void> {
+  // SAFETY: a recursive readdir would follow such links, and list this machine's folders.
+  for (const entry of await readdir(folder, { withFileTypes: true })) {
+    if (entry.isDirectory()) await makeLinksRelative(root, path.join(folder, entry.name));
     if (!entry.isSymbolicLink()) continue;
     const link = path.join(entry.parentPath, entry.name);
     const target = await readlink(link);
