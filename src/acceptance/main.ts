@@ -32,6 +32,7 @@ import { mainJob } from './scenarios/main-job.ts';
 import { membership } from './scenarios/membership.ts';
 import { mutants } from './scenarios/mutants.ts';
 import { outside } from './scenarios/outside.ts';
+import { patroni } from './scenarios/patroni.ts';
 import { plantedBugs } from './scenarios/planted-bugs.ts';
 import { plantedIsolation } from './scenarios/planted-isolation.ts';
 import { powerFailure } from './scenarios/power-failure.ts';
@@ -118,6 +119,7 @@ const SCENARIOS: readonly Scenario[] = [
   etcdRate,
   isolation,
   upgrade,
+  patroni,
   systems,
   systemsDocker,
   gates,

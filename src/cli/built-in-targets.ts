@@ -9,6 +9,7 @@ import {
   makePostgresTarget,
   makeYugabyteTarget,
 } from '../targets/postgres/index.ts';
+import { makePatroniTarget } from '../targets/postgres/patroni/index.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
 import { makeRedisTarget } from '../targets/redis/index.ts';
 import { makeRedlockTarget } from '../targets/redis/redlock/index.ts';
@@ -26,6 +27,7 @@ export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => 
   ['valkey', () => makeRedisTarget('valkey')],
   ['redlock', makeRedlockTarget],
   ['postgres', makePostgresTarget],
+  ['patroni', makePatroniTarget],
   ['mariadb', makeMariadbTarget],
   ['cockroachdb', makeCockroachTarget],
   ['yugabytedb', makeYugabyteTarget],

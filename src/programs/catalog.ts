@@ -87,6 +87,22 @@ const CATALOG: readonly Program[] = [
     suite: 'bookworm',
   },
   {
+    target: 'patroni',
+    version: '3.0',
+    command: 'patroni',
+    isOnlyFetched: true,
+    packages: [
+      'patroni',
+      'python3-etcd',
+      'openssl',
+      'etcd-server',
+      'postgresql-15',
+      'postgresql-client-15',
+    ],
+    dependencies: new RegExp(`^python3|${LIBRARIES.source}`),
+    suite: 'bookworm',
+  },
+  {
     target: 'mariadb',
     version: '10.11',
     command: 'mariadbd',

@@ -1,17 +1,23 @@
 import type { IsolationLevel } from '../../../checker/index.ts';
 import type { Target } from '../../contracts/target.ts';
 import type { Tunables } from '../sql/settings.ts';
-import { type Documented, sqlTarget } from '../sql/target.ts';
+import { type Documented, type SqlSystem, sqlTarget } from '../sql/target.ts';
 import { type Query, spelled, type SqlLevel } from '../sql/wire.ts';
 import { containerNode, localNode } from './launch.ts';
 import { POSTGRES_WIRE } from './wire.ts';
 
-const COMMON = {
+/** What all systems on PostgreSQL's protocol share. */
+export const COMMON: Pick<SqlSystem, 'wire' | 'levels'> & {
+  readonly documented: (tunables: Tunables) => Documented;
+  readonly prepare: (query: Query, tunables: Tunables) => Promise<void>;
+} = {
   wire: POSTGRES_WIRE,
   levels: ['read-committed', 'repeatable-read', 'serializable'],
   documented: ({ isolation }: Tunables): Documented => ({ isolation: meaningOf(isolation) }),
   prepare: (query: Query, { isolation }: Tunables) => setLevel(query, isolation),
-} as const;
+};
+
+export const FATAL_PATTERNS: readonly RegExp[] = [/\bPANIC: /, /^TRAP: /];
 
 /** PostgreSQL: one primary, which is never replaced. Every further node is a hot standby. */
 export function makePostgresTarget(): Target {
@@ -29,7 +35,7 @@ export function makePostgresTarget(): Target {
     isStandby,
     launch: localNode,
     launchInContainer: containerNode,
-    fatalPatterns: [/\bPANIC: /, /^TRAP: /],
+    fatalPatterns: FATAL_PATTERNS,
   });
 }
 
@@ -63,7 +69,7 @@ function withStandbys(tunables: Tunables): Documented {
   };
 }
 
-async function isStandby(query: Query): Promise<boolean> {
+export async function isStandby(query: Query): Promise<boolean> {
   return (await query('SELECT pg_is_in_recovery()::text')).value === 'true';
 }
 

@@ -1,7 +1,5 @@
 /** Sets up the data of one PostgreSQL node, and runs it behind a relay: `node keeper.ts JSON`. */
-import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { open, relay } from '../relay/tcp.ts';
@@ -9,6 +7,7 @@ import { OWN_NAME } from '../sql/settings.ts';
 import { Steps } from '../sql/steps.ts';
 import type { KeptPostgres } from './launch.ts';
 import { accessFor } from './other-user.ts';
+import { releaseSharedMemory } from './shared-memory.ts';
 
 // Gong's own launch wrote it.
 const kept = JSON.parse(process.argv[2] ?? '') as KeptPostgres;
@@ -38,7 +37,7 @@ if (!existsSync(data)) {
 }
 // The last server is gone, but its pid may belong to a zombie or to another process now.
 rmSync(lockFile, { force: true });
-void releaseSharedMemory();
+void releaseSharedMemory(lockFile, access);
 process.exit(
   await steps.run(program('postgres'), ['-D', path.join(access.home, 'data'), ...kept.args]),
 );
@@ -63,19 +62,4 @@ async function copyPrimary(primary: string): Promise<void> {
   const args = [...inDraft, '--dbname', primary, '--checkpoint=fast', '--no-password'];
   while ((await steps.run(program('pg_basebackup'), args)) !== 0) await sleep(300);
   writeFileSync(path.join(draft, 'standby.signal'), '');
-}
-
-/**
- * The server makes one small System V segment, which would outlive SIGKILL. Once that is marked as removed, the
- * kernel frees it with the server's last process. The seventh line of the lock file has its key and its id.
- */
-async function releaseSharedMemory(): Promise<void> {
-  let id: string | undefined;
-  while (id === undefined) {
-    await sleep(10);
-    const text = await readFile(lockFile, 'utf8').catch(() => '');
-    id = /^(?:.*\n){6} *\d+ +(\d+)\n/.exec(text)?.[1];
-  }
-  const { uid, gid } = access.options;
-  spawnSync('ipcrm', ['-m', id], { uid, gid });
 }

@@ -9,6 +9,23 @@ import { OWN_NAME, type Tunables } from '../sql/settings.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 
+/** The options of every server that Gong starts. */
+export const SERVER_OPTIONS = {
+  unix_socket_directories: '',
+  max_connections: 500,
+  max_wal_senders: 40,
+  // Files in the data directory, so that a killed server leaves nothing in /dev/shm.
+  dynamic_shared_memory_type: 'mmap',
+  // A backend that crashes ends the node, and so the run reports it.
+  restart_after_crash: 'off',
+  // Workloads deadlock often. With the default of a second, clients would mostly wait.
+  deadlock_timeout: '20ms',
+  // The history has every aborted transaction already. LOG, FATAL and PANIC remain.
+  log_min_messages: 'log',
+  // Fetched packages come without LLVM.
+  jit: 'off',
+};
+
 /** Where `postgres`, `initdb` and `pg_basebackup` are. */
 export interface Programs {
   /** Empty when they are in PATH. */
@@ -16,6 +33,8 @@ export interface Programs {
   readonly env: Readonly<Record<string, string>>;
   /** Where their packages are unpacked, if Gong fetched them. */
   readonly root?: string | undefined;
+  /** What the node needs below `root`, beside PostgreSQL and libraries. */
+  readonly moreFolders?: readonly string[];
 }
 
 /** What `keeper.ts` is told. */
@@ -67,19 +86,7 @@ function nodeOf(
   const options = {
     listen_addresses: host,
     port: clientPort,
-    unix_socket_directories: '',
-    max_connections: 500,
-    max_wal_senders: 40,
-    // Files in the data directory, so that a killed server leaves nothing in /dev/shm.
-    dynamic_shared_memory_type: 'mmap',
-    // A backend that crashes ends the node, and so the run reports it.
-    restart_after_crash: 'off',
-    // Workloads deadlock often. With the default of a second, clients would mostly wait.
-    deadlock_timeout: '20ms',
-    // The history has every aborted transaction already. LOG, FATAL and PANIC remain.
-    log_min_messages: 'log',
-    // Fetched packages come without LLVM.
-    jit: 'off',
+    ...SERVER_OPTIONS,
     wal_keep_size: peers.length === 0 ? 0 : '1GB',
     wal_retrieve_retry_interval: '200ms',
     hot_standby_feedback: 'on',

@@ -43,12 +43,12 @@ export async function accessFor(user: string, programs: Programs, home: string):
 
 /** A descriptor is no use for the programs: they find their files by their own real path. */
 async function reachable(programs: Programs): Promise<Programs> {
-  const { root, folder, env } = programs;
+  const { root, folder, env, moreFolders = [] } = programs;
   if (root === undefined) return programs;
   // Not in TMPDIR, which may be private as well.
   const copy = mkdtempSync('/tmp/gong-postgres-');
   await removeAtEnd(copy);
-  const parts = ['lib', 'usr/lib', 'usr/share/postgresql'].filter((part) =>
+  const parts = ['lib', 'usr/lib', 'usr/share/postgresql', ...moreFolders].filter((part) =>
     existsSync(path.join(root, part)),
   );
   const args = ['--archive', '--parents', ...parts, copy];
@@ -65,7 +65,7 @@ async function reachable(programs: Programs): Promise<Programs> {
 }
 
 /** Removes a folder when this process ends. For SIGKILL, a shell outside of the node waits for a pipe to close. */
-async function removeAtEnd(folder: string): Promise<void> {
+export async function removeAtEnd(folder: string): Promise<void> {
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
   const shell = spawn('sh', ['-c', '(read -r _ <&3; rm -rf -- "$1") &', 'sh', folder], {
     detached: true,

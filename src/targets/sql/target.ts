@@ -40,6 +40,11 @@ export interface SqlSystem extends SettingsOwner {
   answersAlone?(tunables: Tunables): boolean;
   /** For a primary with standbys, which dial it. */
   readonly isStandby?: (query: Query) => Promise<boolean>;
+  /** For a system that replaces its primary. Only the primary serves clients. */
+  readonly failover?: {
+    status(query: Query): Promise<NodeStatus>;
+    timeoutNs(tunables: Tunables): number;
+  };
   /** Absent: it is reached by `--endpoints` only. */
   readonly launch?: Launch;
   readonly launchInContainer?: Launch;
@@ -78,7 +83,7 @@ export function sqlTarget(
     readModes: system.readModes ?? ['default'],
     functions: FUNCTIONS,
     isolation: { setting: `${name}.isolation`, levels: system.levels },
-    nodesDefault: () => 1,
+    ...leadershipOf(system),
     // Nodes copy their data from each other, one at a time.
     startNsMax: 90 * SECOND,
     answersAlone: system.answersAlone?.(tunables) ?? false,
@@ -115,6 +120,17 @@ export function sqlTarget(
   };
 }
 
+function leadershipOf(system: SqlSystem): Partial<Target> {
+  const { failover } = system;
+  if (failover === undefined) return { nodesDefault: () => 1 };
+  return {
+    nodesDefault: () => 3,
+    hasLeader: true,
+    needsLeader: () => true,
+    electionTimeoutNsMax: (settings) => failover.timeoutNs(parseTunables(system, settings)),
+  };
+}
+
 function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
   const { settings, readMode, nodes = 1 } = context;
   const tunables = parseTunables(system, settings);
@@ -126,13 +142,17 @@ function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromi
 }
 
 /** A node serves when it has the table. The first probe of a node that takes writes creates it. */
-async function statusOf({ wire, isStandby }: SqlSystem, query: Query): Promise<NodeStatus> {
+async function statusOf(
+  { wire, isStandby, failover }: SqlSystem,
+  query: Query,
+): Promise<NodeStatus> {
   try {
     await new Table(wire, query).read('gong-probe');
   } catch (error) {
     if (wire.errorOf(error)?.kind !== 'no-table') throw error;
     await query(wire.createTable);
   }
+  if (failover !== undefined) return failover.status(query);
   if (isStandby === undefined) return {};
   return { role: (await isStandby(query)) ? 'follower' : 'leader', term: 0 };
 }

@@ -1,0 +1,125 @@
+import { randomUUID } from 'node:crypto';
+import type { Place } from '../../relay/tcp.ts';
+import { OWN_NAME, type Tunables } from '../../sql/settings.ts';
+import { SERVER_OPTIONS } from '../launch.ts';
+import { POSTGRES_WIRE } from '../wire.ts';
+import type { Network } from './network.ts';
+
+export interface PatroniNode {
+  readonly node: string;
+  readonly network: Network;
+  readonly tunables: Tunables;
+}
+
+/** Runs once, on the first primary. The clients' user may see which timeline a standby receives. */
+export const SETUP_SQL: string = `
+CREATE ROLE ${OWN_NAME} LOGIN IN ROLE pg_read_all_stats;
+CREATE DATABASE ${OWN_NAME} OWNER ${OWN_NAME} CONNECTION LIMIT 0;
+\\connect ${OWN_NAME}
+SET ROLE ${OWN_NAME};
+${POSTGRES_WIRE.createTable};
+ALTER DATABASE ${OWN_NAME} CONNECTION LIMIT -1;
+`;
+
+/** How long the primary's lease lasts. */
+export function ttlSeconds(tunables: Tunables): number {
+  return Number.parseInt(tunables['ttl'] ?? '', 10);
+}
+
+/** @param folder - the node's private folder, which `keeper.ts` fills */
+export function patroniConfig({ node, network, tunables }: PatroniNode, folder: string): object {
+  const pem = `${folder}/key.pem`;
+  const login = { sslmode: 'verify-ca', sslcert: pem, sslkey: pem, sslrootcert: pem };
+  return {
+    scope: OWN_NAME,
+    name: node,
+    restapi: {
+      listen: at(network.restApi),
+      connect_address: at(network.announced),
+      // Nodes only read each other's state. Nobody needs the requests that change something.
+      authentication: { username: OWN_NAME, password: randomUUID() },
+    },
+    etcd3: {
+      hosts: [at(network.etcdClients)],
+      // SAFETY: otherwise Patroni would discover the other members, and reach them past a partition.
+      use_proxies: true,
+      protocol: 'https',
+      cacert: pem,
+      cert: pem,
+      key: pem,
+    },
+    // SAFETY: a watchdog would reset this machine when a node is paused.
+    watchdog: { mode: 'off' },
+    bootstrap: {
+      dcs: sharedConfig(tunables),
+      initdb: [{ auth: 'reject' }, { encoding: 'UTF8' }],
+      post_bootstrap: 'psql --no-psqlrc --set ON_ERROR_STOP=1 --file setup.sql --dbname',
+    },
+    postgresql: {
+      listen: `${network.gateway},${at(network.postgres)}`,
+      connect_address: at(network.announced),
+      data_dir: `${folder}/home/data`,
+      pgpass: `${folder}/pgpass`,
+      authentication: {
+        superuser: { username: 'postgres', ...login },
+        replication: { username: 'postgres', ...login },
+      },
+      pg_hba: [
+        `host ${OWN_NAME} ${OWN_NAME} all trust`,
+        'hostssl all,replication postgres all cert',
+      ],
+      basebackup: { checkpoint: 'fast' },
+      parameters: { ssl: 'on', ssl_cert_file: pem, ssl_key_file: pem, ssl_ca_file: pem },
+    },
+  };
+}
+
+/** What Patroni keeps in etcd for all nodes. */
+function sharedConfig(tunables: Tunables): object {
+  const ttl = ttlSeconds(tunables);
+  const isSync = tunables['replication'] === 'sync';
+  return {
+    // Patroni's rule: loop_wait + 2 * retry_timeout <= ttl.
+    ttl,
+    loop_wait: 1,
+    retry_timeout: ttl / 2 - 1,
+    synchronous_mode: isSync,
+    synchronous_mode_strict: isSync,
+    postgresql: {
+      use_pg_rewind: true,
+      remove_data_directory_on_rewind_failure: true,
+      parameters: { ...SERVER_OPTIONS, wal_keep_size: '1GB', wal_retrieve_retry_interval: '200ms' },
+    },
+  };
+}
+
+/** What the node's member of etcd needs in its environment. It runs in the node's private folder. */
+export function etcdEnvironment({ node, network }: PatroniNode): Readonly<Record<string, string>> {
+  const { hosts, proxy } = network.common;
+  const urlOf = (name: string): string => `https://${hosts[name]}:2380`;
+  const tls = ['ETCD', 'ETCD_PEER'].flatMap((side) => [
+    [`${side}_CLIENT_CERT_AUTH`, 'true'] as const,
+    [`${side}_KEY_FILE`, 'key.pem'] as const,
+    ...['CERT', 'TRUSTED_CA'].map((part) => [`${side}_${part}_FILE`, 'cert.pem'] as const),
+  ]);
+  return {
+    ...Object.fromEntries(tls),
+    HTTPS_PROXY: proxy,
+    ETCD_NAME: node,
+    ETCD_DATA_DIR: 'home/etcd',
+    ETCD_LISTEN_CLIENT_URLS: `https://${at(network.etcdClients)}`,
+    ETCD_ADVERTISE_CLIENT_URLS: `https://${at(network.etcdClients)}`,
+    ETCD_LISTEN_PEER_URLS: `https://${at(network.etcdPeers)}`,
+    ETCD_INITIAL_ADVERTISE_PEER_URLS: urlOf(node),
+    ETCD_INITIAL_CLUSTER: Object.keys(hosts)
+      .map((name) => `${name}=${urlOf(name)}`)
+      .join(','),
+    ETCD_PRE_VOTE: 'true',
+    ETCD_LOGGER: 'zap',
+    ETCD_LOG_LEVEL: 'error',
+  };
+}
+
+function at({ host, port }: Place): string {
+  return `${host}:${port}`;
+}

@@ -1,0 +1,59 @@
+import type { NodeStatus, Target } from '../../../contracts/target.ts';
+import { SECOND } from '../../../lib/duration.ts';
+import { sqlTarget } from '../../sql/target.ts';
+import type { Query } from '../../sql/wire.ts';
+import { COMMON, FATAL_PATTERNS, isStandby } from '../index.ts';
+import { ttlSeconds } from './config.ts';
+import { patroniNode } from './launch.ts';
+
+/**
+ * Patroni needs a few seconds to record a new standby as synchronous, and cannot promote it before. So a standby
+ * has no term at first, and the next fault waits for it.
+ */
+const STREAMED_TIMELINE = `
+SELECT coalesce(received_tli::text, 'hidden') FROM pg_stat_wal_receiver, pg_stat_get_activity(pid)
+WHERE status IS NULL OR (status = 'streaming' AND backend_start < now() - interval '5 seconds')`;
+
+/** PostgreSQL with failover by Patroni. Each node runs PostgreSQL, Patroni and a member of etcd. */
+export function makePatroniTarget(): Target {
+  return sqlTarget({
+    ...COMMON,
+    name: 'patroni',
+    portDefault: 5432,
+    readModes: ['primary'],
+    choices: { replication: ['async', 'sync'], ttl: ['10s', '20s', '30s'] },
+    documented: (tunables) => ({
+      ...COMMON.documented(tunables),
+      weakness:
+        tunables['replication'] === 'async'
+          ? 'a failover loses the writes that the new primary has not received'
+          : 'a replaced primary answers reads until Patroni stops it',
+    }),
+    async prepare(query, tunables) {
+      // One check is enough for a session: a primary must restart to become a standby.
+      if (await isStandby(query)) throw new Error('not the primary');
+      await COMMON.prepare(query, tunables);
+    },
+    // Even a synchronous commit waits for one standby only, and not for a majority.
+    answersAlone: () => true,
+    // A new leader of etcd renews all leases, so the primary's may last twice.
+    failover: { status: statusOf, timeoutNs: (tunables) => 2 * ttlSeconds(tunables) * SECOND },
+    remarks: (tunables) => [
+      `a failover with its recovery takes long: give faults that hit the leader --nemesis-interval ${3 * ttlSeconds(tunables)}s`,
+    ],
+    launch: patroniNode,
+    // Patroni starts a crashed server again, so only the log shows the crash.
+    fatalPatterns: [...FATAL_PATTERNS, /was terminated by signal (4|6|7|8|11):/],
+  });
+}
+
+/** The term is PostgreSQL's timeline, which grows with each promotion. */
+export async function statusOf(query: Query): Promise<NodeStatus> {
+  if (await isStandby(query)) {
+    const { value } = await query(STREAMED_TIMELINE);
+    if (value === 'hidden') throw new Error('the user needs the role pg_read_all_stats');
+    return { role: 'follower', ...(value !== undefined && { term: Number(value) }) };
+  }
+  const { value = '' } = await query('SELECT pg_walfile_name(pg_current_wal_lsn())');
+  return { role: 'leader', term: Number.parseInt(value.slice(0, 8), 16) };
+}

@@ -1,0 +1,83 @@
+/** Runs etcd, Patroni and PostgreSQL of one node behind its relays: `node keeper.ts JSON`. */
+import { chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { open, relay } from '../../relay/tcp.ts';
+import { Steps } from '../../sql/steps.ts';
+import { accessFor, removeAtEnd } from '../other-user.ts';
+import { releaseSharedMemory } from '../shared-memory.ts';
+import { etcdEnvironment, patroniConfig, SETUP_SQL } from './config.ts';
+import type { KeptPatroni } from './launch.ts';
+import { receive } from './network.ts';
+import { STARTER } from './starter.ts';
+
+// Gong's own launch wrote it.
+const kept = JSON.parse(process.argv[2] ?? '') as KeptPatroni;
+const { network } = kept;
+const home = path.join(kept.dataDir, 'patroni');
+mkdirSync(home, { recursive: true });
+const access = await accessFor('nobody', kept.programs, home);
+const folder = await privateFolder();
+const usr = path.dirname(access.programs.folder);
+const steps = new Steps({
+  ...access.options,
+  cwd: folder,
+  // Nothing is inherited: PATRONI_*, ETCD_* and PG* are meant for the user's own servers.
+  env: {
+    ...access.programs.env,
+    ...etcdEnvironment(kept),
+    PATH: `${usr}/lib/postgresql/15/bin:${usr}/bin:/usr/bin:/bin`,
+    HOME: folder,
+    PGHOSTADDR: network.gateway,
+    // Without these the server logs an error for each pg_isready.
+    PGSSLCERT: path.join(folder, 'key.pem'),
+    PGSSLKEY: path.join(folder, 'key.pem'),
+    PYTHONHOME: usr,
+    PYTHONPYCACHEPREFIX: path.join(folder, 'compiled'),
+    LC_ALL: 'C',
+    TZ: 'GMT',
+  },
+  stopSignal: 'SIGTERM',
+});
+// `Steps` kills only its child, and the servers are that one's children.
+process.stdin.on('close', () => process.kill(-process.pid, 'SIGKILL'));
+
+await receive(network);
+for (const { port, to } of network.routes) {
+  await relay({ host: network.gateway, port }, () => open(to));
+}
+// The last server's pid and paths are no longer valid, and Patroni would use both.
+const lockFile = path.join(home, 'data/postmaster.pid');
+const lastOptions = path.join(home, 'data/postmaster.opts');
+rmSync(lockFile, { force: true });
+if (existsSync(lastOptions)) writeFileSync(lastOptions, '');
+void releaseForEachServer();
+process.exit(
+  await steps.run(`${usr}/bin/python3`, ['start.py', access.home, network.announced.host]),
+);
+
+/** Keeps secrets out of the data directory, which a run may save. */
+async function privateFolder(): Promise<string> {
+  const made = mkdtempSync('/tmp/gong-patroni-');
+  await removeAtEnd(made);
+  const identity = process.env['GONG_PATRONI_KEY'] ?? '';
+  const files = {
+    'key.pem': identity,
+    // etcd refuses a list of authorities that holds a key.
+    'cert.pem': identity.slice(identity.indexOf('-----BEGIN CERTIFICATE')),
+    'patroni.json': JSON.stringify(patroniConfig(kept, made)),
+    'setup.sql': SETUP_SQL,
+    'start.py': STARTER,
+  };
+  const { uid = -1, gid = -1 } = access.options;
+  for (const [name, text] of Object.entries(files)) {
+    writeFileSync(path.join(made, name), text, { mode: 0o600 });
+    chownSync(path.join(made, name), uid, gid);
+  }
+  chownSync(made, uid, gid);
+  return made;
+}
+
+async function releaseForEachServer(): Promise<never> {
+  let id: string | undefined;
+  for (;;) id = await releaseSharedMemory(lockFile, access, id);
+}

@@ -1,0 +1,61 @@
+import { execFileSync } from 'node:child_process';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { LaunchRequest, LaunchSpec } from '../../../contracts/target.ts';
+import { defined } from '../../../lib/assert.ts';
+import { UserError } from '../../../lib/user-error.ts';
+import { requireServer } from '../../sql/program.ts';
+import type { Tunables } from '../../sql/settings.ts';
+import type { Programs } from '../launch.ts';
+import type { PatroniNode } from './config.ts';
+import { networkOf } from './network.ts';
+
+const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
+
+/** What `keeper.ts` is told. */
+export interface KeptPatroni extends PatroniNode {
+  /** Their folder is `usr/bin` of the packages. */
+  readonly programs: Programs;
+  readonly dataDir: string;
+}
+
+/** Each cluster's key and certificate, as PEM. */
+const identities = new Map<string, string>();
+
+/** The command of a node on this machine. */
+export function patroniNode(request: LaunchRequest, tunables: Tunables): LaunchSpec {
+  const { node, clusterId, dataDir, peers } = request;
+  if (peers.length === 0) {
+    throw new UserError({
+      kind: 'usage',
+      code: 'GONG-E531',
+      what: 'Patroni needs a standby',
+      why: 'the run has one node, which is the primary',
+      fix: 'pass --nodes 3, or test one server with --target postgres',
+    });
+  }
+  const network = networkOf(request);
+  const { file, env, root } = requireServer('patroni', request.version);
+  const programs = { folder: path.dirname(file), env, root, moreFolders: ['usr/bin'] };
+  const cluster = JSON.stringify([clusterId, network.etcdHosts]);
+  if (!identities.has(cluster)) identities.set(cluster, newIdentity(programs, network.etcdHosts));
+  const kept: KeptPatroni = { node, network, tunables, programs, dataDir: path.resolve(dataDir) };
+  return {
+    command: process.execPath,
+    args: [KEEPER, JSON.stringify(kept)],
+    // Other users can read a process's arguments, but not its environment.
+    env: { GONG_PATRONI_KEY: defined(identities.get(cluster), 'set above') },
+    hasDetachedChildren: true,
+  };
+}
+
+/** Whoever writes to etcd or logs in as superuser can run commands. So both ask for this certificate. */
+function newIdentity({ folder, env }: Programs, hosts: readonly string[]): string {
+  const args = [
+    'req -x509 -config /dev/null -subj /CN=postgres -days 365',
+    '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout -',
+    '-addext basicConstraints=CA:TRUE',
+    `-addext subjectAltName=${hosts.map((host) => `IP:${host}`).join(',')}`,
+  ].flatMap((words) => words.split(' '));
+  return execFileSync(path.join(folder, 'openssl'), args, { env, encoding: 'utf8', stdio: 'pipe' });
+}

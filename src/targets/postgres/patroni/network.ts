@@ -1,0 +1,75 @@
+import { once } from 'node:events';
+import type { Server } from 'node:net';
+import type { LaunchRequest } from '../../../contracts/target.ts';
+import { UserError } from '../../../lib/user-error.ts';
+import { addressAt } from '../../relay/announced.ts';
+import { open, type Place, relay } from '../../relay/tcp.ts';
+
+/**
+ * The addresses of one node. All nodes announce the same host, where nothing listens, and each its own port.
+ * A node dials its `gateway` in place of that host, and there the port selects the link. So a connection that
+ * avoids the gateway fails, and cannot get past a partition. etcd uses the cluster's proxy instead.
+ */
+export interface Network {
+  readonly announced: Place;
+  readonly gateway: string;
+  readonly routes: readonly { readonly port: number; readonly to: Place }[];
+  /** Where connections arrive that came through a link. */
+  readonly behindLinks: Place;
+  readonly postgres: Place;
+  readonly restApi: Place;
+  readonly etcdClients: Place;
+  readonly etcdPeers: Place;
+  readonly common: NonNullable<LaunchRequest['common']>;
+  /** Every address that a member of etcd is dialled at, or dials from. */
+  readonly etcdHosts: readonly string[];
+}
+
+/** @throws UserError (`usage`, GONG-E530) for a cluster without Gong's links */
+export function networkOf(request: LaunchRequest): Network {
+  const { node, common, host, clientPort, peerPort, peers } = request;
+  if (common === undefined) {
+    throw new UserError({
+      kind: 'usage',
+      code: 'GONG-E530',
+      what: 'this command cannot start Patroni',
+      why: "Patroni's nodes reach each other through Gong's links, and this cluster has none",
+      fix: 'use gong run; or name a cluster that runs already: --endpoints URL,…',
+    });
+  }
+  const names = Object.keys(common.hosts);
+  const base = Number(new URL(common.proxy).port);
+  // The cluster holds the ports below its proxy's, so no other program has them on all addresses.
+  const portOf = (name: string): number => base - 1 - names.indexOf(name);
+  const hostOf = (name: string): string => addressAt(base, 1 + names.indexOf(name));
+  const behindLinks = { host, port: peerPort };
+  return {
+    announced: { host: addressAt(base, 254), port: portOf(node) },
+    gateway: addressAt(base, 128 + names.indexOf(node)),
+    routes: [{ id: node, ...behindLinks }, ...peers].map(({ id, ...to }) => ({
+      port: portOf(id),
+      to,
+    })),
+    behindLinks,
+    postgres: { host, port: clientPort },
+    restApi: { host: hostOf(node), port: base },
+    etcdClients: { host: hostOf(node), port: clientPort },
+    etcdPeers: { host: hostOf(node), port: peerPort },
+    common,
+    etcdHosts: [host, ...names.map(hostOf), ...Object.values(common.hosts)],
+  };
+}
+
+/** Three protocols share a link. The first byte tells them apart: TLS, the top of a length, or a letter of HTTP. */
+export function receive(
+  to: Pick<Network, 'behindLinks' | 'postgres' | 'restApi' | 'etcdPeers'>,
+): Promise<Server> {
+  return relay(to.behindLinks, async (socket) => {
+    await once(socket, 'readable');
+    const first: unknown = socket.read();
+    if (!Buffer.isBuffer(first)) throw new Error('the caller sent nothing');
+    socket.unshift(first);
+    if (first[0] === 0x16) return open(to.etcdPeers);
+    return open(first[0] === 0 ? to.postgres : to.restApi);
+  });
+}
