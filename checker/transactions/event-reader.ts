@@ -92,8 +92,9 @@ export class EventReader {
   /** @returns false when there is no transaction */
   #value(): boolean {
     const forms = this.#forms;
-    this.steps.length = 0;
-    this.elements.length = 0;
+    // Setting the length to 0 would free their memory, and each event would have to grow it again.
+    while (this.steps.length > 0) this.steps.pop();
+    while (this.elements.length > 0) this.elements.pop();
     if (forms.peek() !== OPEN_LIST) {
       forms.pass();
       return false;

@@ -40,6 +40,29 @@ function isSame(name: Uint8Array, bytes: Uint8Array, begin: number): boolean {
   return true;
 }
 
+/** A form as it is written, and its atom. */
+interface Name {
+  readonly bytes: Uint8Array;
+  readonly atom: number;
+}
+
+const SLOTS = 1024;
+
+/** A number below `SLOTS`, made from the four bytes at `at`. */
+function slotOf(bytes: Uint8Array, at: number): number {
+  if (at + 4 > bytes.length) return 0;
+  let slot = 0;
+  for (let i = at; i < at + 4; i++) slot = slot * 31 + (bytes[i] as number);
+  return slot & (SLOTS - 1);
+}
+
+/** Whether the form at `begin` is `name`, and not a longer one that begins with it. */
+function isWhole(name: Uint8Array, bytes: Uint8Array, begin: number): boolean {
+  const end = begin + name.length;
+  if (end >= bytes.length || !isSame(name, bytes, begin)) return false;
+  return name[0] === QUOTE || IS_END[bytes[end] as number] === 1;
+}
+
 function unescaped(text: string): string {
   try {
     return JSON.parse(`"${text}"`) as string;
@@ -59,7 +82,9 @@ export class Forms {
   readonly #names = new Map<string, number>();
   readonly #texts: string[] = [];
   /** Names by the hash of their bytes, so that most need not be decoded. */
-  readonly #seen = new Map<number, { readonly bytes: Uint8Array; readonly atom: number }>();
+  readonly #seen = new Map<number, Name>();
+  /** The last name with each beginning. A history repeats a few words, and these need no hash. */
+  readonly #lastNames = Array.from({ length: SLOTS }, (): Name | undefined => undefined);
 
   /** The next byte that is not blank, which is not taken. */
   peek(): number {
@@ -114,6 +139,22 @@ export class Forms {
         return number;
       }
     }
+    const slot = slotOf(this.bytes, begin);
+    const last = this.#lastNames[slot];
+    if (last !== undefined && isWhole(last.bytes, this.bytes, begin)) {
+      this.at = begin + last.bytes.length;
+      return last.atom;
+    }
+    const { line } = this;
+    const name = this.#name(first);
+    // Only a whole pass counts the lines within a form.
+    if (this.line === line) this.#lastNames[slot] = name;
+    return name.atom;
+  }
+
+  /** Passes over the form that begins here, and looks it up. */
+  #name(first: number): Name {
+    const begin = this.at;
     if (first === QUOTE) this.#skipText();
     else this.pass();
     const { bytes, at: end } = this;
@@ -121,10 +162,10 @@ export class Forms {
     for (let i = begin; i < end; i++)
       hash = (Math.imul(hash, 31) + (bytes[i] as number)) & 0x3fff_ffff;
     const seen = this.#seen.get(hash);
-    if (seen?.bytes.length === end - begin && isSame(seen.bytes, bytes, begin)) return seen.atom;
-    const atom = this.#read(first === QUOTE, begin);
-    this.#seen.set(hash, { bytes: bytes.slice(begin, end), atom });
-    return atom;
+    if (seen?.bytes.length === end - begin && isSame(seen.bytes, bytes, begin)) return seen;
+    const name = { bytes: bytes.slice(begin, end), atom: this.#read(first === QUOTE, begin) };
+    this.#seen.set(hash, name);
+    return name;
   }
 
   /** Reads the atoms up to the end of a list, and its bracket. Most of a history is read here. */
