@@ -26,6 +26,9 @@ const COMMANDS = [
 /** Names that come from what was decided or found, and are no fields. */
 const BY_NAME = /(^|\.)(engines|config|settings)\./;
 
+/** Elements of a model's example values are any JSON. A new model may add a type there, but none may go. */
+const IN_EXAMPLE = /^models\[\]\.words\[\]\.(input|output)\[\]$/;
+
 /** Every field with the types that it has; elements of an array are one field, `failures[].key`. */
 export function fieldsOf(document: unknown): Readonly<Record<string, string>> {
   const types = new Map<string, Set<string>>();
@@ -88,7 +91,10 @@ export function brokenFields(before: Documents, now: Documents): readonly string
       const known = types.split(' or ');
       const found = now[line]?.[field];
       if (found === undefined) return [`${line}: no ${field}`];
-      const isKept = types === 'null' || found.split(' or ').every((type) => known.includes(type));
+      const present = found.split(' or ');
+      const isKept = IN_EXAMPLE.test(field)
+        ? known.every((type) => present.includes(type))
+        : types === 'null' || present.every((type) => known.includes(type));
       return isKept ? [] : [`${line}: ${field} was ${types}, and is ${found}`];
     }),
   );
