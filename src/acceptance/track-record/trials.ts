@@ -51,9 +51,12 @@ export async function runTrials(
     return Array.from({ length: isShort ? 1 : seeds }, (_, i) => ({ of, seed: i + 1 }));
   });
   const trials: Trial[] = [];
+  const isStopped = (): boolean => signal?.aborted === true;
   await sideBySide(runs, AT_ONCE, async ({ of, seed }) => {
-    if (signal?.aborted === true) return;
+    if (isStopped()) return;
     const trial = await runTrial(of, seed, options);
+    // An interruption ends the nodes too, so such a run says nothing about its system.
+    if (isStopped()) return;
     trials.push(trial);
     const result = trial.surprise ?? of.finding?.name ?? 'clean';
     say(`${of.name}, seed ${seed}, ${trial.seconds.toFixed(0)} s: ${result}`);
