@@ -31,6 +31,16 @@ export interface TransactionHistory {
    * with one element, or with none for nil.
    */
   readonly hasRegisters?: boolean;
+  /**
+   * True: the history has completions only. The transactions of one process are in order, and
+   * nothing is known about the real-time order of different processes.
+   */
+  readonly lacksRealTime?: boolean;
+  /**
+   * The initial state of keys that were not empty: the elements of a list, or the one value of a
+   * register. `unknown` stands for any state that no transaction of the history wrote.
+   */
+  readonly initial?: ReadonlyMap<number, readonly number[] | 'unknown'>;
   /** Number of transactions. */
   readonly size: number;
   /** Number of events, which are the positions that `invoke` and `complete` count. */
@@ -60,6 +70,8 @@ export interface TransactionHistory {
   readonly nameOfKey: (key: number) => string;
   readonly nameOfValue: (value: number) => string;
   readonly nameOfProcess: (process: number) => string;
+  /** For merged logs: the file that contains the invocation of a transaction. */
+  readonly fileOf?: (transaction: number) => string;
 }
 
 /** In `version`: the operation is no read, but appends. */
