@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -10,7 +11,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function write(name: string, text: string): string {
+function write(name: string, text: string | Buffer): string {
   const file = path.join(folder, name);
   writeFileSync(file, text);
   return file;
@@ -62,5 +63,44 @@ describe('a configuration', () => {
   ])('that %s is refused', async (_, name, text) => {
     const file = text === undefined ? path.join(folder, name) : write(name, text);
     await expect(readConfig(file)).rejects.toMatchObject({ code: 'GONG-E380' });
+  });
+});
+
+describe('a configuration file saved by other tools', () => {
+  const json = JSON.stringify(SUITE, null, 2).replaceAll('\n', '\r\n');
+  const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
+
+  test.each([
+    ['upper.JSON', Buffer.from(json)],
+    ['mixed.Json', Buffer.from(`\uFEFF${json}`)],
+    ['little-endian.json', utf16(`\uFEFF${json}`)],
+    ['big-endian.JSON', utf16(`\uFEFF${json}`).swap16()],
+    ['no-mark.json', utf16(json)],
+  ])('is read from %s', async (name, bytes) => {
+    expect((await readConfig(write(name, bytes)))?.config).toEqual(SUITE);
+  });
+
+  test('is still read when a name in it is Latin-1', async () => {
+    const latin = Buffer.from('{"suites":{"größe":{"budget":"2h"}}}', 'latin1');
+    const read = await readConfig(write('latin.json', latin));
+    expect(Object.values(read?.config.suites ?? {})).toEqual([{ budget: '2h' }]);
+  });
+
+  test.each([
+    ['gong.config.JSON', json.replace('"targets"', '"nemeses": ["kill"], "targets"')],
+    [
+      'gong.config.TS',
+      `import { defineConfig, type GongConfig } from 'gong/config';
+      const config: GongConfig = { suites: { nightly: { targets: ['raft'], nemeses: ['kill'] } } };
+      export default defineConfig(config);`,
+    ],
+  ])('is found in the working directory as %s', (name, text) => {
+    const cwd = mkdtempSync(path.join(folder, 'project-'));
+    writeFileSync(path.join(cwd, name), text);
+    const args = [path.join(import.meta.dirname, '../cli/gong.mjs'), 'nightly', '--dry-run'];
+    const stdout = execFileSync(process.execPath, args, { cwd, encoding: 'utf8' });
+    // The default suite has more nemeses.
+    expect(stdout).toContain('raft register kill\n');
+    expect(stdout).not.toContain('raft register none\n');
   });
 });

@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { existsSync, globSync } from 'node:fs';
 import path from 'node:path';
 import type { z } from 'zod';
 import { UserError } from '../lib/user-error.ts';
+import { readAsUtf8 } from '../rundir/text-file.ts';
 import { loadModule } from '../user-files/load-module.ts';
 import type { GongConfig } from './config.ts';
 import { CONFIG, NAMES } from './schema.ts';
@@ -12,9 +12,8 @@ import { lineOf } from './place.ts';
 const KIT_URL = new URL('./kit.ts', import.meta.url).href;
 const PROVIDED: ReadonlyMap<string, string> = new Map([['gong/config', KIT_URL]]);
 
-/** Looked for in this order. */
-const FILES = ['gong.config.ts', 'gong.config.mts', 'gong.config.js', 'gong.config.mjs'] as const;
-const JSON_FILE = 'gong.config.json';
+/** In order of precedence. */
+const FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map((extension) => `gong.config.${extension}`);
 
 export interface ReadConfig {
   readonly file: string;
@@ -28,7 +27,7 @@ export interface ReadConfig {
  * @throws UserError (`usage`): GONG-E380 it cannot be loaded, GONG-E381 something in it is wrong
  */
 export async function readConfig(named?: string): Promise<ReadConfig | undefined> {
-  const file = named ?? [...FILES, JSON_FILE].find((name) => existsSync(name));
+  const file = named ?? findConfig();
   if (file === undefined) return undefined;
   const { exported, text } = await loaded(file);
   const { success, data, error } = CONFIG.safeParse(exported);
@@ -44,12 +43,20 @@ export async function readConfig(named?: string): Promise<ReadConfig | undefined
   });
 }
 
+/** The configuration file in the working directory. A name in lower case takes precedence over other spellings. */
+function findConfig(): string | undefined {
+  const exact = FILES.find((name) => existsSync(name));
+  if (exact !== undefined) return exact;
+  const names = globSync('gong.config.*').toSorted();
+  return FILES.flatMap((known) => names.filter((name) => name.toLowerCase() === known))[0];
+}
+
 async function loaded(
   file: string,
 ): Promise<{ readonly exported: unknown; readonly text: string }> {
   try {
-    const text = (await readFile(file, 'utf8')).replace(/^\uFEFF/, '');
-    if (file.endsWith('.json')) return { exported: JSON.parse(text), text };
+    const text = readAsUtf8(file).toString();
+    if (file.toLowerCase().endsWith('.json')) return { exported: JSON.parse(text), text };
     const module = await loadModule(path.resolve(file), PROVIDED);
     const exported = module['default'] ?? module['config'];
     if (exported === undefined) throw new Error('it exports nothing by default');

@@ -33,7 +33,7 @@ export async function findArchived({ archive, inner }: Archived): Promise<Found>
   const named = (name: string): string => `${archive}:${name}`;
   const found = (name: string): Found => {
     const manifest = posix.join(posix.dirname(name), 'manifest.json');
-    const isRun = /(?:^|\/)history\.jsonl/.test(name) && listing.names.has(manifest);
+    const isRun = /(?:^|\/)history\.jsonl/i.test(name) && listing.names.has(manifest);
     return { path: named(name), ...(isRun ? { manifest: named(manifest) } : {}) };
   };
   const wanted = linkedTo(inner, listing.links);

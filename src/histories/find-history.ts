@@ -125,7 +125,8 @@ function runIn(directory: string): Found | undefined {
   const isOurs = names.includes(MANIFEST);
   const history = known ?? (isOurs ? OWN : undefined);
   if (history === undefined) return undefined;
-  const manifest = isOurs && history.startsWith(OWN) ? path.join(directory, MANIFEST) : undefined;
+  const manifest =
+    isOurs && history.toLowerCase().startsWith(OWN) ? path.join(directory, MANIFEST) : undefined;
   return { path: path.join(directory, history), manifest };
 }
 

@@ -151,7 +151,7 @@ function textOf(head: Uint8Array): string {
 function formatOf(path: string, head: Uint8Array): FormatName {
   const text = textOf(head);
   // A damaged or empty `.jsonl` file is still read as JSONL, which gives a better error.
-  const format = detectFormat(text) ?? (/\.jsonl(?:\.\w+)?$/.test(path) ? 'jsonl' : undefined);
+  const format = detectFormat(text) ?? (/\.jsonl(?:\.\w+)?$/i.test(path) ? 'jsonl' : undefined);
   if (format !== undefined && !text.startsWith(JEPSEN)) return format;
   if (text.trim() === '') return 'jsonl';
   const isJepsen = text.startsWith(JEPSEN);

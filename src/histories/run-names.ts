@@ -27,9 +27,11 @@ export interface Histories {
  * @param names - the files in the directory of the run
  */
 export function historyAmong(names: readonly string[]): string | undefined {
-  return RUN_FILES.flatMap((name) => PACKED.map((ending) => name + ending)).find((name) =>
-    names.includes(name),
-  );
+  return RUN_FILES.flatMap((name) => PACKED.map((ending) => name + ending))
+    .map((known) =>
+      names.includes(known) ? known : names.find((name) => name.toLowerCase() === known),
+    )
+    .find((name) => name !== undefined);
 }
 
 /** Whether a file of this name may be a history. */
@@ -66,7 +68,10 @@ export function historiesAmong(files: readonly string[]): Histories {
     const known = history === undefined ? [] : [...DERIVED, ...RUN_FILES];
     loose.push(
       ...names
-        .filter((name) => !known.some((its) => PACKED.some((ending) => name === its + ending)))
+        .filter(
+          (name) =>
+            !known.some((its) => PACKED.some((ending) => name.toLowerCase() === its + ending)),
+        )
         .map((name) => prefix + name),
     );
   }

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import { ModelFault, modelOf, type Model, type ModelWatch } from '../../checker/index.ts';
 import { UserError } from '../lib/user-error.ts';
-import { type LoadedModule, loadModule } from '../user-files/load-module.ts';
+import { isModulePath, type LoadedModule, loadModule } from '../user-files/load-module.ts';
 
 /** Model files can import `gong/checker` from any directory, and get the one of this Gong. */
 const PROVIDED: ReadonlyMap<string, string> = new Map([
@@ -11,7 +11,7 @@ const PROVIDED: ReadonlyMap<string, string> = new Map([
 
 /** Whether a value of `--model` is the path of a file. Otherwise it is the name of a built-in model. */
 export function isModelFile(word: string): boolean {
-  return /[/\\]|\.(?:ts|mts|js|mjs)$/.test(word);
+  return isModulePath(word);
 }
 
 /**

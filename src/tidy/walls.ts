@@ -95,7 +95,11 @@ export const WALLS: readonly Wall[] = [
   // Loads what users write in TypeScript.
   { room: 'src/user-files', imports: ['src/lib'], isShell: true },
   // Reads gong.config.ts.
-  { room: 'src/config', imports: ['src/user-files', 'src/lib'], isShell: true },
+  {
+    room: 'src/config',
+    imports: ['src/user-files', 'src/rundir/text-file.ts', 'src/lib'],
+    isShell: true,
+  },
   // What a night does next, and what it found.
   { room: 'src/nightly', imports: ['src/config', 'src/rundir', 'src/lib'], isShell: true },
   // Writes the package that is published.

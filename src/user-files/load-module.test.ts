@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { isModulePath } from './load-module.ts';
 
 // In a Node of its own, since the runner of tests has another loader.
 const PROGRAM = `
@@ -152,4 +153,37 @@ test('what is missing is named', () => {
     expect.stringMatching(/nowhere/),
     expect.stringMatching(/no-such-package/),
   ]);
+});
+
+test.each([MODULE, COMMONJS, '{}'])(
+  'an extension may be in any letter case, in the package %s',
+  (packageJson) => {
+    const files = {
+      'plain.TS': "import { one } from 'gong/known';\nexport const x: number = one;",
+      'enum.Ts': 'enum E { A = 1 }\nexport const x = E.A;',
+      'imports.MTS': "import { T, y } from './other';\nexport const x: T = y;",
+      'own-url.MJS': "export const x = Number(import.meta.url.endsWith('own-url.MJS'));",
+      'module.JS': 'export const x = 1;',
+      'script.JS': "exports.x = require('./one.json');",
+    };
+    write({
+      ...files,
+      'package.json': packageJson,
+      'other.ts': 'export type T = number;\nexport const y = 1;',
+      'one.json': '1',
+      'gong.mjs': 'export const one = 1;',
+    });
+    const provided = { 'gong/known': pathToFileURL(path.join(folder, 'gong.mjs')).href };
+    expect(load(Object.keys(files), { provided })).toEqual([1, 1, 1, 1, 1, 1]);
+  },
+);
+
+test.each([
+  ['Store.TS', true],
+  ['model.Mjs', true],
+  ['./store', true],
+  ['etcd', false],
+  ['cas-register', false],
+])('%s is the path of a module: %s', (word, isPath) => {
+  expect(isModulePath(word)).toBe(isPath);
 });

@@ -2,8 +2,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import { findPackageJSON, registerHooks } from 'node:module';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { hasUpperCaseExtension, registerUpperCaseFile } from './upper-case-extension.ts';
 
 export type LoadedModule = Readonly<Record<string, unknown>>;
+
+/** Whether the value of a flag such as `--target` is the path of a module, and not a built-in name. */
+export function isModulePath(word: string): boolean {
+  return /[/\\]|\.m?[jt]s$/i.test(word);
+}
 
 /**
  * Loads a file of JavaScript or TypeScript that a user wrote: a target, a model. Node's own loader reads most
@@ -19,6 +25,7 @@ export async function loadModule(
   provided: ReadonlyMap<string, string>,
 ): Promise<LoadedModule> {
   provide(provided);
+  if (hasUpperCaseExtension(file)) await registerUpperCaseFile(file);
   const url = pathToFileURL(file).href;
   if (isTypeScript(file) && callsItselfCommonJs(url)) return loadCompiled(file);
   try {

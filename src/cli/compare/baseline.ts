@@ -1,10 +1,10 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import type { MeasuredRun } from '../../compare/comparison-report.ts';
 import { usualMetrics } from '../../compare/metrics.ts';
 import { runsOfPair } from '../../compare/order.ts';
 import { machineKind } from '../../rundir/machine.ts';
+import { readAsUtf8 } from '../../rundir/text-file.ts';
 import type { Manifest } from '../../rundir/manifest.ts';
 import { COMPARE_SUITE, createComparisonDir } from '../../rundir/run-dir.ts';
 import { writeJson } from '../../rundir/whole-file.ts';
@@ -59,7 +59,7 @@ export async function planWithBaseline(
   const allWords = [...wordsOfRuns(flags, words), ...flags.set.flatMap((pair) => ['--set', pair])];
   const runFlags = { ...readRunWords(allWords), seed: '0' };
   const config = await readRunConfig(runFlags);
-  const kept = (await readBaseline(file)).machines[machineKind()];
+  const kept = readBaseline(file).machines[machineKind()];
   if (kept !== undefined) {
     const manifest = await manifestOf(config, {
       flags: runFlags,
@@ -112,7 +112,7 @@ export async function keepBaseline(parts: {
     runs.push(run);
     if (Object.keys(run.values).length === 0) return worstExit(exitsOfRuns(runs));
   }
-  const known = await readBaseline(file);
+  const known = readBaseline(file);
   const manifest = await manifestOf(config, {
     flags: readRunWords(words),
     argv: words,
@@ -129,11 +129,11 @@ export async function keepBaseline(parts: {
 }
 
 /** @throws UserError (`usage`, GONG-E352) for a file that is something else */
-async function readBaseline(file: string): Promise<BaselineFile> {
+function readBaseline(file: string): BaselineFile {
   if (!existsSync(file)) return { schema: 1, machines: {} };
   let why = 'it has no "machines" of schema 1';
   try {
-    const found: unknown = JSON.parse(await readFile(file, 'utf8'));
+    const found: unknown = JSON.parse(readAsUtf8(file).toString());
     const isBaseline = typeof found === 'object' && found !== null && 'machines' in found;
     if (isBaseline && 'schema' in found && found.schema === 1) return found as BaselineFile;
   } catch (error) {

@@ -173,3 +173,12 @@ test('an interruption leaves no half of a file', async () => {
   expect(await once(child, 'close')).toEqual([143, null]);
   expect(readdirSync(folder)).toEqual([]);
 });
+
+test('extensions of inputs and outputs may be in any letter case', async () => {
+  const packed = fileOf('case/RUN.EDN.GZ', gzipSync(STALE));
+  const [upper, lower] = [join(directory, 'case/upper.CSV'), join(directory, 'case/lower.csv')];
+  for (const file of [upper, lower]) await convertVerb([packed], { output: file, nil: 'absent' });
+  expect(readFileSync(upper, 'utf8')).toBe(readFileSync(lower, 'utf8'));
+  await convertVerb([packed], { output: `${directory}/case/out/`, nil: 'absent' });
+  expect(readdirSync(join(directory, 'case/out'))).toEqual(['RUN.jsonl']);
+});

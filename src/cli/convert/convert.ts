@@ -116,7 +116,7 @@ function isDirectory(output: string): boolean {
 
 /** Named, or told by the name of the file that is written; else Gong's own. */
 function formatOf({ to, output = '' }: ConvertFlags, isIntoDirectory: boolean): WritableFormat {
-  const told = to ?? (isIntoDirectory ? '' : path.extname(output).slice(1));
+  const told = to ?? (isIntoDirectory ? '' : path.extname(output).slice(1).toLowerCase());
   for (const format of WRITERS.keys()) if (format === told) return format;
   if (to === undefined) return 'jsonl';
   throw usageError({

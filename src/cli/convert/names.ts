@@ -20,7 +20,7 @@ export function convertedNames(
   const inputs = files.map((file) => path.resolve(file));
   const shared = sharedFolder(inputs);
   const names = inputs.map((input) => {
-    const { dir, name } = path.parse(path.relative(shared, input).replace(/\.(?:gz|zst)$/, ''));
+    const { dir, name } = path.parse(path.relative(shared, input).replace(/\.(?:gz|zst)$/i, ''));
     return path.join(directory, dir, `${name}.${format}`);
   });
   const readFrom = new Map<string, string>();

@@ -12,7 +12,7 @@ import type { GivenSetting } from './settings.ts';
 export function readSettingsFile(path: string): readonly GivenSetting[] {
   let text: string;
   try {
-    text = fs.readFileSync(path, 'utf8');
+    text = decoded(fs.readFileSync(path));
   } catch (cause) {
     throw refused(path, 'cannot be read', String(cause), cause);
   }
@@ -35,6 +35,12 @@ export function readSettingsFile(path: string): readonly GivenSetting[] {
     given.set(setting.name, setting);
   }
   return [...given.values()];
+}
+
+/** Windows tools write a byte-order mark, and some write UTF-16. The decoder removes the mark. */
+function decoded(bytes: Uint8Array): string {
+  const encoding = bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8';
+  return new TextDecoder(encoding).decode(bytes);
 }
 
 function settingOf(path: string, { name: key, value, loc }: MemberNode): GivenSetting {

@@ -12,7 +12,7 @@ beforeAll(() => {
 });
 afterAll(() => fs.rmSync(directory, { recursive: true }));
 
-function file(text: string): string {
+function file(text: string | Buffer): string {
   const name = path.join(directory, 'node.json');
   fs.writeFileSync(name, text);
   return name;
@@ -105,6 +105,15 @@ test.each([
   ['{"raft.readMode": "lease", "raft.checkQuorum": false}', /does not go with/],
 ])('the settings file %s is refused', (text, why) => {
   expect(refusalOf({ file: file(text) })).toMatch(why);
+});
+
+test('a settings file may have a byte-order mark, CRLF line ends and UTF-16', () => {
+  const text = '\uFEFF{\r\n"raft.fsync": "never"\r\n}\r\n';
+  const utf16 = (): Buffer => Buffer.from(text, 'utf16le');
+  for (const saved of [text, utf16(), utf16().swap16()]) {
+    const { tunables } = gatherSettings({ file: file(saved), environment: {}, flags: [] });
+    expect(tunables.fsync).toBe('never');
+  }
 });
 
 test('a settings file that is not there is named', () => {

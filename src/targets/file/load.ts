@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import type { Target } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { type LoadedModule, loadModule } from '../../user-files/load-module.ts';
+import { isModulePath, type LoadedModule, loadModule } from '../../user-files/load-module.ts';
 import { asDefinition, isRecord } from './definition.ts';
 import { errorText } from './error-text.ts';
 import { guardedTarget } from './guarded-target.ts';
@@ -16,7 +16,7 @@ const PROVIDED: ReadonlyMap<string, string> = new Map([['gong/target', KIT_URL]]
 
 /** True for what `--target` takes for a path, and not for the name of a target that comes with Gong. */
 export function isTargetFile(word: string): boolean {
-  return /[/\\]|\.(ts|mts|js|mjs)$/.test(word);
+  return isModulePath(word);
 }
 
 export interface LoadedTarget {
@@ -54,7 +54,7 @@ export async function loadTargetFile(word: string): Promise<LoadedTarget> {
   const exported = 'target' in loaded ? loaded['target'] : defaultOf(loaded);
   if (exported === undefined) throw noTarget(word, Object.keys(loaded));
   const definition = asDefinition(word, exported);
-  const name = path.basename(file).replace(/\.[a-z]+$/, '');
+  const name = path.basename(file).replace(/\.[a-z]+$/i, '');
   return { target: guardedTarget(definition, { code, name }), code };
 }
 

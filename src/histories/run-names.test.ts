@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { historiesAmong } from './run-names.ts';
+
+test('the history of a run is found in any letter case', () => {
+  const files = [
+    'a/history.EDN.GZ',
+    'a/history.TXT',
+    'a/ops.CSV',
+    'b/history.JSONL',
+    'b/history.jsonl',
+  ];
+  expect(historiesAmong(files)).toEqual({
+    runs: ['a/history.EDN.GZ', 'b/history.jsonl'],
+    loose: [],
+  });
+});
