@@ -3,14 +3,15 @@
  * is 1, and 1 means "violation". Everything else is loaded after that is so.
  */
 import { EXIT } from './exit-codes.ts';
-import { failureMessage, stackOf } from './failure-message.ts';
+import { stackOf } from './failure-message.ts';
 import { flushed, tolerateLostOutput } from './flush.ts';
+import { printFailure } from './print-failure.ts';
 import { endedTheProcess, isFromUserCode } from '../targets/file/user-code.ts';
 
 function die(error: unknown): void {
   // The code of a target file: the run hears of it, and comes to an orderly end.
   if (isFromUserCode(error)) return;
-  process.stderr.write(failureMessage(error));
+  printFailure(error);
   if (process.argv.includes('--verbose')) process.stderr.write(stackOf(error));
   process.exit(EXIT.bug);
 }
@@ -21,7 +22,7 @@ process.on('unhandledRejection', die);
 process.on('exit', () => {
   const error = endedTheProcess();
   if (error === undefined) return;
-  process.stderr.write(failureMessage(error));
+  printFailure(error);
   process.exitCode = EXIT.usage;
 });
 

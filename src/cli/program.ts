@@ -6,12 +6,13 @@ import { type Shell, SHELLS } from './completion/shells.ts';
 import { withDefectWords } from './run/defect-words.ts';
 import type { DoctorFlags } from './doctor/doctor.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { exitCodeOf, failureMessage, stackOf, usageError } from './failure-message.ts';
+import { exitCodeOf, stackOf, usageError } from './failure-message.ts';
 import { addHistoryCommands, type HistoryNames, historyNames } from './check/commands.ts';
 import type { ImageBuildFlags } from './image.ts';
 import { addInit } from './init/commands.ts';
 import type { ListFlags } from './ls.ts';
 import { addNightly } from './nightly/commands.ts';
+import { printFailure } from './print-failure.ts';
 import type { ReportFlags } from './report.ts';
 import type { NemesesFlags } from './nemeses.ts';
 import type { RunHooks, runVerb } from './run/run.ts';
@@ -40,7 +41,7 @@ export async function runProgram(argv: readonly string[], hooks: RunHooks = {}):
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return onParserExit(error);
-    process.stderr.write(failureMessage(error));
+    printFailure(error);
     if (argv.includes('--verbose')) process.stderr.write(stackOf(error));
     return exitCodeOf(error);
   }
@@ -52,15 +53,13 @@ function onParserExit(error: CommanderError): ExitCode {
   // Without a verb the parser prints its help and calls that an error.
   if (error.code === 'commander.help') return EXIT.usage;
   const message = error.message.replace(/^error: /, '');
-  process.stderr.write(
-    failureMessage(
-      usageError({
-        code: 'GONG-E061',
-        what: message,
-        why: 'the command line has no such word, or the word has no such value',
-        fix: 'gong --help lists the commands, gong COMMAND --help its options',
-      }),
-    ),
+  printFailure(
+    usageError({
+      code: 'GONG-E061',
+      what: message,
+      why: 'the command line has no such word, or the word has no such value',
+      fix: 'gong --help lists the commands, gong COMMAND --help its options',
+    }),
   );
   return EXIT.usage;
 }

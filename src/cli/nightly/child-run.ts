@@ -1,15 +1,18 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { onOneLine } from '../../lib/one-line.ts';
 import type { RunJson } from '../../report/json.ts';
+import type { RunError } from '../../rundir/cluster-log.ts';
+import { SEND_ERRORS } from '../print-failure.ts';
 
 export interface ChildRun<Result = RunJson> {
   /** Null: it was killed. */
   readonly exit: number | null;
   /** What it printed for `--json`; undefined when it did not get that far. */
   readonly result: Result | undefined;
-  readonly stderr: string;
+  /** The errors that it printed, in order. */
+  readonly errors: readonly RunError[];
   readonly seconds: number;
 }
 
@@ -26,28 +29,42 @@ export async function runChild<Result = RunJson>(
   const beganMs = performance.now();
   const [, door = ''] = process.argv;
   const child = spawn(process.execPath, [door, ...words, '--json'], {
-    // The fourth is a line of life: when this process is killed, the child sees it close, and ends.
-    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+    // The IPC channel carries the child's errors. It closes when this process is killed, and the child then ends.
+    stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
     // What one run says to CI would be said once for every run.
-    env: { ...process.env, GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' },
+    env: { ...process.env, GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '', [SEND_ERRORS]: '1' },
   });
   const interrupt = (): void => void child.kill('SIGINT');
   signal.addEventListener('abort', interrupt);
   if (signal.aborted) interrupt();
-  const outputs = Promise.all([child.stdout, child.stderr].map(textOf));
+  const errors: RunError[] = [];
+  child.on('message', (message) => {
+    if (isRunError(message)) errors.push(message);
+  });
+  const stdout = child.stdout === null ? '' : text(child.stdout);
   const [exit] = (await once(child, 'close')) as [number | null];
   signal.removeEventListener('abort', interrupt);
-  const [stdout = '', stderr = ''] = await outputs;
   return {
     exit,
-    result: parsed(stdout) as Result | undefined,
-    stderr,
+    result: parsed(await stdout) as Result | undefined,
+    errors,
     seconds: (performance.now() - beganMs) / 1e3,
   };
 }
 
-async function textOf(stream: Readable | null): Promise<string> {
-  return stream === null ? '' : text(stream);
+/** The code and the headline of a child's first error; undefined when it reported none. */
+export function describeFirstError({
+  errors: [first],
+}: Pick<ChildRun, 'errors'>): string | undefined {
+  if (first === undefined) return undefined;
+  const [headline = ''] = first.what.split('\n');
+  return `${first.code}  ${onOneLine(headline)}`;
+}
+
+/** A target file runs in the child and may send messages of its own. */
+function isRunError(message: unknown): message is RunError {
+  const { code, what } = (message ?? {}) as Partial<RunError>;
+  return typeof code === 'string' && typeof what === 'string';
 }
 
 function parsed(stdout: string): unknown {

@@ -9,7 +9,7 @@ import { findingsOf } from '../../nightly/findings.ts';
 import type { NightLog, PastRun } from '../../nightly/night-log.ts';
 import { EXIT } from '../exit-codes.ts';
 import type { HuntJson } from '../sim/text.ts';
-import { type ChildRun, runChild } from './child-run.ts';
+import { type ChildRun, describeFirstError, runChild } from './child-run.ts';
 import { chooseControl } from './control-runs.ts';
 import { FindingRepeats } from './finding-repeats.ts';
 import { hasTested } from './has-tested.ts';
@@ -188,7 +188,7 @@ export class Night {
     say('  it says nothing of the store: once more\n');
     const second = await this.#start(job);
     if (second === undefined || !saysNothing(second)) return;
-    const [why = 'it did not say why'] = second.stderr.match(/^GONG-E\d+.*/m) ?? [];
+    const why = describeFirstError(second) ?? 'it did not say why';
     this.#broken.set(job.cell.target, why);
     say(`  nothing more of ${job.cell.target} tonight: ${why}\n`);
   }
@@ -229,7 +229,7 @@ export class Night {
 
   #note({ cell, seed, purpose, marks }: Job, run: Ended, told: Partial<PastRun>): void {
     const { log, name, versionOf, say } = this.#parts;
-    const { exit, seconds, stderr } = run;
+    const { exit, seconds, errors } = run;
     log.add({
       type: 'run',
       night: name,
@@ -244,8 +244,8 @@ export class Night {
       ...marks,
     });
     say(`  exit ${exit ?? 'unknown'} after ${seconds.toFixed(0)} s${saidOf(told)}\n`);
-    const [, problem] = new RegExp(`^${CANNOT_WRITE} +(.*)`, 'm').exec(stderr) ?? [];
-    if (problem !== undefined) this.#ended = problem;
+    const problem = errors.find(({ code }) => code === CANNOT_WRITE);
+    if (problem !== undefined) this.#ended = problem.what;
   }
 }
 

@@ -1,10 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { ofShard } from '../../nightly/cells.ts';
 import { EXIT } from '../exit-codes.ts';
 import { findNight } from './merge-nights.ts';
+import type { NightResult } from './night-result.ts';
 import { nightlyVerb } from './nightly.ts';
 import { readSuite } from './suite.ts';
 
@@ -27,4 +29,39 @@ test('in the nights of this repository each of four machines has every fault', a
   for (const index of [1, 2, 3, 4]) {
     expect(faultsOf(ofShard(cells, { index, count: 4 }))).toEqual(faultsOf(cells));
   }
+});
+
+/** The problems of a night whose only target cannot start. The target prints an error code of Gong's. */
+function problemsOfNight(prepare: (folder: string) => void = () => {}): readonly string[] {
+  const cwd = mkdtempSync(path.join(tmpdir(), 'gong-nightly-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const target = `
+    console.error('GONG-E041  printed by the target');
+    export const target = {
+      functions: ['read', 'write', 'cas'],
+      promises: () => ({ consistency: 'linearizable', models: ['register', 'cas-register'] }),
+      launch: () => ({ command: process.execPath, args: ['--eval', 'process.exit(3)'] }),
+      probe: async () => undefined,
+      connect: () => ({ invoke: async () => ({ type: 'fail', error: 'down' }) }),
+    };`;
+  writeFileSync(path.join(cwd, 'down.mjs'), target);
+  const nightly = { targets: ['./down.mjs'], nemeses: ['none'], options: { nodes: 1 } };
+  writeFileSync(path.join(cwd, 'gong.config.json'), JSON.stringify({ suites: { nightly } }));
+  prepare(cwd);
+  const args = [path.join(import.meta.dirname, '../gong.mjs'), 'nightly', '--json'];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
+  expect(status, stderr).toBe(EXIT.infrastructure);
+  return (JSON.parse(stdout) as NightResult).problems;
+}
+
+test('a target is given up with the error of its run, whatever the target prints', () => {
+  expect(problemsOfNight()).toEqual([expect.stringMatching(/was given up: GONG-E03\d {2}\S/)]);
+});
+
+test('a night ends when a run cannot create its directory', () => {
+  const problems = problemsOfNight((folder) => {
+    mkdirSync(path.join(folder, 'results'));
+    writeFileSync(path.join(folder, 'results/nightly'), 'a file in place of the directory');
+  });
+  expect(problems).toEqual([expect.stringMatching(/^the night ended early: .*results/)]);
 });

@@ -4,7 +4,7 @@ import type { PastRun } from '../../nightly/night-log.ts';
 import type { RunJson } from '../../report/json.ts';
 import { culprits } from '../../rundir/verdict.ts';
 import { EXIT } from '../exit-codes.ts';
-import type { ChildRun } from './child-run.ts';
+import { type ChildRun, describeFirstError } from './child-run.ts';
 import { worstAnomalySentence } from '../../rundir/run-isolation.ts';
 
 /** What a run found, if it did. */
@@ -25,14 +25,14 @@ export function findingIn(
 }
 
 /** Why a run says nothing of the store, where it does not. */
-export function whyNot({ exit, result, stderr }: ChildRun): Pick<PastRun, 'sentence'> | undefined {
+export function whyNot(run: ChildRun): Pick<PastRun, 'sentence'> | undefined {
+  const { exit, result } = run;
   if (exit === EXIT.pass) return undefined;
-  const [said] = stderr.match(/^GONG-E\d+.*/m) ?? [];
   const sentence =
     result?.gateFailures[0]?.sentence ??
     result?.thresholds.find(({ kept }) => !kept)?.text ??
     result?.errors[0]?.what ??
-    said;
+    describeFirstError(run);
   return sentence === undefined ? undefined : { sentence };
 }
 

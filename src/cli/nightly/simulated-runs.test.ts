@@ -38,7 +38,7 @@ test('what a simulated run broke is a finding, with the seed and the command tha
     directory: 'results/sim/a',
   };
   const result = { digest: 'abc', failure } as unknown as HuntJson;
-  const run = { exit: 1, result, stderr: '', seconds: 1 };
+  const run = { exit: 1, result, errors: [], seconds: 1 };
   const marks = simulatedMarks({ cell: CELL, purpose: 'search', words }, run);
   expect(marks).toEqual({
     seeds: '5..7',

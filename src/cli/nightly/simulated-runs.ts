@@ -2,7 +2,7 @@ import { type Cell, wordsOf } from '../../nightly/cells.ts';
 import type { PastRun } from '../../nightly/night-log.ts';
 import { seedRanges } from '../../nightly/simulated.ts';
 import type { HuntJson } from '../sim/text.ts';
-import type { ChildRun } from './child-run.ts';
+import { type ChildRun, describeFirstError } from './child-run.ts';
 
 /** The seeds of tonight that no run of this combination has searched yet; undefined when all are done. */
 export function nextSeeds(
@@ -36,11 +36,9 @@ export function simulatedMarks(
   return { seeds, ...(purpose === 'search' ? toldBySimulator(cell, run) : {}) };
 }
 
-function toldBySimulator(
-  { target }: Cell,
-  { result, stderr }: ChildRun<HuntJson>,
-): Partial<PastRun> {
-  const [said] = stderr.match(/^GONG-E\d+.*/m) ?? [];
+function toldBySimulator({ target }: Cell, run: ChildRun<HuntJson>): Partial<PastRun> {
+  const { result } = run;
+  const said = describeFirstError(run);
   if (result === undefined) return said === undefined ? {} : { sentence: said };
   const { digest, failure } = result;
   if (failure === null) return { digest };

@@ -10,11 +10,12 @@ import {
   type RunFacts,
   writeReports,
 } from '../../report/index.ts';
-import { ClusterLog, type NodeExit, type RunError } from '../../rundir/cluster-log.ts';
+import { ClusterLog, type NodeExit } from '../../rundir/cluster-log.ts';
 import type { AppliedExpectations } from '../../rundir/expectations.ts';
 import type { RunPaths } from '../../rundir/paths.ts';
 import { cannotWrite } from '../../rundir/write-error.ts';
 import type { ExitCode } from '../exit-codes.ts';
+import { runError } from '../print-failure.ts';
 import { usualSettings } from './recorded-settings.ts';
 import { writeFailure } from '../../report/failure/files.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
@@ -51,12 +52,6 @@ export function factsOf(ended: {
       expectations: expectations ?? null,
     },
   };
-}
-
-function runError(error: unknown): RunError {
-  if (error instanceof UserError) return { code: error.code, what: error.message, why: error.why };
-  const what = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-  return { code: 'GONG-E070', what, why: 'a bug in Gong' };
 }
 
 /**

@@ -27,7 +27,8 @@ import { coloured } from '../coloured.ts';
 import { exitOfVerdict } from '../check/check.ts';
 import { bringUp, notBack } from './bring-up.ts';
 import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
-import { exitCodeOf, failureMessage, stackOf } from '../failure-message.ts';
+import { exitCodeOf, stackOf } from '../failure-message.ts';
+import { printFailure } from '../print-failure.ts';
 import { applyExpectations, dayOf, expectationsOf } from '../expectations.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './config.ts';
 import { describeDoubts, describeResult } from '../../report/text/result.ts';
@@ -380,7 +381,7 @@ export function sayErrors(
   { paths, flags }: { readonly paths: RunPaths; readonly flags: RunFlags },
 ): void {
   for (const error of errors) {
-    process.stderr.write(failureMessage(error, paths.runLog));
+    printFailure(error, paths.runLog);
     if (flags.verbose === true) process.stderr.write(stackOf(error));
   }
 }
@@ -391,6 +392,6 @@ function logReport(paths: RunPaths, parts: readonly string[]): void {
     using log = new RunLog(paths.runLog);
     for (const part of parts) if (part !== '') log.line(part);
   } catch (error) {
-    process.stderr.write(failureMessage(error));
+    printFailure(error);
   }
 }

@@ -24,6 +24,7 @@ import { Trace, type TraceLevel } from '../../sim/trace.ts';
 import type { Violation } from '../../sim/violation.ts';
 import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
 import { failureMessage } from '../failure-message.ts';
+import { sendFailure } from '../print-failure.ts';
 import { breath, unlessInterrupted } from './breath.ts';
 import { commandOf, type OneSource } from './flags.ts';
 import {
@@ -169,6 +170,7 @@ export async function tellFailure(context: SimContext, found: SimCase): Promise<
   const evidence = await writeEvidence(context, found).catch((error: unknown) => {
     if (!(error instanceof UserError)) throw error;
     view.say(failureMessage(error));
+    sendFailure(error);
     return NO_EVIDENCE;
   });
   const { schedule } = evidence;
