@@ -6,12 +6,14 @@ import { Html, html } from './html.ts';
 import { type RunFilter, type RunPage, verdictOf } from './run-index.ts';
 
 /** How a verdict is told: never by colour alone. */
-const VERDICTS = {
-  valid: '✓ linearizable',
-  invalid: '✗ NOT linearizable',
-  unknown: '? undecided',
-  none: '– no verdict',
-} as const;
+function verdictLabels(property = 'linearizable'): Record<ReturnType<typeof verdictOf>, string> {
+  return {
+    valid: `✓ ${property}`,
+    invalid: `✗ NOT ${property}`,
+    unknown: '? undecided',
+    none: '– no verdict',
+  };
+}
 
 function page(title: string, body: Html): string {
   const { text } = html`<!doctype html>
@@ -38,7 +40,7 @@ export function runsPage(
   const { runs, hasMore, total } = found;
   const options = Object.entries({
     '': 'all',
-    ...VERDICTS,
+    ...verdictLabels(),
     valid: '✓ valid',
     invalid: '✗ violation',
   }).map(
@@ -95,9 +97,7 @@ export function runsPage(
 }
 
 function verdictText(run: ListedRun): string {
-  const text = VERDICTS[verdictOf(run)];
-  const { isolation } = run;
-  return isolation === undefined ? text : text.replace('linearizable', () => isolation);
+  return verdictLabels(run.isolation)[verdictOf(run)];
 }
 
 function link({ verdict, text }: RunFilter, from: number, label: string): Html {

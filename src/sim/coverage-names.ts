@@ -280,7 +280,7 @@ const MACHINES = {
   'fault-ended': { says: 'a fault of the schedule ended' },
 } as const;
 
-/** One for each call of a port; told as `crashed-at-port`, whose detail ends with the call. */
+/** One for each call of a port; reported as `crashed-at-port` with that `call`. */
 const CRASHES = {
   'crashed-at-Disk.list': { says: 'a process died while it listed its files' },
   'crashed-at-Disk.read': { says: 'a process died while it read a file' },

@@ -459,15 +459,12 @@ test('what becomes of lives and their logs', () => {
 test('what faults and chance tell is counted by its name, and a crash by its call as well', () => {
   const seen = new Counted();
   seen.coverage.happened?.({ kind: 'message-lost', node: n1 });
-  const detail = 'kill after Disk.sync';
-  seen.coverage.happened?.({ kind: 'crashed-at-port', node: n1, detail });
+  seen.coverage.happened?.({ kind: 'crashed-at-port', node: n1, call: 'Disk.sync' });
   expect(seen.counted()).toEqual({
     'message-lost': 1,
     'crashed-at-port': 1,
     'crashed-at-Disk.sync': 1,
   });
-  const unknown = { kind: 'crashed-at-port', node: n1, detail: 'kill after Disk.format' } as const;
-  expect(() => seen.coverage.happened?.(unknown)).toThrow('crashed-at-Disk.format is a name');
 });
 
 test('every counter of the disks and every call of a port has its line in the list', () => {

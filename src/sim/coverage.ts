@@ -1,4 +1,4 @@
-import { assert, assertNever, defined } from '../lib/assert.ts';
+import { assertNever, defined } from '../lib/assert.ts';
 import { NO_CONFIGURATION } from '../raft/core/configuration.ts';
 import { decodeConfiguration } from '../raft/core/configuration-codec.ts';
 import type { NodeId } from '../raft/core/types.ts';
@@ -153,12 +153,9 @@ export function makeCoverage(parts: { readonly nodes: readonly NodeId[] }): Cove
       if (type === 'ok') counts['change-confirmed'] += 1;
       if (type === 'unknown') counts['change-left-unknown'] += 1;
     },
-    happened({ kind, detail }) {
+    happened({ kind, call }) {
       counts[kind] += 1;
-      if (kind !== 'crashed-at-port') return;
-      const call = `crashed-at-${detail?.split(' ').at(-1)}`;
-      assert(call in counts, `${call} is a name of COVERAGE`);
-      counts[call as CoverageName] += 1;
+      if (call !== undefined) counts[`crashed-at-${call}`] += 1;
     },
   };
 }

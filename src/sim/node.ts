@@ -423,7 +423,7 @@ export class SimNode implements Endpoint {
   #crash(running: Running, { moment, how, onCrash }: CrashPoint, call: PortCall): void {
     if (this.#running !== running) return;
     const detail = `${how} ${moment} ${call}`;
-    this.#parts.observer.happened({ kind: 'crashed-at-port', node: this.node, detail });
+    this.#parts.observer.happened({ kind: 'crashed-at-port', node: this.node, detail, call });
     this.stop({ type: how === 'kill' ? 'killed' : 'power-failure' });
     onCrash();
   }

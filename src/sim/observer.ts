@@ -1,6 +1,7 @@
 import type { ChangeAnswer, MembershipChange } from '../raft/driver/membership.ts';
 import type { Answer, Request } from '../raft/driver/requests.ts';
 import type { HappeningKind } from './coverage-names.ts';
+import type { PortCall } from './node-ports.ts';
 import type { Restored } from '../raft/core/core.ts';
 import type { Applied } from '../raft/kv/state-machine.ts';
 import type { SnapshotEvent } from '../raft/driver/ports.ts';
@@ -63,6 +64,8 @@ export interface Happening {
   readonly node?: NodeId;
   /** For a trace, one line, without what `kind` and `node` say. */
   readonly detail?: string;
+  /** For `crashed-at-port`: the call in which the process died. */
+  readonly call?: PortCall;
   /** The bytes of the message that it is about; for whoever wants to know what it said. */
   readonly message?: Uint8Array;
 }

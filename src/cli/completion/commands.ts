@@ -26,6 +26,9 @@ export interface KnownCommand {
   readonly takes: Taken | undefined;
 }
 
+/** Options that take a built-in name or the path of a module. */
+const NAME_OR_FILE = /^(?:.* --target|check --model)$/;
+
 type Words = ReadonlyMap<string, readonly string[]>;
 
 /** Every command of the program as its parser knows it, with the words that Gong knows for each place. */
@@ -45,7 +48,7 @@ function described(command: Command, place: string, words: Words): readonly Know
       options: help.visibleOptions(command).map((option) => ({
         names: [option.long, option.short].filter((name) => name !== undefined),
         about: brief(option.description),
-        takes: takenBy(option, words.get(at(option.long ?? ''))),
+        takes: takenBy(option, at(option.long ?? ''), words),
       })),
       takes:
         argument === undefined
@@ -56,18 +59,20 @@ function described(command: Command, place: string, words: Words): readonly Know
   ];
 }
 
-function takenBy(option: Option, words: readonly string[] | undefined): Taken | undefined {
+/** @param place - the command and the option: `run --target` */
+function takenBy(option: Option, place: string, words: Words): Taken | undefined {
   if (!option.required && !option.optional) return undefined;
-  return taken(/<.*/.exec(option.flags)?.[0] ?? '', option, words);
+  const form = NAME_OR_FILE.test(place) ? '<file>' : (/<.*/.exec(option.flags)?.[0] ?? '');
+  return taken(form, option, words.get(place));
 }
 
 /** @param form - how help calls the value: what is called a file, a path or a directory is one */
 function taken(
   form: string,
-  { argChoices, description }: Pick<Option | Argument, 'argChoices' | 'description'>,
+  { argChoices }: Pick<Option | Argument, 'argChoices'>,
   words: readonly string[] = argChoices ?? [],
 ): Taken {
-  const isFile = /^<(files?|path)>/.test(form) || /\.\/[\w-]+\.ts\b/.test(description);
+  const isFile = /^<(files?|path)>/.test(form);
   return {
     words,
     paths: isFile ? 'files' : form === '<dir>' ? 'directories' : undefined,

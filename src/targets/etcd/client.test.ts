@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
 import { SECOND } from '../../lib/duration.ts';
@@ -143,3 +143,17 @@ test('leadership is moved to a member by its number', async () => {
   expect(seen.at(-1)).toContain('{"targetID":"18446744073709551615"}');
   expect(await transfer('n9')).toMatchObject({ type: 'refused' });
 });
+
+test.each([{}, { 'etcd.user': 'root' }])(
+  'a node that closes a plain connection may want TLS, with the settings %j',
+  async (settings) => {
+    await using server = await startRudeServer((socket) => socket.on('data', () => socket.end()));
+    vi.stubEnv('ETCDCTL_PASSWORD', 'secret');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const target = makeEtcdTarget();
+    target.resolveSettings(settings);
+    expect(await target.probe(server.url, IN_TIME)).toEqual({
+      failure: expect.stringContaining('https://'),
+    });
+  },
+);

@@ -6,12 +6,15 @@ import { isDefinite, isTokenLost } from './errors.ts';
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** How one request to etcd's JSON gateway ended. */
-export type GatewayResult =
-  | { readonly type: 'answer'; readonly answer: Fields }
-  /** Certainly did not happen. */
-  | { readonly type: 'refused'; readonly error: string }
-  /** May have happened, may happen later. */
-  | { readonly type: 'unknown'; readonly error: string };
+export type GatewayResult = { readonly type: 'answer'; readonly answer: Fields } | GatewayFailure;
+
+export interface GatewayFailure {
+  /** `refused`: it certainly did not happen. `unknown`: it may have happened, or may happen later. */
+  readonly type: 'refused' | 'unknown';
+  readonly error: string;
+  /** The node closed the connection without an answer. */
+  readonly isClosedByServer?: true;
+}
 
 /**
  * One connection at a time to one node, opened when it is needed; one request at a time, never repeated. Nor
@@ -49,7 +52,7 @@ export class Gateway implements AsyncDisposable {
       const { token } = result.answer;
       tokens.set(this.#url, typeof token === 'string' ? token : '');
     } else if (result.error.includes('authentication is not enabled')) tokens.set(this.#url, '');
-    else return { type: 'refused', error: `not logged in: ${result.error}` };
+    else return { ...result, type: 'refused', error: `not logged in: ${result.error}` };
     return undefined;
   }
 
@@ -58,8 +61,7 @@ export class Gateway implements AsyncDisposable {
     const request = { method: 'POST', path, headers, body: JSON.stringify(body) } as const;
     const result = await this.#connection.exchange(request, deadlineNs);
     if (result.type !== 'answer') {
-      const { error } = result;
-      return result.type === 'never-sent' ? { type: 'refused', error } : { type: 'unknown', error };
+      return { ...result, type: result.type === 'never-sent' ? 'refused' : 'unknown' };
     }
     const answer = fieldsOf(parseJson(result.body));
     if (answer === undefined) {

@@ -16,7 +16,7 @@ import { type Access, openAccess, readAccess, whyShutOut } from './access.ts';
 import { etcdAdmin } from './admin.ts';
 import { connectTo } from './client.ts';
 import { FATAL_PATTERNS } from './fatal.ts';
-import { Gateway, type GatewayResult, numberOf, toBase64 } from './gateway.ts';
+import { Gateway, type GatewayFailure, type GatewayResult, numberOf, toBase64 } from './gateway.ts';
 import { etcdNode, requireEtcd } from './launch.ts';
 import { LaunchedNodes } from './launched-nodes.ts';
 import { headerOf, MemberNames } from './members.ts';
@@ -92,8 +92,8 @@ function httpOf(
 }
 
 /** etcd closes a connection that it takes for no TLS, and says nothing. */
-function whySilent(url: string, { error }: { readonly error: string }): string {
-  const isPlain = url.startsWith('http:') && error.includes('closed the connection');
+function whySilent(url: string, { error, isClosedByServer }: GatewayFailure): string {
+  const isPlain = url.startsWith('http:') && isClosedByServer === true;
   return isPlain ? `${error}; it may want https:// instead of http://` : error;
 }
 

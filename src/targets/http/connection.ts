@@ -12,7 +12,7 @@ export type Exchange =
   /** Not a byte of the request left this process, and none will. */
   | { readonly type: 'never-sent'; readonly error: string }
   /** The request was handed to the socket; what became of it is not known. */
-  | { readonly type: 'maybe-sent'; readonly error: string };
+  | { readonly type: 'maybe-sent'; readonly error: string; readonly isClosedByServer?: true };
 
 /** Far more than any value; an answer without an end must not fill the memory until its deadline. */
 const BODY_BYTES_MAX = 16 * 2 ** 20;
@@ -143,7 +143,8 @@ export class Connection implements AsyncDisposable {
     socket.on('end', () => {
       // An answer without a length ends here.
       if (isCurrent()) parser.finish();
-      if (isCurrent()) this.#lose('the other side closed the connection');
+      if (isCurrent())
+        this.#lose('the other side closed the connection', { isClosedByServer: true });
     });
     socket.on('error', (error) => {
       if (isCurrent()) this.#lose(reasonOf(error));
@@ -197,10 +198,12 @@ export class Connection implements AsyncDisposable {
     else this.#lose(`an answer of more than ${BODY_BYTES_MAX / 2 ** 20} MiB`);
   }
 
-  #lose(error: string): void {
+  #lose(error: string, cause?: { readonly isClosedByServer: true }): void {
     this.#giveUp();
     if (this.#asked === undefined) return;
-    this.#end({ type: this.#asked.isSent ? 'maybe-sent' : 'never-sent', error });
+    this.#end(
+      this.#asked.isSent ? { type: 'maybe-sent', error, ...cause } : { type: 'never-sent', error },
+    );
   }
 
   #giveUp(): void {

@@ -6,6 +6,7 @@ import { under } from '../requests.ts';
 import { streamWatch } from '../watch-stream.ts';
 import { type Stored, storedOf } from './requests.ts';
 
+/** Like etcd's own error it contains "compacted", which makes the workload list again. */
 const COMPACTED = 'the revisions of the watch were compacted';
 
 /**
