@@ -1,29 +1,30 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
+import packageJson from '../../package.json' with { type: 'json' };
 import { judgeFile } from '../judge/index.ts';
 import { listRuns, readRunRecord } from '../report/index.ts';
-import { brokenFields, fieldsOf } from './documents.ts';
-import { commandsOf, type Surface, surfaceOf } from './surface.ts';
+import { differences, fieldsOf, valuesOf } from './documents.ts';
+import { ROOT } from './gong.ts';
+import { kitDirectories, readKitJson } from './released/kit.ts';
+import { commandsOf, ENTRY_POINTS, type Surface, surfaceOf } from './surface.ts';
 
 // Generous: a busy machine is no bug.
 vi.setConfig({ testTimeout: 120_000 });
 
-const ROOT = path.resolve(import.meta.dirname, '../..');
-const RELEASED = path.join(import.meta.dirname, 'testdata/released');
+const KITS = kitDirectories().map((directory) => [path.basename(directory), directory]);
 
 /** `--set` takes nothing else; whatever takes a word takes this one. */
 const SOME_VALUE = 'a=b';
 
-describe.each(readdirSync(RELEASED))('what worked with %s', (commit) => {
-  const directory = path.join(RELEASED, commit);
-  const surface = JSON.parse(readFileSync(path.join(directory, 'surface.json'), 'utf8')) as Surface;
+describe.each(KITS)('what worked with %s', (_, directory) => {
+  const surface = readKitJson(directory, 'surface.json') as Surface;
 
   test('is exported under the same names', async () => {
     const { exports } = await surfaceOf(ROOT);
-    for (const [door, names] of Object.entries(surface.exports)) {
-      expect(names.length).toBeGreaterThan(10);
-      expect(exports[door], door).toEqual(expect.arrayContaining([...names]));
+    for (const [entryPoint, names] of Object.entries(surface.exports)) {
+      expect(names.length).toBeGreaterThan(0);
+      expect(exports[entryPoint], entryPoint).toEqual(expect.arrayContaining([...names]));
     }
   });
 
@@ -53,8 +54,13 @@ describe.each(readdirSync(RELEASED))('what worked with %s', (commit) => {
   });
 
   test('is read from its run directories, and judged as it was', async () => {
-    const { runs } = await listRuns(path.join(directory, 'results'), 10);
+    // Comparisons and sweeps have results directories of their own.
+    const histories = globSync('results/**/history.jsonl', { cwd: directory });
+    const folders = new Set(histories.map((file) => path.join(directory, file, '../../..')));
+    const lists = await Promise.all(Array.from(folders, async (folder) => listRuns(folder, 10)));
+    const runs = lists.flatMap((list) => list.runs);
     expect(runs.length).toBeGreaterThan(0);
+    expect(runs.length).toBe(histories.length);
     for (const run of runs) {
       const record = await readRunRecord(run.directory);
       const { verdict, manifest, outcome } = record;
@@ -64,6 +70,8 @@ describe.each(readdirSync(RELEASED))('what worked with %s', (commit) => {
         valid: verdict?.valid,
         seed: manifest?.seed,
       });
+      // The scenario `released` judges transactions again, with `gong check`.
+      if (verdict?.transactions !== undefined) continue;
       const model = manifest?.model ?? '';
       const again = await judgeFile(record.paths.history, { model, now: () => 0 });
       const { valid, keys, operations, completed, crashed, stale } = again.verdict;
@@ -88,14 +96,23 @@ test('a flag that no command has is refused', async () => {
   expect(run?.parseOptions(['--worklaod', 'x']).unknown).toEqual(['--worklaod', 'x']);
 });
 
-test('a field that went or has another type is found, and a new one is not minded', () => {
-  const of = (document: unknown) => ({ ls: fieldsOf(document) });
+test('every export of the package is an entry point that the kits record', () => {
+  const subpaths = Object.keys(packageJson.exports).filter((name) => name !== './package.json');
+  expect(subpaths.map((name) => name.replace('./', 'gong/'))).toEqual(Object.keys(ENTRY_POINTS));
+});
+
+test('a missing field, a new type and a changed value are found, and a new field is accepted', () => {
+  const of = (document: unknown) => ({
+    fields: fieldsOf(document),
+    values: valuesOf(document, /^runs\[0\]\.exit$/),
+  });
   const before = of({ runs: [{ exit: 1, seed: null }, { exit: null }], total: 1 });
-  expect(brokenFields(before, of({ runs: [{ exit: 2, seed: '7', more: 1 }], total: 1 }))).toEqual(
+  expect(differences(before, of({ runs: [{ exit: 1, seed: '7', more: 1 }], total: 2 }))).toEqual(
     [],
   );
-  expect(brokenFields(before, of({ runs: [{ exit: '1', seed: null }] }))).toEqual([
-    'ls: runs[].exit was null or number, and is string',
-    'ls: no total',
+  expect(differences(before, of({ runs: [{ exit: '1', seed: null }] }))).toEqual([
+    'runs[].exit was null or number, and is string',
+    'no total',
+    'runs[0].exit was 1, and is "1"',
   ]);
 });

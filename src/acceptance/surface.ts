@@ -1,14 +1,9 @@
-/**
- * What users of a version name: the exports of its doors, and the flags of its commands. Of a released commit
- * it is kept in testdata/released/COMMIT/surface.json, made in a clone of this project by
- *
- *   git archive --prefix=old/ COMMIT | tar x -C /tmp && ln -s "$PWD/node_modules" /tmp/old/
- *   node_modules/.bin/node src/acceptance/surface.ts /tmp/old > …/surface.json
- */
-import { readFileSync } from 'node:fs';
+/** The names that users of a version rely on: its exports, commands and flags. Each kit has them in `surface.json`. */
+import { existsSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { Command } from 'commander';
+import type { Command } from 'commander';
 
 export interface Flag {
   readonly flag: string;
@@ -27,15 +22,19 @@ export interface Surface {
 }
 
 /** What users import, and the file that it is. */
-export const DOORS: Readonly<Record<string, string>> = {
+export const ENTRY_POINTS: Readonly<Record<string, string>> = {
   'gong/checker': 'checker/index.ts',
+  'gong/config': 'src/config/kit.ts',
   'gong/target': 'src/targets/kit.ts',
 };
 
 /** @param root - of a checkout whose packages are installed */
 export async function surfaceOf(root: string): Promise<Surface> {
   const exports = Object.fromEntries(
-    Object.entries(DOORS).map(([name, file]) => [name, exportsOf(path.join(root, file))]),
+    Object.entries(ENTRY_POINTS)
+      // An older release has fewer entry points.
+      .filter(([, file]) => existsSync(path.join(root, file)))
+      .map(([name, file]) => [name, exportsOf(path.join(root, file))]),
   );
   const commands: Record<string, readonly Flag[]> = {};
   for (const [name, command] of await commandsOf(root)) commands[name] = flagsOf(command);
@@ -61,7 +60,7 @@ async function wordsOf(root: string): Promise<Surface['words']> {
   };
 }
 
-/** Of a door, which declares nothing itself. */
+/** The exports of an entry point, which declares nothing itself. */
 function exportsOf(file: string): readonly string[] {
   const code = readFileSync(file, 'utf8').replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
   const lists = [...code.matchAll(/export\s+(?:type\s+)?\{([^}]*)\}/g)];
@@ -102,9 +101,11 @@ async function parserOf(root: string, argv: readonly string[]): Promise<Command>
   const { runProgram } = (await import(url)) as {
     readonly runProgram: (argv: readonly string[]) => Promise<number>;
   };
-  const parse = Object.getOwnPropertyDescriptor(Command.prototype, 'parseAsync');
+  // The checkout has its own copy of commander.
+  const { prototype } = (createRequire(url)('commander') as { Command: typeof Command }).Command;
+  const parse = Object.getOwnPropertyDescriptor(prototype, 'parseAsync');
   const parsers: Command[] = [];
-  Object.defineProperty(Command.prototype, 'parseAsync', {
+  Object.defineProperty(prototype, 'parseAsync', {
     configurable: true,
     value: async function take(this: Command) {
       parsers.push(this);
@@ -113,7 +114,7 @@ async function parserOf(root: string, argv: readonly string[]): Promise<Command>
   try {
     await runProgram(argv);
   } finally {
-    if (parse !== undefined) Object.defineProperty(Command.prototype, 'parseAsync', parse);
+    if (parse !== undefined) Object.defineProperty(prototype, 'parseAsync', parse);
   }
   const [parser] = parsers;
   if (parser === undefined) throw new Error(`${url} parses with something else`);
@@ -129,9 +130,4 @@ function flagsOf(command: Command): readonly Flag[] {
         return { flag, takes, ...(argChoices && { choices: argChoices }) };
       }),
   );
-}
-
-if (import.meta.main) {
-  const surface = await surfaceOf(path.resolve(process.argv[2] ?? '.'));
-  process.stdout.write(`${JSON.stringify(surface, null, 1)}\n`);
 }

@@ -1,0 +1,59 @@
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+
+/** `commands.txt` came with the release. `more-commands.txt` covers the remaining `--json` documents. */
+const FILES = ['programs/commands.txt', 'more-commands.txt'];
+
+/** Commands that draw a seed when they start a cluster or print its plan. */
+const SEEDED = new Set(['run', 'bench', 'compare', 'sweep', 'stale']);
+const LIVE = new Set(['run', 'bench', 'nightly']);
+
+export interface CommandLine {
+  /** The line without its exit code: the key of its recorded outputs. */
+  readonly text: string;
+  readonly exit: number;
+  /** `DIR` stands for a copy of the kit, and `OUT` for an empty directory. */
+  readonly args: readonly string[];
+  /** `live` starts a cluster, `plan` is a dry run, `stored` reads files of the kit. */
+  readonly type: 'live' | 'plan' | 'stored' | 'other';
+}
+
+/** Each line holds an exit code and the arguments of `gong`. An argument with blanks is in double quotes. */
+export function commandLinesOf(kit: string): readonly CommandLine[] {
+  return FILES.flatMap((file) => readFileSync(path.join(kit, file), 'utf8').split('\n'))
+    .filter((line) => line !== '' && !line.startsWith('#'))
+    .map(parseLine);
+}
+
+function parseLine(line: string): CommandLine {
+  const [code = '', ...args] = Array.from(
+    line.matchAll(/"([^"]*)"|\S+/g),
+    ([word, quoted]) => quoted ?? word,
+  );
+  const type = typeOf(args);
+  // A fixed seed gives the same fault plan and the same operations every time.
+  const drawsSeed =
+    (type === 'live' || type === 'plan') && SEEDED.has(args[0] ?? '') && !args.includes('--seed');
+  const seed = drawsSeed ? ['--seed', '7'] : [];
+  return { text: line.slice(code.length + 1), exit: Number(code), args: [...args, ...seed], type };
+}
+
+function typeOf(args: readonly string[]): CommandLine['type'] {
+  if (args.includes('--dry-run')) return 'plan';
+  if (LIVE.has(args[0] ?? '')) return 'live';
+  return args.some((arg) => arg.startsWith('DIR/')) ? 'stored' : 'other';
+}
+
+/**
+ * The earlier lines that put stored data into a directory that this line uses: a night continues the log that
+ * `gong merge` wrote from the shards of the release.
+ */
+export function prerequisitesOf(
+  line: CommandLine,
+  all: readonly CommandLine[],
+): readonly CommandLine[] {
+  const directories = line.args.filter((arg) => arg.startsWith('OUT/'));
+  return all
+    .slice(0, all.indexOf(line))
+    .filter(({ type, args }) => type === 'stored' && args.some((arg) => directories.includes(arg)));
+}
