@@ -91,8 +91,8 @@ describe('a configuration file saved by other tools', () => {
     [
       'gong.config.TS',
       `import { defineConfig, type GongConfig } from 'gong/config';
-      const config: GongConfig = { suites: { nightly: { targets: ['raft'], nemeses: ['kill'] } } };
-      export default defineConfig(config);`,
+      const config: GongConfig = defineConfig({ suites: { nightly: { targets: ['raft'], nemeses: ['kill'] } } });
+      export { config };`,
     ],
   ])('is found in the working directory as %s', (name, text) => {
     const cwd = mkdtempSync(path.join(folder, 'project-'));
