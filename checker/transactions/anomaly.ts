@@ -10,7 +10,7 @@ export interface Anomaly {
   readonly refutes: readonly Level[];
   /** Rows of the transactions that took part. Sentences call them T1, T2 and so on. */
   readonly transactions: readonly number[];
-  /** What happened: one sentence for each edge of a cycle, otherwise one. */
+  /** What happened: one sentence for each described edge of a cycle, otherwise one. */
   readonly sentences: readonly string[];
   /** For registers: why the writes in the cycle cannot have had another order. */
   readonly reasons?: readonly string[];
@@ -26,7 +26,7 @@ export function refutes(anomaly: Anomaly, level: Level): boolean {
 }
 
 /** The place of the weakest level that an anomaly breaks: the lower, the worse. */
-export function rankOf(anomaly: Anomaly): number {
+export function rankOf(anomaly: Pick<Anomaly, 'refutes'>): number {
   return Math.min(...anomaly.refutes.map((level) => LEVELS.indexOf(level)));
 }
 
@@ -78,20 +78,4 @@ interface Ordered {
 interface Pair {
   readonly from: number;
   readonly to: number;
-}
-
-/** Keeps one anomaly of each name, and counts the others. */
-export class Anomalies {
-  readonly #found = new Map<string, { first: Anomaly; count: number }>();
-
-  /** @param tell - is only asked for the first of a name */
-  add(name: string, tell: () => Omit<Anomaly, 'name' | 'count'>): void {
-    const known = this.#found.get(name);
-    if (known === undefined) this.#found.set(name, { first: { name, ...tell() }, count: 1 });
-    else known.count++;
-  }
-
-  get all(): readonly Anomaly[] {
-    return [...this.#found.values()].map(({ first, count }) => ({ ...first, count }));
-  }
 }

@@ -1,18 +1,23 @@
-import { type Anomaly, byWorth, rankOf, refutes } from './anomaly.ts';
+import type { Anomaly } from './anomaly.ts';
+import { Budget, type TransactionOptions } from './budget.ts';
+import type { Context } from './context.ts';
+import { decideLevels } from './decide-levels.ts';
+import { Findings, type UnknownReason } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
 import { includes, type Level, LEVELS } from './levels.ts';
-import { checkLists } from './lists/check.ts';
-import { mildnessOf } from './names.ts';
-import type { TransactionError } from './reader.ts';
-import { checkRegisters } from './registers/check.ts';
-import type { TransactionOptions } from './search/levels.ts';
+import { inferLists } from './lists/check.ts';
+import { inferRegisters } from './registers/check.ts';
+import { Meter, runTask, type Task } from './task.ts';
+import { type RepeatedValueError, WriteIndex } from './writes.ts';
 
 export type { TransactionOptions };
 
 /** What the transactions of a history allow. */
 export interface TransactionVerdict {
-  /** For each level: whether the history keeps it. Undefined: the search for an order took too long. */
+  /** For each level: whether the history keeps it. Undefined: the level is undecided. */
   readonly levels: Readonly<Record<Level, boolean | undefined>>;
+  /** For each undecided level: why it is undecided. Absent when all levels are decided. */
+  readonly unknownReasons?: Readonly<Partial<Record<Level, UnknownReason>>>;
   /** The levels that the history keeps, without those that others of them include. */
   readonly strongest: readonly Level[];
   /** One example of each kind that was found, the worst first. */
@@ -32,43 +37,43 @@ export interface TransactionVerdict {
 export function checkTransactions(
   history: TransactionHistory,
   options: TransactionOptions = {},
-): TransactionVerdict | TransactionError {
-  const found = (history.hasRegisters === true ? checkRegisters : checkLists)(history, options);
-  if ('message' in found) return found;
-  const levels = levelsOf(found.anomalies, found.undecided);
+): TransactionVerdict | RepeatedValueError {
+  return runTask(decideTransactions(history, new Budget(options), options.wanted));
+}
+
+/** `checkTransactions` as a task. */
+export function* decideTransactions(
+  history: TransactionHistory,
+  budget: Budget,
+  wanted: Level | undefined,
+): Task<TransactionVerdict | RepeatedValueError> {
+  const findings = new Findings();
+  const error = yield* budget.run(check({ history, meter: new Meter(), budget, findings }, wanted));
+  if (error !== undefined) return error;
+  const levels = Object.fromEntries(LEVELS.map((level) => [level, findings.verdict(level)]));
   const kept = LEVELS.filter((level) => levels[level] === true);
+  const reasons = LEVELS.filter((level) => levels[level] === undefined).map(
+    (level) => [level, findings.unknownReason(level)] as const,
+  );
   const counts = [0, 0, 0];
   for (const outcome of history.outcome) counts[outcome] = (counts[outcome] ?? 0) + 1;
   const [committed = 0, crashed = 0, aborted = 0] = counts;
   return {
-    levels,
+    levels: levels as TransactionVerdict['levels'],
+    ...(reasons.length > 0 && { unknownReasons: Object.fromEntries(reasons) }),
     strongest: kept.filter((level) => !kept.some((its) => its !== level && includes(its, level))),
-    anomalies: bestOfEachName(found.anomalies).toSorted(
-      (a, b) => rankOf(a) - rankOf(b) || mildnessOf(a.name) - mildnessOf(b.name),
-    ),
+    anomalies: findings.examples,
     committed,
     crashed,
     aborted,
   };
 }
 
-function bestOfEachName(anomalies: readonly Anomaly[]): readonly Anomaly[] {
-  const groups = Map.groupBy(anomalies, ({ name }) => name);
-  return [...groups.values()].flatMap((same) => same.toSorted(byWorth).slice(0, 1));
-}
-
-function levelsOf(
-  anomalies: readonly Anomaly[],
-  undecided: readonly Level[],
-): Record<Level, boolean | undefined> {
-  const isBroken = (level: Level): boolean => anomalies.some((its) => refutes(its, level));
-  // What keeps a stronger level keeps this one.
-  const isOpen = (level: Level): boolean =>
-    undecided.includes(level) &&
-    !LEVELS.some((its) => includes(its, level) && !undecided.includes(its) && !isBroken(its));
-  const entries = LEVELS.map((level) => [
-    level,
-    isBroken(level) ? false : isOpen(level) ? undefined : true,
-  ]);
-  return Object.fromEntries(entries) as Record<Level, boolean | undefined>;
+function* check(context: Context, wanted: Level | undefined): Task<RepeatedValueError | undefined> {
+  const { history, meter } = context;
+  const writes = yield* WriteIndex.build(history, meter);
+  if (!(writes instanceof WriteIndex)) return writes;
+  const infer = history.hasRegisters === true ? inferRegisters : inferLists;
+  yield* decideLevels(context, yield* infer(context, writes), wanted);
+  return undefined;
 }

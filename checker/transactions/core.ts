@@ -1,6 +1,7 @@
 import { Edges, READ_WRITE, REAL_TIME, WRITE_READ, WRITE_WRITE } from './edges.ts';
 import { componentsOf, graphOf } from './graph.ts';
 import { NEVER, type TransactionHistory } from './history.ts';
+import { type Meter, type Task } from './task.ts';
 
 /** The part of a graph that has cycles. Everything else allows every level. */
 export interface Core {
@@ -12,9 +13,9 @@ export interface Core {
 }
 
 /** @returns undefined where there is no cycle with two transactions */
-export function coreOf(edges: Edges): Core | undefined {
+export function* coreOf(edges: Edges, meter: Meter): Task<Core | undefined> {
   const all = WRITE_WRITE | WRITE_READ | READ_WRITE | REAL_TIME;
-  const component = componentsOf(graphOf(edges, all));
+  const component = yield* componentsOf(yield* graphOf(edges, all, meter), meter);
   const members = new Int32Array(component.length);
   for (let i = 0; i < edges.transactions; i++) {
     const its = component[i] as number;
@@ -23,21 +24,21 @@ export function coreOf(edges: Edges): Core | undefined {
   const isInside = (node: number): boolean => (members[component[node] as number] as number) > 1;
   const rows: number[] = [];
   const numbers = new Int32Array(edges.size).fill(-1);
-  for (let i = 0; i < edges.transactions; i++) {
+  yield* meter.each(edges.transactions, 1, (i) => {
     if (isInside(i)) numbers[i] = rows.push(i) - 1;
-  }
+  });
   if (rows.length === 0) return undefined;
   const core = new Edges(rows.length);
   for (let i = edges.transactions; i < edges.size; i++) {
     if (isInside(i)) numbers[i] = core.junction();
   }
   const { from, to, kind } = edges.columns();
-  for (let i = 0; i < from.length; i++) {
+  yield* meter.each(from.length, 2, (i) => {
     const a = from[i] as number;
     const b = to[i] as number;
-    if (component[a] !== component[b] || !isInside(a)) continue;
+    if (component[a] !== component[b] || !isInside(a)) return;
     core.add(numbers[a] as number, numbers[b] as number, kind[i] as number);
-  }
+  });
   return { edges: core, rows, numbers };
 }
 
@@ -45,26 +46,29 @@ export function coreOf(edges: Edges): Core | undefined {
  * Transactions of the core such that each cycle passes the beginning of one. Every cycle has an edge
  * against the order of completions, and few edges are such. Those that go furthest back come first.
  */
-export function suspectsOf(
+export function* suspectsOf(
   { edges, rows }: Core,
   { invoke, complete }: TransactionHistory,
-): readonly number[] {
+  meter: Meter,
+): Task<readonly number[]> {
   const { from, to, kind } = edges.columns();
   /** Of a junction: the earliest completion behind it. `addMissed` adds its own edges first. */
   const ends = new Int32Array(edges.size).fill(NEVER);
   for (let i = 0; i < rows.length; i++) ends[i] = complete[rows[i] as number] as number;
-  const lags = new Map<number, number>();
-  for (let i = 0; i < from.length; i++) {
+  const lags = new Float64Array(rows.length).fill(-Infinity);
+  const suspects: number[] = [];
+  yield* meter.each(from.length, 2, (i) => {
     const source = from[i] as number;
     const end = ends[to[i] as number] as number;
-    if (kind[i] === REAL_TIME || (ends[source] as number) < end) continue;
+    if (kind[i] === REAL_TIME || (ends[source] as number) < end) return;
     if (source >= rows.length) {
       ends[source] = end;
-      continue;
+      return;
     }
     const suspect = kind[i] === READ_WRITE ? source : (to[i] as number);
     const lag = (invoke[rows[source] as number] as number) - end;
-    lags.set(suspect, Math.max(lag, lags.get(suspect) ?? lag));
-  }
-  return [...lags].toSorted((a, b) => b[1] - a[1]).map(([suspect]) => suspect);
+    if (lags[suspect] === -Infinity) suspects.push(suspect);
+    lags[suspect] = Math.max(lag, lags[suspect] as number);
+  });
+  return yield* meter.sort(suspects, (a, b) => (lags[b] as number) - (lags[a] as number));
 }

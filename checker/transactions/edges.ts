@@ -1,3 +1,5 @@
+import { HEAVY, type Meter, type Task } from './task.ts';
+
 /** The later transaction overwrote what the earlier one wrote. */
 export const WRITE_WRITE = 1;
 /** The later transaction read what the earlier one wrote. */
@@ -42,35 +44,32 @@ export class Edges {
   }
 
   /** Adds an anti-dependency from each reader to each writer but itself, by few edges. */
-  addMissed(readers: readonly number[], writers: readonly number[]): void {
+  *addMissed(readers: readonly number[], writers: readonly number[], meter: Meter): Task {
     if (readers.length <= 2 || writers.length <= 2) {
-      for (const reader of readers) {
-        for (const writer of writers) if (reader !== writer) this.add(reader, writer, READ_WRITE);
-      }
+      yield* meter.each(readers.length * writers.length, 1, (pair) => {
+        const reader = readers[Math.floor(pair / writers.length)] as number;
+        const writer = writers[pair % writers.length] as number;
+        if (reader !== writer) this.add(reader, writer, READ_WRITE);
+      });
       return;
     }
-    const chain = (its: readonly number[]): readonly number[] => {
-      const junctions: number[] = [];
-      for (const writer of its) {
-        const junction = this.junction();
-        this.add(junction, writer, READ_WRITE);
-        const before = junctions.at(-1);
-        if (before !== undefined) this.add(junction, before, READ_WRITE);
-        junctions.push(junction);
-      }
-      return junctions;
-    };
-    // From its junction on, each of them leads to all writers up to this one, or from this one on.
-    const upTo = chain(writers);
-    const from = chain(writers.toReversed()).toReversed();
-    const places = new Map(writers.map((writer, i) => [writer, i]));
-    for (const reader of readers) {
-      const place = places.get(reader);
-      const reached = place === undefined ? [upTo.at(-1)] : [upTo[place - 1], from[place + 1]];
-      for (const junction of reached) {
-        if (junction !== undefined) this.add(reader, junction, READ_WRITE);
-      }
-    }
+    // Junction `upTo + i` leads to the writers up to index i; `from - i` to those from index i on.
+    const last = writers.length - 1;
+    const upTo = this.size;
+    const from = upTo + 2 * last + 1;
+    yield* meter.each(2 * writers.length, 2, (i) => {
+      const junction = this.junction();
+      this.add(junction, writers[i <= last ? i : from - junction] as number, READ_WRITE);
+      if (i % writers.length > 0) this.add(junction, junction - 1, READ_WRITE);
+    });
+    const indexes = new Map<number, number>();
+    yield* meter.each(writers.length, HEAVY, (i) => indexes.set(writers[i] as number, i));
+    yield* meter.each(readers.length, HEAVY, (i) => {
+      const reader = readers[i] as number;
+      const index = indexes.get(reader) ?? writers.length;
+      if (index > 0) this.add(reader, upTo + index - 1, READ_WRITE);
+      if (index < last) this.add(reader, from - index - 1, READ_WRITE);
+    });
   }
 
   /** A node that is no transaction. */

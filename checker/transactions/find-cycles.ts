@@ -1,76 +1,96 @@
 import { type Anomaly, refutes, type Step } from './anomaly.ts';
+import type { Context } from './context.ts';
 import { type Core, suspectsOf } from './core.ts';
 import { type Link, shortestCycle, withSessionsJoined } from './cycles.ts';
+import { describeCycle } from './describe-cycle.ts';
 import { READ_WRITE, REAL_TIME, SESSION } from './edges.ts';
 import { componentsOf, type Graph, graphOf, snapshotGraphOf } from './graph.ts';
-import type { TransactionHistory } from './history.ts';
-import { LEVELS, RULES } from './levels.ts';
+import { type Level, RULES } from './levels.ts';
 import { everydayName } from './names.ts';
 import { PATTERNS, PatternSearch } from './patterns.ts';
-import { tellCycle } from './tell-cycle.ts';
+import { HEAVY, type Task } from './task.ts';
 
-/**
- * Finds a shortest cycle for each level that the edges break, and then an example of each further
- * kind of cycle.
- *
- * @param stepOf - finds the operations behind an edge between two rows of the history
- */
-export function findCycles(
-  history: TransactionHistory,
-  core: Core,
-  stepOf: (link: Link) => Step,
-): readonly Anomaly[] {
-  const cycles = new Cycles(history, core, stepOf);
-  cycles.addForLevels();
-  const { edges } = RULES.serializable;
-  cycles.addKinds('', edges);
-  cycles.addKinds('-process', edges | SESSION, edges);
-  cycles.addKinds('-realtime', edges | SESSION | REAL_TIME, edges | SESSION);
-  return cycles.found;
-}
+/** Finds the operations behind an edge between two rows of the history. */
+export type StepOf = (link: Link) => Task<Step>;
 
-interface Parted {
+interface Partitioned {
   readonly graph: Graph;
   readonly component: Int32Array;
 }
 
-class Cycles {
-  readonly found: Anomaly[] = [];
-  readonly #history: TransactionHistory;
+interface Found {
+  readonly links: readonly Link[];
+  readonly anomaly: Anomaly;
+}
+
+/** Finds cycles among the dependencies that are known without a search, and adds them to the findings. */
+export class CycleFinder {
+  readonly #context: Context;
   readonly #core: Core;
-  readonly #stepOf: (link: Link) => Step;
-  readonly #suspects: readonly number[];
-  /** The anti-dependencies of the cycles found so far, from reader to writer. */
+  readonly #stepOf: StepOf;
+  #suspects: readonly number[] | undefined;
+  /** The result of `check` for each level. */
+  readonly #checked = new Map<Level, Found | undefined>();
+  /** The cycles that remain in the findings. */
+  readonly #examples: Anomaly[] = [];
+  /** The anti-dependencies of those cycles, from reader to writer. */
   readonly #missed = new Map<number, number>();
   /** By kinds of edges. */
-  readonly #graphs = new Map<number, Parted>();
+  readonly #graphs = new Map<number, Partitioned>();
 
-  constructor(history: TransactionHistory, core: Core, stepOf: (link: Link) => Step) {
-    this.#history = history;
+  constructor(context: Context, core: Core, stepOf: StepOf) {
+    this.#context = context;
     this.#core = core;
-    this.#suspects = suspectsOf(core, history);
     this.#stepOf = stepOf;
   }
 
-  /** This search is complete: it finds a cycle for a level whenever there is one. */
-  addForLevels(): void {
+  /** Finds a shortest cycle that a level forbids. This search is complete. */
+  *check(level: Level): Task<Found | undefined> {
+    if (this.#checked.has(level)) return this.#checked.get(level);
+    const { meter } = this.#context;
     const { edges } = this.#core;
-    for (const level of LEVELS) {
-      // A cycle that breaks a weaker level breaks this one, too.
-      if (this.found.some((cycle) => refutes(cycle, level))) continue;
-      const { edges: kinds, isOfSnapshots = false } = RULES[level];
-      const { graph, component } = isOfSnapshots
-        ? parted(snapshotGraphOf(edges, kinds))
-        : this.#graph(kinds);
-      this.#add(shortestCycle(graph, component, edges.transactions, this.#suspects));
+    const { edges: kinds, isOfSnapshots = false } = RULES[level];
+    const { graph, component } = isOfSnapshots
+      ? yield* this.#partition(yield* snapshotGraphOf(edges, kinds, meter))
+      : yield* this.#graph(kinds);
+    const suspects = yield* this.#findSuspects();
+    const links = yield* shortestCycle(graph, component, edges.transactions, suspects, meter);
+    const found = links && (yield* this.#report(links));
+    this.#checked.set(level, found);
+    return found;
+  }
+
+  /**
+   * Like `check`, but a cycle that breaks a weaker level also serves as the example for this one.
+   * Call it for the weakest level first.
+   *
+   * @returns whether the level forbids a cycle
+   */
+  *addExample(level: Level): Task<boolean> {
+    if (this.#examples.some((cycle) => refutes(cycle, level))) {
+      const replaced = this.#checked.get(level);
+      if (replaced !== undefined) this.#context.findings.removeCycle(replaced.anomaly);
+      return true;
     }
+    const found = yield* this.check(level);
+    if (found !== undefined) yield* this.#keep(found);
+    return found !== undefined;
+  }
+
+  /** Adds an example of each further kind of cycle. No verdict depends on them. */
+  *addFurtherKinds(): Task {
+    const { edges } = RULES.serializable;
+    yield* this.#addKinds('', edges);
+    yield* this.#addKinds('-process', edges | SESSION, edges);
+    yield* this.#addKinds('-realtime', edges | SESSION | REAL_TIME, edges | SESSION);
   }
 
   /** @param fewer - the kinds of edges of the call before; a new cycle needs one beyond them */
-  addKinds(suffix: string, kinds: number, fewer?: number): void {
-    const flow = this.#graph(RULES['strict-serializable'].edges & ~READ_WRITE).component;
+  *#addKinds(suffix: string, kinds: number, fewer?: number): Task {
+    const flow = (yield* this.#graph(RULES['strict-serializable'].edges & ~READ_WRITE)).component;
     // Without a cycle, each node is a component of its own.
     const hasFlowCycle = !flow.includes(flow.length - 1);
+    const suspects = yield* this.#findSuspects();
     for (const pattern of PATTERNS) {
       const { name, knownAs, moves } = pattern;
       if (this.#has(name + suffix, knownAs) || (suffix !== '' && knownAs !== undefined)) continue;
@@ -81,56 +101,81 @@ class Cycles {
       const used = moves.flat().reduce((all, [its]) => all | its, 0);
       const isOfFlow = (used & READ_WRITE) === 0;
       if (isOfFlow && !hasFlowCycle) continue;
-      const { graph, component } = this.#graph(isOfFlow ? kinds & used : kinds);
-      const search = new PatternSearch(graph, component, this.#core.edges.transactions);
-      const isWanted = (cycle: readonly Link[]): boolean =>
-        fewer === undefined
-          ? knownAs === undefined || everydayName(this.#steps(cycle)) === knownAs
-          : this.#isNews(name, cycle, fewer);
-      this.#add(search.find({ pattern, suspects: this.#suspects, avoided, isWanted }));
+      const { graph, component } = yield* this.#graph(isOfFlow ? kinds & used : kinds);
+      const { transactions } = this.#core.edges;
+      const search = new PatternSearch(graph, component, transactions, this.#context.meter);
+      const isWanted = (cycle: readonly Link[]): Task<boolean> =>
+        fewer === undefined ? this.#isKnownAs(knownAs, cycle) : this.#isNews(name, cycle, fewer);
+      const links = yield* search.find({ pattern, suspects, avoided, isWanted });
+      if (links !== undefined) yield* this.#keep(yield* this.#report(links));
     }
   }
 
+  *#isKnownAs(knownAs: string | undefined, cycle: readonly Link[]): Task<boolean> {
+    return knownAs === undefined || everydayName(yield* this.#steps(cycle)) === knownAs;
+  }
+
   /** False for a cycle of a known class among transactions that fewer edges already tie together. */
-  #isNews(name: string, cycle: readonly Link[], fewer: number): boolean {
+  *#isNews(name: string, cycle: readonly Link[], fewer: number): Task<boolean> {
     if (cycle.every(({ kind }) => (kind & fewer) !== 0)) return false;
     if (!this.#has(name)) return true;
-    const { component } = this.#graph(fewer);
+    const { component } = yield* this.#graph(fewer);
     return cycle.some(({ from, to }) => component[from] !== component[to]);
   }
 
   #has(name: string, knownAs?: string): boolean {
-    return this.found.some(
+    return this.#examples.some(
       (its) => its.name === name && (knownAs === undefined || its.knownAs === knownAs),
     );
   }
 
-  #graph(kinds: number): Parted {
-    const known = this.#graphs.get(kinds) ?? parted(graphOf(this.#core.edges, kinds));
-    this.#graphs.set(kinds, known);
-    return known;
+  *#findSuspects(): Task<readonly number[]> {
+    const { history, meter } = this.#context;
+    return (this.#suspects ??= yield* suspectsOf(this.#core, history, meter));
   }
 
-  #steps(cycle: readonly Link[]): readonly Step[] {
+  *#graph(kinds: number): Task<Partitioned> {
+    const partitioned =
+      this.#graphs.get(kinds) ??
+      (yield* this.#partition(yield* graphOf(this.#core.edges, kinds, this.#context.meter)));
+    this.#graphs.set(kinds, partitioned);
+    return partitioned;
+  }
+
+  *#partition(graph: Graph): Task<Partitioned> {
+    return { graph, component: yield* componentsOf(graph, this.#context.meter) };
+  }
+
+  *#steps(cycle: readonly Link[]): Task<readonly Step[]> {
+    const { meter } = this.#context;
     const { rows } = this.#core;
-    const links = withSessionsJoined(cycle);
+    const links = yield* withSessionsJoined(cycle, meter);
     // The earliest transaction comes first, wherever the search began.
     const first = links.reduce(
       (best, { from }, i) => (from < (links[best] as Link).from ? i : best),
       0,
     );
-    return [...links.slice(first), ...links.slice(0, first)].map(({ from, to, kind }) =>
-      this.#stepOf({ from: rows[from] as number, to: rows[to] as number, kind }),
-    );
+    const steps: Step[] = [];
+    for (let i = 0; i < links.length; i++) {
+      if (meter.spend(4 * HEAVY)) yield;
+      const { from, to, kind } = links[(first + i) % links.length] as Link;
+      steps.push(yield* this.#stepOf({ from: rows[from] as number, to: rows[to] as number, kind }));
+    }
+    return steps;
   }
 
-  #add(cycle: readonly Link[] | undefined): void {
-    if (cycle === undefined) return;
-    for (const { from, to, kind } of cycle) if (kind === READ_WRITE) this.#missed.set(from, to);
-    this.found.push(tellCycle(this.#history, this.#steps(cycle)));
+  *#report(links: readonly Link[]): Task<Found> {
+    const { findings, history, meter } = this.#context;
+    const anomaly = yield* describeCycle(history, yield* this.#steps(links), meter);
+    findings.addCycle(anomaly);
+    return { links, anomaly };
   }
-}
 
-function parted(graph: Graph): Parted {
-  return { graph, component: componentsOf(graph) };
+  *#keep({ links, anomaly }: Found): Task {
+    this.#examples.push(anomaly);
+    yield* this.#context.meter.each(links.length, HEAVY, (i) => {
+      const { from, to, kind } = links[i] as Link;
+      if (kind === READ_WRITE) this.#missed.set(from, to);
+    });
+  }
 }

@@ -1,4 +1,5 @@
 import { type Edges, READ_WRITE } from './edges.ts';
+import type { Meter, Task } from './task.ts';
 
 /** A graph in which the edges of each node stand together. */
 export interface Graph {
@@ -7,17 +8,16 @@ export interface Graph {
   readonly begin: Int32Array;
   readonly to: Int32Array;
   readonly kind: Uint8Array;
-  /** The node of `Edges` behind each node. */
-  readonly origin: Int32Array | undefined;
+  /** `node >> shift` is the node of `Edges` behind a node: 1 in snapshot graphs, otherwise 0. */
+  readonly shift: number;
 }
 
 /** From the beginning of a transaction, when it takes its snapshot, to its commit. */
 export const INNER = 0;
 
 /** @param kinds - the edges to take over */
-export function graphOf(edges: Edges, kinds: number): Graph {
-  const { from, to, kind } = edges.columns();
-  return build(edges.size, { from, to, kind, isTaken: (i) => ((kind[i] as number) & kinds) !== 0 });
+export function graphOf(edges: Edges, kinds: number, meter: Meter): Task<Graph> {
+  return build(edges.size, edges.columns(), meter, kinds);
 }
 
 /**
@@ -26,7 +26,7 @@ export function graphOf(edges: Edges, kinds: number): Graph {
  * committed after that. This graph has a cycle exactly when there is one without two neighbouring
  * anti-dependencies.
  */
-export function snapshotGraphOf(edges: Edges, kinds: number): Graph {
+export function* snapshotGraphOf(edges: Edges, kinds: number, meter: Meter): Task<Graph> {
   const { transactions, size } = edges;
   const columns = edges.columns();
   const { count } = edges;
@@ -39,68 +39,64 @@ export function snapshotGraphOf(edges: Edges, kinds: number): Graph {
     kind[length++] = its;
   };
   const committed = (node: number): number => 2 * node + Number(node < transactions);
-  for (let i = 0; i < count; i++) {
-    const its = columns.kind[i] as number;
-    if ((its & kinds) === 0) continue;
+  yield* meter.each(count, 1, (i) => {
+    const type = columns.kind[i] as number;
+    if ((type & kinds) === 0) return;
     const a = columns.from[i] as number;
     const b = columns.to[i] as number;
-    if (its === READ_WRITE) add(2 * a, committed(b), its);
-    else add(committed(a), 2 * b, its);
-  }
-  for (let i = 0; i < transactions; i++) add(2 * i, 2 * i + 1, INNER);
-  const graph = build(2 * size, {
-    from: from.subarray(0, length),
-    to: to.subarray(0, length),
-    kind,
-    isTaken: () => true,
+    if (type === READ_WRITE) add(2 * a, committed(b), type);
+    else add(committed(a), 2 * b, type);
   });
-  return { ...graph, origin: new Int32Array(2 * size).map((_, node) => node >> 1) };
+  yield* meter.each(transactions, 1, (i) => add(2 * i, 2 * i + 1, INNER));
+  const graph = yield* build(2 * size, { from: from.subarray(0, length), to, kind }, meter);
+  return { ...graph, shift: 1 };
 }
 
 /** The same graph with each edge turned around. */
-export function reversed({ size, begin, to, kind }: Graph): Graph {
+export function* reversed({ size, begin, to, kind, shift }: Graph, meter: Meter): Task<Graph> {
   const from = new Int32Array(to.length);
-  for (let node = 0; node < size; node++) from.fill(node, begin[node], begin[node + 1]);
-  return build(size, { from: to, to: from, kind, isTaken: () => true });
+  yield* meter.each(size, 2, (node) => {
+    const end = begin[node + 1] as number;
+    for (let edge = begin[node] as number; edge < end; edge++) from[edge] = node;
+  });
+  return { ...(yield* build(size, { from: to, to: from, kind }, meter)), shift };
 }
 
-function build(
+/** @param kinds - the edges to include; all when undefined */
+function* build(
   size: number,
-  edges: {
-    readonly from: Int32Array;
-    readonly to: Int32Array;
-    readonly kind: Uint8Array;
-    readonly isTaken: (i: number) => boolean;
-  },
-): Graph {
-  const { from, isTaken } = edges;
+  edges: ReturnType<Edges['columns']>,
+  meter: Meter,
+  kinds?: number,
+): Task<Graph> {
+  const { from, to: targets, kind: types } = edges;
   const begin = new Int32Array(size + 2);
-  for (let i = 0; i < from.length; i++) {
-    if (!isTaken(i)) continue;
+  yield* meter.each(from.length, 1, (i) => {
+    if (kinds !== undefined && ((types[i] as number) & kinds) === 0) return;
     const at = (from[i] as number) + 2;
     begin[at] = (begin[at] as number) + 1;
-  }
+  });
   for (let i = 2; i < begin.length; i++) {
     begin[i] = (begin[i] as number) + (begin[i - 1] as number);
   }
   const to = new Int32Array(begin[size + 1] as number);
   const kind = new Uint8Array(to.length);
-  for (let i = 0; i < from.length; i++) {
-    if (!isTaken(i)) continue;
+  yield* meter.each(from.length, 1, (i) => {
+    if (kinds !== undefined && ((types[i] as number) & kinds) === 0) return;
     const at = (from[i] as number) + 1;
     const place = begin[at] as number;
     begin[at] = place + 1;
-    to[place] = edges.to[i] as number;
-    kind[place] = edges.kind[i] as number;
-  }
-  return { size, begin: begin.subarray(0, size + 1), to, kind, origin: undefined };
+    to[place] = targets[i] as number;
+    kind[place] = types[i] as number;
+  });
+  return { size, begin: begin.subarray(0, size + 1), to, kind, shift: 0 };
 }
 
 /**
  * Numbers the strongly connected components: nodes that reach each other have the same number.
  * Tarjan 1972, without recursion. An edge leads to the same or a lower number.
  */
-export function componentsOf({ size, begin, to }: Graph): Int32Array {
+export function* componentsOf({ size, begin, to }: Graph, meter: Meter): Task<Int32Array> {
   const component = new Int32Array(size).fill(-1);
   /** When each node was first visited, from 1; then the earliest node that it reaches. */
   const low = new Int32Array(size);
@@ -108,45 +104,40 @@ export function componentsOf({ size, begin, to }: Graph): Int32Array {
   const path = new Int32Array(size);
   const open = new Int32Array(size);
   const visited = new Int32Array(size);
-  let [opened, visits, components] = [0, 0, 0];
-  for (let root = 0; root < size; root++) {
-    if (visited[root] !== 0) continue;
-    let depth = 0;
-    path[0] = root;
-    open[opened++] = root;
-    visited[root] = low[root] = ++visits;
-    while (depth >= 0) {
-      const node = path[depth] as number;
-      const edge = next[node] as number;
-      if (edge < (begin[node + 1] as number)) {
-        next[node] = edge + 1;
-        const target = to[edge] as number;
-        if (visited[target] === 0) {
-          visited[target] = low[target] = ++visits;
-          open[opened++] = target;
-          path[++depth] = target;
-        } else if (
-          component[target] === -1 &&
-          (visited[target] as number) < (low[node] as number)
-        ) {
-          low[node] = visited[target] as number;
-        }
-        continue;
-      }
-      if (low[node] === visited[node]) {
-        let member: number;
-        do {
-          member = open[--opened] as number;
-          component[member] = components;
-        } while (member !== node);
-        components++;
-      }
-      depth--;
-      const parent = path[depth] as number;
-      if (depth >= 0 && (low[node] as number) < (low[parent] as number)) {
-        low[parent] = low[node] as number;
-      }
+  let [opened, visits, components, root, depth] = [0, 0, 0, 0, -1];
+  const enter = (node: number): void => {
+    visited[node] = low[node] = ++visits;
+    open[opened++] = node;
+    path[++depth] = node;
+  };
+  // Each visit follows one edge or leaves one node.
+  yield* meter.each(size + to.length, 1, () => {
+    if (depth < 0) {
+      while (visited[root] !== 0) root++;
+      enter(root);
     }
-  }
+    const node = path[depth] as number;
+    const edge = next[node] as number;
+    if (edge < (begin[node + 1] as number)) {
+      next[node] = edge + 1;
+      const target = to[edge] as number;
+      if (visited[target] === 0) enter(target);
+      else if (component[target] === -1 && (visited[target] as number) < (low[node] as number)) {
+        low[node] = visited[target] as number;
+      }
+      return;
+    }
+    if (low[node] === visited[node]) {
+      let member: number;
+      do {
+        member = open[--opened] as number;
+        component[member] = components;
+      } while (member !== node);
+      components++;
+    }
+    if (--depth < 0) return;
+    const parent = path[depth] as number;
+    if ((low[node] as number) < (low[parent] as number)) low[parent] = low[node] as number;
+  });
   return component;
 }

@@ -15,6 +15,9 @@ export const LEVELS = [
 
 export type Level = (typeof LEVELS)[number];
 
+/** The weakest levels at which a transaction reads from one state of the database. */
+export const SNAPSHOTS_AND_UP: readonly Level[] = ['snapshot-isolation', 'repeatable-read'];
+
 /** What a level forbids, as a graph. */
 interface Rule {
   /** The levels that it includes directly. */

@@ -1,5 +1,6 @@
 import type { Step } from './anomaly.ts';
 import type { Level } from './levels.ts';
+import { HEAVY, type Meter, type Task } from './task.ts';
 
 /** Classes of cycles, the worst first (Adya 1999; the further names are Elle's). */
 const CLASSES = ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item'] as const;
@@ -11,25 +12,37 @@ export function mildnessOf(name: string): number {
   return CLASSES.findIndex((its) => name.startsWith(its));
 }
 
-function classOf(cycle: readonly Step[]): CycleClass {
-  const isMissed = cycle.map(({ type }) => type === 'read-write');
-  const missed = isMissed.filter(Boolean).length;
-  if (missed === 0) return cycle.some(({ type }) => type === 'write-read') ? 'G1c' : 'G0';
-  if (missed === 1) return 'G-single';
-  return isMissed.some((its, i) => its && isMissed.at(i - 1)) ? 'G2-item' : 'G-nonadjacent';
+export function classOf(cycle: readonly Step[]): CycleClass {
+  let missed = 0;
+  let hasRead = false;
+  for (let i = 0; i < cycle.length; i++) {
+    const { type } = cycle[i] as Step;
+    hasRead ||= type === 'write-read';
+    if (type !== 'read-write') continue;
+    if (cycle.at(i - 1)?.type === 'read-write') return 'G2-item';
+    missed++;
+  }
+  if (missed === 0) return hasRead ? 'G1c' : 'G0';
+  return missed === 1 ? 'G-single' : 'G-nonadjacent';
 }
 
 /**
  * Names the anomaly of a history that has at least one of these cycles. Which one is unknown, so
  * the mildest counts.
  */
-export function classify(cycles: readonly (readonly Step[])[]): {
-  readonly name: string;
-  readonly refutes: readonly Level[];
-} {
-  const classes = new Set(cycles.map(classOf));
+export function* classify(
+  cycles: readonly (readonly Step[])[],
+  meter: Meter,
+): Task<{ readonly name: string; readonly refutes: readonly Level[] }> {
+  const classes = new Set<CycleClass>();
+  const types = new Set<Step['type']>();
+  yield* meter.each(cycles.length, HEAVY, (i) => {
+    const cycle = cycles[i] as readonly Step[];
+    classes.add(classOf(cycle));
+    for (const { type } of cycle) types.add(type);
+    meter.steps += 2 * cycle.length;
+  });
   const name = CLASSES.findLast((its) => classes.has(its)) ?? 'G0';
-  const types = new Set(cycles.flat().map(({ type }) => type));
   const isMild = name === 'G2-item';
   if (types.has('real-time')) {
     const level = isMild ? 'strict-serializable' : 'strong-snapshot-isolation';
@@ -53,8 +66,10 @@ const EVERYDAY_NAMES: ReadonlyMap<string, string> = new Map([
   ['read-write read-write 2', 'write skew'],
   ['read-write write-read read-write write-read 2', 'long fork'],
 ]);
+const EVERYDAY_EDGES_MAX = 4;
 
 export function everydayName(cycle: readonly Step[]): string | undefined {
+  if (cycle.length > EVERYDAY_EDGES_MAX) return undefined;
   const keys = new Set(cycle.map((step) => ('key' in step ? step.key : -1)));
   const types = fromMissed(cycle).map(({ type }) => type);
   return EVERYDAY_NAMES.get(`${types.join(' ')} ${keys.size}`);
@@ -63,5 +78,5 @@ export function everydayName(cycle: readonly Step[]): string | undefined {
 /** The same cycle, beginning with its first anti-dependency if it has one. */
 export function fromMissed(cycle: readonly Step[]): readonly Step[] {
   const at = cycle.findIndex(({ type }) => type === 'read-write');
-  return at <= 0 ? cycle : [...cycle.slice(at), ...cycle.slice(0, at)];
+  return at <= 0 ? cycle : cycle.slice(at).concat(cycle.slice(0, at));
 }

@@ -2,6 +2,7 @@ import type { Link } from './cycles.ts';
 import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ, WRITE_WRITE } from './edges.ts';
 import type { Graph } from './graph.ts';
 import type { CycleClass } from './names.ts';
+import { HEAVY, type Meter, type Task } from './task.ts';
 
 /** A set of cycles, as an automaton that reads the kinds of their edges. It begins in state 0. */
 export interface Pattern {
@@ -59,6 +60,8 @@ const NEARBY = 100;
 const [EDGES_PER_SUSPECT, NEARBY_EDGES_MAX] = [1000, 5_000_000];
 /** The second round follows all paths from the suspects, until it has looked at so many edges. */
 const FAR_EDGES_MAX = 100_000;
+/** Limits all work of a round, including edges that leave the component and rejected cycles. */
+const ROUND_STEPS_MAX = 100_000_000;
 
 export interface Query {
   readonly pattern: Pattern;
@@ -66,7 +69,7 @@ export interface Query {
   readonly suspects: readonly number[];
   /** Anti-dependencies that the cycle must not use: for a reader, the writer that it missed. */
   readonly avoided: ReadonlyMap<number, number>;
-  readonly isWanted: (cycle: readonly Link[]) => boolean;
+  readonly isWanted: (cycle: readonly Link[]) => Task<boolean>;
 }
 
 interface Path {
@@ -85,16 +88,18 @@ export class PatternSearch {
   readonly #graph: Graph;
   readonly #component: Int32Array;
   readonly #transactions: number;
+  readonly #meter: Meter;
   #looked = 0;
 
   /** @param transactions - nodes below are transactions */
-  constructor(graph: Graph, component: Int32Array, transactions: number) {
+  constructor(graph: Graph, component: Int32Array, transactions: number, meter: Meter) {
+    this.#meter = meter;
     this.#graph = graph;
     this.#component = component;
     this.#transactions = transactions;
   }
 
-  find(query: Query): readonly Link[] | undefined {
+  *find(query: Query): Task<readonly Link[] | undefined> {
     const { pattern, suspects } = query;
     const nearby = Math.min(NEARBY_EDGES_MAX, EDGES_PER_SUSPECT * suspects.length);
     const rounds = [
@@ -103,44 +108,65 @@ export class PatternSearch {
     ];
     for (const { starts, pathsMax, edgesMax } of rounds) {
       const seenFrom = new Int32Array(this.#graph.size * pattern.moves.length).fill(-1);
-      const round = { ...query, pathsMax, edgesMax, seenFrom };
+      if (this.#meter.spend(seenFrom.length)) yield;
+      const stepsMax = this.#meter.steps + ROUND_STEPS_MAX;
+      const round = { ...query, pathsMax, edgesMax, stepsMax, seenFrom };
       this.#looked = 0;
-      for (let i = 0; i < starts && this.#looked < edgesMax; i++) {
+      for (let i = 0; i < starts && !this.#isSpent(round); i++) {
         const start = i < suspects.length ? (suspects[i] as number) : i - suspects.length;
-        const cycle = this.#from(start, round);
+        const cycle = yield* this.#from(start, round);
         if (cycle !== undefined) return cycle;
       }
     }
     return undefined;
   }
 
-  #from(start: number, round: Round): readonly Link[] | undefined {
-    const { pattern, avoided, isWanted, pathsMax, edgesMax, seenFrom } = round;
-    const { begin, to, kind: kinds } = this.#graph;
+  #isSpent({ edgesMax, stepsMax }: Round): boolean {
+    return this.#looked >= edgesMax || this.#meter.steps >= stepsMax;
+  }
+
+  *#from(start: number, round: Round): Task<readonly Link[] | undefined> {
     const paths: Path[] = [{ node: start, state: 0, kind: 0, before: undefined }];
-    for (let i = 0; i < paths.length && i < pathsMax && this.#looked < edgesMax; i++) {
-      const before = paths[i] as Path;
-      const last = begin[before.node + 1] as number;
-      for (let edge = begin[before.node] as number; edge < last; edge++) {
-        const node = to[edge] as number;
-        if (this.#component[node] !== this.#component[start]) continue;
-        this.#looked++;
-        const kind = kinds[edge] as number;
-        if (kind === READ_WRITE && avoided.get(before.node) === node) continue;
-        // An edge that leaves a junction continues the edge that entered it.
-        const state =
-          before.node < this.#transactions ? move(pattern, before.state, kind) : before.state;
-        if (node === start && state === pattern.end) {
-          const cycle = this.#links({ node, state, kind, before });
-          if (isWanted(cycle)) return cycle;
-        }
-        const at = node * pattern.moves.length + state;
-        if (state < 0 || seenFrom[at] === start || this.#passes(before, node)) continue;
-        seenFrom[at] = start;
-        paths.push({ node, state, kind, before });
+    for (let i = 0; i < paths.length && i < round.pathsMax && !this.#isSpent(round); i++) {
+      const looked = this.#looked;
+      const closed = this.#extend(paths, paths[i] as Path, round);
+      if (this.#meter.spend(HEAVY + this.#looked - looked)) yield;
+      if (closed === undefined) continue;
+      for (const path of closed) {
+        const cycle = this.#links(path);
+        if (yield* round.isWanted(cycle)) return cycle;
       }
     }
     return undefined;
+  }
+
+  /** Adds the paths that continue `before` by one edge. @returns those that close a cycle */
+  #extend(paths: Path[], before: Path, round: Round): readonly Path[] | undefined {
+    const { pattern, avoided, edgesMax, seenFrom } = round;
+    const { begin, to, kind: kinds } = this.#graph;
+    const start = (paths[0] as Path).node;
+    const first = begin[before.node] as number;
+    const end = begin[before.node + 1] as number;
+    this.#meter.steps += end - first;
+    let closed: Path[] | undefined;
+    for (let edge = first; edge < end && this.#looked < edgesMax; edge++) {
+      const node = to[edge] as number;
+      if (this.#component[node] !== this.#component[start]) continue;
+      this.#looked++;
+      const kind = kinds[edge] as number;
+      if (kind === READ_WRITE && avoided.get(before.node) === node) continue;
+      // An edge that leaves a junction continues the edge that entered it.
+      const state =
+        before.node < this.#transactions ? move(pattern, before.state, kind) : before.state;
+      if (node === start && state === pattern.end && closed?.at(-1)?.kind !== kind) {
+        (closed ??= []).push({ node, state, kind, before });
+      }
+      const at = node * pattern.moves.length + state;
+      if (state < 0 || seenFrom[at] === start || this.#passes(before, node)) continue;
+      seenFrom[at] = start;
+      paths.push({ node, state, kind, before });
+    }
+    return closed;
   }
 
   #passes(path: Path, node: number): boolean {
@@ -168,6 +194,7 @@ export class PatternSearch {
 interface Round extends Query {
   readonly pathsMax: number;
   readonly edgesMax: number;
+  readonly stepsMax: number;
   /** For each node and state: the last start from which it was reached. */
   readonly seenFrom: Int32Array;
 }

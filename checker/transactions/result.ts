@@ -1,11 +1,15 @@
 import { CheckerBug } from '../assert.ts';
 import { type Anomaly, refutes, type Step } from './anomaly.ts';
-import { checkTransactions, type TransactionOptions } from './check.ts';
+import { Budget, type TransactionOptions } from './budget.ts';
+import { decideTransactions } from './check.ts';
+import { describedEdges } from './describe-cycle.ts';
 import { describeTransaction } from './describe.ts';
+import type { UnknownReason } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
 import { type Level, LEVELS } from './levels.ts';
-import type { TransactionError } from './reader.ts';
-import { verifyCycle } from './verify-cycle.ts';
+import { Meter, runTask, type Task } from './task.ts';
+import { CycleVerifier } from './verify-cycle.ts';
+import type { RepeatedValueError } from './writes.ts';
 
 /** An edge of a cycle, for pictures. It leads to the `from` of the next edge. */
 export interface ReportedEdge {
@@ -34,6 +38,8 @@ export interface ReportedAnomaly {
   readonly reasons: readonly string[];
   /** One edge for each sentence; empty when the anomaly is no cycle. */
   readonly edges: readonly ReportedEdge[];
+  /** For a very long cycle: how many edges are missing in the middle of `edges` and `sentences`. */
+  readonly omittedEdges?: number;
   /** How many of this name were found; null for cycles, of which one of the shortest is told. */
   readonly count: number | null;
 }
@@ -46,6 +52,8 @@ export interface IsolationResult {
   readonly isolation: Level;
   /** Each level, and whether the history keeps it. */
   readonly levels: Readonly<Record<Level, boolean | 'unknown'>>;
+  /** For each unknown level: why it is unknown. Absent when all levels are decided. */
+  readonly unknownReasons?: Readonly<Partial<Record<Level, UnknownReason>>>;
   /** Those that it keeps, without the ones that others of them include. */
   readonly strongest: readonly Level[];
   /** Those that `isolation` forbids, then those that it allows; in both groups the worst first. */
@@ -74,15 +82,29 @@ export interface IsolationOptions extends TransactionOptions {
 export function judgeIsolation(
   history: TransactionHistory,
   isolation: Level,
-  { isVerified = true, onDecided, ...options }: IsolationOptions = {},
-): IsolationResult | TransactionError {
-  const verdict = checkTransactions(history, { wanted: isolation, ...options });
+  options: IsolationOptions = {},
+): IsolationResult | RepeatedValueError {
+  return runTask(decideIsolation(history, isolation, options));
+}
+
+/**
+ * `judgeIsolation` in slices of a few milliseconds, so that the caller can stay responsive.
+ * `options.isOver` is polled after each slice. Once it returns true, the generator finishes within a
+ * fixed number of slices, with the anomalies that it has found, and undecided levels are `unknown`.
+ */
+export function* decideIsolation(
+  history: TransactionHistory,
+  isolation: Level,
+  options: IsolationOptions = {},
+): Generator<void, IsolationResult | RepeatedValueError> {
+  const { isVerified = true, onDecided, wanted = isolation } = options;
+  const budget = new Budget(options);
+  const verdict = yield* decideTransactions(history, budget, wanted);
   if ('message' in verdict) return verdict;
   onDecided?.();
-  for (const { name, cycle = [] } of isVerified ? verdict.anomalies : []) {
-    if (verifyCycle(history, cycle) === undefined) continue;
-    throw new CheckerBug(`the history does not show the cycle of ${name}`);
-  }
+  // The replay guards against bugs. When the budget cuts it short, the anomalies still count.
+  if (isVerified) yield* budget.run(verifyAll(history, verdict.anomalies));
+  const { unknownReasons } = verdict;
   const levels = Object.fromEntries(
     LEVELS.map((level) => [level, verdict.levels[level] ?? 'unknown']),
   ) as IsolationResult['levels'];
@@ -90,6 +112,7 @@ export function judgeIsolation(
     valid: levels[isolation],
     isolation,
     levels,
+    ...(unknownReasons && { unknownReasons }),
     strongest: verdict.strongest,
     anomalies: verdict.anomalies
       .map((anomaly) => reported(history, anomaly, isolation))
@@ -100,9 +123,18 @@ export function judgeIsolation(
   };
 }
 
+function* verifyAll(history: TransactionHistory, anomalies: readonly Anomaly[]): Task {
+  const verifier = new CycleVerifier(history, new Meter());
+  for (const { name, cycle = [] } of anomalies) {
+    if ((yield* verifier.verify(cycle)) === undefined) continue;
+    throw new CheckerBug(`the history does not show the cycle of ${name}`);
+  }
+}
+
 function reported(history: TransactionHistory, anomaly: Anomaly, level: Level): ReportedAnomaly {
   const { name, knownAs = null, transactions, sentences, reasons = [], cycle = [] } = anomaly;
   const places = new Map(transactions.map((row, i) => [row, i]));
+  const edges = describedEdges(cycle);
   return {
     name,
     knownAs,
@@ -111,11 +143,12 @@ function reported(history: TransactionHistory, anomaly: Anomaly, level: Level): 
     transactions: transactions.map((row) => describeTransaction(history, row)),
     sentences,
     reasons,
-    edges: cycle.map((step) => ({
+    edges: edges.map((step) => ({
       from: places.get(step.from) ?? 0,
       type: step.type,
       key: 'key' in step ? history.nameOfKey(step.key) : null,
     })),
+    ...(edges.length < cycle.length && { omittedEdges: cycle.length - edges.length }),
     count: anomaly.count ?? null,
   };
 }

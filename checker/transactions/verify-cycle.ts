@@ -1,56 +1,207 @@
 import type { Step } from './anomaly.ts';
-import { COMMITTED, CRASHED, operationsIn, type TransactionHistory } from './history.ts';
+import { APPEND, COMMITTED, CRASHED, type TransactionHistory, valueAt } from './history.ts';
+import { eachOperation } from './operations.ts';
+import { HEAVY, Meter, runTask, type Task } from './task.ts';
+
+type Cycle = readonly Step[];
+type DataStep = Extract<Step, { readonly key: number }>;
+
+/** Stands among the assumptions of a step that the history does not show. */
+const UNTRUE = 'untrue';
 
 /** Replays a cycle from the history alone. @returns the first step that does not hold, if any */
-export function verifyCycle(history: TransactionHistory, cycle: readonly Step[]): Step | undefined {
-  const replayed = new Map<readonly Step[], readonly string[]>();
-  // What a step takes for granted. A cycle under the opposite order of two writes proves their order.
-  const unproved = (step: Step, i: number, steps: readonly Step[]): readonly string[] => {
-    const isLinked = steps.at(i - 1)?.to === step.from && step.from !== step.to;
-    const shown = isLinked && shows(history, step);
-    if (shown !== 'if ordered' || !('after' in step)) return shown === true ? [] : ['false'];
-    const { key, before, after, otherwise = [] } = step;
-    if (otherwise.length === 0) return [`${key} ${before} ${after}`];
-    const open = replayed.get(otherwise) ?? [...new Set(otherwise.flatMap(unproved))];
-    replayed.set(otherwise, open);
-    return open.filter((order) => order !== `${key} ${after} ${before}`);
-  };
-  return cycle.find((step, i) => unproved(step, i, cycle).length > 0);
+export function verifyCycle(history: TransactionHistory, cycle: Cycle): Step | undefined {
+  return runTask(new CycleVerifier(history, new Meter()).verify(cycle));
 }
 
-function shows(history: TransactionHistory, step: Step): boolean | 'if ordered' {
-  const { complete, invoke, outcome, process, versions, hasRegisters = false } = history;
-  const { from, to } = step;
-  const [first, second] = [operationsIn(history, from), operationsIn(history, to)];
-  const isRead = (key: number, value?: number): boolean =>
-    versions.some((its) => its.key === key && its.values.some((each) => each === value));
-  // A crashed transaction happened when somebody saw one of its writes.
-  const happened = (row: number, all: typeof first): boolean =>
-    outcome[row] === COMMITTED ||
-    (outcome[row] === CRASHED && all.some((its) => its.isWrite && isRead(its.key, its.value)));
-  if (!happened(from, first) || !happened(to, second)) return false;
-  const isBefore = (complete[from] as number) < (invoke[to] as number);
-  if (step.type === 'real-time') return isBefore;
-  if (step.type === 'session') return isBefore && process[from] === process[to];
-  const { key, before } = step;
-  const writes = (all: typeof first, value?: number): boolean =>
-    all.some((its) => its.isWrite && its.key === key && its.value === value);
-  const reads = (all: typeof first): readonly (readonly (number | undefined)[])[] =>
-    all.flatMap((its) => (its.key === key && its.seen ? [its.seen] : []));
-  const isSeen = reads(second).some((seen) => seen.includes(before));
-  if (step.type !== 'read-write' && !writes(first, before)) return false;
-  if (step.type === 'write-read') return isSeen;
-  const { after, type } = step;
-  if (!writes(second, after)) return false;
-  if (hasRegisters) {
-    if (type === 'read-write' && !reads(first).some(([value]) => value === before)) return false;
-    // Nil is the first version, and a transaction writes after the versions that it has read.
-    return !writes(second, before) && (before === undefined || isSeen || 'if ordered');
+/** Replays cycles. It shares no index and no inference with the checker. */
+export class CycleVerifier {
+  readonly #history: TransactionHistory;
+  readonly #meter: Meter;
+  /** The crashed transactions of which a read shows a write. Computed on demand. */
+  #seenCrashed: ReadonlySet<number> | undefined;
+  /** For lists: the versions of each key, and the first index of each value in a version. */
+  #versionsByKey: ReadonlyMap<number, readonly number[]> | undefined;
+  readonly #indexes = new Map<number, ReadonlyMap<number, number>>();
+
+  constructor(history: TransactionHistory, meter: Meter) {
+    this.#history = history;
+    this.#meter = meter;
   }
-  if (type === 'read-write') return reads(first).some((seen) => !seen.includes(after));
-  // Lists only grow: a read shows the first append, and the second does not stand before it.
-  return versions.some(({ key: its, values }) => {
-    const at = its === key ? values.findIndex((value) => value === before) : -1;
-    return at >= 0 && values.lastIndexOf(after, at) < 0;
-  });
+
+  /**
+   * A step may assume an order of two writes. A cycle under the opposite order discharges that
+   * assumption. A step holds when no assumption remains.
+   *
+   * @returns the first step that does not hold, if any
+   */
+  *verify(cycle: Cycle): Task<Step | undefined> {
+    const cycles = yield* this.#innermostFirst(cycle);
+    const assumed = new Map<Cycle, ReadonlySet<string>>();
+    for (const steps of cycles) {
+      const all = new Set<string>();
+      for (const [i, step] of steps.entries()) {
+        const isLinked = steps.at(i - 1)?.to === step.from && step.from !== step.to;
+        const shown = isLinked && (yield* this.#shows(step));
+        if (shown === false) all.add(UNTRUE);
+        if (shown === 'if ordered' && 'after' in step) {
+          const { key, before, after, otherwise = [] } = step;
+          const opposite = `${key} ${after} ${before}`;
+          // A cycle that rests on itself has no entry yet.
+          const open =
+            otherwise.length === 0
+              ? [`${key} ${before} ${after}`]
+              : (assumed.get(otherwise) ?? [UNTRUE]);
+          for (const order of open) {
+            if (order !== opposite) all.add(order);
+            if (this.#meter.spend(HEAVY)) yield;
+          }
+        }
+        if (steps === cycle && all.size > 0) return step;
+        if (this.#meter.spend(4 * HEAVY)) yield;
+      }
+      assumed.set(steps, all);
+    }
+    return undefined;
+  }
+
+  /** The cycle and all cycles that it rests on, each after those that it needs. */
+  *#innermostFirst(root: Cycle): Task<readonly Cycle[]> {
+    const ordered: Cycle[] = [];
+    const entered = new Set([root]);
+    const path = [{ cycle: root, next: 0 }];
+    for (let top = path.at(-1); top !== undefined; top = path.at(-1)) {
+      if (this.#meter.spend(HEAVY)) yield;
+      const step = top.cycle[top.next++];
+      if (step === undefined) {
+        ordered.push(top.cycle);
+        path.pop();
+      } else if ('otherwise' in step && step.otherwise && !entered.has(step.otherwise)) {
+        entered.add(step.otherwise);
+        path.push({ cycle: step.otherwise, next: 0 });
+      }
+    }
+    return ordered;
+  }
+
+  *#shows(step: Step): Task<boolean | 'if ordered'> {
+    const { complete, invoke, outcome, process, hasRegisters = false } = this.#history;
+    const { from, to } = step;
+    for (const transaction of [from, to]) {
+      if (outcome[transaction] === COMMITTED) continue;
+      // A crashed transaction happened when somebody saw one of its writes.
+      this.#seenCrashed ??= yield* this.#findSeenCrashed();
+      if (!this.#seenCrashed.has(transaction)) return false;
+    }
+    const isBefore = (complete[from] as number) < (invoke[to] as number);
+    if (step.type === 'real-time') return isBefore;
+    if (step.type === 'session') return isBefore && process[from] === process[to];
+    if (step.type !== 'read-write' && this.#findWrite(from, step.key, step.before) < 0)
+      return false;
+    if (step.type !== 'write-read' && this.#findWrite(to, step.key, step.after) < 0) return false;
+    return hasRegisters ? this.#showsOnRegister(step) : yield* this.#showsOnList(step);
+  }
+
+  #showsOnRegister(step: DataStep): boolean | 'if ordered' {
+    const { from, to, key, before } = step;
+    const findRead = (transaction: number): number | undefined =>
+      this.#reads(transaction, key).find((row) => valueAt(this.#history, row) === before);
+    if (step.type === 'write-read') return findRead(to) !== undefined;
+    if (step.type === 'read-write' && findRead(from) === undefined) return false;
+    if (this.#findWrite(to, key, before) >= 0) return false;
+    // Nil is the first version, and a transaction writes after the versions that it has read.
+    if (before === undefined) return true;
+    return (findRead(to) ?? Infinity) < this.#findWrite(to, key, step.after) || 'if ordered';
+  }
+
+  *#showsOnList(step: DataStep): Task<boolean> {
+    const { detail, version } = this.#history;
+    if (step.type === 'write-write') {
+      // Lists only grow: a read shows the first append, and the second does not stand before it.
+      this.#versionsByKey ??= yield* this.#groupVersions();
+      for (const number of this.#versionsByKey.get(step.key) ?? []) {
+        const indexes = yield* this.#indexVersion(number);
+        const at = indexes.get(step.before) ?? Infinity;
+        if (at < (indexes.get(step.after) ?? Infinity)) return true;
+      }
+      return false;
+    }
+    const isSeen = step.type === 'write-read';
+    const [reader, value] = isSeen ? [step.to, step.before] : [step.from, step.after];
+    for (const row of this.#reads(reader, step.key)) {
+      const at = (yield* this.#indexVersion(version[row] as number)).get(value) ?? Infinity;
+      if (at < (detail[row] as number) === isSeen) return true;
+    }
+    return false;
+  }
+
+  *#groupVersions(): Task<ReadonlyMap<number, readonly number[]>> {
+    const { versions } = this.#history;
+    const byKey = new Map<number, number[]>();
+    yield* this.#meter.each(versions.length, HEAVY, (number) => {
+      const key = versions[number]?.key as number;
+      if (byKey.get(key)?.push(number) === undefined) byKey.set(key, [number]);
+    });
+    return byKey;
+  }
+
+  *#indexVersion(number: number): Task<ReadonlyMap<number, number>> {
+    if (this.#meter.spend(HEAVY)) yield;
+    const known = this.#indexes.get(number);
+    if (known !== undefined) return known;
+    const values = this.#history.versions[number]?.values ?? [];
+    const indexes = new Map<number, number>();
+    yield* this.#meter.each(values.length, HEAVY, (at) => {
+      if (!indexes.has(values[at] as number)) indexes.set(values[at] as number, at);
+    });
+    this.#indexes.set(number, indexes);
+    return indexes;
+  }
+
+  *#findSeenCrashed(): Task<ReadonlySet<number>> {
+    const { key, outcome, version, versions } = this.#history;
+    /** The crashed writers by key and value. */
+    const writers = new Map<number, Map<number | undefined, number>>();
+    yield* eachOperation(this.#history, this.#meter, 2, (transaction, row) => {
+      if (outcome[transaction] !== CRASHED || version[row] !== APPEND) return;
+      this.#meter.steps += 2 * HEAVY;
+      const byValue = writers.get(key[row] as number) ?? new Map<number | undefined, number>();
+      writers.set(key[row] as number, byValue.set(valueAt(this.#history, row), transaction));
+    });
+    const seen = new Set<number>();
+    for (const read of versions) {
+      if (this.#meter.spend(2)) yield;
+      const byValue = writers.get(read.key);
+      if (byValue === undefined) continue;
+      for (const value of read.values) {
+        if (this.#meter.spend(2)) yield;
+        const writer = byValue.get(value);
+        if (writer !== undefined) seen.add(writer);
+      }
+    }
+    return seen;
+  }
+
+  /** @returns the row at which a transaction wrote the value to the key, or -1 */
+  #findWrite(transaction: number, key: number, value: number | undefined): number {
+    const { version } = this.#history;
+    const isWrite = (row: number): boolean =>
+      version[row] === APPEND && valueAt(this.#history, row) === value;
+    return this.#rows(transaction, key).find(isWrite) ?? -1;
+  }
+
+  #reads(transaction: number, key: number): readonly number[] {
+    return this.#rows(transaction, key).filter(
+      (row) => (this.#history.version[row] as number) >= 0,
+    );
+  }
+
+  #rows(transaction: number, key: number): readonly number[] {
+    const { begin, end, key: keys } = this.#history;
+    const [first, last] = [begin[transaction] as number, end[transaction] as number];
+    const rows: number[] = [];
+    for (let row = first; row < last; row++) if (keys[row] === key) rows.push(row);
+    this.#meter.steps += last - first;
+    return rows;
+  }
 }

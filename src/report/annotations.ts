@@ -7,7 +7,7 @@ import type { RunFacts } from './record.ts';
 import { describeThreshold, thresholdsOf } from './thresholds.ts';
 import { type Culprit, culprits } from '../rundir/verdict.ts';
 import { forbiddenAnomalies } from '../rundir/run-isolation.ts';
-import { bounded, transactionsOf } from './isolation/wording.ts';
+import { sentencesOf, transactionsOf } from './isolation/wording.ts';
 
 /** GitHub shows ten of a kind for a step. */
 const ERRORS_MAX = 10;
@@ -45,7 +45,7 @@ function violations({ verdict, outcome }: RunFacts): readonly Annotation[] {
     return forbiddenAnomalies(transactions).map((anomaly) => ({
       level: 'error',
       title: `${anomaly.name} breaks ${transactions.isolation}`,
-      message: [...bounded(anomaly.sentences), ...transactionsOf(anomaly)].join('\n'),
+      message: [...sentencesOf(anomaly), ...transactionsOf(anomaly)].join('\n'),
     }));
   }
   return culprits(verdict).map((culprit): Annotation => ({

@@ -1,5 +1,5 @@
 import { anomalySentence, type RunIsolation } from '../rundir/run-isolation.ts';
-import { bounded, summaryOf, transactionsOf } from './isolation/wording.ts';
+import { sentencesOf, summaryOf, transactionsOf } from './isolation/wording.ts';
 import type { TestCase } from './junit-elements.ts';
 
 /**
@@ -11,12 +11,12 @@ import type { TestCase } from './junit-elements.ts';
 export function isolationCases(result: RunIsolation, isKnown: boolean): readonly TestCase[] {
   const { isolation, anomalies, valid } = result;
   const found = anomalies.map((anomaly): TestCase => {
-    const { name, isAllowed, sentences } = anomaly;
+    const { name, isAllowed } = anomaly;
     const message = anomalySentence(anomaly);
     if (isAllowed)
       return { name: `${name}, which ${isolation} allows`, result: { type: 'passed' } };
     if (isKnown) return { name, result: { type: 'skipped', message: `known; ${message}` } };
-    const details = [...bounded(sentences), ...transactionsOf(anomaly), ...summaryOf(result)];
+    const details = [...sentencesOf(anomaly), ...transactionsOf(anomaly), ...summaryOf(result)];
     return { name, result: { type: 'failure', kind: 'isolation', message, details } };
   });
   return valid === false ? found : [{ name: isolation, result: levelResult(result) }, ...found];

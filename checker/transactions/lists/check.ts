@@ -1,73 +1,75 @@
-import { Anomalies, type Anomaly } from '../anomaly.ts';
+import type { Anomaly } from '../anomaly.ts';
+import type { Context } from '../context.ts';
 import { type Core, coreOf } from '../core.ts';
+import type { Inference } from '../decide-levels.ts';
 import { Edges } from '../edges.ts';
-import { findCycles } from '../find-cycles.ts';
-import type { TransactionHistory } from '../history.ts';
-import { type Level, LEVELS, RULES } from '../levels.ts';
-import type { TransactionError } from '../reader.ts';
-import {
-  cyclesOf,
-  type Findings,
-  searchLevels,
-  type TransactionOptions,
-} from '../search/levels.ts';
-import type { Cycle, Write } from '../search/problem.ts';
+import { valueAt } from '../history.ts';
+import { type Level, RULES } from '../levels.ts';
+import { orderWrites } from '../search/order-writes.ts';
+import { type Cycle, type Problem, type Write } from '../search/problem.ts';
+import { HEAVY, type Task } from '../task.ts';
 import { addRealTime, addSessions } from '../time.ts';
+import type { WriteIndex } from '../writes.ts';
 import { addDependencies } from './dependencies.ts';
 import { orderAppends, type Orders } from './orders.ts';
 import { stepOf } from './steps.ts';
 
-/** Judges transactions on lists. Reads show the order of all appends but those that nobody read. */
-export function checkLists(
-  history: TransactionHistory,
-  options: TransactionOptions,
-): Findings | TransactionError {
-  const found = new Anomalies();
-  const orders = orderAppends(history, found);
-  if ('message' in orders) return orders;
+/** Infers dependencies on lists. Reads show the order of all appends but those that nobody read. */
+export function* inferLists(context: Context, writes: WriteIndex): Task<Inference> {
+  const { budget, findings, history, meter } = context;
+  const orders = yield* orderAppends(context, writes);
   const edges = new Edges(history.size, 2 * history.key.length + 4 * history.size);
-  addDependencies(history, orders, edges, found);
-  addSessions(history, orders.happened, edges);
-  addRealTime(history, orders.happened, edges);
-  const core = coreOf(edges);
-  if (core === undefined) return { anomalies: found.all, undecided: [] };
-  const known = [
-    ...found.all,
-    ...findCycles(history, core, (link) => stepOf(history, orders, link)),
-  ];
-  const groups = unreadIn(core, history, orders);
-  if (groups.length === 0) return { anomalies: known, undecided: [] };
-  const invoke = Int32Array.from(core.rows, (row) => history.invoke[row] as number);
-  const complete = Int32Array.from(core.rows, (row) => history.complete[row] as number);
-  // Any serial order also orders the unread appends. But with snapshots they must not overlap.
-  const levels = LEVELS.filter((level) => RULES[level].isOfSnapshots);
-  return searchLevels(
-    { edges: core.edges, groups, invoke, complete },
-    { ...options, levels, known, tell: ([proof = []], level) => [unordered(core, proof, level)] },
-  );
+  yield* addDependencies(context, orders, edges);
+  yield* addSessions(history, orders.happened, edges, meter);
+  yield* addRealTime(history, orders.happened, edges, meter);
+  const core = yield* coreOf(edges, meter);
+  const problem = core && (yield* findUnordered(context, core, orders));
+  return {
+    core,
+    stepOf: (link) => stepOf(context, orders, link),
+    searched: core?.rows.length ?? 0,
+    // Any serial order also orders the unread appends. But with snapshots they must not overlap.
+    needsSearch: (level) => problem !== undefined && RULES[level].isOfSnapshots === true,
+    *search(level, limit) {
+      if (core === undefined || problem === undefined) return;
+      const ordered = yield* orderWrites(problem, level, limit, budget);
+      if (ordered.type === 'found') findings.satisfy(level);
+      else if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
+      else findings.addCycle(unordered(core, ordered.cycles[0] ?? [], level));
+    },
+  };
 }
 
 /** The unread appends of the core's transactions, for each key that has several. */
-function unreadIn(
-  { numbers }: Core,
-  { appended, detail }: TransactionHistory,
+function* findUnordered(
+  { history, meter }: Context,
+  { edges, numbers, rows: transactions }: Core,
   { owner, unread }: Orders,
-): readonly (readonly Write[])[] {
+): Task<Problem | undefined> {
   const groups: Write[][] = [];
   for (const [key, rows] of unread) {
-    const last = new Map<number, Write>();
+    const group: Write[] = [];
     for (const row of rows) {
+      if (meter.spend(HEAVY)) yield;
       const writer = numbers[owner[row] as number] as number;
-      const value = appended[detail[row] as number] as number;
-      if (writer >= 0) last.set(writer, { key, value, writer, readers: [] });
+      if (writer < 0) continue;
+      if (group.at(-1)?.writer === writer) group.pop();
+      group.push({ key, value: valueAt(history, row) as number, writer, readers: [] });
     }
-    if (last.size > 1) groups.push([...last.values()]);
+    if (group.length > 1) groups.push(group);
   }
-  return groups;
+  if (groups.length === 0) return undefined;
+  const invoke = new Int32Array(transactions.length);
+  const complete = new Int32Array(transactions.length);
+  yield* meter.each(transactions.length, 1, (i) => {
+    invoke[i] = history.invoke[transactions[i] as number] as number;
+    complete[i] = history.complete[transactions[i] as number] as number;
+  });
+  return { edges, groups, invoke, complete };
 }
 
 function unordered({ rows }: Core, proof: Cycle, level: Level): Anomaly {
-  const involved = [...cyclesOf(proof)].flat().map(({ from }) => rows[from] as number);
+  const involved = proof.slice(0, 100).map(({ from }) => rows[from] as number);
   return {
     name: 'no-append-order',
     refutes: [level],

@@ -1,7 +1,8 @@
-import { Anomalies } from '../anomaly.ts';
-import { describeList } from '../describe.ts';
-import { ABORTED, APPEND, COMMITTED, CRASHED, type TransactionHistory } from '../history.ts';
-import type { TransactionError } from '../reader.ts';
+import type { Context } from '../context.ts';
+import { describeRead, describeValue } from '../describe.ts';
+import { ABORTED, COMMITTED, CRASHED } from '../history.ts';
+import { HEAVY, type Task } from '../task.ts';
+import type { WriteIndex } from '../writes.ts';
 
 /** In which order appends took effect, as far as reads show it. */
 export interface Orders {
@@ -18,35 +19,24 @@ export interface Orders {
   readonly position: Int32Array;
   /** 1 for transactions that happened: they were committed, or somebody saw what they appended. */
   readonly happened: Uint8Array;
-  /** Appends that nobody read, of transactions that happened, by key. */
+  /** Appends that nobody read, of transactions that happened, by key and then by transaction. */
   readonly unread: ReadonlyMap<number, readonly number[]>;
   /** The first append of an aborted transaction in each version that has one. */
   readonly aborted: ReadonlyMap<number, { readonly at: number; readonly row: number }>;
 }
 
 /** Finds out in which order appends took effect, and what no order explains. */
-export function orderAppends(
-  history: TransactionHistory,
-  anomalies: Anomalies,
-): Orders | TransactionError {
-  return new Ordering(history, anomalies).run();
-}
-
-/** @returns what was there before */
-function increase(counts: Int32Array, at: number, by: number): number {
-  const before = counts[at] as number;
-  counts[at] = before + by;
-  return before;
+export function orderAppends(context: Context, writes: WriteIndex): Task<Orders> {
+  return new Ordering(context, writes).run();
 }
 
 class Ordering {
-  readonly #history: TransactionHistory;
-  readonly #anomalies: Anomalies;
-  readonly #owner: Int32Array;
+  readonly #context: Context;
+  readonly #writes: WriteIndex;
   readonly #position: Int32Array;
   readonly #happened: Uint8Array;
   readonly #begin: Int32Array;
-  readonly #order: number[] = [];
+  readonly #order: Int32Array;
   /** How many appends that took effect the first elements of a version are; absent where all are. */
   readonly #effective = new Map<number, Int32Array>();
   readonly #aborted = new Map<number, { readonly at: number; readonly row: number }>();
@@ -54,234 +44,216 @@ class Ordering {
   /** The last version in which an append was found. */
   readonly #seenIn: Int32Array;
 
-  constructor(history: TransactionHistory, anomalies: Anomalies) {
-    this.#history = history;
-    this.#anomalies = anomalies;
-    this.#owner = new Int32Array(history.key.length).fill(-1);
-    this.#position = new Int32Array(history.key.length).fill(-1);
-    this.#seenIn = new Int32Array(history.key.length).fill(-1);
-    this.#happened = new Uint8Array(history.size);
-    this.#begin = new Int32Array(history.keys + 1);
-    this.#isBroken = new Uint8Array(history.keys);
-    for (let transaction = 0; transaction < history.size; transaction++) {
-      const end = history.end[transaction] as number;
-      this.#owner.fill(transaction, history.begin[transaction], end);
-      if (history.outcome[transaction] === COMMITTED) this.#happened[transaction] = 1;
-    }
+  constructor(context: Context, writes: WriteIndex) {
+    const { key, keys, outcome, size } = context.history;
+    this.#context = context;
+    this.#writes = writes;
+    this.#position = new Int32Array(key.length).fill(-1);
+    this.#seenIn = new Int32Array(key.length).fill(-1);
+    this.#happened = new Uint8Array(size);
+    this.#begin = new Int32Array(keys + 1);
+    this.#order = new Int32Array(writes.rows.length);
+    this.#isBroken = new Uint8Array(keys);
+    for (let i = 0; i < size; i++) if (outcome[i] === COMMITTED) this.#happened[i] = 1;
   }
 
-  run(): Orders | TransactionError {
-    const { keys, versions } = this.#history;
-    const ofKey: number[][] = Array.from({ length: keys }, () => []);
-    for (const [number, { key }] of versions.entries()) ofKey[key]?.push(number);
-    const { begin, rows } = this.#appendsByKey();
-    const rowOf = new Map<number, number>();
-    for (let key = 0; key < keys; key++) {
-      rowOf.clear();
-      for (let i = begin[key] as number; i < (begin[key + 1] as number); i++) {
-        const row = rows[i] as number;
-        const value = this.#valueOf(row);
-        const other = rowOf.get(value);
-        if (other !== undefined) return this.#twice(row, other);
-        rowOf.set(value, row);
-      }
-      this.#begin[key] = this.#order.length;
-      this.#orderKey(key, ofKey[key] ?? [], rowOf);
+  *run(): Task<Orders> {
+    const { history, meter } = this.#context;
+    const { key, keys, versions } = history;
+    // The versions of each key form a linked list.
+    const firstVersion = new Int32Array(keys).fill(-1);
+    const nextVersion = new Int32Array(versions.length);
+    yield* meter.each(versions.length, 1, (i) => {
+      const version = versions.length - 1 - i;
+      const read = versions[version]?.key as number;
+      nextVersion[version] = firstVersion[read] as number;
+      firstVersion[read] = version;
+    });
+    for (let i = 0; i < keys; i++) {
+      if (meter.spend(HEAVY)) yield;
+      this.#begin[i + 1] = this.#begin[i] as number;
+      if (firstVersion[i] !== -1) yield* this.#orderKey(i, firstVersion[i] as number, nextVersion);
     }
-    this.#begin[keys] = this.#order.length;
-    this.#placeReads();
+    yield* meter.each(key.length, 1, (row) => this.#placeRead(row));
     return {
-      owner: this.#owner,
+      owner: this.#writes.owner,
       begin: this.#begin,
-      order: Int32Array.from(this.#order),
+      order: this.#order.subarray(0, this.#begin[keys]),
       position: this.#position,
       happened: this.#happened,
-      unread: this.#unread(rows),
+      unread: yield* this.#findUnread(),
       aborted: this.#aborted,
     };
   }
 
-  #valueOf(row: number): number {
-    const { appended, detail } = this.#history;
-    return appended[detail[row] as number] as number;
-  }
-
-  #appendsByKey(): { readonly begin: Int32Array; readonly rows: Int32Array } {
-    const { key, keys, version } = this.#history;
-    const begin = new Int32Array(keys + 2);
-    const isAppend = (row: number): boolean =>
-      version[row] === APPEND && (this.#owner[row] as number) >= 0;
-    for (let row = 0; row < key.length; row++) {
-      if (isAppend(row)) increase(begin, (key[row] as number) + 2, 1);
-    }
-    for (let i = 2; i < begin.length; i++) increase(begin, i, begin[i - 1] as number);
-    const rows = new Int32Array(begin[keys + 1] as number);
-    for (let row = 0; row < key.length; row++) {
-      if (isAppend(row)) rows[increase(begin, (key[row] as number) + 1, 1)] = row;
-    }
-    return { begin, rows };
-  }
-
-  #twice(row: number, other: number): TransactionError {
-    const { key, line, nameOfKey, nameOfValue } = this.#history;
-    const lineOf = (its: number): number => line[this.#owner[its] as number] as number;
-    const [first, second] = [lineOf(other), lineOf(row)].toSorted((a, b) => a - b);
-    const value = nameOfValue(this.#valueOf(row));
-    const message =
-      `${value} is appended to ${nameOfKey(key[row] as number)} again, as in line ${first}: ` +
-      'each value may be appended to a key only once, or nobody knows which one a read saw';
-    return { line: second ?? 0, message };
-  }
-
-  /** Finds the longest version of a key that was read; all others must be beginnings of it. */
-  #orderKey(key: number, versions: readonly number[], rowOf: ReadonlyMap<number, number>): void {
-    let longest: readonly number[] = [];
-    let ofLongest = 0;
-    const all: { readonly version: number; readonly rows: readonly number[] }[] = [];
-    for (const version of versions) {
-      const rows = this.#effectiveRows(version, rowOf);
-      if (rows === undefined) {
-        this.#isBroken[key] = 1;
-        continue;
+  /** Finds the longest version of a key that was read. All other versions must be prefixes of it. */
+  *#orderKey(key: number, firstVersion: number, nextVersion: Int32Array): Task {
+    const { history, meter } = this.#context;
+    const scans: Scan[] = [];
+    let longest: Scan | undefined;
+    for (let version = firstVersion; version >= 0; version = nextVersion[version] as number) {
+      const values = history.versions[version]?.values ?? [];
+      const scan: Scan = { key, version, values, rows: [], dirty: -1, isValid: true };
+      for (let at = 0; at < values.length && scan.isValid; at += BATCH) {
+        const end = Math.min(at + BATCH, values.length);
+        this.#scan(scan, at, end);
+        if (meter.spend(3 * (end - at))) yield;
       }
-      all.push({ version, rows });
-      if (rows.length > longest.length) [longest, ofLongest] = [rows, version];
+      if (meter.spend(HEAVY)) yield;
+      if (!scan.isValid) this.#isBroken[key] = 1;
+      else scans.push(scan);
+      if (scan.isValid && scan.rows.length > (longest?.rows.length ?? -1)) longest = scan;
     }
-    for (const { version, rows } of all) {
-      if (rows.every((row, i) => row === longest[i])) continue;
+    if (longest === undefined) return;
+    const { rows } = longest;
+    for (const scan of scans) {
+      if (scan === longest) continue;
+      if (meter.spend(HEAVY + scan.rows.length)) yield;
+      if (scan.rows.every((row, i) => row === rows[i])) continue;
       this.#isBroken[key] = 1;
-      this.#tellIncompatible(key, [version, ofLongest]);
+      this.#reportIncompatible(scan, longest);
     }
     if (this.#isBroken[key] === 1) return;
-    for (const [i, row] of longest.entries()) {
-      this.#position[row] = i;
-      this.#order.push(row);
+    const begin = this.#begin[key] as number;
+    for (let i = 0; i < rows.length; i++) {
+      this.#position[rows[i] as number] = i;
+      this.#order[begin + i] = rows[i] as number;
     }
+    this.#begin[key + 1] = begin + rows.length;
   }
 
-  /** @returns the appends of a version without those that were aborted; undefined for nonsense */
-  #effectiveRows(
-    version: number,
-    rowOf: ReadonlyMap<number, number>,
-  ): readonly number[] | undefined {
-    const { outcome, versions } = this.#history;
-    const values = versions[version]?.values ?? [];
-    const rows: number[] = [];
-    let dirty: number | undefined;
-    for (let at = 0; at < values.length; at++) {
+  /** Finds the appends behind the elements of a version from `first` to before `end`. */
+  #scan(scan: Scan, first: number, end: number): void {
+    const { outcome } = this.#context.history;
+    const { key, version, values, rows } = scan;
+    for (let at = first; at < end; at++) {
       const value = values[at] as number;
-      const row = rowOf.get(value);
-      if (row === undefined) {
-        this.#tellRead(version, value, 'unwritten-element', 'which nobody had appended');
-        return undefined;
-      }
-      const owner = this.#owner[row] as number;
-      if (outcome[owner] !== ABORTED) rows.push(row);
-      else if (!this.#aborted.has(version)) this.#aborted.set(version, { at, row });
-      if (outcome[owner] === ABORTED) dirty = row;
-      else if (outcome[owner] === COMMITTED && dirty !== undefined) {
-        this.#tellDirty(version, dirty, row);
-        dirty = undefined;
-      }
-      if (outcome[owner] === CRASHED) this.#happened[owner] = 1;
-      if (this.#seenIn[row] === version) {
-        this.#tellRead(version, value, 'duplicate-elements', 'twice, though it was appended once');
-        return undefined;
-      }
+      const row = this.#writes.find(key, value);
+      if (row < 0) return this.#reject(scan, value, 'unwritten-element');
+      if (this.#seenIn[row] === version) return this.#reject(scan, value, 'duplicate-elements');
       this.#seenIn[row] = version;
-    }
-    if (this.#aborted.has(version)) {
-      const effective = new Int32Array(values.length + 1);
-      for (const [i, value] of values.entries()) {
-        const owner = this.#owner[rowOf.get(value) ?? 0] as number;
-        effective[i + 1] = (effective[i] as number) + Number(outcome[owner] !== ABORTED);
+      const owner = this.#writes.owner[row] as number;
+      if (outcome[owner] === ABORTED) {
+        if (scan.effective === undefined) this.#onFirstAborted(scan, at, row);
+        scan.dirty = row;
+      } else rows.push(row);
+      if (scan.effective !== undefined) scan.effective[at + 1] = rows.length;
+      if (outcome[owner] === CRASHED) this.#happened[owner] = 1;
+      if (outcome[owner] === COMMITTED && scan.dirty >= 0) {
+        this.#reportDirty(version, scan.dirty, row);
+        scan.dirty = -1;
       }
-      this.#effective.set(version, effective);
-    }
-    return rows;
-  }
-
-  #placeReads(): void {
-    const { key, version, detail } = this.#history;
-    for (let row = 0; row < key.length; row++) {
-      const its = version[row] as number;
-      if (its < 0 || this.#isBroken[key[row] as number] === 1) continue;
-      const seen = detail[row] as number;
-      this.#position[row] = this.#effective.get(its)?.[seen] ?? seen;
     }
   }
 
-  #unread(rows: Int32Array): ReadonlyMap<number, readonly number[]> {
-    const { key } = this.#history;
+  #onFirstAborted(scan: Scan, at: number, row: number): void {
+    scan.effective = new Int32Array(scan.values.length + 1);
+    for (let i = 0; i <= at; i++) scan.effective[i] = i;
+    this.#effective.set(scan.version, scan.effective);
+    this.#aborted.set(scan.version, { at, row });
+  }
+
+  #placeRead(row: number): void {
+    const { key, version, detail } = this.#context.history;
+    const read = version[row] as number;
+    if (read < 0 || this.#isBroken[key[row] as number] === 1) return;
+    const seen = detail[row] as number;
+    this.#position[row] = this.#effective.get(read)?.[seen] ?? seen;
+  }
+
+  *#findUnread(): Task<ReadonlyMap<number, readonly number[]>> {
+    const { history, meter } = this.#context;
+    const { owner, rows } = this.#writes;
     const unread = new Map<number, number[]>();
-    for (const row of rows) {
-      const its = key[row] as number;
-      if ((this.#position[row] as number) >= 0 || this.#isBroken[its] === 1) continue;
-      if (this.#happened[this.#owner[row] as number] === 0) continue;
-      const known = unread.get(its);
-      if (known === undefined) unread.set(its, [row]);
+    yield* meter.each(rows.length, 2, (i) => {
+      const row = rows[i] as number;
+      if ((this.#position[row] as number) >= 0) return;
+      const key = history.key[row] as number;
+      if (this.#isBroken[key] === 1 || this.#happened[owner[row] as number] === 0) return;
+      meter.steps += HEAVY;
+      const known = unread.get(key);
+      if (known === undefined) unread.set(key, [row]);
       else known.push(row);
-    }
+    });
     return unread;
   }
 
-  /** The row of a read that saw this version; of the longest one, so that it saw all of it. */
-  #readerOf(version: number): number {
-    const { version: versions, detail } = this.#history;
+  /** The row of a read that returned all of a version. */
+  #readOf(version: number): number {
+    const { version: versions, detail } = this.#context.history;
     let found = -1;
     for (let row = 0; row < versions.length; row++) {
       if (versions[row] !== version) continue;
       if (found < 0 || (detail[row] as number) > (detail[found] as number)) found = row;
     }
+    this.#context.meter.steps += versions.length;
     return found;
   }
 
-  #tellRead(version: number, value: number, name: string, how: string): void {
-    this.#anomalies.add(name, () => {
-      const { nameOfKey, nameOfValue, versions } = this.#history;
-      const reader = this.#owner[this.#readerOf(version)] as number;
-      const key = nameOfKey(versions[version]?.key ?? 0);
-      return {
-        refutes: ['read-uncommitted'],
-        transactions: [reader],
-        sentences: [`T1 read ${nameOfValue(value)} in ${key} ${how}`],
-      };
-    });
+  #reject(scan: Scan, value: number, name: keyof typeof REJECTIONS): void {
+    const { findings, history } = this.#context;
+    scan.isValid = false;
+    findings.count(name, ['read-uncommitted'], () => ({
+      transactions: [this.#writes.owner[this.#readOf(scan.version)] as number],
+      sentences: [
+        `T1 read ${history.nameOfValue(value)} in ${history.nameOfKey(scan.key)} ${REJECTIONS[name]}`,
+      ],
+    }));
   }
 
-  #tellDirty(version: number, aborted: number, committed: number): void {
-    this.#anomalies.add('dirty-update', () => {
-      const { key, nameOfKey, nameOfValue } = this.#history;
-      const [lower, upper] = [aborted, committed].map((row) => nameOfValue(this.#valueOf(row)));
-      const owners = [committed, aborted, this.#readerOf(version)].map(
-        (row) => this.#owner[row] as number,
-      );
+  #reportDirty(version: number, aborted: number, committed: number): void {
+    const { findings, history } = this.#context;
+    findings.count('dirty-update', ['read-committed'], () => {
+      const [lower, upper] = [aborted, committed].map((row) => describeValue(history, row));
+      const key = history.nameOfKey(history.key[aborted] as number);
+      const rows = [committed, aborted, this.#readOf(version)];
       return {
-        refutes: ['read-committed'],
-        transactions: [...new Set(owners)],
+        transactions: [...new Set(rows.map((row) => this.#writes.owner[row] as number))],
         sentences: [
-          `T1 appended ${upper} to ${nameOfKey(key[aborted] as number)} after ${lower} and committed; ` +
+          `T1 appended ${upper} to ${key} after ${lower} and committed; ` +
             `T2 had appended ${lower} and was aborted`,
         ],
       };
     });
   }
 
-  #tellIncompatible(key: number, pair: readonly [number, number]): void {
-    this.#anomalies.add('incompatible-order', () => {
-      const { nameOfKey, nameOfValue, versions } = this.#history;
-      const [a = [], b = []] = pair.map((version) => versions[version]?.values ?? []);
-      const [one, other] = [a, b].map((values) => describeList(this.#history, values));
-      const at = a.findIndex((value, i) => value !== b[i]);
-      const [mine, yours] = [a, b].map((values) => nameOfValue(values[at] as number));
+  #reportIncompatible(a: Scan, b: Scan): void {
+    const { findings, history } = this.#context;
+    findings.count('incompatible-order', ['read-uncommitted'], () => {
+      const reads = [a, b].map(({ version }) => this.#readOf(version));
+      const [one, other] = reads.map((row) => describeRead(history, row));
+      const at = a.values.findIndex((value, i) => value !== b.values[i]);
+      const [mine, yours] = [a, b].map(({ values }) => history.nameOfValue(values[at] as number));
       return {
-        refutes: ['read-uncommitted'],
-        transactions: pair.map((version) => this.#owner[this.#readerOf(version)] as number),
+        transactions: reads.map((row) => this.#writes.owner[row] as number),
         sentences: [
-          `T1 read ${nameOfKey(key)} as ${one} and T2 as ${other}: neither is a beginning of the other ` +
+          `T1 read ${history.nameOfKey(a.key)} as ${one} and T2 as ${other}: neither is a beginning of the other ` +
             `(element ${at + 1} is ${mine} and ${yours})`,
         ],
       };
     });
   }
+}
+
+/** The scan of a version reports its work to the meter after so many elements. */
+const BATCH = 1024;
+
+const REJECTIONS = {
+  'unwritten-element': 'which nobody had appended',
+  'duplicate-elements': 'twice, though it was appended once',
+} as const;
+
+/** The state of the scan of one version. */
+interface Scan {
+  readonly key: number;
+  readonly version: number;
+  readonly values: readonly number[];
+  /** The appends behind the values, without those of aborted transactions. */
+  readonly rows: number[];
+  /** The last aborted append that no committed append follows so far, or -1. */
+  dirty: number;
+  /** False when no order of appends explains the version. */
+  isValid: boolean;
+  /** For each length of a prefix: how many of `rows` it contains. Absent while nothing was aborted. */
+  effective?: Int32Array;
 }

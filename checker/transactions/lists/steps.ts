@@ -1,36 +1,75 @@
-import { CheckerBug } from '../../assert.ts';
+import { assert } from '../../assert.ts';
 import type { Step } from '../anomaly.ts';
+import type { Context } from '../context.ts';
 import type { Link } from '../cycles.ts';
-import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ, WRITE_WRITE } from '../edges.ts';
-import { APPEND, type TransactionHistory } from '../history.ts';
+import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ } from '../edges.ts';
+import { APPEND, valueAt } from '../history.ts';
+import { eachOperationOf } from '../operations.ts';
+import type { Task } from '../task.ts';
 import type { Orders } from './orders.ts';
 
-/** Finds the operations behind an edge. */
-export function stepOf(history: TransactionHistory, orders: Orders, link: Link): Step {
+/** Finds the operations behind an edge, in time linear in the size of its two transactions. */
+export function* stepOf(context: Context, orders: Orders, link: Link): Task<Step> {
   const { from, to, kind } = link;
   if (kind === SESSION) return { type: 'session', from, to };
   if (kind === REAL_TIME) return { type: 'real-time', from, to };
-  const { appended, begin, detail, end, key, version } = history;
-  const valueOf = (row: number): number => appended[detail[row] as number] as number;
-  for (let a = begin[from] as number; a < (end[from] as number); a++) {
-    for (let b = begin[to] as number; b < (end[to] as number); b++) {
-      if (key[a] !== key[b]) continue;
-      const its = key[a] as number;
-      const [isAppendA, isAppendB] = [version[a] === APPEND, version[b] === APPEND];
-      const [first, second] = [orders.position[a] as number, orders.position[b] as number];
-      const isLater = second < 0 || second > first;
-      if (kind === WRITE_WRITE && isAppendA && isAppendB && first >= 0 && isLater) {
-        const values = { before: valueOf(a), after: valueOf(b) };
-        return { type: 'write-write', from, to, key: its, ...values };
-      }
-      if (kind === WRITE_READ && isAppendA && !isAppendB && first >= 0 && second === first + 1) {
-        return { type: 'write-read', from, to, key: its, before: valueOf(a) };
-      }
-      const isUnseen = second < 0 || second >= first;
-      if (kind === READ_WRITE && !isAppendA && isAppendB && first >= 0 && isUnseen) {
-        return { type: 'read-write', from, to, key: its, after: valueOf(b) };
-      }
-    }
+  const { history } = context;
+  const valueOf = (row: number): number => valueAt(history, row) as number;
+  if (kind === WRITE_READ) {
+    const append = yield* findSeenAppend(context, orders, link);
+    assert(append >= 0, 'a read is behind each write-read edge');
+    const key = history.key[append] as number;
+    return { type: 'write-read', from, to, key, before: valueOf(append) };
   }
-  throw new CheckerBug(`no operations are behind an edge of kind ${kind}`);
+  const [first, second] = yield* findLaterAppend(context, orders, link);
+  const step = { from, to, key: history.key[first] as number, after: valueOf(second) };
+  return kind === READ_WRITE
+    ? { type: 'read-write', ...step }
+    : { type: 'write-write', ...step, before: valueOf(first) };
+}
+
+/** The first append of `from` with which a read of `to` ends. */
+function* findSeenAppend(
+  { history, meter }: Context,
+  { begin, order, owner, position }: Orders,
+  { from, to }: Link,
+): Task<number> {
+  let first = -1;
+  yield* eachOperationOf(history, to, meter, (row) => {
+    const seen = position[row] as number;
+    if (history.version[row] === APPEND || seen <= 0) return;
+    const append = order[(begin[history.key[row] as number] as number) + seen - 1] as number;
+    if (owner[append] === from && (first < 0 || append < first)) first = append;
+  });
+  return first;
+}
+
+/** The first read or append of `from` that an append of `to` follows, and the first such append. */
+function* findLaterAppend(
+  { history, meter }: Context,
+  { position }: Orders,
+  { from, to, kind }: Link,
+): Task<readonly [number, number]> {
+  const { key, version } = history;
+  // An append that nobody read comes after all others.
+  const rankOf = (append: number): number =>
+    position[append] === -1 ? Infinity : (position[append] as number);
+  const lastRanks = new Map<number, number>();
+  yield* eachOperationOf(history, to, meter, (row) => {
+    if (version[row] !== APPEND) return;
+    const written = key[row] as number;
+    lastRanks.set(written, Math.max(rankOf(row), lastRanks.get(written) ?? -1));
+  });
+  let [first, second] = [-1, -1];
+  yield* eachOperationOf(history, from, meter, (row) => {
+    const at = position[row] as number;
+    if (first >= 0 || at < 0 || (version[row] === APPEND) === (kind === READ_WRITE)) return;
+    if ((lastRanks.get(key[row] as number) ?? -1) >= at) first = row;
+  });
+  assert(first >= 0, `no operations are behind an edge of kind ${kind}`);
+  yield* eachOperationOf(history, to, meter, (row) => {
+    if (second >= 0 || version[row] !== APPEND || key[row] !== key[first]) return;
+    if (rankOf(row) >= (position[first] as number)) second = row;
+  });
+  return [first, second];
 }

@@ -1,16 +1,14 @@
 import { assert } from '../../assert.ts';
-import { Anomalies, type Anomaly, refutes } from '../anomaly.ts';
+import type { Context } from '../context.ts';
 import { coreOf } from '../core.ts';
+import type { Inference } from '../decide-levels.ts';
 import { Edges } from '../edges.ts';
-import { findCycles } from '../find-cycles.ts';
-import type { TransactionHistory } from '../history.ts';
-import { includes, LEVELS } from '../levels.ts';
-import type { TransactionError } from '../reader.ts';
-import { Budget } from '../search/budget.ts';
-import { type Findings, searchLevels, type TransactionOptions } from '../search/levels.ts';
+import type { StepOf } from '../find-cycles.ts';
+import { includes } from '../levels.ts';
 import { orderWrites } from '../search/order-writes.ts';
-import type { Cycle } from '../search/problem.ts';
+import { Meter, type Task } from '../task.ts';
 import { addRealTime, addSessions } from '../time.ts';
+import type { WriteIndex } from '../writes.ts';
 import { addDependencies } from './dependencies.ts';
 import { examplesOf } from './examples.ts';
 import { replays } from './replay.ts';
@@ -23,40 +21,48 @@ const USUAL = [
 ] as const;
 const USUAL_STEPS_MAX = 5_000_000;
 
-/** Judges transactions on registers. A level is kept when some order of the writes keeps it. */
-export function checkRegisters(
-  history: TransactionHistory,
-  options: TransactionOptions,
-): Findings | TransactionError {
-  const found = new Anomalies();
+/** Infers dependencies on registers. A level is kept when some order of the writes keeps it. */
+export function* inferRegisters(context: Context, writes: WriteIndex): Task<Inference> {
+  const { budget, findings, history, meter } = context;
   const edges = new Edges(history.size, history.key.length + 4 * history.size);
-  const observed = addDependencies(history, edges, found);
-  if ('message' in observed) return observed;
-  const { happened, groups } = observed;
-  addSessions(history, happened, edges);
-  addRealTime(history, happened, edges);
-  const core = coreOf(edges);
-  const cycles =
-    core === undefined ? [] : findCycles(history, core, (link) => stepOf(history, link));
-  const known = [...found.all, ...cycles];
+  const { happened, groups } = yield* addDependencies(context, writes, edges);
+  yield* addSessions(history, happened, edges, meter);
+  yield* addRealTime(history, happened, edges, meter);
   const problem = { edges, groups, invoke: history.invoke, complete: history.complete };
-  const tell = (proofs: readonly Cycle[]): readonly Anomaly[] => examplesOf(history, proofs);
-  const { anomalies, undecided } = searchLevels(problem, {
-    ...options,
+  const findStep: StepOf = (link) => stepOf(context, writes, link);
+  return {
+    core: yield* coreOf(edges, meter),
+    stepOf: findStep,
+    searched: history.size,
     // Up to read committed, any order will do in which each write comes before its readers.
-    levels: LEVELS.filter((level) => !includes('read-committed', level)),
-    known,
-    tell,
-    onFound: (schedule, level) =>
-      assert(replays(history, happened, schedule), `the order for ${level} explains every read`),
-  });
-  const usual = USUAL.flatMap(([level, name]) => {
-    const isRefuted = anomalies.some((its) => refutes(its, level));
-    if (!isRefuted || anomalies.some(({ knownAs }) => knownAs === name)) return [];
-    const ordered = orderWrites(problem, level, new Budget(USUAL_STEPS_MAX, options.isOver));
-    return ordered.type === 'refuted'
-      ? tell(ordered.cycles).filter(({ knownAs }) => knownAs !== undefined)
-      : [];
-  });
-  return { anomalies: [...anomalies, ...usual], undecided };
+    needsSearch: (level) => !includes('read-committed', level),
+    *search(level, limit) {
+      const ordered = yield* orderWrites(problem, level, limit, budget);
+      if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
+      else if (ordered.type === 'refuted') {
+        for (const example of yield* examplesOf(context, ordered.cycles, findStep)) {
+          findings.addCycle(example);
+        }
+      } else {
+        const isReplayed = yield* replays(history, happened, ordered.schedule, meter);
+        assert(isReplayed, `the order for ${level} explains every read`);
+        findings.satisfy(level);
+      }
+    },
+    *addExamples() {
+      const missing = USUAL.filter(
+        ([level, name]) =>
+          findings.verdict(level) === false &&
+          !findings.all.some(({ knownAs }) => knownAs === name),
+      );
+      for (const [level] of missing) {
+        const limit = { meter: new Meter(), stepsMax: USUAL_STEPS_MAX };
+        const ordered = yield* orderWrites(problem, level, limit, budget);
+        if (ordered.type !== 'refuted') continue;
+        for (const example of yield* examplesOf(context, ordered.cycles, findStep)) {
+          if (example.knownAs !== undefined) findings.addCycle(example);
+        }
+      }
+    },
+  };
 }

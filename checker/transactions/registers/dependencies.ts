@@ -1,9 +1,11 @@
-import type { Anomalies } from '../anomaly.ts';
+import type { Context } from '../context.ts';
 import { type Edges, WRITE_READ } from '../edges.ts';
 import { ABORTED, APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
-import type { Level } from '../levels.ts';
-import type { TransactionError } from '../reader.ts';
+import { type Level, SNAPSHOTS_AND_UP } from '../levels.ts';
+import { eachOperation } from '../operations.ts';
 import type { Write } from '../search/problem.ts';
+import { HEAVY, type Task } from '../task.ts';
+import type { WriteIndex } from '../writes.ts';
 
 /** What reads of registers show. */
 export interface Observed {
@@ -15,142 +17,151 @@ export interface Observed {
 
 /**
  * Adds the dependencies that hold in every order of writes, and the anomalies that are no cycles.
- * Two things are certain about that order: nil comes first, and a transaction writes after what it
- * has read.
- *
- * @returns an error when a value was written twice to a key
+ * Two things are certain about that order: the initial version comes first, and a transaction writes
+ * after what it has read.
  */
 export function addDependencies(
-  history: TransactionHistory,
+  context: Context,
+  writes: WriteIndex,
   edges: Edges,
-  anomalies: Anomalies,
-): Observed | TransactionError {
-  return new Dependencies(history, edges, anomalies).run();
+): Task<Observed> {
+  return new Dependencies(context, writes, edges).run();
 }
 
-/** The writer of a register's first version, nil. */
+/** The writer of a register's initial version. */
 const NOBODY = -1;
-const SNAPSHOTS_AND_UP: readonly Level[] = ['snapshot-isolation', 'repeatable-read'];
 
 interface Version extends Write {
   readonly readers: number[];
   /** Those of the readers that then wrote the key. */
   updaters: number[] | undefined;
   /** False when its writer wrote the key again. */
-  isFinal: boolean;
+  readonly isFinal: boolean;
 }
 
 interface Register {
-  readonly nil: Version;
-  readonly written: Map<number, Version>;
-  /** The last transaction that was looked at here, and the version that it last read and wrote. */
+  readonly initial: Version;
+  /** The last transaction that accessed the register, and the version that it last read and wrote. */
   visitor: number;
   read: Version | undefined;
   own: Version | undefined;
 }
 
-function versionOf(key: number, value: number, writer: number): Version {
-  return { key, value, writer, readers: [], updaters: undefined, isFinal: true };
+function versionOf(key: number, value: number, writer: number, isFinal: boolean): Version {
+  return { key, value, writer, readers: [], updaters: undefined, isFinal };
 }
 
 class Dependencies {
+  readonly #context: Context;
   readonly #history: TransactionHistory;
+  readonly #writes: WriteIndex;
   readonly #edges: Edges;
-  readonly #anomalies: Anomalies;
-  readonly #registers: readonly Register[];
+  readonly #registers: Register[] = [];
+  /** In the order of `WriteIndex.rows`. */
+  readonly #versions: Version[] = [];
+  /** For the row of a write: the index of its version. */
+  readonly #versionAt: Int32Array;
   readonly #happened: Uint8Array;
 
-  constructor(history: TransactionHistory, edges: Edges, anomalies: Anomalies) {
-    this.#history = history;
+  constructor(context: Context, writes: WriteIndex, edges: Edges) {
+    this.#context = context;
+    this.#history = context.history;
+    this.#writes = writes;
     this.#edges = edges;
-    this.#anomalies = anomalies;
-    this.#happened = new Uint8Array(history.size);
-    this.#registers = Array.from({ length: history.keys }, (_, key) => ({
-      nil: versionOf(key, 0, NOBODY),
-      written: new Map(),
-      visitor: NOBODY,
-      read: undefined,
-      own: undefined,
-    }));
+    this.#versionAt = new Int32Array(context.history.key.length);
+    this.#happened = new Uint8Array(context.history.size);
   }
 
-  run(): Observed | TransactionError {
-    const { size, outcome } = this.#history;
-    for (let i = 0; i < size; i++) {
-      const error = this.#collectWrites(i);
-      if (error !== undefined) return error;
-    }
-    for (let i = 0; i < size; i++) if (outcome[i] === COMMITTED) this.#lookInside(i);
-    const happened = this.#happened;
-    const groups = this.#registers.map(({ nil, written }) => {
-      const writes = [...written.values()].filter(
-        (its) => its.isFinal && happened[its.writer] === 1,
-      );
-      this.#edges.addMissed(
-        nil.readers,
-        writes.map(({ writer }) => writer),
-      );
-      for (const { readers, updaters } of writes)
-        if (updaters) this.#edges.addMissed(readers, updaters);
-      return writes;
+  *run(): Task<Observed> {
+    const { history, meter } = this.#context;
+    const { keys, outcome, size } = history;
+    for (let i = 0; i < size; i++) if (outcome[i] === COMMITTED) this.#happened[i] = 1;
+    yield* meter.each(keys, HEAVY, (key) => {
+      const initial = versionOf(key, 0, NOBODY, true);
+      this.#registers.push({ initial, visitor: NOBODY, read: undefined, own: undefined });
     });
-    return { happened, groups };
+    yield* meter.each(this.#writes.rows.length, HEAVY, (i) => this.#addVersion(i));
+    yield* eachOperation(history, meter, HEAVY, (transaction, row) => {
+      if (outcome[transaction] === COMMITTED) this.#visit(transaction, row);
+    });
+    const groups: (readonly Write[])[] = [];
+    for (let key = 0; key < keys; key++) groups.push(yield* this.#addAntiDependencies(key));
+    return { happened: this.#happened, groups };
   }
 
-  #collectWrites(writer: number): TransactionError | undefined {
-    const { begin, end, key, line, version, nameOfKey, nameOfValue } = this.#history;
-    for (let row = begin[writer] as number; row < (end[writer] as number); row++) {
-      if (version[row] !== APPEND) continue;
-      const its = versionOf(key[row] as number, valueAt(this.#history, row) as number, writer);
-      const register = this.#registers[its.key] as Register;
-      const other = register.written.get(its.value);
-      if (other !== undefined) {
-        const message =
-          `${nameOfValue(its.value)} is written to ${nameOfKey(its.key)} again, as in line ${line[other.writer]}: ` +
-          'each value may be written to a key only once, or nobody knows which write a read saw';
-        return { line: line[writer] as number, message };
-      }
-      if (register.own?.writer === writer) register.own.isFinal = false;
-      register.own = its;
-      register.written.set(its.value, its);
-    }
-    return undefined;
+  #addVersion(index: number): void {
+    const { begin, owner, rows } = this.#writes;
+    const row = rows[index] as number;
+    const key = this.#history.key[row] as number;
+    const writer = owner[row] as number;
+    const isFinal = index + 1 === begin[key + 1] || owner[rows[index + 1] as number] !== writer;
+    this.#versionAt[row] = index;
+    this.#versions.push(versionOf(key, valueAt(this.#history, row) as number, writer, isFinal));
   }
 
-  #lookInside(transaction: number): void {
-    const { begin, end, key, version, nameOfKey, nameOfValue } = this.#history;
-    this.#happened[transaction] = 1;
-    for (let row = begin[transaction] as number; row < (end[transaction] as number); row++) {
-      const register = this.#registers[key[row] as number] as Register;
-      if (register.visitor !== transaction) {
-        register.visitor = transaction;
-        register.read = register.own = undefined;
-      }
-      const value = valueAt(this.#history, row);
-      const its = value === undefined ? register.nil : register.written.get(value);
-      if (its === undefined) {
-        const read = `${nameOfKey(register.nil.key)} as ${nameOfValue(value ?? 0)}`;
-        this.#tell(
-          'unwritten-element',
-          ['read-uncommitted'],
-          [transaction],
-          `T1 read ${read}, which nobody had written`,
-        );
-      } else if (version[row] === APPEND) {
-        if (register.own === undefined && register.read !== undefined)
-          this.#update(transaction, register.read);
-        register.own = its;
-      } else this.#read(transaction, register, its);
+  /** @returns the writes to the key whose order matters */
+  *#addAntiDependencies(key: number): Task<readonly Write[]> {
+    const { meter } = this.#context;
+    const { begin } = this.#writes;
+    const group: Version[] = [];
+    const writers: number[] = [];
+    for (let i = begin[key] as number; i < (begin[key + 1] as number); i++) {
+      if (meter.spend(HEAVY)) yield;
+      const version = this.#versions[i] as Version;
+      if (!version.isFinal || this.#happened[version.writer] === 0) continue;
+      group.push(version);
+      writers.push(version.writer);
     }
+    const { initial } = this.#registers[key] as Register;
+    yield* this.#edges.addMissed(initial.readers, writers, meter);
+    for (const { readers, updaters } of group) {
+      if (meter.spend(2)) yield;
+      // An updater is one of the readers, and misses nothing of its own.
+      if (updaters && readers.length > 1) yield* this.#edges.addMissed(readers, updaters, meter);
+    }
+    if (meter.spend(HEAVY)) yield;
+    return group;
+  }
+
+  #visit(transaction: number, row: number): void {
+    const key = this.#history.key[row] as number;
+    const register = this.#registers[key] as Register;
+    if (register.visitor !== transaction) {
+      register.visitor = transaction;
+      register.read = register.own = undefined;
+    }
+    if (this.#history.version[row] === APPEND) {
+      if (register.own === undefined && register.read !== undefined) {
+        this.#update(transaction, register.read);
+      }
+      register.own = this.#versions[this.#versionAt[row] as number];
+      return;
+    }
+    const value = valueAt(this.#history, row);
+    if (value === undefined) return this.#read(transaction, register, register.initial);
+    const write = this.#writes.find(key, value);
+    if (write >= 0) {
+      const seen = this.#versions[this.#versionAt[write] as number] as Version;
+      return this.#read(transaction, register, seen);
+    }
+    const { nameOfKey, nameOfValue } = this.#history;
+    this.#report(
+      'unwritten-element',
+      ['read-uncommitted'],
+      [transaction],
+      () => `T1 read ${nameOfKey(key)} as ${nameOfValue(value)}, which nobody had written`,
+    );
   }
 
   #read(reader: number, register: Register, seen: Version): void {
     const { own, read } = register;
     if (seen === (own ?? read)) return;
     const { writer } = seen;
-    const contradiction = this.#contradiction(register, seen);
-    if (contradiction !== undefined)
-      this.#tell('internal', SNAPSHOTS_AND_UP, [reader], contradiction);
+    if (own !== undefined || read !== undefined || writer === reader) {
+      this.#report('internal', SNAPSHOTS_AND_UP, [reader], () =>
+        this.#contradiction(register, seen),
+      );
+    }
     if (writer === reader) return;
     if (own === undefined) {
       register.read = seen;
@@ -160,8 +171,12 @@ class Dependencies {
     const isAborted = this.#history.outcome[writer] === ABORTED;
     if (isAborted || !seen.isFinal) {
       const fate = isAborted ? 'T2 was aborted' : 'T2 overwrote that before it committed';
-      const sentence = `T1 read ${this.#told(seen)}, which T2 had written, and ${fate}`;
-      this.#tell(isAborted ? 'G1a' : 'G1b', ['read-committed'], [reader, writer], sentence);
+      this.#report(
+        isAborted ? 'G1a' : 'G1b',
+        ['read-committed'],
+        [reader, writer],
+        () => `T1 read ${this.#describe(seen)}, which T2 had written, and ${fate}`,
+      );
     }
     if (isAborted) return;
     this.#happened[writer] = 1;
@@ -169,37 +184,47 @@ class Dependencies {
   }
 
   /** @param seen - differs from what the transaction last read or wrote here */
-  #contradiction({ own, read, visitor }: Register, seen: Version): string | undefined {
-    if (own !== undefined) return `T1 wrote ${this.#told(own)}, and then read ${this.#told(seen)}`;
-    if (seen.writer === visitor) return `T1 read ${this.#told(seen)} before it wrote that`;
-    if (read !== undefined) return `T1 read ${this.#told(read)}, and then ${this.#told(seen)}`;
-    return undefined;
+  #contradiction({ own, read, visitor }: Register, seen: Version): string {
+    const now = this.#describe(seen);
+    if (own !== undefined) return `T1 wrote ${this.#describe(own)}, and then read ${now}`;
+    if (seen.writer === visitor) return `T1 read ${now} before it wrote that`;
+    return `T1 read ${this.#describe(read as Version)}, and then ${now}`;
   }
 
   /** A transaction that has read a version writes its key. */
   #update(updater: number, seen: Version): void {
     if (seen.writer !== NOBODY && this.#history.outcome[seen.writer] === ABORTED) {
-      const sentence = `T1 read ${this.#told(seen)}, updated it and committed; T2 had written that value and was aborted`;
-      this.#tell('dirty-update', ['read-committed'], [updater, seen.writer], sentence);
+      this.#report(
+        'dirty-update',
+        ['read-committed'],
+        [updater, seen.writer],
+        () =>
+          `T1 read ${this.#describe(seen)}, updated it and committed; T2 had written that value and was aborted`,
+      );
     }
     const other = seen.updaters?.at(-1);
     (seen.updaters ??= []).push(updater);
     if (other === undefined) return;
-    const sentence = `T1 and T2 read ${this.#told(seen)}, and both wrote to it: one did not see the other`;
-    this.#tell('lost-update', SNAPSHOTS_AND_UP, [other, updater], sentence);
+    this.#report(
+      'lost-update',
+      SNAPSHOTS_AND_UP,
+      [other, updater],
+      () =>
+        `T1 and T2 read ${this.#describe(seen)}, and both wrote to it: one did not see the other`,
+    );
   }
 
-  #tell(
+  #report(
     name: string,
-    refutes: readonly Level[],
+    levels: readonly Level[],
     transactions: readonly number[],
-    sentence: string,
+    sentence: () => string,
   ): void {
-    this.#anomalies.add(name, () => ({ refutes, transactions, sentences: [sentence] }));
+    this.#context.findings.count(name, levels, () => ({ transactions, sentences: [sentence()] }));
   }
 
   /** Such as "x as 5". */
-  #told({ key, value, writer }: Version): string {
+  #describe({ key, value, writer }: Version): string {
     const { nameOfKey, nameOfValue } = this.#history;
     return `${nameOfKey(key)} as ${writer === NOBODY ? 'nil' : nameOfValue(value)}`;
   }

@@ -1,46 +1,58 @@
 import { type Anomaly, byWorth, type Step } from '../anomaly.ts';
-import type { TransactionHistory } from '../history.ts';
-import { classify, mildnessOf } from '../names.ts';
-import { cyclesOf } from '../search/levels.ts';
+import type { Context } from '../context.ts';
+import { describeCycle } from '../describe-cycle.ts';
+import type { StepOf } from '../find-cycles.ts';
+import { classOf, mildnessOf } from '../names.ts';
 import type { Cycle } from '../search/problem.ts';
-import { tellCycle } from '../tell-cycle.ts';
-import { verifyCycle } from '../verify-cycle.ts';
-import { stepsOf } from './steps.ts';
+import { toProof } from '../search/proof.ts';
+import { Meter, type Task } from '../task.ts';
+import { CycleVerifier } from '../verify-cycle.ts';
 
-/** Larger proofs are told as the search found them. */
+/** Larger proofs are described as the search found them. */
 const TURNED_CYCLES_MAX = 10;
+/** No further proof is examined after so many steps. */
+const STEPS_MAX = 5_000_000;
 
 /** Of several proofs against one level: the clearest, and those that have an everyday name. */
-export function examplesOf(
-  history: TransactionHistory,
+export function* examplesOf(
+  { budget, history }: Context,
   proofs: readonly Cycle[],
-): readonly Anomaly[] {
-  const told = proofs.flatMap((proof) => {
-    const steps = stepsOf(history, proof);
-    const anomaly = tellCycle(history, steps);
-    if (showsItsClass(anomaly) || cyclesOf(proof).size > TURNED_CYCLES_MAX) return [anomaly];
-    const others = turned(steps).filter((its) => verifyCycle(history, its) === undefined);
-    return [anomaly, ...others.map((its) => tellCycle(history, its))];
-  });
-  return (told.some(showsItsClass) ? told.filter(showsItsClass) : told)
+  stepOf: StepOf,
+): Task<readonly Anomaly[]> {
+  const meter = new Meter();
+  const verifier = new CycleVerifier(history, meter);
+  const all: Anomaly[] = [];
+  for (const proof of proofs) {
+    const { steps, cycles } = yield* toProof(proof, stepOf, meter);
+    const anomaly = yield* describeCycle(history, steps, meter);
+    all.push(anomaly);
+    if (budget.isOver) break;
+    for (const other of showsItsClass(anomaly) || cycles > TURNED_CYCLES_MAX ? [] : turned(steps)) {
+      if ((yield* verifier.verify(other)) !== undefined) continue;
+      all.push(yield* describeCycle(history, other, meter));
+    }
+    if (meter.steps > STEPS_MAX) break;
+  }
+  const clear = all.filter(showsItsClass);
+  return (clear.length > 0 ? clear : all)
     .toSorted(byWorth)
     .filter(({ knownAs }, i) => i === 0 || knownAs !== undefined);
 }
 
 function showsItsClass({ name, cycle = [] }: Anomaly): boolean {
-  return mildnessOf(classify([cycle]).name) === mildnessOf(name);
+  return mildnessOf(classOf(cycle)) === mildnessOf(name);
 }
 
-/** Both orders of two writes close a cycle, so either can be told first, with the other as its reason. */
-function turned(cycle: readonly Step[]): readonly (readonly Step[])[] {
-  return cycle.flatMap((step, i) => {
-    if (!('otherwise' in step) || step.otherwise === undefined) return [];
+/** Both orders of two writes close a cycle, so either can come first, with the other as its reason. */
+function* turned(cycle: readonly Step[]): Generator<readonly Step[]> {
+  for (const [i, step] of cycle.entries()) {
+    if (!('otherwise' in step) || step.otherwise === undefined) continue;
     const otherwise = cycle.with(i, { ...step, otherwise: undefined });
     const isOpposite = (its: Step): boolean =>
       'after' in its &&
       its.key === step.key &&
       its.before === step.after &&
       its.after === step.before;
-    return [step.otherwise.map((its) => (isOpposite(its) ? { ...its, otherwise } : its))];
-  });
+    yield step.otherwise.map((its) => (isOpposite(its) ? { ...its, otherwise } : its));
+  }
 }

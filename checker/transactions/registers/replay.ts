@@ -1,39 +1,53 @@
-import { COMMITTED, operationsIn, type TransactionHistory } from '../history.ts';
+import { APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
 import type { Schedule } from '../search/schedule.ts';
+import type { Meter, Task } from '../task.ts';
+
+const NONE = -1;
 
 /**
  * Runs the transactions in the order that the search found. Each must read what was committed when
  * it began, and nobody else may write its keys until it commits.
  */
-export function replays(
+export function* replays(
   history: TransactionHistory,
   happened: Uint8Array,
   schedule: Schedule,
-): boolean {
-  const timeOf = (event: number): number =>
-    event % 2 === 0 ? schedule.beginOf(event >> 1) : schedule.commitOf(event >> 1) + 0.5;
-  const events = Array.from({ length: 2 * history.size }, (_, event) => event)
-    .filter((event) => happened[event >> 1] === 1)
-    .toSorted((a, b) => timeOf(a) - timeOf(b));
-  const committed = new Map<number, number | undefined>();
-  const locks = new Map<number, { readonly owner: number; readonly value: number | undefined }>();
-  return events.every((event) => {
-    const owner = event >> 1;
-    return operationsIn(history, owner).every(({ isWrite, key, value }) => {
-      const lock = locks.get(key);
-      const isOwn = lock?.owner === owner;
-      if (event % 2 === 1) {
-        if (isWrite) committed.set(key, value);
-        if (isOwn) locks.delete(key);
-        return true;
+  meter: Meter,
+): Task<boolean> {
+  const { begin, end, key: keys, outcome, version } = history;
+  // By key: the row of the committed write, the holder of the lock, and the row of its write.
+  const committed = new Int32Array(history.keys).fill(NONE);
+  const holder = new Int32Array(history.keys).fill(NONE);
+  const pending = new Int32Array(history.keys);
+  const execute = (transaction: number, row: number): boolean => {
+    const key = keys[row] as number;
+    if (version[row] === APPEND) {
+      if (holder[key] !== NONE && holder[key] !== transaction) return false;
+      holder[key] = transaction;
+      pending[key] = row;
+      return true;
+    }
+    if (outcome[transaction] !== COMMITTED) return true;
+    const write = (holder[key] === transaction ? pending : committed)[key] as number;
+    return valueAt(history, row) === (write === NONE ? undefined : valueAt(history, write));
+  };
+  for (let place = 0; place < schedule.length; place++) {
+    if (meter.spend(2)) yield;
+    const transaction = schedule.transactionAt(place);
+    if (happened[transaction] !== 1) continue;
+    const [first, last] = [begin[transaction] as number, end[transaction] as number];
+    if (schedule.beginOf(transaction) === place) {
+      for (let row = first; row < last; row++) {
+        if (!execute(transaction, row)) return false;
+        if (meter.spend(6)) yield;
       }
-      if (isWrite) {
-        locks.set(key, { owner, value });
-        return lock === undefined || isOwn;
-      }
-      return (
-        history.outcome[owner] !== COMMITTED || value === (isOwn ? lock.value : committed.get(key))
-      );
-    });
-  });
+    }
+    if (schedule.commitOf(transaction) !== place) continue;
+    for (let row = first; row < last; row++) {
+      if (version[row] !== APPEND) continue;
+      committed[keys[row] as number] = row;
+      holder[keys[row] as number] = NONE;
+    }
+  }
+  return true;
 }

@@ -1,44 +1,49 @@
-import { CheckerBug } from '../../assert.ts';
+import { defined } from '../../assert.ts';
 import type { Step } from '../anomaly.ts';
-import { type Link, withSessionsJoined } from '../cycles.ts';
-import { REAL_TIME, SESSION, WRITE_READ, WRITE_WRITE } from '../edges.ts';
-import { operationsIn, type TransactionHistory } from '../history.ts';
-import { cyclesOf } from '../search/levels.ts';
-import type { ClaimedLink, Cycle } from '../search/problem.ts';
+import type { Context } from '../context.ts';
+import type { Link } from '../cycles.ts';
+import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ } from '../edges.ts';
+import { APPEND, valueAt } from '../history.ts';
+import { eachOperationOf } from '../operations.ts';
+import type { Task } from '../task.ts';
+import type { WriteIndex } from '../writes.ts';
 
 /** Finds the operations behind an edge that holds in every order of writes. */
-export function stepOf(history: TransactionHistory, { from, to, kind }: Link): Step {
+export function* stepOf(context: Context, writes: WriteIndex, link: Link): Task<Step> {
+  const { from, to, kind } = link;
   if (kind === SESSION) return { type: 'session', from, to };
   if (kind === REAL_TIME) return { type: 'real-time', from, to };
-  const later = Map.groupBy(operationsIn(history, to), ({ key }) => key);
-  for (const { isWrite, key, value } of operationsIn(history, from)) {
-    const others = later.get(key) ?? [];
-    const same = others.filter((its) => its.value === value);
-    const isRead = same.length > 0 && same.every((its) => !its.isWrite);
-    if (kind === WRITE_READ) {
-      if (isWrite && isRead) return { type: 'write-read', from, to, key, before: value as number };
-      continue;
-    }
-    const after = others.findLast((its) => its.isWrite)?.value;
-    if (!isWrite && after !== undefined && (value === undefined || isRead)) {
-      return { type: 'read-write', from, to, key, before: value, after };
-    }
-  }
-  throw new CheckerBug(`no operations are behind an edge of kind ${kind}`);
-}
-
-/** Turns a proof of the search into steps that `verifyCycle` can replay. */
-export function stepsOf(history: TransactionHistory, proof: Cycle): readonly Step[] {
-  const steps = new Map([...cyclesOf(proof)].map((cycle) => [cycle, [] as Step[]]));
-  const claimed = (link: ClaimedLink): Step => {
-    const { from, to, kind, claim } = link;
-    if (claim === undefined) return stepOf(history, link);
-    const { first, second } = claim;
-    const type = kind === WRITE_WRITE ? 'write-write' : 'read-write';
-    const otherwise = claim.otherwise && steps.get(claim.otherwise);
-    return { type, from, to, key: first.key, before: first.value, after: second.value, otherwise };
+  const { history, meter } = context;
+  /** The write whose value an operation wrote or read; -1 for the initial version. */
+  const sourceOf = (row: number): number => {
+    const value = valueAt(history, row);
+    return value === undefined ? -1 : writes.find(history.key[row] as number, value);
   };
-  for (const [cycle, its] of steps)
-    for (const link of withSessionsJoined(cycle)) its.push(claimed(link));
-  return steps.get(proof) ?? [];
+  // For `to`: its last write to each key, and its first read of each write of another transaction.
+  const lastWrites = new Map<number, number>();
+  const firstReads = new Map<number, number>();
+  yield* eachOperationOf(history, to, meter, (row) => {
+    const source = sourceOf(row);
+    if (source === row) lastWrites.set(history.key[row] as number, row);
+    else if (source >= 0 && writes.owner[source] !== to && !firstReads.has(source)) {
+      firstReads.set(source, row);
+    }
+  });
+  let step: Step | undefined;
+  yield* eachOperationOf(history, from, meter, (row) => {
+    const version = history.version[row] as number;
+    if (step !== undefined || (kind === READ_WRITE ? version < 0 : version !== APPEND)) return;
+    const key = history.key[row] as number;
+    const before = valueAt(history, row);
+    const read = firstReads.get(sourceOf(row));
+    if (kind === WRITE_READ) {
+      if (read !== undefined)
+        step = { type: 'write-read', from, to, key, before: before as number };
+      return;
+    }
+    const write = lastWrites.get(key);
+    if (write === undefined || (before !== undefined && (read ?? Infinity) > write)) return;
+    step = { type: 'read-write', from, to, key, before, after: valueAt(history, write) as number };
+  });
+  return defined<Step>(step, `no operations are behind an edge of kind ${kind}`);
 }

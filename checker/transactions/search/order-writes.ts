@@ -1,6 +1,9 @@
 import { defined } from '../../assert.ts';
+import type { Budget } from '../budget.ts';
+import type { UnknownReason } from '../findings.ts';
 import type { Level } from '../levels.ts';
-import type { Budget } from './budget.ts';
+import { HEAVY, type Meter, type Task } from '../task.ts';
+import { ClaimMemory } from './claim-memory.ts';
 import type { Claim, Cycle, Problem, Write } from './problem.ts';
 import { Schedule } from './schedule.ts';
 
@@ -8,8 +11,19 @@ export type Ordered =
   | { readonly type: 'found'; readonly schedule: Schedule }
   /** Each cycle rests on no guess, so each proves that there is no order. */
   | { readonly type: 'refuted'; readonly cycles: readonly Cycle[] }
-  | { readonly type: 'unknown' };
+  | { readonly type: 'unknown'; readonly reason: UnknownReason };
 
+/** Each search has its own meter, because two searches can take turns. */
+export interface SearchLimit {
+  readonly meter: Meter;
+  /** The preparation of the search does not count. */
+  readonly stepsMax: number;
+}
+
+/** A search gets so many steps even after the budget has ended. */
+const STEPS_MIN = 100_000;
+/** So many searches can share the memory of the budget. */
+const CONCURRENT_SEARCHES = 2;
 /** After the first proof the search goes on a little, since others may be shorter. */
 const PROOFS_MAX = 200;
 const STEPS_AFTER_PROOF = 2_000_000;
@@ -25,8 +39,14 @@ const STEPS_AFTER_PROOF = 2_000_000;
  *
  * `found` only counts when the known edges have no cycle that the level forbids.
  */
-export function orderWrites(problem: Problem, level: Level, budget: Budget): Ordered {
-  return new Search(problem, level, budget).run();
+export function* orderWrites(
+  problem: Problem,
+  level: Level,
+  limit: SearchLimit,
+  budget: Budget,
+): Task<Ordered> {
+  const schedule = yield* Schedule.build(problem, level, limit.meter);
+  return yield* new Search(problem, schedule, limit, budget).run();
 }
 
 /** A write in the list of its key, which is sorted by commit. */
@@ -40,11 +60,16 @@ interface Entry {
 
 class Search {
   readonly #problem: Problem;
-  readonly #budget: Budget;
   readonly #schedule: Schedule;
+  readonly #meter: Meter;
+  readonly #budget: Budget;
+  readonly #memory = new ClaimMemory();
+  /** The reading of the meter after the preparation. */
+  #firstStep = 0;
+  #stepsMax: number;
   /** By transaction. */
-  readonly #entries: (Entry[] | undefined)[];
-  readonly #waiting: Entry[];
+  readonly #entries: (Entry[] | undefined)[] = [];
+  #waiting: Entry[] = [];
   /** By the number of a guess: the guess, then the claims that rest on it. */
   readonly #resting = new Map<number, Set<Claim>>();
   readonly #proofs: Cycle[] = [];
@@ -52,40 +77,61 @@ class Search {
   readonly #hopeless = new Set<Write>();
   #guesses = 0;
 
-  constructor(problem: Problem, level: Level, budget: Budget) {
+  constructor(problem: Problem, schedule: Schedule, limit: SearchLimit, budget: Budget) {
     this.#problem = problem;
-    this.#budget = budget;
-    const schedule = new Schedule(problem, level, budget);
     this.#schedule = schedule;
-    this.#entries = Array.from({ length: problem.edges.transactions });
-    const byCommit = (a: Write, b: Write): number =>
-      schedule.commitOf(a.writer) - schedule.commitOf(b.writer);
-    const waiting: Entry[] = [];
-    for (const group of problem.groups) {
-      const list: Entry[] = [];
-      for (const write of group.toSorted(byCommit)) {
-        const entry = { write, list, at: list.length, isWaiting: false };
-        list.push(entry);
-        (this.#entries[write.writer] ??= []).push(entry);
-        entry.isWaiting = this.#obstacleOf(entry) !== undefined;
-        if (entry.isWaiting) waiting.push(entry);
-      }
-    }
-    this.#waiting = waiting.toSorted((a, b) => byCommit(b.write, a.write));
+    this.#meter = limit.meter;
+    this.#budget = budget;
+    this.#stepsMax = limit.stepsMax;
   }
 
-  run(): Ordered {
+  *run(): Task<Ordered> {
+    yield* this.#prepare();
     const waiting = this.#waiting;
-    while (waiting.length > 0 && !this.#budget.isSpent() && this.#proofs.length < PROOFS_MAX) {
+    this.#firstStep = this.#meter.steps;
+    let reason: UnknownReason | undefined;
+    while (waiting.length > 0 && this.#proofs.length < PROOFS_MAX) {
+      reason = this.#exceededLimit();
+      if (reason !== undefined) break;
       const entry = waiting.at(-1) as Entry;
       const obstacle = this.#obstacleOf(entry);
       if (obstacle === undefined) {
         entry.isWaiting = false;
         waiting.pop();
-      } else this.#separate(obstacle, entry.write);
+      } else yield* this.#separate(obstacle, entry.write);
+      if (this.#meter.spend(1)) yield;
     }
     if (this.#proofs.length > 0) return { type: 'refuted', cycles: this.#proofs };
-    return waiting.length > 0 ? { type: 'unknown' } : { type: 'found', schedule: this.#schedule };
+    return reason ? { type: 'unknown', reason } : { type: 'found', schedule: this.#schedule };
+  }
+
+  *#prepare(): Task {
+    const meter = this.#meter;
+    const byCommit = (a: Write, b: Write): number =>
+      this.#schedule.commitOf(a.writer) - this.#schedule.commitOf(b.writer);
+    yield* meter.each(this.#problem.edges.transactions, 1, () => this.#entries.push(undefined));
+    const waiting: Entry[] = [];
+    for (const group of this.#problem.groups) {
+      if (meter.spend(1)) yield;
+      if (group.length < 2) continue;
+      const sorted = yield* meter.sort(group, byCommit);
+      const list: Entry[] = [];
+      yield* meter.each(sorted.length, HEAVY, (at) => {
+        const entry = { write: sorted[at] as Write, list, at, isWaiting: false };
+        list.push(entry);
+        (this.#entries[entry.write.writer] ??= []).push(entry);
+        entry.isWaiting = this.#obstacleOf(entry) !== undefined;
+        if (entry.isWaiting) waiting.push(entry);
+      });
+    }
+    this.#waiting = yield* meter.sort(waiting, (a, b) => byCommit(b.write, a.write));
+  }
+
+  #exceededLimit(): UnknownReason | undefined {
+    const steps = this.#meter.steps - this.#firstStep;
+    if (this.#memory.bytes * CONCURRENT_SEARCHES > this.#budget.memoryBytesMax) return 'memory';
+    if (this.#budget.isOver && steps >= STEPS_MIN) return 'stopped';
+    return steps >= this.#stepsMax ? 'steps' : undefined;
   }
 
   /** The write before this one, when the schedule does not separate the two. */
@@ -95,18 +141,20 @@ class Search {
     return this.#hopeless.has(before) || this.#hopeless.has(write) ? undefined : before;
   }
 
-  #separate(a: Write, b: Write): void {
+  *#separate(a: Write, b: Write): Task {
     const [first, second] = this.#doubt(a, b) <= this.#doubt(b, a) ? [a, b] : [b, a];
     const number = ++this.#guesses;
-    const likely: Claim = { first, second, otherwise: undefined, guesses: [number] };
+    const guesses = [number];
+    const likely: Claim = { first, second, otherwise: undefined, guesses, references: 0 };
     for (const guess of [{ ...likely, first: second, second: first }, likely]) {
-      const cycle = this.#schedule.cycleOf(guess);
+      const cycle = yield* this.#schedule.cycleOf(guess);
       if (cycle === undefined) continue;
-      this.#insist(this.#opposite(guess, cycle));
+      yield* this.#insist(this.#opposite(guess, cycle, yield* this.#guessesOf(cycle)));
       return;
     }
     this.#resting.set(number, new Set());
-    this.#add(likely);
+    this.#memory.retain(likely);
+    yield* this.#add(likely);
   }
 
   /** How much real time speaks against an order: stale reads are likelier than reordered writes. */
@@ -117,50 +165,76 @@ class Search {
     return isLater(first.writer) ? 2 : Number(first.readers.some(isLater));
   }
 
-  /** Adds a claim that follows from others. Where it closes a cycle, a guess was wrong. */
-  #insist(forced: Claim): void {
+  /**
+   * Adds a claim that follows from others. Where it closes a cycle, a guess was wrong. When a limit
+   * is exceeded, the claim is not added, and its entry keeps waiting.
+   */
+  *#insist(forced: Claim): Task {
     let claim = forced;
-    for (let cycle = this.#schedule.cycleOf(claim); cycle; cycle = this.#schedule.cycleOf(claim)) {
-      const newest = this.#guessesOf(cycle).at(-1);
+    while (this.#exceededLimit() === undefined) {
+      const cycle = yield* this.#schedule.cycleOf(claim);
+      if (cycle === undefined) {
+        yield* this.#add(claim);
+        return;
+      }
+      const guesses = yield* this.#guessesOf(cycle);
+      const newest = guesses.at(-1);
       if (newest === undefined) {
         this.#proofs.push(cycle);
         this.#hopeless.add(claim.first);
-        this.#budget.shorten(STEPS_AFTER_PROOF);
+        const steps = this.#meter.steps - this.#firstStep;
+        this.#stepsMax = Math.min(this.#stepsMax, steps + STEPS_AFTER_PROOF);
         return;
       }
-      claim = this.#opposite(this.#retract(newest), cycle);
+      const resting = defined(this.#resting.get(newest), 'a guess in force');
+      const guess = defined(resting.values().next().value, 'a guess rests on itself');
+      const refuted = claim;
+      claim = this.#opposite(guess, cycle, guesses);
+      this.#memory.release(refuted);
+      this.#resting.delete(newest);
+      yield* this.#retract(resting);
     }
-    this.#add(claim);
   }
 
-  /** @param otherwise - a cycle in which `guess` is the newest guess */
-  #opposite(guess: Claim, otherwise: Cycle): Claim {
-    const guesses = this.#guessesOf(otherwise).slice(0, -1);
-    return { first: guess.second, second: guess.first, otherwise, guesses };
+  /** @param guesses - those that `otherwise` rests on; `guess` is the newest of them */
+  #opposite(guess: Claim, otherwise: Cycle, guesses: readonly number[]): Claim {
+    const { first: second, second: first } = guess;
+    const claim = { first, second, otherwise, guesses: guesses.slice(0, -1), references: 0 };
+    this.#memory.retain(claim);
+    return claim;
   }
 
-  #guessesOf(cycle: Cycle): readonly number[] {
-    const all = cycle.flatMap(({ claim }) => claim?.guesses ?? []);
-    this.#budget.steps += 10 * (all.length + cycle.length);
-    return [...new Set(all)].toSorted((a, b) => a - b);
+  *#guessesOf(cycle: Cycle): Task<readonly number[]> {
+    const all = new Set<number>();
+    for (const { claim } of cycle) {
+      if (claim !== undefined) for (const number of claim.guesses) all.add(number);
+      if (this.#meter.spend(10 + 10 * (claim?.guesses.length ?? 0))) yield;
+    }
+    return [...all].sort((a, b) => a - b);
   }
 
-  /** Takes back a guess and all that rests on it. @returns the guess */
-  #retract(number: number): Claim {
-    const claims = [...defined(this.#resting.get(number), 'a guess in force')];
-    this.#resting.delete(number);
+  /** Takes back a guess and all claims that rest on it. */
+  *#retract(claims: ReadonlySet<Claim>): Task {
     for (const claim of claims) {
       this.#schedule.remove(claim);
+      this.#memory.release(claim);
       for (const other of claim.guesses) this.#resting.get(other)?.delete(claim);
+      if (this.#meter.spend(claim.guesses.length)) yield;
     }
-    return defined(claims[0], 'a guess rests on itself');
   }
 
-  #add(claim: Claim): void {
+  #add(claim: Claim): Task {
     for (const number of claim.guesses) this.#resting.get(number)?.add(claim);
-    this.#schedule.add(claim, (transaction) => {
-      for (const entry of this.#entries[transaction] ?? []) this.#sort(entry);
-    });
+    return this.#schedule.add(claim, (transactions) => this.#sortAll(transactions));
+  }
+
+  *#sortAll(transactions: readonly number[]): Task {
+    for (const transaction of transactions) {
+      for (const entry of this.#entries[transaction] ?? []) {
+        this.#sort(entry);
+        if (this.#meter.spend(1)) yield;
+      }
+    }
   }
 
   /** Moves an entry to its place. Each entry with a new neighbour before it is compared again. */
@@ -173,7 +247,7 @@ class Search {
       if (this.#schedule.commitOf(before.write.writer) < commit) break;
       list[++before.at] = before;
       list[--entry.at] = entry;
-      this.#budget.steps++;
+      this.#meter.steps++;
     }
     this.#wait(list[entry.at + 1]);
     this.#wait(entry);

@@ -29,6 +29,8 @@ export interface Claim {
   readonly otherwise: Cycle | undefined;
   /** The numbers of the guesses that it rests on, ascending. A guess rests on itself. */
   readonly guesses: readonly number[];
+  /** Maintained by `ClaimMemory`. */
+  references: number;
 }
 
 /** An edge, with the claim that it follows from unless it holds in every order. */

@@ -1,7 +1,7 @@
 import { READ_WRITE, WRITE_WRITE } from '../edges.ts';
 import { type Graph, graphOf, INNER, reversed, snapshotGraphOf } from '../graph.ts';
 import { type Level, RULES } from '../levels.ts';
-import type { Budget } from './budget.ts';
+import { type Meter, type Task } from '../task.ts';
 import type { Claim, ClaimedLink, Cycle, Problem, Write } from './problem.ts';
 
 /**
@@ -17,33 +17,56 @@ export class Schedule {
   readonly #transactions: number;
   /** 1 when each transaction is two nodes, otherwise 0. */
   readonly #shift: number;
-  readonly #budget: Budget;
+  readonly #meter: Meter;
   readonly #place: Int32Array;
   readonly #nodeAt: Int32Array;
   /** The claims in force, by the writer of their second write. */
-  readonly #claims: (Claim[] | undefined)[];
+  readonly #claims: (Claim[] | undefined)[] = [];
   /** For each node: the last walk that reached it, and the edge by which it did. */
   readonly #walk: Float64Array;
   readonly #next: Int32Array;
   readonly #kind: Uint8Array;
-  readonly #cause: (Claim | undefined)[];
+  readonly #cause: (Claim | undefined)[] = [];
   #walks = 0;
+  /** The current walk: its end, the nodes that it has reached, and how many of them it has expanded. */
+  #end = 0;
+  #guessLimit = Infinity;
+  readonly #reached: Int32Array;
+  #reachedCount = 0;
+  #expandedCount = 0;
 
-  constructor({ edges, complete }: Problem, level: Level, budget: Budget) {
-    const { edges: kinds, isOfSnapshots = false } = RULES[level];
-    this.#graph = reversed((isOfSnapshots ? snapshotGraphOf : graphOf)(edges, kinds));
-    const { size } = this.#graph;
-    this.#transactions = edges.transactions;
-    this.#shift = Number(isOfSnapshots);
-    this.#budget = budget;
+  private constructor(graph: Graph, transactions: number, meter: Meter) {
+    const { size } = graph;
+    this.#graph = graph;
+    this.#transactions = transactions;
+    this.#shift = graph.shift;
+    this.#meter = meter;
     this.#place = new Int32Array(size);
     this.#nodeAt = new Int32Array(size);
-    this.#claims = Array.from({ length: edges.transactions });
     this.#walk = new Float64Array(size);
     this.#next = new Int32Array(size);
     this.#kind = new Uint8Array(size);
-    this.#cause = Array.from({ length: size });
-    this.#arrange(complete);
+    this.#reached = new Int32Array(size);
+  }
+
+  static *build({ edges, complete }: Problem, level: Level, meter: Meter): Task<Schedule> {
+    const { edges: kinds, isOfSnapshots = false } = RULES[level];
+    const graph = yield* (isOfSnapshots ? snapshotGraphOf : graphOf)(edges, kinds, meter);
+    const schedule = new Schedule(yield* reversed(graph, meter), edges.transactions, meter);
+    yield* meter.each(edges.transactions, 1, () => schedule.#claims.push(undefined));
+    yield* meter.each(graph.size, 1, () => schedule.#cause.push(undefined));
+    yield* schedule.#arrange(complete);
+    return schedule;
+  }
+
+  /** The number of places. */
+  get length(): number {
+    return this.#graph.size;
+  }
+
+  /** The node of `Edges` at a place. It can be a junction. */
+  transactionAt(place: number): number {
+    return (this.#nodeAt[place] as number) >> this.#shift;
   }
 
   beginOf(transaction: number): number {
@@ -56,7 +79,7 @@ export class Schedule {
 
   /** Whether `second` begins after `first` commits, and commits after its readers begin. */
   separates(first: Write, second: Write): boolean {
-    this.#budget.steps += 1 + first.readers.length;
+    this.#meter.steps += 1 + first.readers.length;
     const commit = this.commitOf(second.writer);
     return (
       this.commitOf(first.writer) < this.beginOf(second.writer) &&
@@ -65,17 +88,20 @@ export class Schedule {
   }
 
   /** The cycle that a claim would close. Of several, one that rests on the oldest guesses. */
-  cycleOf(claim: Claim): Cycle | undefined {
+  *cycleOf(claim: Claim): Task<Cycle | undefined> {
     let best: Cycle | undefined;
     let guessLimit = Infinity;
-    for (const end of this.#endsOf(claim)) {
+    const { writer } = claim.second;
+    for (let end = writer << this.#shift; end <= this.#commitNode(writer); end++) {
       while (guessLimit > 0) {
-        this.#ancestors(claim, end, guessLimit);
+        this.#startWalk(claim, end, guessLimit);
+        while (this.#continueWalk()) yield;
         if (this.#walk[end] !== this.#walks) break;
         best = this.#cycleFrom(end);
-        guessLimit = best
-          .slice(0, -1)
-          .reduce((newest, link) => Math.max(newest, link.claim?.guesses.at(-1) ?? 0), 0);
+        guessLimit = 0;
+        for (let i = 0; i < best.length - 1; i++) {
+          guessLimit = Math.max(guessLimit, best[i]?.claim?.guesses.at(-1) ?? 0);
+        }
       }
     }
     return best;
@@ -84,42 +110,27 @@ export class Schedule {
   /**
    * Puts a claim in force. It must close no cycle.
    *
-   * @param onMoved - hears of each transaction that moved to an earlier place, the earliest first
+   * @param onMoved - receives the transactions that moved to an earlier place, the earliest first
    */
-  add(claim: Claim, onMoved: (transaction: number) => void): void {
-    const place = this.#place;
-    for (const end of this.#endsOf(claim)) {
-      const moved = this.#ancestors(claim, end, Infinity).toSorted(
-        (a, b) => (place[a] as number) - (place[b] as number),
-      );
-      const first = place[end] as number;
-      let free = place[moved.at(-1) ?? end] as number;
-      this.#budget.steps += (free - first) >> 2;
-      for (let at = free; at >= first; at--) {
-        const node = this.#nodeAt[at] as number;
-        if (this.#walk[node] !== this.#walks) this.#put(node, free--);
-      }
-      for (const [i, node] of moved.entries()) this.#put(node, first + i);
-      for (const node of moved) {
-        if (node >> this.#shift < this.#transactions) onMoved(node >> this.#shift);
-      }
+  *add(claim: Claim, onMoved: (transactions: readonly number[]) => Task): Task {
+    const { writer } = claim.second;
+    for (let end = writer << this.#shift; end <= this.#commitNode(writer); end++) {
+      this.#startWalk(claim, end, Infinity);
+      while (this.#continueWalk()) yield;
+      if (this.#reachedCount > 0) yield* onMoved(this.#moveReached());
     }
-    (this.#claims[claim.second.writer] ??= []).push(claim);
+    (this.#claims[writer] ??= []).push(claim);
   }
 
   /** Nothing moves: the order follows the remaining edges as well. */
   remove(claim: Claim): void {
     const { writer } = claim.second;
+    this.#meter.steps += this.#claims[writer]?.length ?? 0;
     this.#claims[writer] = this.#claims[writer]?.filter((its) => its !== claim);
   }
 
   #commitNode(transaction: number): number {
     return (transaction << this.#shift) + this.#shift;
-  }
-
-  /** The nodes at which the edges of a claim end. */
-  #endsOf({ second: { writer } }: Claim): readonly number[] {
-    return this.#shift === 0 ? [writer] : [2 * writer, 2 * writer + 1];
   }
 
   #put(node: number, at: number): void {
@@ -128,66 +139,121 @@ export class Schedule {
   }
 
   /** Places each transaction at its completion, or earlier where another one needs it. */
-  #arrange(complete: Int32Array): void {
+  *#arrange(complete: Int32Array): Task {
     const { begin, to, size } = this.#graph;
+    const meter = this.#meter;
     const edge = begin.slice();
     const isSeen = new Uint8Array(size);
-    const roots = Array.from(complete.keys())
-      .toSorted((a, b) => (complete[b] as number) - (complete[a] as number))
-      .map((transaction) => this.#commitNode(transaction));
+    const transactions: number[] = [];
+    yield* meter.each(complete.length, 1, (i) => transactions.push(i));
+    const latestFirst = yield* meter.sort(
+      transactions,
+      (a, b) => (complete[b] as number) - (complete[a] as number),
+    );
     let placed = 0;
-    for (let root = roots.pop(); root !== undefined; root = roots.pop()) {
-      const path = isSeen[root] === 1 ? [] : [root];
-      for (let node = path.at(-1); node !== undefined; node = path.at(-1)) {
-        isSeen[node] = 1;
-        const at = edge[node] as number;
-        edge[node] = at + 1;
-        if (at === begin[node + 1]) this.#put(path.pop() as number, placed++);
-        else if (isSeen[to[at] as number] === 0) path.push(to[at] as number);
+    const path: number[] = [];
+    // Each visit takes the next root, follows one edge or places one node.
+    yield* meter.each(complete.length + to.length + size, 1, () => {
+      const node = path.at(-1);
+      if (node === undefined) {
+        const root = latestFirst.pop();
+        if (root !== undefined && isSeen[this.#commitNode(root)] === 0) {
+          path.push(this.#commitNode(root));
+        }
+        return;
       }
+      isSeen[node] = 1;
+      const at = edge[node] as number;
+      edge[node] = at + 1;
+      if (at === begin[node + 1]) this.#put(path.pop() as number, placed++);
+      else if (isSeen[to[at] as number] === 0) path.push(to[at] as number);
+    });
+    // No transaction depends on the remaining junctions.
+    for (let node = 0; node < size; node++) if (isSeen[node] === 0) this.#put(node, placed++);
+  }
+
+  /** Moves the nodes that the last walk reached in front of its end. @returns their transactions */
+  #moveReached(): readonly number[] {
+    const place = this.#place;
+    const first = place[this.#end] as number;
+    const count = this.#reachedCount;
+    const moved = this.#reached;
+    let free = first;
+    for (let i = 0; i < count; i++) free = Math.max(free, place[moved[i] as number] as number);
+    this.#meter.steps += (free - first) >> 2;
+    for (let at = free, i = count; at >= first; at--) {
+      const node = this.#nodeAt[at] as number;
+      if (this.#walk[node] === this.#walks) moved[--i] = node;
+      else this.#put(node, free--);
     }
+    const transactions: number[] = [];
+    for (let i = 0; i < count; i++) {
+      const node = moved[i] as number;
+      this.#put(node, first + i);
+      if (node >> this.#shift < this.#transactions) transactions.push(node >> this.#shift);
+    }
+    return transactions;
   }
 
   /**
-   * The nodes that stand behind `end` and that the claim needs before it. The walk stops when it
-   * finds `end` itself. It ignores claims that rest on guesses from `guessLimit` on.
+   * Starts a walk to the nodes that stand behind `end` and that the claim needs before it. The walk
+   * stops when it finds `end` itself. It ignores claims that rest on guesses from `guessLimit` on.
    */
-  #ancestors(claim: Claim, end: number, guessLimit: number): readonly number[] {
+  #startWalk(claim: Claim, end: number, guessLimit: number): void {
+    this.#walks++;
+    this.#end = end;
+    this.#guessLimit = guessLimit;
+    this.#reachedCount = this.#expandedCount = 0;
+    this.#follow(claim, end);
+  }
+
+  /** @returns true when the walk was suspended at the end of a slice */
+  #continueWalk(): boolean {
     const { begin, to, kind } = this.#graph;
-    const [place, shift, walk] = [this.#place, this.#shift, ++this.#walks];
-    const first = place[end] as number;
-    const found: number[] = [];
-    const reach = (node: number, next: number, its: number, cause?: Claim): void => {
-      this.#budget.steps++;
-      if ((place[node] as number) < first || this.#walk[node] === walk) return;
-      this.#walk[node] = walk;
-      this.#next[node] = next;
-      this.#kind[node] = its;
-      this.#cause[node] = cause;
-      found.push(node);
-    };
-    const follow = (its: Claim, node: number): void => {
-      if ((node & shift) === 0) reach(this.#commitNode(its.first.writer), node, WRITE_WRITE, its);
-      if ((node & shift) !== shift) return;
-      for (const reader of its.first.readers) {
-        if (reader !== its.second.writer) reach(reader << shift, node, READ_WRITE, its);
-      }
-    };
-    follow(claim, end);
-    for (let i = 0; i < found.length && this.#walk[end] !== walk; i++) {
-      const node = found[i] as number;
+    const place = this.#place;
+    while (this.#expandedCount < this.#reachedCount && this.#walk[this.#end] !== this.#walks) {
+      const node = this.#reached[this.#expandedCount++] as number;
       for (let edge = begin[node] as number; edge < (begin[node + 1] as number); edge++) {
         const before = to[edge] as number;
         // Where the known edges have a cycle, one of them points backwards. It is left out.
-        if ((place[before] as number) < (place[node] as number))
-          reach(before, node, kind[edge] as number);
+        if ((place[before] as number) < (place[node] as number)) {
+          this.#reach(before, node, kind[edge] as number, undefined);
+        }
       }
-      if (node >> shift >= this.#transactions) continue;
-      for (const its of this.#claims[node >> shift] ?? []) {
-        if ((its.guesses.at(-1) ?? 0) < guessLimit) follow(its, node);
+      const transaction = node >> this.#shift;
+      const claims = transaction < this.#transactions ? this.#claims[transaction] : undefined;
+      if (claims !== undefined) {
+        for (const claim of claims) {
+          if ((claim.guesses.at(-1) ?? 0) < this.#guessLimit) this.#follow(claim, node);
+          else this.#meter.steps++;
+        }
       }
+      if (this.#meter.spend(0)) return true;
     }
-    return found;
+    return false;
+  }
+
+  /** Follows backwards the edges of a claim that end at a node. */
+  #follow(claim: Claim, node: number): void {
+    const shift = this.#shift;
+    const { first, second } = claim;
+    if ((node & shift) === 0) this.#reach(this.#commitNode(first.writer), node, WRITE_WRITE, claim);
+    if ((node & shift) !== shift) return;
+    for (const reader of first.readers) {
+      if (reader !== second.writer) this.#reach(reader << shift, node, READ_WRITE, claim);
+    }
+  }
+
+  #reach(node: number, next: number, kind: number, cause: Claim | undefined): void {
+    this.#meter.steps++;
+    const place = this.#place;
+    if ((place[node] as number) < (place[this.#end] as number)) return;
+    if (this.#walk[node] === this.#walks) return;
+    this.#walk[node] = this.#walks;
+    this.#next[node] = next;
+    this.#kind[node] = kind;
+    this.#cause[node] = cause;
+    this.#reached[this.#reachedCount++] = node;
   }
 
   /** The cycle that the last walk found. Its last link is an edge of the new claim. */

@@ -50,16 +50,29 @@ export interface Checked {
   readonly verdict: TransactionVerdict;
 }
 
-/** Reads and checks a history. @throws Error when it is none */
-export function checkText(text: string | Uint8Array): Checked {
+/** @throws Error when the text is no history of transactions */
+export function readText(text: string | Uint8Array): TransactionHistory {
   const reader = new TransactionReader();
   const error = reader.push(typeof text === 'string' ? new TextEncoder().encode(text) : text);
   if (error !== undefined) throw new Error(`${error.line}: ${error.message}`);
   const read = reader.finish();
   if (!read.ok) throw new Error(`${read.error.line}: ${read.error.message}`);
-  const verdict = checkTransactions(read.history);
+  return read.history;
+}
+
+export function historyOf(
+  transactions: readonly SmallTransaction[],
+  objects: Objects,
+): TransactionHistory {
+  return readText(linesOf(transactions, objects));
+}
+
+/** Reads and checks a history. @throws Error when it is none */
+export function checkText(text: string | Uint8Array): Checked {
+  const history = readText(text);
+  const verdict = checkTransactions(history);
   if ('message' in verdict) throw new Error(`${verdict.line}: ${verdict.message}`);
-  return { history: read.history, verdict };
+  return { history, verdict };
 }
 
 /**

@@ -2,7 +2,7 @@ import type { IsolationResult, ReportedAnomaly } from '../../../checker/index.ts
 import { printable, shortened } from '../markdown.ts';
 import { writeElement, type XmlElement } from '../xml.ts';
 import { cycleSvg } from './picture.ts';
-import { bounded, countsOf, LEGEND, summaryOf, titleOf, transactionsOf } from './wording.ts';
+import { countsOf, LEGEND, sentencesOf, summaryOf, titleOf, transactionsOf } from './wording.ts';
 
 /**
  * The result as one `<div class="isolation">` for the page. All text of the history is escaped.
@@ -19,11 +19,11 @@ export function isolationHtml(result: IsolationResult): string {
 }
 
 function example(anomaly: ReportedAnomaly, result: IsolationResult): XmlElement {
-  const { edges, isAllowed, reasons, sentences } = anomaly;
+  const { edges, isAllowed, reasons } = anomaly;
   const children = [
     withText('h3', titleOf(anomaly, result)),
     ...(edges.length === 0 ? [] : [cycleSvg(edges)]),
-    list(bounded(sentences)),
+    list(sentencesOf(anomaly)),
     ...reasons.map((reason) => withText('p', reason)),
     ...transactionsOf(anomaly).map((line) => withText('p', line, 'transaction')),
   ];

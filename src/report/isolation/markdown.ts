@@ -2,10 +2,10 @@ import type { IsolationResult } from '../../../checker/index.ts';
 import { fenced, plain } from '../markdown.ts';
 import { cycleText } from './picture.ts';
 import {
-  bounded,
   countsOf,
   isolationHeadline,
   LEGEND,
+  sentencesOf,
   summaryOf,
   titleOf,
   transactionsOf,
@@ -22,7 +22,7 @@ export function isolationMarkdown(result: IsolationResult): string {
     ...result.anomalies.flatMap((anomaly) => [
       [`## ${titleOf(anomaly, result)}`],
       anomaly.edges.length === 0 ? [] : fenced(cycleText(anomaly.edges, PICTURE_WIDTH)),
-      listed(bounded(anomaly.sentences)),
+      listed(sentencesOf(anomaly)),
       ...anomaly.reasons.map((reason) => [plain(reason)]),
       fenced(transactionsOf(anomaly)),
     ]),

@@ -3,9 +3,9 @@ import { formatDuration } from '../../lib/duration.ts';
 import { onOneLine } from '../../lib/one-line.ts';
 import { cycleText } from './picture.ts';
 import {
-  bounded,
   countsOf,
   isolationHeadline,
+  sentencesOf,
   summaryOf,
   titleOf,
   transactionsOf,
@@ -35,7 +35,7 @@ export function isolationText(
   for (const anomaly of result.anomalies.slice(0, EXAMPLES_MAX)) {
     const evidence = [
       ...indented(cycleText(anomaly.edges, PICTURE_WIDTH)),
-      ...bounded(anomaly.sentences),
+      ...sentencesOf(anomaly),
       ...anomaly.reasons,
       ...transactionsOf(anomaly),
     ];

@@ -1,4 +1,5 @@
 import type { IsolationResult, ReportedAnomaly, ReportedEdge } from '../../../checker/index.ts';
+import { ISOLATION_LEVELS, type UnknownReason } from '../../../checker/transactions/index.ts';
 
 /** Longer lists of sentences or transactions are cut in the middle. */
 const LINES_MAX = 12;
@@ -26,16 +27,24 @@ export function summaryOf(result: IsolationResult): readonly string[] {
   return lines;
 }
 
-function levelsOf({ completed, levels, strongest }: IsolationResult): string[] {
+const RAISE_BUDGET = 'Name one with --isolation, and give it a larger --budget';
+const UNKNOWN_REASONS: Readonly<Record<UnknownReason, string>> = {
+  steps: `The search for an order of writes was too long. ${RAISE_BUDGET}`,
+  stopped: `The budget ended, or the check was interrupted. ${RAISE_BUDGET}`,
+  memory: `The search for an order of writes needed too much memory. ${RAISE_BUDGET}`,
+};
+
+function levelsOf({ completed, levels, strongest, unknownReasons }: IsolationResult): string[] {
   if (completed === 0) return [];
+  const open = ISOLATION_LEVELS.filter((level) => levels[level] === 'unknown');
+  // Stored verdicts of earlier versions have no reasons.
+  const byReason = Map.groupBy(open, (level) => unknownReasons?.[level] ?? 'steps');
+  const undecided = [...byReason].map(
+    ([reason, some]) => `undecided: ${some.join(', ')}. ${UNKNOWN_REASONS[reason]}`,
+  );
+  if (open.includes('read-uncommitted')) return undecided;
   const kept = `strongest isolation that this history keeps: ${strongest.join(' and ') || 'none'}`;
-  const open = Object.entries(levels).flatMap(([level, its]) => (its === 'unknown' ? [level] : []));
-  if (open.length === 0) return [kept];
-  const hint = 'Name one with --isolation, and give it a larger --budget';
-  return [
-    kept,
-    `undecided: ${open.join(', ')}. The search for an order of writes was too long. ${hint}`,
-  ];
+  return [kept, ...undecided];
 }
 
 function nameOf({ name, knownAs }: ReportedAnomaly): string {
@@ -51,13 +60,20 @@ export function titleOf(anomaly: ReportedAnomaly, { isolation }: IsolationResult
 
 /** The transactions, each after its name. */
 export function transactionsOf({ transactions }: ReportedAnomaly): readonly string[] {
-  return bounded(transactions.map((told, i) => `T${i + 1}  ${told}`));
+  return bounded(transactions.map((text, i) => `T${i + 1}  ${text}`));
 }
 
-export function bounded(lines: readonly string[]): readonly string[] {
+/** The sentences of an anomaly, without the middle of a long cycle. */
+export function sentencesOf({ sentences, omittedEdges }: ReportedAnomaly): readonly string[] {
+  return bounded(sentences, omittedEdges);
+}
+
+/** @param omitted - how many lines the result itself lacks */
+function bounded(lines: readonly string[], omitted: number = 0): readonly string[] {
   if (lines.length <= LINES_MAX) return lines;
   const half = LINES_MAX / 2;
-  const left = `… ${lines.length - LINES_MAX} more (--json has all)`;
+  const inJson = omitted === 0 ? 'all' : `${lines.length - LINES_MAX} of them`;
+  const left = `… ${lines.length + omitted - LINES_MAX} more (--json has ${inJson})`;
   return [...lines.slice(0, half), left, ...lines.slice(-half)];
 }
 

@@ -2,27 +2,38 @@ import { assertNever } from '../assert.ts';
 import type { Anomaly, Step } from './anomaly.ts';
 import type { TransactionHistory } from './history.ts';
 import { classify, everydayName, fromMissed } from './names.ts';
+import type { Meter, Task } from './task.ts';
 
 /** So many orders of writes are explained. The verifier replays all of them. */
 const REASONS_MAX = 8;
+/** Descriptions omit the middle of longer cycles. The verifier replays all edges. */
+const [EDGES_MAX, REASON_EDGES_MAX] = [200, 12];
 
 type NameOf = (transaction: number) => string;
 
-/** Names a cycle and puts it into words, with the cycles that prove its orders of writes. */
-export function tellCycle(history: TransactionHistory, steps: readonly Step[]): Anomaly {
+/** The edges of a cycle that have a sentence: all of them, or the first and the last ones. */
+export function describedEdges(cycle: readonly Step[], max: number = EDGES_MAX): readonly Step[] {
+  return cycle.length <= max ? cycle : [...cycle.slice(0, max / 2), ...cycle.slice(-max / 2)];
+}
+
+/** Names a cycle and describes it, together with the cycles that prove its orders of writes. */
+export function* describeCycle(
+  history: TransactionHistory,
+  steps: readonly Step[],
+  meter: Meter,
+): Task<Anomaly> {
   const cycle = fromMissed(steps);
   const numbers = new Map<number, number>();
   const nameOf: NameOf = (row) => {
     if (!numbers.has(row)) numbers.set(row, numbers.size + 1);
     return `T${numbers.get(row)}`;
   };
-  const told = (its: readonly Step[]): string[] =>
-    its.map((step) => sentenceOf(history, step, nameOf));
-  const sentences = told(cycle);
+  const sentences = describedEdges(cycle).map((step) => sentenceOf(history, step, nameOf));
   const reasons: string[] = [];
   const cycles = new Set([cycle]);
   for (const each of cycles) {
     for (const step of each) {
+      if (meter.spend(2)) yield;
       if (!('otherwise' in step) || step.otherwise === undefined || cycles.has(step.otherwise))
         continue;
       cycles.add(step.otherwise);
@@ -30,14 +41,28 @@ export function tellCycle(history: TransactionHistory, steps: readonly Step[]): 
       const [before, after] = [step.before ?? 0, step.after].map(history.nameOfValue);
       const claim = `${history.nameOfKey(step.key)} was ${before} before it was ${after}`;
       const scope = each === cycle ? '' : 'within those cases, ';
-      reasons.push(`${scope}${claim}, or else this is a cycle: ${told(step.otherwise).join('; ')}`);
+      const otherwise = describeInline(history, step.otherwise, nameOf);
+      reasons.push(`${scope}${claim}, or else this is a cycle: ${otherwise}`);
     }
   }
   const more = cycles.size - 1 - reasons.length;
   if (more > 0) reasons.push(`the order of ${more} more pairs of writes follows in the same way`);
-  const { name, refutes } = classify([...cycles]);
-  const knownAs = classify([cycle]).name === name ? everydayName(cycle) : undefined;
+  const { name, refutes } = yield* classify([...cycles], meter);
+  const knownAs = (yield* classify([cycle], meter)).name === name ? everydayName(cycle) : undefined;
   return { name, knownAs, refutes, transactions: [...numbers.keys()], sentences, reasons, cycle };
+}
+
+function describeInline(
+  history: TransactionHistory,
+  cycle: readonly Step[],
+  nameOf: NameOf,
+): string {
+  const parts = describedEdges(cycle, REASON_EDGES_MAX).map((step) =>
+    sentenceOf(history, step, nameOf),
+  );
+  const omitted = cycle.length - parts.length;
+  if (omitted > 0) parts.splice(parts.length / 2, 0, `… ${omitted} more`);
+  return parts.join('; ');
 }
 
 function sentenceOf(history: TransactionHistory, step: Step, nameOf: NameOf): string {

@@ -1,0 +1,168 @@
+import { expect, test } from 'vitest';
+import type { TransactionHistory } from './history.ts';
+import { type Level, LEVELS } from './levels.ts';
+import { decideIsolation, type IsolationOptions, type IsolationResult } from './result.ts';
+import { Meter, runTask } from './task.ts';
+import { simulateDatabase } from './testing/database.ts';
+import { drawAtomicRun, drawing } from './testing/draw-history.ts';
+import {
+  historyOf,
+  OBJECTS,
+  shortly,
+  type SmallStep,
+  type SmallTransaction,
+} from './testing/small-history.ts';
+
+/** Runs a check whose budget ends after `slicesMax` slices. */
+function decide(
+  history: TransactionHistory,
+  level: Level,
+  { slicesMax = Infinity, ...options }: IsolationOptions & { readonly slicesMax?: number } = {},
+): IsolationResult & { readonly slices: number } {
+  let slices = 0;
+  const task = decideIsolation(history, level, { ...options, isOver: () => slices >= slicesMax });
+  for (; ; slices++) {
+    const step = task.next();
+    if (step.done !== true) continue;
+    if ('message' in step.value) throw new Error(step.value.message);
+    return { ...step.value, slices };
+  }
+}
+
+function range<T>(length: number, make: (index: number) => T): T[] {
+  return Array.from({ length }, (_, i) => make(i));
+}
+
+function concurrent(all: readonly (readonly SmallStep[])[]): readonly SmallTransaction[] {
+  return all.map((steps, i) => ({
+    process: i,
+    steps,
+    outcome: 'ok',
+    invoke: i,
+    complete: all.length + i,
+  }));
+}
+
+/** A cycle in which each transaction misses the append of the next one. */
+function ring(length: number): readonly SmallTransaction[] {
+  return concurrent(
+    range(length, (i) => [
+      ['append', `k${i}`, 1],
+      ['r', `k${(i + 1) % length}`, []],
+    ]),
+  );
+}
+
+test.each(OBJECTS)('%s: a small history is decided although the budget has ended', (objects) => {
+  const history = historyOf(shortly(['ax1', 'ax2', 'rx1']), objects);
+  const result = decide(history, 'strict-serializable', { slicesMax: 0 });
+  expect(result).toMatchObject({ valid: false, strongest: ['strong-session-serializable'] });
+  expect(result.unknownReasons).toBeUndefined();
+});
+
+test.each(OBJECTS)('%s: a stopped check ends soon and reports only what it proved', (objects) => {
+  const aborted = shortly(['!az1', 'rz1']).map((its) => ({
+    ...its,
+    process: its.process + 1e6,
+    invoke: its.invoke - 10,
+    complete: its.complete - 10,
+  }));
+  const history = historyOf([...aborted, ...ring(40_000)], objects);
+  const full = decide(history, 'serializable');
+  const verdicts = new Set<string>();
+  for (let slicesMax = 0; slicesMax < full.slices; slicesMax += 25) {
+    const { levels, slices, unknownReasons } = decide(history, 'serializable', { slicesMax });
+    // The search and the replay of cycles each get a fixed number of further slices.
+    expect(slices - slicesMax).toBeLessThanOrEqual(50);
+    for (const level of LEVELS) {
+      expect([full.levels[level], 'unknown']).toContain(levels[level]);
+      expect(unknownReasons?.[level]).toBe(levels[level] === 'unknown' ? 'stopped' : undefined);
+    }
+    verdicts.add(`${levels['read-uncommitted']} ${levels['read-committed']}`);
+  }
+  expect(verdicts).toEqual(new Set(['unknown false', 'true false']));
+});
+
+test('the requested level is decided before the searches for other levels use the budget', () => {
+  const load = { seed: 1, transactions: 6000, processes: 30, keys: 300, tail: 1 };
+  const run = simulateDatabase('snapshot-isolation', load).map((its, i) => ({
+    ...its,
+    process: i,
+  }));
+  const history = historyOf(run, 'registers');
+  const { valid, levels } = decide(history, 'snapshot-isolation', { slicesMax: 30 });
+  expect(valid).toBe(true);
+  expect(levels['strict-serializable']).toBe(false);
+});
+
+test('a stronger level that is easy to prove decides a requested level that is hard', () => {
+  const run = drawAtomicRun(1, { transactions: 10_000, processes: 60, keys: 5 });
+  const result = decide(historyOf(run, 'registers'), 'serializable', { slicesMax: 60 });
+  expect(result).toMatchObject({ valid: true, strongest: ['strict-serializable'] });
+  expect(result.slices).toBeLessThan(60);
+});
+
+test('a search that needs more than memoryBytesMax leaves its level unknown', () => {
+  const run = drawAtomicRun(1, { transactions: 2000, processes: 30, keys: 5 });
+  const history = historyOf(run, 'registers');
+  expect(decide(history, 'serializable', { memoryBytesMax: 2 ** 24 }).valid).toBe(true);
+  expect(decide(history, 'serializable', { memoryBytesMax: 2 ** 12 })).toMatchObject({
+    valid: 'unknown',
+    strongest: ['read-committed'],
+    unknownReasons: { serializable: 'memory', 'repeatable-read': 'memory' },
+  });
+});
+
+test.each([
+  ['many keys', (side: number, i: number): SmallStep => ['append', `${side}-${i}`, 1]],
+  ['one key', (side: number, i: number): SmallStep => ['append', `${side}-29999`, i]],
+])('two transactions with 30,000 appends to %s take linear work, in slices', (_, append) => {
+  const sides = range(2, (side): readonly SmallStep[] => [
+    ...range(30_000, (i) => append(side, i)),
+    ['r', `${1 - side}-29999`, []],
+  ]);
+  for (const objects of OBJECTS) {
+    const { anomalies, slices } = decide(historyOf(concurrent(sides), objects), 'serializable');
+    expect(anomalies).toMatchObject([{ knownAs: 'write skew' }]);
+    expect(slices).toBeGreaterThan(5);
+    expect(slices).toBeLessThan(100);
+  }
+});
+
+test('a proof in which 4,000 orders of writes rest on each other has a short description', () => {
+  const depth = 4000;
+  const write = (key: string, value: number): SmallStep => ['append', key, value];
+  const read = (key: string): SmallStep => ['r', key, [1]];
+  // The second write to each key follows the first, so it follows the reader of the first, too.
+  const firsts = range(depth + 1, (i) => [write(`k${i}`, 1), read(`k${i - 1}`)]);
+  const seconds = range(depth, (i) => [
+    read(`link${i}`),
+    write(`k${i}`, 2),
+    write(`link${i + 1}`, 1),
+  ]);
+  firsts[0] = [write('k0', 1), write('link0', 1)];
+  firsts[depth]?.push(read(`link${depth}`));
+  const result = decide(
+    historyOf(concurrent([...firsts, ...seconds]), 'registers'),
+    'serializable',
+  );
+  expect(result.anomalies).toMatchObject([{ name: 'G-single' }]);
+  expect(JSON.stringify(result).length).toBeLessThan(10_000);
+});
+
+test('the description of a very long cycle omits its middle', () => {
+  const [anomaly] = decide(historyOf(ring(5000), 'lists'), 'serializable').anomalies;
+  expect(anomaly).toMatchObject({ name: 'G2-item', omittedEdges: 4800 });
+  expect([anomaly?.edges.length, anomaly?.sentences.length]).toEqual([200, 200]);
+  expect(anomaly?.sentences.at(-1)).toMatch(/before T1 appended/);
+});
+
+test('the sort of a meter is stable across its runs', () => {
+  const below = drawing(1);
+  const items = range(70_000, (index) => ({ index, rank: below(1000) }));
+  const byRank = (a: { rank: number }, b: { rank: number }): number => a.rank - b.rank;
+  const sorted = runTask(new Meter().sort(items, byRank));
+  expect(sorted.map(({ index }) => index)).toEqual(
+    items.toSorted(byRank).map(({ index }) => index),
+  );
+});

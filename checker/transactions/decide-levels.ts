@@ -1,0 +1,84 @@
+import type { Context } from './context.ts';
+import type { Core } from './core.ts';
+import { CycleFinder, type StepOf } from './find-cycles.ts';
+import { includes, type Level, LEVELS } from './levels.ts';
+import type { SearchLimit } from './search/order-writes.ts';
+import { Meter, type Task } from './task.ts';
+
+/** The result of dependency inference, on lists or on registers. */
+export interface Inference {
+  /** The part of the known dependencies that has cycles. */
+  readonly core: Core | undefined;
+  readonly stepOf: StepOf;
+  /** The number of transactions that take part in a search. */
+  readonly searched: number;
+  /** Whether a level can be broken although the known dependencies have no cycle that it forbids. */
+  readonly needsSearch: (level: Level) => boolean;
+  /** Decides such a level, or records why it could not. */
+  readonly search: (level: Level, limit: SearchLimit) => Task;
+  /** Adds examples on which no verdict depends. It runs last. */
+  readonly addExamples?: () => Task;
+}
+
+/** The short bound of a search. */
+const [STEPS_MIN, STEPS_PER_TRANSACTION] = [20_000_000, 2000];
+/** Without a budget from the caller, the wanted level gets so many times the short bound. */
+const WANTED_FACTOR = 10;
+
+/**
+ * Decides the wanted level first, with the whole budget, and the other levels with a short bound.
+ *
+ * A stronger level is often much easier to prove, because session order and real time leave fewer
+ * orders of writes, and its proof also covers the wanted level. So the stronger levels take turns
+ * with a long search for the wanted level. The remaining levels wait until that search has ended or
+ * has exceeded the short bound.
+ */
+export function* decideLevels(context: Context, inference: Inference, wanted?: Level): Task {
+  const { budget, findings } = context;
+  const { core, needsSearch, stepOf } = inference;
+  const cycles = core && new CycleFinder(context, core, stepOf);
+  const stepsMax = STEPS_MIN + STEPS_PER_TRANSACTION * inference.searched;
+  // Nothing is read by a predicate, so these two levels are the same.
+  const first = wanted === 'repeatable-read' ? 'serializable' : wanted;
+  const others = LEVELS.filter((level) => level !== first && level !== 'repeatable-read').reverse();
+  const isStronger = (level: Level): boolean => first === undefined || includes(level, first);
+
+  const onAcyclic = (level: Level): void => {
+    for (const weaker of LEVELS) {
+      if (!includes(level, weaker) || needsSearch(weaker)) continue;
+      if (findings.isOpen(weaker)) findings.satisfy(weaker);
+    }
+  };
+  /** Abandons the search as soon as the result for another level decides this one. */
+  function* search(level: Level, limit: SearchLimit): Task {
+    if (!needsSearch(level)) return;
+    const task = inference.search(level, limit);
+    while (findings.isOpen(level) && task.next().done !== true) yield;
+  }
+  function* searchBriefly(levels: readonly Level[]): Task {
+    for (const level of levels) yield* search(level, { meter: new Meter(), stepsMax });
+  }
+  function* decideStronger(): Task {
+    for (const level of LEVELS) {
+      if (cycles === undefined || !(yield* cycles.addExample(level))) onAcyclic(level);
+    }
+    if (cycles !== undefined) yield* cycles.addFurtherKinds();
+    yield* searchBriefly(others.filter(isStronger));
+  }
+
+  const stronger = decideStronger();
+  const remaining = searchBriefly(others.filter((level) => !isStronger(level)));
+  if (first !== undefined && (cycles && (yield* cycles.check(first))) === undefined) {
+    onAcyclic(first);
+    const meter = new Meter();
+    const limit = { meter, stepsMax: budget.isCancellable ? Infinity : WANTED_FACTOR * stepsMax };
+    for (const _ of search(first, limit)) {
+      yield;
+      if (stronger.next().done === true && meter.steps > stepsMax) remaining.next();
+      yield;
+    }
+  }
+  yield* stronger;
+  yield* remaining;
+  yield* inference.addExamples?.() ?? [];
+}

@@ -1,0 +1,80 @@
+import { type Anomaly, byWorth, rankOf, refutes } from './anomaly.ts';
+import { includes, type Level } from './levels.ts';
+import { mildnessOf } from './names.ts';
+
+/**
+ * Why a level is undecided.
+ *
+ * - `stopped`: `isOver` returned true.
+ * - `steps`: the search for an order of writes reached its limit of steps.
+ * - `memory`: that search needed more than `memoryBytesMax`.
+ */
+export type UnknownReason = 'stopped' | 'steps' | 'memory';
+
+type Example = Pick<Anomaly, 'transactions' | 'sentences' | 'reasons'>;
+
+/** Everything that a check has proved so far. It is correct whenever the check is abandoned. */
+export class Findings {
+  readonly #counted = new Map<string, { example: Anomaly; count: number }>();
+  readonly #cycles = new Set<Anomaly>();
+  readonly #satisfied = new Set<Level>();
+  readonly #unknownReasons = new Map<Level, UnknownReason>();
+
+  /**
+   * Counts an anomaly that is not a cycle.
+   *
+   * @param describe - is called only for the first anomaly of a name
+   */
+  count(name: string, levels: readonly Level[], describe: () => Example): void {
+    const known = this.#counted.get(name);
+    if (known !== undefined) known.count++;
+    else this.#counted.set(name, { example: { name, refutes: levels, ...describe() }, count: 1 });
+  }
+
+  addCycle(anomaly: Anomaly): void {
+    this.#cycles.add(anomaly);
+  }
+
+  /** Removes a cycle that a better example replaces. */
+  removeCycle(anomaly: Anomaly): void {
+    this.#cycles.delete(anomaly);
+  }
+
+  /** Records the proof that the history satisfies a level, and therefore all that it includes. */
+  satisfy(level: Level): void {
+    this.#satisfied.add(level);
+  }
+
+  leaveUndecided(level: Level, reason: UnknownReason): void {
+    this.#unknownReasons.set(level, reason);
+    // One search decides both levels.
+    if (level === 'serializable') this.#unknownReasons.set('repeatable-read', reason);
+  }
+
+  /** An open level without a recorded reason was not reached before the check was abandoned. */
+  unknownReason(level: Level): UnknownReason {
+    return this.#unknownReasons.get(level) ?? 'stopped';
+  }
+
+  /** @returns undefined while nothing proves or refutes the level */
+  verdict(level: Level): boolean | undefined {
+    if (this.all.some((anomaly) => refutes(anomaly, level))) return false;
+    return this.#satisfied.values().some((other) => includes(other, level)) || undefined;
+  }
+
+  isOpen(level: Level): boolean {
+    return this.verdict(level) === undefined;
+  }
+
+  get all(): readonly Anomaly[] {
+    const counted = this.#counted.values().map(({ example, count }) => ({ ...example, count }));
+    return [...counted, ...this.#cycles];
+  }
+
+  /** The best example of each name, the worst anomaly first. */
+  get examples(): readonly Anomaly[] {
+    return [...Map.groupBy(this.all, ({ name }) => name).values()]
+      .flatMap((same) => same.toSorted(byWorth).slice(0, 1))
+      .toSorted((a, b) => rankOf(a) - rankOf(b) || mildnessOf(a.name) - mildnessOf(b.name));
+  }
+}

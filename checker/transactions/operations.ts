@@ -1,0 +1,40 @@
+import type { TransactionHistory } from './history.ts';
+import { HEAVY, type Meter, type Task } from './task.ts';
+
+/** `eachOperation` reports its work to the meter after so many operations. */
+const BATCH = 64;
+
+/** Visits the operations of all transactions in order. It also yields within a large transaction. */
+export function* eachOperation(
+  { size, begin, end }: TransactionHistory,
+  meter: Meter,
+  cost: number,
+  visit: (transaction: number, row: number) => void,
+): Task {
+  let transaction = 0;
+  let done = 0;
+  const visitBatch = (): boolean => {
+    for (let left = BATCH; left > 0 && transaction < size; left--) {
+      const row = (begin[transaction] as number) + done++;
+      if (row < (end[transaction] as number)) visit(transaction, row);
+      if (row + 1 < (end[transaction] as number)) continue;
+      transaction++;
+      done = 0;
+    }
+    return transaction < size;
+  };
+  while (visitBatch()) {
+    if (meter.spend(cost * BATCH)) yield;
+  }
+}
+
+/** Visits the operations of one transaction in order. */
+export function eachOperationOf(
+  { begin, end }: TransactionHistory,
+  transaction: number,
+  meter: Meter,
+  visit: (row: number) => void,
+): Task {
+  const first = begin[transaction] as number;
+  return meter.each((end[transaction] as number) - first, HEAVY, (i) => visit(first + i));
+}

@@ -1,0 +1,39 @@
+import type { Step } from '../anomaly.ts';
+import { withSessionsJoined } from '../cycles.ts';
+import { WRITE_WRITE } from '../edges.ts';
+import type { StepOf } from '../find-cycles.ts';
+import { HEAVY, type Meter, type Task } from '../task.ts';
+import type { Cycle } from './problem.ts';
+
+/** A proof of the search as steps that `verifyCycle` can replay. */
+export interface Proof {
+  readonly steps: readonly Step[];
+  /** The number of its cycles, including those that prove orders of writes. */
+  readonly cycles: number;
+}
+
+/** @param stepOf - finds the operations behind an edge that rests on no claim */
+export function* toProof(root: Cycle, stepOf: StepOf, meter: Meter): Task<Proof> {
+  const converted = new Map<Cycle, Step[]>();
+  const stepsOf = (cycle: Cycle): Step[] => {
+    if (!converted.has(cycle)) converted.set(cycle, []);
+    return converted.get(cycle) as Step[];
+  };
+  const steps = stepsOf(root);
+  // The loop also visits the cycles that it adds to the map.
+  for (const [cycle, target] of converted) {
+    for (const link of yield* withSessionsJoined(cycle, meter)) {
+      if (meter.spend(4 * HEAVY)) yield;
+      const { from, to, kind, claim } = link;
+      if (claim === undefined) {
+        target.push(yield* stepOf(link));
+        continue;
+      }
+      const { key, value: before } = claim.first;
+      const type = kind === WRITE_WRITE ? 'write-write' : 'read-write';
+      const otherwise = claim.otherwise && stepsOf(claim.otherwise);
+      target.push({ type, from, to, key, before, after: claim.second.value, otherwise });
+    }
+  }
+  return { steps, cycles: converted.size };
+}

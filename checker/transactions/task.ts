@@ -1,0 +1,73 @@
+/** A computation that yields regularly, so that its caller can stay responsive or abandon it. */
+export type Task<T = void> = Generator<void, T, void>;
+
+/** A step is roughly one visit of an edge: 10 to 100 ns, depending on the processor cache. */
+const STEPS_PER_SLICE = 250_000;
+/** The cost of visiting an item in a loop that allocates objects or uses hash tables. */
+export const HEAVY = 8;
+/** The built-in sort handles runs of this length without a pause. */
+const RUN_LENGTH = 1 << 14;
+
+/** Counts the steps of a task and divides them into slices. The task yields after each slice. */
+export class Meter {
+  steps = 0;
+  #sliceEnd = STEPS_PER_SLICE;
+
+  /** @returns true when a slice has ended; the caller must then yield */
+  spend(steps: number): boolean {
+    this.steps += steps;
+    if (this.steps < this.#sliceEnd) return false;
+    this.#sliceEnd = this.steps + STEPS_PER_SLICE;
+    return true;
+  }
+
+  /** Visits the indexes below `count`. Each visit costs `cost` steps, plus any that it adds itself. */
+  *each(count: number, cost: number, visit: (index: number) => void): Task {
+    for (let index = 0; index < count;) {
+      index = this.#visitSlice(index, count, cost, visit);
+      if (this.spend(0)) yield;
+    }
+  }
+
+  /** A stable merge sort. */
+  *sort<T>(items: readonly T[], compare: (a: T, b: T) => number): Task<T[]> {
+    const runs: T[][] = [];
+    yield* this.each(Math.ceil(items.length / RUN_LENGTH), 0, (i) => {
+      const run = items.slice(i * RUN_LENGTH, (i + 1) * RUN_LENGTH).sort(compare);
+      this.steps += HEAVY * run.length;
+      runs.push(run);
+    });
+    while (runs.length > 1) {
+      for (let i = 0; i + 1 < runs.length; i++) {
+        const [left = [], right = []] = runs.slice(i, i + 2);
+        const merged: T[] = [];
+        let [l, r] = [0, 0];
+        yield* this.each(left.length + right.length, 2, () => {
+          const isLeft =
+            r === right.length || (l < left.length && compare(left[l] as T, right[r] as T) <= 0);
+          merged.push((isLeft ? left[l++] : right[r++]) as T);
+        });
+        runs.splice(i, 2, merged);
+      }
+    }
+    return runs[0] ?? [];
+  }
+
+  /** This loop is outside the generator because V8 optimizes ordinary functions better. */
+  #visitSlice(first: number, count: number, cost: number, visit: (index: number) => void): number {
+    let index = first;
+    do {
+      visit(index++);
+      this.steps += cost;
+    } while (index < count && this.steps < this.#sliceEnd);
+    return index;
+  }
+}
+
+/** Runs a task to its end without pauses. */
+export function runTask<T>(task: Task<T>): T {
+  for (;;) {
+    const step = task.next();
+    if (step.done === true) return step.value;
+  }
+}

@@ -1,0 +1,103 @@
+import { APPEND, type TransactionHistory, valueAt } from './history.ts';
+import { eachOperation } from './operations.ts';
+import type { TransactionError } from './reader.ts';
+import { Meter, runTask, type Task } from './task.ts';
+
+/** A value was written to a key twice, so that a read does not identify the write that it saw. */
+export interface RepeatedValueError extends TransactionError {
+  readonly kind: 'repeated-value';
+}
+
+/** All writes or appends of a history, by key and by value. */
+export class WriteIndex {
+  /** The transaction of each operation; -1 for rows that belong to none. */
+  readonly owner: Int32Array;
+  /** Where the writes to each key start in `rows`, with one more entry at the end. */
+  readonly begin: Int32Array;
+  /** The rows of the writes, by key and then in the order of the transactions. */
+  readonly rows: Int32Array;
+  /** A hash table for each key, with two slots per write. A slot holds a row plus one, or 0. */
+  readonly #slots: Int32Array;
+  readonly #history: TransactionHistory;
+  readonly #meter: Meter;
+
+  private constructor(
+    history: TransactionHistory,
+    meter: Meter,
+    owner: Int32Array,
+    begin: Int32Array,
+  ) {
+    this.#history = history;
+    this.#meter = meter;
+    this.owner = owner;
+    this.begin = begin;
+    this.rows = new Int32Array(begin[history.keys] as number);
+    this.#slots = new Int32Array(2 * this.rows.length);
+  }
+
+  static *build(history: TransactionHistory, meter: Meter): Task<WriteIndex | RepeatedValueError> {
+    const { key, keys, version } = history;
+    const owner = new Int32Array(key.length).fill(-1);
+    const begin = new Int32Array(keys + 1);
+    yield* eachOperation(history, meter, 1, (transaction, row) => {
+      owner[row] = transaction;
+      if (version[row] !== APPEND) return;
+      const at = (key[row] as number) + 1;
+      begin[at] = (begin[at] as number) + 1;
+    });
+    for (let i = 1; i <= keys; i++) begin[i] = (begin[i] as number) + (begin[i - 1] as number);
+    const index = new WriteIndex(history, meter, owner, begin);
+    const next = begin.slice();
+    let error: RepeatedValueError | undefined;
+    yield* eachOperation(history, meter, 2, (_, row) => {
+      if (version[row] !== APPEND || error !== undefined) return;
+      const written = key[row] as number;
+      const slot = index.#slotOf(written, valueAt(history, row) as number);
+      const other = (index.#slots[slot] as number) - 1;
+      if (other >= 0) error = index.#repeated(row, other);
+      index.#slots[slot] = row + 1;
+      const at = next[written] as number;
+      index.rows[at] = row;
+      next[written] = at + 1;
+    });
+    return error ?? index;
+  }
+
+  /** @returns the row that wrote a value to a key, or -1 */
+  find(key: number, value: number): number {
+    if (this.begin[key] === this.begin[key + 1]) return -1;
+    return (this.#slots[this.#slotOf(key, value)] as number) - 1;
+  }
+
+  /** The slot that holds the value, or the free slot where it belongs. The key must have a write. */
+  #slotOf(key: number, value: number): number {
+    const { appended, detail } = this.#history;
+    const first = 2 * (this.begin[key] as number);
+    const end = 2 * (this.begin[key + 1] as number);
+    // Values may be integers of up to 53 bits.
+    let hash = Math.imul(value ^ Math.imul(value / 2 ** 32, 0x85ebca6b), 0x9e3779b1);
+    hash = Math.imul(hash ^ (hash >>> 15), 0xc2b2ae35) >>> 1;
+    for (let slot = first + (hash % (end - first)); ; slot = slot + 1 === end ? first : slot + 1) {
+      const row = (this.#slots[slot] as number) - 1;
+      if (row < 0 || appended[detail[row] as number] === value) return slot;
+      this.#meter.steps++;
+    }
+  }
+
+  #repeated(row: number, other: number): RepeatedValueError {
+    const { hasRegisters = false, key, line, nameOfKey, nameOfValue } = this.#history;
+    const lineOf = (operation: number): number => line[this.owner[operation] as number] as number;
+    const [written, write] = hasRegisters ? ['written', 'write'] : ['appended', 'one'];
+    const value = nameOfValue(valueAt(this.#history, row) as number);
+    const message =
+      `${value} is ${written} to ${nameOfKey(key[row] as number)} again, as in line ${lineOf(other)}: ` +
+      `each value may be ${written} to a key only once, or nobody knows which ${write} a read saw`;
+    return { kind: 'repeated-value', line: lineOf(row), message };
+  }
+}
+
+/** Returns the error with which the isolation checker would refuse a history, in linear time. */
+export function findRepeatedWrite(history: TransactionHistory): RepeatedValueError | undefined {
+  const index = runTask(WriteIndex.build(history, new Meter()));
+  return index instanceof WriteIndex ? undefined : index;
+}
