@@ -20,6 +20,9 @@ export interface Anomaly {
   readonly count?: number;
 }
 
+/** The evidence for an anomaly that is not a cycle. */
+export type Example = Pick<Anomaly, 'transactions' | 'sentences' | 'reasons'>;
+
 /** Whether a level forbids an anomaly. */
 export function refutes(anomaly: Anomaly, level: Level): boolean {
   return anomaly.refutes.some((weakest) => includes(level, weakest));

@@ -4,7 +4,7 @@ import type { Context } from './context.ts';
 import { decideLevels } from './decide-levels.ts';
 import { Findings, type UnknownReason } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
-import { includes, type Level, LEVELS } from './levels.ts';
+import { includes, type Level, LEVELS, needsRealTime } from './levels.ts';
 import { inferLists } from './lists/check.ts';
 import { inferRegisters } from './registers/check.ts';
 import { Meter, runTask, type Task } from './task.ts';
@@ -70,7 +70,10 @@ export function* decideTransactions(
 }
 
 function* check(context: Context, wanted: Level | undefined): Task<RepeatedValueError | undefined> {
-  const { history, meter } = context;
+  const { findings, history, meter } = context;
+  for (const level of history.lacksRealTime === true ? LEVELS.filter(needsRealTime) : []) {
+    findings.leaveUndecided(level, 'no-real-time');
+  }
   const writes = yield* WriteIndex.build(history, meter);
   if (!(writes instanceof WriteIndex)) return writes;
   const infer = history.hasRegisters === true ? inferRegisters : inferLists;

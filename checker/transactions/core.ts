@@ -1,4 +1,4 @@
-import { Edges, READ_WRITE, REAL_TIME, WRITE_READ, WRITE_WRITE } from './edges.ts';
+import { Edges, READ_WRITE, REAL_TIME, SESSION, WRITE_READ, WRITE_WRITE } from './edges.ts';
 import { componentsOf, graphOf } from './graph.ts';
 import { NEVER, type TransactionHistory } from './history.ts';
 import { type Meter, type Task } from './task.ts';
@@ -13,8 +13,14 @@ export interface Core {
 }
 
 /** @returns undefined where there is no cycle with two transactions */
-export function* coreOf(edges: Edges, meter: Meter): Task<Core | undefined> {
-  const all = WRITE_WRITE | WRITE_READ | READ_WRITE | REAL_TIME;
+export function* coreOf(
+  history: TransactionHistory,
+  edges: Edges,
+  meter: Meter,
+): Task<Core | undefined> {
+  // The real-time order contains the order within each process.
+  const time = history.lacksRealTime === true ? SESSION : REAL_TIME;
+  const all = WRITE_WRITE | WRITE_READ | READ_WRITE | time;
   const component = yield* componentsOf(yield* graphOf(edges, all, meter), meter);
   const members = new Int32Array(component.length);
   for (let i = 0; i < edges.transactions; i++) {

@@ -1,7 +1,7 @@
 import type { Context } from './context.ts';
 import type { Core } from './core.ts';
 import { CycleFinder, type StepOf } from './find-cycles.ts';
-import { includes, type Level, LEVELS } from './levels.ts';
+import { includes, type Level, LEVELS, needsRealTime } from './levels.ts';
 import type { SearchLimit } from './search/order-writes.ts';
 import { Meter, type Task } from './task.ts';
 
@@ -34,13 +34,17 @@ const WANTED_FACTOR = 10;
  * has exceeded the short bound.
  */
 export function* decideLevels(context: Context, inference: Inference, wanted?: Level): Task {
-  const { budget, findings } = context;
+  const { budget, findings, history } = context;
   const { core, needsSearch, stepOf } = inference;
   const cycles = core && new CycleFinder(context, core, stepOf);
   const stepsMax = STEPS_MIN + STEPS_PER_TRANSACTION * inference.searched;
-  // Nothing is read by a predicate, so these two levels are the same.
-  const first = wanted === 'repeatable-read' ? 'serializable' : wanted;
-  const others = LEVELS.filter((level) => level !== first && level !== 'repeatable-read').reverse();
+  const levels = LEVELS.filter((level) => history.lacksRealTime !== true || !needsRealTime(level));
+  // Nothing is read by a predicate, so the search for serializable also decides repeatable read.
+  const searched = levels.filter((level) => level !== 'repeatable-read').reverse();
+  const goal = wanted === 'repeatable-read' ? 'serializable' : wanted;
+  // A level that needs missing real time can still be refuted by the levels that it includes.
+  const first = goal && searched.find((level) => includes(goal, level));
+  const others = searched.filter((level) => level !== first);
   const isStronger = (level: Level): boolean => first === undefined || includes(level, first);
 
   const onAcyclic = (level: Level): void => {
@@ -55,11 +59,11 @@ export function* decideLevels(context: Context, inference: Inference, wanted?: L
     const task = inference.search(level, limit);
     while (findings.isOpen(level) && task.next().done !== true) yield;
   }
-  function* searchBriefly(levels: readonly Level[]): Task {
-    for (const level of levels) yield* search(level, { meter: new Meter(), stepsMax });
+  function* searchBriefly(some: readonly Level[]): Task {
+    for (const level of some) yield* search(level, { meter: new Meter(), stepsMax });
   }
   function* decideStronger(): Task {
-    for (const level of LEVELS) {
+    for (const level of levels) {
       if (cycles === undefined || !(yield* cycles.addExample(level))) onAcyclic(level);
     }
     if (cycles !== undefined) yield* cycles.addFurtherKinds();

@@ -1,3 +1,4 @@
+import type { Example } from './anomaly.ts';
 import {
   ABORTED,
   APPEND,
@@ -13,7 +14,7 @@ const OPERATIONS_MAX = 40;
 
 /** A transaction in one line, such as `line 7, process 2: r x [1 2], append x 3`. */
 export function describeTransaction(history: TransactionHistory, row: number): string {
-  const { begin, end, line, outcome, process } = history;
+  const { begin, end, outcome, process } = history;
   const first = begin[row] as number;
   const steps = shortened((end[row] as number) - first, OPERATIONS_MAX, (i) =>
     describeOperation(history, first + i),
@@ -21,7 +22,12 @@ export function describeTransaction(history: TransactionHistory, row: number): s
   const its = process[row] as number;
   const by = its === NO_PROCESS ? '' : `, process ${history.nameOfProcess(its)}`;
   const fate = outcome[row] === ABORTED ? ' (aborted)' : ' (outcome unknown)';
-  return `line ${line[row]}${by}: ${steps.join(', ')}${outcome[row] === COMMITTED ? '' : fate}`;
+  return `${locationOf(history, row)}${by}: ${steps.join(', ')}${outcome[row] === COMMITTED ? '' : fate}`;
+}
+
+/** Where a transaction is recorded: `line 7`, or `client-1.jsonl:7` in merged logs. */
+export function locationOf({ fileOf, line }: TransactionHistory, transaction: number): string {
+  return `${fileOf === undefined ? 'line ' : `${fileOf(transaction)}:`}${line[transaction]}`;
 }
 
 function describeOperation(history: TransactionHistory, row: number): string {
@@ -39,12 +45,40 @@ export function describeValue(history: TransactionHistory, row: number): string 
 
 /** The result of a read: a list, the value of a register, or `?` when it is unknown. */
 export function describeRead(history: TransactionHistory, row: number): string {
-  const { detail, hasRegisters = false, nameOfValue, version, versions } = history;
+  const { detail, hasRegisters = false, version, versions } = history;
   const values = versions[version[row] as number]?.values;
   if (values === undefined) return '?';
-  if (hasRegisters) return describeValue(history, row);
-  const length = detail[row] as number;
+  return hasRegisters ? describeValue(history, row) : describeList(history, values, detail[row]);
+}
+
+export function describeList(
+  { nameOfValue }: TransactionHistory,
+  values: readonly number[],
+  length: number = values.length,
+): string {
   return `[${shortened(length, ELEMENTS_MAX, (i) => nameOfValue(values[i] as number)).join(' ')}]`;
+}
+
+/**
+ * Two reads of one key that contradict each other. One transaction may have made both.
+ *
+ * @param owner - the transaction of each operation
+ * @param why - why the reads contradict each other
+ */
+export function describeReads(
+  history: TransactionHistory,
+  owner: Int32Array,
+  [first, second]: readonly [number, number],
+  why: string,
+): Example {
+  const transactions = [...new Set([owner[first] as number, owner[second] as number])];
+  const key = history.nameOfKey(history.key[first] as number);
+  const [one, other] = [first, second].map((row) => describeRead(history, row));
+  const reader = transactions.length === 1 ? 'also' : 'T2';
+  return {
+    transactions,
+    sentences: [`T1 read ${key} as ${one} and ${reader} as ${other}: ${why}`],
+  };
 }
 
 function shortened(count: number, max: number, describe: (index: number) => string): string[] {

@@ -82,6 +82,7 @@ export class CycleFinder {
     const { edges } = RULES.serializable;
     yield* this.#addKinds('', edges);
     yield* this.#addKinds('-process', edges | SESSION, edges);
+    if (this.#context.history.lacksRealTime === true) return;
     yield* this.#addKinds('-realtime', edges | SESSION | REAL_TIME, edges | SESSION);
   }
 

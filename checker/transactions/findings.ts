@@ -1,4 +1,4 @@
-import { type Anomaly, byWorth, rankOf, refutes } from './anomaly.ts';
+import { type Anomaly, byWorth, type Example, rankOf, refutes } from './anomaly.ts';
 import { includes, type Level } from './levels.ts';
 import { mildnessOf } from './names.ts';
 
@@ -8,10 +8,9 @@ import { mildnessOf } from './names.ts';
  * - `stopped`: `isOver` returned true.
  * - `steps`: the search for an order of writes reached its limit of steps.
  * - `memory`: that search needed more than `memoryBytesMax`.
+ * - `no-real-time`: the level needs real time, which the history does not record.
  */
-export type UnknownReason = 'stopped' | 'steps' | 'memory';
-
-type Example = Pick<Anomaly, 'transactions' | 'sentences' | 'reasons'>;
+export type UnknownReason = 'stopped' | 'steps' | 'memory' | 'no-real-time';
 
 /** Everything that a check has proved so far. It is correct whenever the check is abandoned. */
 export class Findings {

@@ -67,6 +67,10 @@ export const RULES: Readonly<Record<Level, Rule>> = {
   },
 };
 
+export function needsRealTime(level: Level): boolean {
+  return (RULES[level].edges & REAL_TIME) !== 0;
+}
+
 /** Whether `level` is `weaker`, or includes it. */
 export function includes(level: Level, weaker: Level): boolean {
   return level === weaker || RULES[level].includes.some((next) => includes(next, weaker));

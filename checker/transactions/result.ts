@@ -32,6 +32,8 @@ export interface ReportedAnomaly {
   readonly isAllowed: boolean;
   /** T1, T2 and so on of the sentences: where they stand, and what they did. */
   readonly transactions: readonly string[];
+  /** For each of `transactions`: the line of its invocation, from 1. Older stored verdicts lack it. */
+  readonly lines: readonly number[];
   /** What happened, in order. */
   readonly sentences: readonly string[];
   /** For registers: why the writes in the cycle cannot have had another order. */
@@ -141,6 +143,7 @@ function reported(history: TransactionHistory, anomaly: Anomaly, level: Level): 
     breaks: anomaly.refutes,
     isAllowed: !refutes(anomaly, level),
     transactions: transactions.map((row) => describeTransaction(history, row)),
+    lines: transactions.map((row) => history.line[row] as number),
     sentences,
     reasons,
     edges: edges.map((step) => ({

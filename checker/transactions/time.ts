@@ -2,11 +2,22 @@ import { type Edges, REAL_TIME, SESSION } from './edges.ts';
 import { NEVER, NO_PROCESS, type TransactionHistory } from './history.ts';
 import type { Meter, Task } from './task.ts';
 
+/** Adds the order within each process, and the real-time order where the history records it. */
+export function* addTimeOrder(
+  history: TransactionHistory,
+  happened: Uint8Array,
+  edges: Edges,
+  meter: Meter,
+): Task {
+  yield* addSessions(history, happened, edges, meter);
+  if (history.lacksRealTime !== true) yield* addRealTime(history, happened, edges, meter);
+}
+
 /**
  * Adds who had ended before whom began. Each moment at which transactions begin after others have
  * ended is a junction, so that the number of edges stays linear.
  */
-export function* addRealTime(
+function* addRealTime(
   { size, events, invoke, complete }: TransactionHistory,
   happened: Uint8Array,
   edges: Edges,
@@ -40,7 +51,7 @@ export function* addRealTime(
 }
 
 /** Adds which transaction came next in each process. */
-export function* addSessions(
+function* addSessions(
   { size, process, complete }: TransactionHistory,
   happened: Uint8Array,
   edges: Edges,

@@ -1,10 +1,19 @@
 import type { Step } from './anomaly.ts';
-import { APPEND, COMMITTED, CRASHED, type TransactionHistory, valueAt } from './history.ts';
+import {
+  APPEND,
+  COMMITTED,
+  CRASHED,
+  NO_PROCESS,
+  type TransactionHistory,
+  valueAt,
+} from './history.ts';
 import { eachOperation } from './operations.ts';
 import { HEAVY, Meter, runTask, type Task } from './task.ts';
 
 type Cycle = readonly Step[];
 type DataStep = Extract<Step, { readonly key: number }>;
+/** Transactions by the key and the value that they wrote. */
+type Writers = ReadonlyMap<number, ReadonlyMap<number | undefined, number>>;
 
 /** Stands among the assumptions of a step that the history does not show. */
 const UNTRUE = 'untrue';
@@ -20,6 +29,8 @@ export class CycleVerifier {
   readonly #meter: Meter;
   /** The crashed transactions of which a read shows a write. Computed on demand. */
   #seenCrashed: ReadonlySet<number> | undefined;
+  /** The writers of the keys whose initial state is unknown. Computed on demand. */
+  #unknownKeyWriters: Writers | undefined;
   /** For lists: the versions of each key, and the first index of each value in a version. */
   #versionsByKey: ReadonlyMap<number, readonly number[]> | undefined;
   readonly #indexes = new Map<number, ReadonlyMap<number, number>>();
@@ -94,24 +105,36 @@ export class CycleVerifier {
       if (!this.#seenCrashed.has(transaction)) return false;
     }
     const isBefore = (complete[from] as number) < (invoke[to] as number);
-    if (step.type === 'real-time') return isBefore;
-    if (step.type === 'session') return isBefore && process[from] === process[to];
+    if (step.type === 'real-time') return isBefore && this.#history.lacksRealTime !== true;
+    if (step.type === 'session') {
+      return isBefore && process[from] === process[to] && process[to] !== NO_PROCESS;
+    }
     if (step.type !== 'read-write' && this.#findWrite(from, step.key, step.before) < 0)
       return false;
     if (step.type !== 'write-read' && this.#findWrite(to, step.key, step.after) < 0) return false;
-    return hasRegisters ? this.#showsOnRegister(step) : yield* this.#showsOnList(step);
+    return yield* hasRegisters ? this.#showsOnRegister(step) : this.#showsOnList(step);
   }
 
-  #showsOnRegister(step: DataStep): boolean | 'if ordered' {
+  *#showsOnRegister(step: DataStep): Task<boolean | 'if ordered'> {
     const { from, to, key, before } = step;
     const findRead = (transaction: number): number | undefined =>
       this.#reads(transaction, key).find((row) => valueAt(this.#history, row) === before);
     if (step.type === 'write-read') return findRead(to) !== undefined;
     if (step.type === 'read-write' && findRead(from) === undefined) return false;
-    if (this.#findWrite(to, key, before) >= 0) return false;
-    // Nil is the first version, and a transaction writes after the versions that it has read.
-    if (before === undefined) return true;
+    // The initial version is the first, and a transaction writes after the versions that it has read.
+    if (step.type === 'read-write' && (yield* this.#isInitial(key, before))) return true;
+    if (before === undefined || this.#findWrite(to, key, before) >= 0) return false;
     return (findRead(to) ?? Infinity) < this.#findWrite(to, key, step.after) || 'if ordered';
+  }
+
+  *#isInitial(key: number, value: number | undefined): Task<boolean> {
+    const { initial } = this.#history;
+    const state = initial?.get(key) ?? [];
+    if (state !== 'unknown') return value === state[0];
+    this.#unknownKeyWriters ??= yield* this.#findWriters(
+      (_, written) => initial?.get(written) === 'unknown',
+    );
+    return this.#unknownKeyWriters.get(key)?.has(value) !== true;
   }
 
   *#showsOnList(step: DataStep): Task<boolean> {
@@ -158,16 +181,22 @@ export class CycleVerifier {
     return indexes;
   }
 
-  *#findSeenCrashed(): Task<ReadonlySet<number>> {
-    const { key, outcome, version, versions } = this.#history;
-    /** The crashed writers by key and value. */
+  *#findWriters(isIncluded: (transaction: number, key: number) => boolean): Task<Writers> {
+    const { key: keys, version } = this.#history;
     const writers = new Map<number, Map<number | undefined, number>>();
     yield* eachOperation(this.#history, this.#meter, 2, (transaction, row) => {
-      if (outcome[transaction] !== CRASHED || version[row] !== APPEND) return;
+      const key = keys[row] as number;
+      if (version[row] !== APPEND || !isIncluded(transaction, key)) return;
       this.#meter.steps += 2 * HEAVY;
-      const byValue = writers.get(key[row] as number) ?? new Map<number | undefined, number>();
-      writers.set(key[row] as number, byValue.set(valueAt(this.#history, row), transaction));
+      const byValue = writers.get(key) ?? new Map<number | undefined, number>();
+      writers.set(key, byValue.set(valueAt(this.#history, row), transaction));
     });
+    return writers;
+  }
+
+  *#findSeenCrashed(): Task<ReadonlySet<number>> {
+    const { outcome, versions } = this.#history;
+    const writers = yield* this.#findWriters((transaction) => outcome[transaction] === CRASHED);
     const seen = new Set<number>();
     for (const read of versions) {
       if (this.#meter.spend(2)) yield;

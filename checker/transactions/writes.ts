@@ -1,11 +1,17 @@
+import { locationOf } from './describe.ts';
 import { APPEND, type TransactionHistory, valueAt } from './history.ts';
 import { eachOperation } from './operations.ts';
 import type { TransactionError } from './reader.ts';
-import { Meter, runTask, type Task } from './task.ts';
+import { HEAVY, Meter, runTask, type Task } from './task.ts';
 
-/** A value was written to a key twice, so that a read does not identify the write that it saw. */
+/**
+ * A value was written to a key twice, or a key's initial value was written and also read. A read then
+ * does not identify the write that it saw.
+ */
 export interface RepeatedValueError extends TransactionError {
   readonly kind: 'repeated-value';
+  /** For merged logs: the file that `line` refers to. */
+  readonly file?: string;
 }
 
 /** All writes or appends of a history, by key and by value. */
@@ -54,13 +60,14 @@ export class WriteIndex {
       const written = key[row] as number;
       const slot = index.#slotOf(written, valueAt(history, row) as number);
       const other = (index.#slots[slot] as number) - 1;
-      if (other >= 0) error = index.#repeated(row, other);
+      if (other >= 0)
+        error = index.#error(row, `again, as in ${locationOf(history, owner[other] as number)}`);
       index.#slots[slot] = row + 1;
       const at = next[written] as number;
       index.rows[at] = row;
       next[written] = at + 1;
     });
-    return error ?? index;
+    return error ?? (yield* index.#findRewrittenInitial()) ?? index;
   }
 
   /** @returns the row that wrote a value to a key, or -1 */
@@ -84,15 +91,37 @@ export class WriteIndex {
     }
   }
 
-  #repeated(row: number, other: number): RepeatedValueError {
-    const { hasRegisters = false, key, line, nameOfKey, nameOfValue } = this.#history;
-    const lineOf = (operation: number): number => line[this.owner[operation] as number] as number;
+  /** Finds a write of an initial value that some read returned. */
+  *#findRewrittenInitial(): Task<RepeatedValueError | undefined> {
+    const { initial = [], versions } = this.#history;
+    const rewrites = new Set<number>();
+    for (const [key, state] of initial) {
+      for (const value of state === 'unknown' ? [] : state) {
+        const row = this.find(key, value);
+        if (row >= 0) rewrites.add(row);
+        if (this.#meter.spend(HEAVY)) yield;
+      }
+    }
+    for (const { key, values } of rewrites.size === 0 ? [] : versions) {
+      for (const value of values) {
+        const row = this.find(key, value);
+        if (rewrites.has(row)) return this.#error(row, 'although it was there initially');
+        if (this.#meter.spend(HEAVY)) yield;
+      }
+    }
+    return undefined;
+  }
+
+  #error(row: number, repetition: string): RepeatedValueError {
+    const { fileOf, hasRegisters = false, key, line, nameOfKey, nameOfValue } = this.#history;
+    const transaction = this.owner[row] as number;
     const [written, write] = hasRegisters ? ['written', 'write'] : ['appended', 'one'];
     const value = nameOfValue(valueAt(this.#history, row) as number);
     const message =
-      `${value} is ${written} to ${nameOfKey(key[row] as number)} again, as in line ${lineOf(other)}: ` +
+      `${value} is ${written} to ${nameOfKey(key[row] as number)} ${repetition}: ` +
       `each value may be ${written} to a key only once, or nobody knows which ${write} a read saw`;
-    return { kind: 'repeated-value', line: lineOf(row), message };
+    const file = fileOf && { file: fileOf(transaction) };
+    return { kind: 'repeated-value', ...file, line: line[transaction] as number, message };
   }
 }
 

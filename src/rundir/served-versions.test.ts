@@ -36,10 +36,11 @@ test('each transaction of an anomaly ends with the version of its node', async (
   using directory = mkdtempDisposableSync(`${tmpdir()}/gong-versions-`);
   const file = `${directory.path}/history.jsonl`;
   writeFileSync(file, '{"node":"n2","time":5}\n{}\n{"node":"n2","time":150}\n');
-  const verdict = { transactions: { anomalies: [{ transactions: ['line 3: r', 'line 1: w'] }] } };
+  const anomaly = { transactions: ['reader', 'writer'], lines: [3, 1] };
+  const verdict = { transactions: { anomalies: [anomaly] } };
   const { transactions } = await withVersions(verdict as unknown as JudgeVerdict, history, file);
   expect(transactions?.anomalies[0]?.transactions).toEqual([
-    'line 3: r [n2 ran new]',
-    'line 1: w [n2 ran old]',
+    'reader [n2 ran new]',
+    'writer [n2 ran old]',
   ]);
 });

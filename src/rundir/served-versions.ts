@@ -45,14 +45,13 @@ export async function withVersions(
   };
 }
 
-/** Anomalies name their transactions by lines of the history, and those say which node was asked when. */
+/** The invocation of each transaction of an anomaly records which node received it, and when. */
 async function labelTransactions(
   result: RunIsolation,
   history: VersionHistory,
   historyFile: string,
 ): Promise<RunIsolation> {
-  const lineOf = (transaction: string): number => Number(/^line (\d+)/.exec(transaction)?.[1]);
-  const lines = new Set(result.anomalies.flatMap(({ transactions }) => transactions.map(lineOf)));
+  const lines = new Set(result.anomalies.flatMap((anomaly) => anomaly.lines));
   const labels = new Map<number, string>();
   let number = 0;
   for await (const line of wholeLines(historyFile)) {
@@ -64,7 +63,9 @@ async function labelTransactions(
   }
   const anomalies = result.anomalies.map((anomaly) => ({
     ...anomaly,
-    transactions: anomaly.transactions.map((one) => one + (labels.get(lineOf(one)) ?? '')),
+    transactions: anomaly.transactions.map(
+      (text, i) => text + (labels.get(anomaly.lines[i] ?? 0) ?? ''),
+    ),
   }));
   return { ...result, anomalies };
 }

@@ -8,7 +8,7 @@ import { type Level, RULES } from '../levels.ts';
 import { orderWrites } from '../search/order-writes.ts';
 import { type Cycle, type Problem, type Write } from '../search/problem.ts';
 import { HEAVY, type Task } from '../task.ts';
-import { addRealTime, addSessions } from '../time.ts';
+import { addTimeOrder } from '../time.ts';
 import type { WriteIndex } from '../writes.ts';
 import { addDependencies } from './dependencies.ts';
 import { orderAppends, type Orders } from './orders.ts';
@@ -20,9 +20,8 @@ export function* inferLists(context: Context, writes: WriteIndex): Task<Inferenc
   const orders = yield* orderAppends(context, writes);
   const edges = new Edges(history.size, 2 * history.key.length + 4 * history.size);
   yield* addDependencies(context, orders, edges);
-  yield* addSessions(history, orders.happened, edges, meter);
-  yield* addRealTime(history, orders.happened, edges, meter);
-  const core = yield* coreOf(edges, meter);
+  yield* addTimeOrder(history, orders.happened, edges, meter);
+  const core = yield* coreOf(history, edges, meter);
   const problem = core && (yield* findUnordered(context, core, orders));
   return {
     core,

@@ -1,6 +1,6 @@
 import type { Context } from '../context.ts';
-import { describeRead, describeValue } from '../describe.ts';
-import { ABORTED, COMMITTED, CRASHED } from '../history.ts';
+import { describeList, describeRead, describeReads, describeValue } from '../describe.ts';
+import { ABORTED, COMMITTED, CRASHED, type Version } from '../history.ts';
 import { HEAVY, type Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 
@@ -14,7 +14,7 @@ export interface Orders {
   readonly order: Int32Array;
   /**
    * Of an append: its position among those to its key, or -1 when nobody read it. Of a read: how
-   * many appends it saw, or -1 when that is unknown.
+   * many appends it saw after the initial elements, or -1 when that is unknown.
    */
   readonly position: Int32Array;
   /** 1 for transactions that happened: they were committed, or somebody saw what they appended. */
@@ -41,6 +41,8 @@ class Ordering {
   readonly #effective = new Map<number, Int32Array>();
   readonly #aborted = new Map<number, { readonly at: number; readonly row: number }>();
   readonly #isBroken: Uint8Array;
+  /** For the keys of `history.initial` that were read. */
+  readonly #initial = new Map<number, InitialState>();
   /** The last version in which an append was found. */
   readonly #seenIn: Int32Array;
 
@@ -91,10 +93,15 @@ class Ordering {
     const { history, meter } = this.#context;
     const scans: Scan[] = [];
     let longest: Scan | undefined;
+    const initial = history.initial?.has(key) ? this.#findInitial(key, firstVersion) : EMPTY;
     for (let version = firstVersion; version >= 0; version = nextVersion[version] as number) {
       const values = history.versions[version]?.values ?? [];
       const scan: Scan = { key, version, values, rows: [], dirty: -1, isValid: true };
-      for (let at = 0; at < values.length && scan.isValid; at += BATCH) {
+      if (initial !== EMPTY && !this.#startsWith(scan, initial)) {
+        scan.isValid = false;
+        this.#reportInitial(initial, () => this.#readOf(version));
+      }
+      for (let at = initial.values.length; at < values.length && scan.isValid; at += BATCH) {
         const end = Math.min(at + BATCH, values.length);
         this.#scan(scan, at, end);
         if (meter.spend(3 * (end - at))) yield;
@@ -120,6 +127,32 @@ class Ordering {
       this.#order[begin + i] = rows[i] as number;
     }
     this.#begin[key + 1] = begin + rows.length;
+  }
+
+  /** An unknown initial state is the prefix of the first version that nobody appended. */
+  #findInitial(key: number, version: number): InitialState {
+    const given = this.#context.history.initial?.get(key) ?? [];
+    const initial =
+      given === 'unknown'
+        ? { values: this.#unwrittenPrefix(version), shownBy: version }
+        : { values: given };
+    this.#initial.set(key, initial);
+    return initial;
+  }
+
+  #unwrittenPrefix(version: number): readonly number[] {
+    const { key, values } = this.#context.history.versions[version] as Version;
+    const end = values.findIndex((value) => this.#writes.find(key, value) >= 0);
+    return end < 0 ? values : values.slice(0, end);
+  }
+
+  /** A version that is too short passes here. Each read of it is reported later. */
+  #startsWith({ key, values }: Scan, { values: initial, shownBy }: InitialState): boolean {
+    const common = Math.min(values.length, initial.length);
+    this.#context.meter.steps += common;
+    for (let i = 0; i < common; i++) if (values[i] !== initial[i]) return false;
+    const next = values[initial.length];
+    return shownBy === undefined || next === undefined || this.#writes.find(key, next) >= 0;
   }
 
   /** Finds the appends behind the elements of a version from `first` to before `end`. */
@@ -148,7 +181,8 @@ class Ordering {
 
   #onFirstAborted(scan: Scan, at: number, row: number): void {
     scan.effective = new Int32Array(scan.values.length + 1);
-    for (let i = 0; i <= at; i++) scan.effective[i] = i;
+    const initial = at - scan.rows.length;
+    for (let i = initial; i <= at; i++) scan.effective[i] = i - initial;
     this.#effective.set(scan.version, scan.effective);
     this.#aborted.set(scan.version, { at, row });
   }
@@ -157,8 +191,12 @@ class Ordering {
     const { key, version, detail } = this.#context.history;
     const read = version[row] as number;
     if (read < 0 || this.#isBroken[key[row] as number] === 1) return;
-    const seen = detail[row] as number;
-    this.#position[row] = this.#effective.get(read)?.[seen] ?? seen;
+    const length = detail[row] as number;
+    const initial =
+      this.#initial.size === 0 ? EMPTY : (this.#initial.get(key[row] as number) ?? EMPTY);
+    const seen = length - initial.values.length;
+    if (seen < 0) this.#reportInitial(initial, () => row);
+    else this.#position[row] = this.#effective.get(read)?.[length] ?? seen;
   }
 
   *#findUnread(): Task<ReadonlyMap<number, readonly number[]>> {
@@ -199,6 +237,28 @@ class Ordering {
         `T1 read ${history.nameOfValue(value)} in ${history.nameOfKey(scan.key)} ${REJECTIONS[name]}`,
       ],
     }));
+  }
+
+  /** @param findRead - finds the read that does not start with the initial state */
+  #reportInitial({ values, shownBy }: InitialState, findRead: () => number): void {
+    const { findings, history } = this.#context;
+    const { owner } = this.#writes;
+    findings.count('wrong-initial-state', ['read-uncommitted'], () => {
+      const row = findRead();
+      if (shownBy !== undefined) {
+        const prefix = this.#unwrittenPrefix(history.version[row] as number);
+        const other = describeList(history, prefix.slice(0, history.detail[row]));
+        const why = `they start from different initial states, ${describeList(history, values)} and ${other}`;
+        return describeReads(history, owner, [this.#readOf(shownBy), row], why);
+      }
+      const read = `${history.nameOfKey(history.key[row] as number)} as ${describeRead(history, row)}`;
+      return {
+        transactions: [owner[row] as number],
+        sentences: [
+          `T1 read ${read}, which does not start with its initial state ${describeList(history, values)}`,
+        ],
+      };
+    });
   }
 
   #reportDirty(version: number, aborted: number, committed: number): void {
@@ -242,6 +302,14 @@ const REJECTIONS = {
   'unwritten-element': 'which nobody had appended',
   'duplicate-elements': 'twice, though it was appended once',
 } as const;
+
+interface InitialState {
+  readonly values: readonly number[];
+  /** When the state was not given: the version from which it was inferred. */
+  readonly shownBy?: number;
+}
+
+const EMPTY: InitialState = { values: [] };
 
 /** The state of the scan of one version. */
 interface Scan {

@@ -7,7 +7,7 @@ import type { StepOf } from '../find-cycles.ts';
 import { includes } from '../levels.ts';
 import { orderWrites } from '../search/order-writes.ts';
 import { Meter, type Task } from '../task.ts';
-import { addRealTime, addSessions } from '../time.ts';
+import { addTimeOrder } from '../time.ts';
 import type { WriteIndex } from '../writes.ts';
 import { addDependencies } from './dependencies.ts';
 import { examplesOf } from './examples.ts';
@@ -25,13 +25,13 @@ const USUAL_STEPS_MAX = 5_000_000;
 export function* inferRegisters(context: Context, writes: WriteIndex): Task<Inference> {
   const { budget, findings, history, meter } = context;
   const edges = new Edges(history.size, history.key.length + 4 * history.size);
-  const { happened, groups } = yield* addDependencies(context, writes, edges);
-  yield* addSessions(history, happened, edges, meter);
-  yield* addRealTime(history, happened, edges, meter);
+  const observed = yield* addDependencies(context, writes, edges);
+  const { happened, groups, initialValueOf } = observed;
+  yield* addTimeOrder(history, happened, edges, meter);
   const problem = { edges, groups, invoke: history.invoke, complete: history.complete };
-  const findStep: StepOf = (link) => stepOf(context, writes, link);
+  const findStep: StepOf = (link) => stepOf(context, writes, initialValueOf, link);
   return {
-    core: yield* coreOf(edges, meter),
+    core: yield* coreOf(history, edges, meter),
     stepOf: findStep,
     searched: history.size,
     // Up to read committed, any order will do in which each write comes before its readers.
@@ -44,7 +44,7 @@ export function* inferRegisters(context: Context, writes: WriteIndex): Task<Infe
           findings.addCycle(example);
         }
       } else {
-        const isReplayed = yield* replays(history, happened, ordered.schedule, meter);
+        const isReplayed = yield* replays(history, observed, ordered.schedule, meter);
         assert(isReplayed, `the order for ${level} explains every read`);
         findings.satisfy(level);
       }

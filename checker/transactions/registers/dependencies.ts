@@ -1,4 +1,5 @@
 import type { Context } from '../context.ts';
+import { describeReads, describeValue } from '../describe.ts';
 import { type Edges, WRITE_READ } from '../edges.ts';
 import { ABORTED, APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
 import { type Level, SNAPSHOTS_AND_UP } from '../levels.ts';
@@ -13,6 +14,8 @@ export interface Observed {
   readonly happened: Uint8Array;
   /** By key, the last write of each transaction that happened. */
   readonly groups: readonly (readonly Write[])[];
+  /** The initial value of a key, as given or as reads show it; undefined for nil. */
+  readonly initialValueOf: (key: number) => number | undefined;
 }
 
 /**
@@ -41,6 +44,10 @@ interface Version extends Write {
 
 interface Register {
   readonly initial: Version;
+  /** Undefined for nil. `unknown` until the first read of a value that nobody wrote. */
+  initialValue: number | undefined | 'unknown';
+  /** The row of the read that showed an unknown initial value; otherwise -1. */
+  initialRead: number;
   /** The last transaction that accessed the register, and the version that it last read and wrote. */
   visitor: number;
   read: Version | undefined;
@@ -77,8 +84,15 @@ class Dependencies {
     const { keys, outcome, size } = history;
     for (let i = 0; i < size; i++) if (outcome[i] === COMMITTED) this.#happened[i] = 1;
     yield* meter.each(keys, HEAVY, (key) => {
-      const initial = versionOf(key, 0, NOBODY, true);
-      this.#registers.push({ initial, visitor: NOBODY, read: undefined, own: undefined });
+      const state = history.initial?.get(key);
+      this.#registers.push({
+        initial: versionOf(key, 0, NOBODY, true),
+        initialValue: state === 'unknown' ? state : state?.[0],
+        initialRead: -1,
+        visitor: NOBODY,
+        read: undefined,
+        own: undefined,
+      });
     });
     yield* meter.each(this.#writes.rows.length, HEAVY, (i) => this.#addVersion(i));
     yield* eachOperation(history, meter, HEAVY, (transaction, row) => {
@@ -86,7 +100,12 @@ class Dependencies {
     });
     const groups: (readonly Write[])[] = [];
     for (let key = 0; key < keys; key++) groups.push(yield* this.#addAntiDependencies(key));
-    return { happened: this.#happened, groups };
+    return { happened: this.#happened, groups, initialValueOf: (key) => this.#initialValueOf(key) };
+  }
+
+  #initialValueOf(key: number): number | undefined {
+    const { initialValue } = this.#registers[key] as Register;
+    return initialValue === 'unknown' ? undefined : initialValue;
   }
 
   #addVersion(index: number): void {
@@ -138,19 +157,48 @@ class Dependencies {
       return;
     }
     const value = valueAt(this.#history, row);
-    if (value === undefined) return this.#read(transaction, register, register.initial);
-    const write = this.#writes.find(key, value);
+    const write = value === undefined ? -1 : this.#writes.find(key, value);
     if (write >= 0) {
-      const seen = this.#versions[this.#versionAt[write] as number] as Version;
-      return this.#read(transaction, register, seen);
+      this.#read(
+        transaction,
+        register,
+        this.#versions[this.#versionAt[write] as number] as Version,
+      );
+      return;
     }
-    const { nameOfKey, nameOfValue } = this.#history;
-    this.#report(
-      'unwritten-element',
-      ['read-uncommitted'],
-      [transaction],
-      () => `T1 read ${nameOfKey(key)} as ${nameOfValue(value)}, which nobody had written`,
-    );
+    if (register.initialValue === 'unknown') {
+      register.initialValue = value;
+      register.initialRead = row;
+    }
+    if (value === register.initialValue) this.#read(transaction, register, register.initial);
+    else this.#reportUnwritten(transaction, row, register);
+  }
+
+  /** A read returned neither a written value nor the initial value. */
+  #reportUnwritten(reader: number, row: number, { initial, initialRead }: Register): void {
+    const history = this.#history;
+    const read = (): string =>
+      `T1 read ${history.nameOfKey(initial.key)} as ${describeValue(history, row)}`;
+    if (initialRead >= 0) {
+      const why = 'nobody wrote either value, and a key has only one initial state';
+      this.#context.findings.count('wrong-initial-state', ['read-uncommitted'], () =>
+        describeReads(history, this.#writes.owner, [initialRead, row], why),
+      );
+    } else if (valueAt(history, row) === undefined) {
+      this.#report(
+        'wrong-initial-state',
+        ['read-uncommitted'],
+        [reader],
+        () => `${read()}, but its initial value is ${this.#valueOf(initial)}`,
+      );
+    } else {
+      this.#report(
+        'unwritten-element',
+        ['read-uncommitted'],
+        [reader],
+        () => `${read()}, which nobody had written`,
+      );
+    }
   }
 
   #read(reader: number, register: Register, seen: Version): void {
@@ -224,8 +272,12 @@ class Dependencies {
   }
 
   /** Such as "x as 5". */
-  #describe({ key, value, writer }: Version): string {
-    const { nameOfKey, nameOfValue } = this.#history;
-    return `${nameOfKey(key)} as ${writer === NOBODY ? 'nil' : nameOfValue(value)}`;
+  #describe(version: Version): string {
+    return `${this.#history.nameOfKey(version.key)} as ${this.#valueOf(version)}`;
+  }
+
+  #valueOf(version: Version): string {
+    const value = version.writer === NOBODY ? this.#initialValueOf(version.key) : version.value;
+    return value === undefined ? 'nil' : this.#history.nameOfValue(value);
   }
 }

@@ -1,6 +1,7 @@
 import { APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
 import type { Schedule } from '../search/schedule.ts';
 import type { Meter, Task } from '../task.ts';
+import type { Observed } from './dependencies.ts';
 
 const NONE = -1;
 
@@ -10,7 +11,7 @@ const NONE = -1;
  */
 export function* replays(
   history: TransactionHistory,
-  happened: Uint8Array,
+  { happened, initialValueOf }: Observed,
   schedule: Schedule,
   meter: Meter,
 ): Task<boolean> {
@@ -29,7 +30,9 @@ export function* replays(
     }
     if (outcome[transaction] !== COMMITTED) return true;
     const write = (holder[key] === transaction ? pending : committed)[key] as number;
-    return valueAt(history, row) === (write === NONE ? undefined : valueAt(history, write));
+    return (
+      valueAt(history, row) === (write === NONE ? initialValueOf(key) : valueAt(history, write))
+    );
   };
   for (let place = 0; place < schedule.length; place++) {
     if (meter.spend(2)) yield;

@@ -7,14 +7,20 @@ import { APPEND, valueAt } from '../history.ts';
 import { eachOperationOf } from '../operations.ts';
 import type { Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
+import type { Observed } from './dependencies.ts';
 
 /** Finds the operations behind an edge that holds in every order of writes. */
-export function* stepOf(context: Context, writes: WriteIndex, link: Link): Task<Step> {
+export function* stepOf(
+  context: Context,
+  writes: WriteIndex,
+  initialValueOf: Observed['initialValueOf'],
+  link: Link,
+): Task<Step> {
   const { from, to, kind } = link;
   if (kind === SESSION) return { type: 'session', from, to };
   if (kind === REAL_TIME) return { type: 'real-time', from, to };
   const { history, meter } = context;
-  /** The write whose value an operation wrote or read; -1 for the initial version. */
+  /** The write whose value an operation wrote or read; -1 when nobody wrote it. */
   const sourceOf = (row: number): number => {
     const value = valueAt(history, row);
     return value === undefined ? -1 : writes.find(history.key[row] as number, value);
@@ -42,7 +48,8 @@ export function* stepOf(context: Context, writes: WriteIndex, link: Link): Task<
       return;
     }
     const write = lastWrites.get(key);
-    if (write === undefined || (before !== undefined && (read ?? Infinity) > write)) return;
+    if (write === undefined || (before !== initialValueOf(key) && (read ?? Infinity) > write))
+      return;
     step = { type: 'read-write', from, to, key, before, after: valueAt(history, write) as number };
   });
   return defined<Step>(step, `no operations are behind an edge of kind ${kind}`);

@@ -1,13 +1,75 @@
-import type { Level } from '../levels.ts';
-import type { Objects, SmallTransaction } from './small-history.ts';
+import { type Level, LEVELS } from '../levels.ts';
+import type { Objects, Setting, SmallStep, SmallTransaction } from './small-history.ts';
 
 type Lists = ReadonlyMap<string, readonly number[]>;
 
-/** Tries all orders and all schedules of a small history, and finds which levels one of them keeps. */
+/** Without real time, these levels are broken with their session variant, and otherwise unknown. */
+const WITHOUT_REAL_TIME: Partial<Record<Level, Level>> = {
+  'strong-snapshot-isolation': 'strong-session-snapshot-isolation',
+  'strict-serializable': 'strong-session-serializable',
+};
+
+/**
+ * Tries all initial states, orders and schedules of a small history, and finds which levels one of
+ * them keeps.
+ */
 export function levelsByBruteForce(
   all: readonly SmallTransaction[],
   objects: Objects,
+  setting: Setting = {},
+): Readonly<Partial<Record<Level, boolean>>> {
+  const kept = new Set<Level>();
+  for (const initial of initialStates(all, objects, setting)) {
+    for (const level of levelsFrom(initial, all, objects)) kept.add(level);
+  }
+  const verdicts = LEVELS.map((level) => {
+    const weaker = setting.lacksRealTime === true ? WITHOUT_REAL_TIME[level] : undefined;
+    return [level, weaker === undefined ? kept.has(level) : kept.has(weaker) ? undefined : false];
+  });
+  return Object.fromEntries(verdicts);
+}
+
+/** An unknown state is empty, or a part of a read that no transaction wrote. */
+function initialStates(
+  all: readonly SmallTransaction[],
+  objects: Objects,
+  { initial = {} }: Setting,
+): readonly Lists[] {
+  const written = writtenBy(all);
+  const reads = all.flatMap(({ steps }) => steps).filter((step) => step[0] === 'r');
+  let states: readonly Lists[] = [new Map()];
+  for (const [key, given] of Object.entries(initial)) {
+    const prefixes = reads
+      .flatMap(([, read, values]) => (read === key ? [shown(values, objects)] : []))
+      .flatMap((values) => values.map((_, i) => values.slice(0, i + 1)))
+      .filter((values) => values.every((value) => !written.has(`${key} ${value}`)));
+    const distinct = new Map(prefixes.map((values) => [values.join(), values]));
+    const candidates = given === 'unknown' ? [[], ...distinct.values()] : [shown(given, objects)];
+    states = states.flatMap((state) => candidates.map((list) => new Map(state).set(key, list)));
+  }
+  return states;
+}
+
+/** Each read starts with the initial state. Without that state, the history starts from empty keys. */
+function levelsFrom(
+  initial: Lists,
+  recorded: readonly SmallTransaction[],
+  objects: Objects,
 ): ReadonlySet<Level> {
+  let isPossible = true;
+  const all = recorded.map((transaction) => ({
+    ...transaction,
+    steps: transaction.steps.map((step): SmallStep => {
+      if (step[0] === 'append' || transaction.outcome !== 'ok') return step;
+      const [seen, state] = [shown(step[2], objects), initial.get(step[1]) ?? []];
+      if (state.every((value, i) => seen[i] === value))
+        return ['r', step[1], seen.slice(state.length)];
+      // Only a write replaces the value of a register, and nothing removes elements from a list.
+      isPossible &&= objects === 'registers' && seen.length > 0;
+      return step;
+    }),
+  }));
+  if (!isPossible) return new Set();
   const read = new Set<string>();
   for (const { steps, outcome } of all) {
     for (const [f, key, values] of outcome === 'ok' ? steps : []) {

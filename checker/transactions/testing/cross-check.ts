@@ -1,45 +1,64 @@
+import { checkTransactions, type TransactionVerdict } from '../check.ts';
 import { type Level, LEVELS } from '../levels.ts';
 import { verifyCycle } from '../verify-cycle.ts';
 import { levelsByBruteForce } from './brute-force.ts';
 import { simulateDatabase } from './database.ts';
-import { drawBlindWrites, drawHistory } from './draw-history.ts';
+import { drawBlindWrites, drawHistory, drawSetting } from './draw-history.ts';
 import {
-  type Checked,
-  checkText,
+  historyOf,
   linesOf,
   type Objects,
+  type Setting,
   type SmallTransaction,
 } from './small-history.ts';
 
-type Verdict = Checked['verdict'];
-
 /** @throws Error when a cycle of the verdict does not replay */
-export function verified(small: readonly SmallTransaction[], objects: Objects): Verdict {
-  const text = linesOf(small, objects);
-  const { history, verdict } = checkText(text);
+export function verified(
+  small: readonly SmallTransaction[],
+  objects: Objects,
+  setting: Setting = {},
+  wanted: Level = 'strict-serializable',
+): TransactionVerdict {
+  const history = historyOf(small, objects, setting);
+  const verdict = checkTransactions(history, { wanted });
+  if ('message' in verdict) throw new Error(verdict.message);
   const wrong = verdict.anomalies.find(({ cycle = [] }) => verifyCycle(history, cycle));
-  if (wrong !== undefined)
-    throw new Error(`${wrong.name} does not replay: ${wrong.sentences.join('; ')}\n${text}`);
-  return verdict;
+  if (wrong === undefined) return verdict;
+  const sentences = wrong.sentences.join('; ');
+  throw new Error(`${wrong.name} does not replay: ${sentences}\n${linesOf(small, objects)}`);
 }
 
 /** @throws Error when the checker and brute force differ on any level */
-export function agreed(small: readonly SmallTransaction[], objects: Objects): Verdict {
-  const verdict = verified(small, objects);
-  const expected = levelsByBruteForce(small, objects);
-  const level = LEVELS.find((its) => verdict.levels[its] !== expected.has(its));
+export function agreed(
+  small: readonly SmallTransaction[],
+  objects: Objects,
+  setting: Setting = {},
+  wanted?: Level,
+): TransactionVerdict {
+  const verdict = verified(small, objects, setting, wanted);
+  const expected = levelsByBruteForce(small, objects, setting);
+  const level = LEVELS.find((its) => verdict.levels[its] !== expected[its]);
   if (level === undefined) return verdict;
   throw new Error(
-    `${level} is ${verdict.levels[level]}, but not by brute force:\n${linesOf(small, objects)}`,
+    `${level} is ${verdict.levels[level]}, but not by brute force:\n` +
+      `${JSON.stringify({ ...setting, wanted })}\n${linesOf(small, objects)}`,
   );
+}
+
+/** A random small history. Every third has an initial state, and half of those lack real time. */
+export function drawCase(seed: number): ReturnType<typeof drawSetting> {
+  const small = seed % 25 === 24 ? drawBlindWrites(seed) : drawHistory(seed);
+  return seed % 3 === 2 ? drawSetting(seed, small) : { small, setting: {} };
 }
 
 /** Compares random small histories with brute force. @returns each level that was the strongest of one */
 export function compareRandom(objects: Objects, histories: number): ReadonlySet<Level> {
   const strongest = new Set<Level>();
   for (let seed = 0; seed < histories; seed++) {
-    const small = seed % 25 === 24 ? drawBlindWrites(seed) : drawHistory(seed);
-    for (const level of agreed(small, objects).strongest) strongest.add(level);
+    const { small, setting } = drawCase(seed);
+    // The verdicts must not depend on the level that is checked first.
+    const wanted = LEVELS[Math.floor(seed / 3) % LEVELS.length];
+    for (const level of agreed(small, objects, setting, wanted).strongest) strongest.add(level);
   }
   return strongest;
 }

@@ -1,4 +1,4 @@
-import type { SmallStep, SmallTransaction } from './small-history.ts';
+import type { Setting, SmallStep, SmallTransaction } from './small-history.ts';
 
 /** Whole numbers below a limit; the same seed gives the same ones (mulberry32). */
 export function drawing(seed: number): (limit: number) => number {
@@ -71,6 +71,34 @@ export function drawHistory(seed: number): readonly SmallTransaction[] {
       outcome: luck > 1 ? 'ok' : luck > 0 ? 'info' : 'fail',
     };
   });
+}
+
+/**
+ * Gives the keys of a history an initial state, given or unknown, and sometimes removes real time.
+ * Most reads start with that state. Some lack a part of it or start with another one.
+ */
+export function drawSetting(
+  seed: number,
+  plain: readonly SmallTransaction[],
+): { readonly small: readonly SmallTransaction[]; readonly setting: Setting } {
+  const below = drawing(~seed);
+  const states = [[], [0], [0], [100, 101]];
+  const drawState = (): readonly number[] => states[below(states.length)] ?? [];
+  const actual = new Map(['x', 'y', 'z'].map((key) => [key, drawState()]));
+  const small = plain.map((transaction) => ({
+    ...transaction,
+    steps: transaction.steps.map((step): SmallStep => {
+      if (step[0] === 'append') return step;
+      const state = actual.get(step[1]) ?? [];
+      const wrong = [drawState(), state.slice(0, -1), [...state, 102]];
+      return ['r', step[1], [...(wrong[below(60)] ?? state), ...step[2]]];
+    }),
+  }));
+  const initial = actual.entries().map(([key, state]) => [key, below(3) ? state : 'unknown']);
+  return {
+    small,
+    setting: { initial: Object.fromEntries(initial), lacksRealTime: below(2) === 0 },
+  };
 }
 
 function shuffled(

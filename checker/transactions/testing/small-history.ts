@@ -60,11 +60,27 @@ export function readText(text: string | Uint8Array): TransactionHistory {
   return read.history;
 }
 
+/** What is known about a history besides its transactions. */
+export interface Setting {
+  /** By the name of the key. A register has the last element of its list. */
+  readonly initial?: Readonly<Record<string, readonly number[] | 'unknown'>>;
+  readonly lacksRealTime?: boolean;
+}
+
 export function historyOf(
   transactions: readonly SmallTransaction[],
   objects: Objects,
+  { initial = {}, lacksRealTime = false }: Setting = {},
 ): TransactionHistory {
-  return readText(linesOf(transactions, objects));
+  const history = readText(linesOf(transactions, objects));
+  const states = new Map<number, readonly number[] | 'unknown'>();
+  for (let key = 0; key < history.keys; key++) {
+    const state = initial[history.nameOfKey(key)];
+    if (state === undefined) continue;
+    // A small natural number is its own atom.
+    states.set(key, state === 'unknown' || objects === 'lists' ? state : state.slice(-1));
+  }
+  return { ...history, hasRegisters: objects === 'registers', initial: states, lacksRealTime };
 }
 
 /** Reads and checks a history. @throws Error when it is none */

@@ -23,10 +23,10 @@ const CAVEAT =
 interface Written {
   /** How many of them have not aborted. */
   writers: number;
-  aborted?: string;
-  reader?: string;
+  aborted?: HistoryEvent;
+  reader?: HistoryEvent;
   /** The committed transfers that found this balance and replaced it. */
-  readonly replacers: string[];
+  readonly replacers: HistoryEvent[];
 }
 
 /**
@@ -60,7 +60,7 @@ export class BalanceCheck {
     if (isAborted) return this.#abort(invoke);
     this.#read({ ...invoke, value: event.value });
     for (const part of partsOf(invoke, 'if')) {
-      this.#written.get(balanceOf(invoke, part))?.replacers.push(describe(invoke));
+      this.#written.get(balanceOf(invoke, part))?.replacers.push(invoke);
     }
   }
 
@@ -96,33 +96,41 @@ export class BalanceCheck {
   #abort(invoke: HistoryEvent): void {
     for (const part of partsOf(invoke, 'write')) {
       const written = this.#written.get(balanceOf(invoke, part));
-      if (written !== undefined && --written.writers === 0) written.aborted = describe(invoke);
+      if (written !== undefined && --written.writers === 0) written.aborted = invoke;
     }
   }
 
-  #read(transaction: HistoryEvent): void {
-    const reads = partsOf(transaction, 'read');
+  #read(reader: HistoryEvent): void {
+    const reads = partsOf(reader, 'read');
     const open = reads.filter(([, , balance]) => balance !== null);
     if (open.length === 0) return;
-    const reader = describe(transaction);
     for (const part of open) {
-      const balance = balanceOf(transaction, part);
+      const balance = balanceOf(reader, part);
       const written = this.#written.get(balance);
       if (written !== undefined) written.reader ??= reader;
       else
         this.#note('unwritten-balance', `T1 read ${balance}, which nobody had written`, [reader]);
     }
-    const total = this.#totals.get(transaction.key);
+    const total = this.#totals.get(reader.key);
     if (total === undefined || (sumOf(open) === total && open.length === reads.length)) return;
     const sentence =
-      `T1 found ${sumOf(open)} in ${open.length} accounts of bank ${transaction.key}, ` +
+      `T1 found ${sumOf(open)} in ${open.length} accounts of bank ${reader.key}, ` +
       `which was opened with ${total} in ${reads.length} accounts`;
     this.#note('wrong-total', sentence, [reader]);
   }
 
-  #note(name: keyof typeof BREAKS, sentence: string, transactions: readonly string[]): void {
-    const first = { name, breaks: BREAKS[name], transactions, sentences: [sentence], count: 0 };
-    const known = this.#found.get(name) ?? { ...first, knownAs: null, reasons: [], edges: [] };
+  #note(name: keyof typeof BREAKS, sentence: string, events: readonly HistoryEvent[]): void {
+    const known = this.#found.get(name) ?? {
+      name,
+      knownAs: null,
+      breaks: BREAKS[name],
+      transactions: events.map(describe),
+      lines: events.map(lineOf),
+      sentences: [sentence],
+      reasons: [],
+      edges: [],
+      count: 0,
+    };
     this.#found.set(name, { ...known, count: (known.count ?? 0) + 1 });
   }
 }
@@ -140,7 +148,11 @@ function balanceOf({ key }: HistoryEvent, [, account, balance]: Part): string {
   return `${JSON.stringify(balance)} in account ${account} of bank ${key}`;
 }
 
+function lineOf({ index }: HistoryEvent): number {
+  return index + 1;
+}
+
 function describe(event: HistoryEvent): string {
   const parts = partsOf(event).map(([word, name, its]) => `${word} ${name} ${JSON.stringify(its)}`);
-  return `line ${event.index + 1}, process ${event.process}: ${parts.join(', ')}`;
+  return `line ${lineOf(event)}, process ${event.process}: ${parts.join(', ')}`;
 }

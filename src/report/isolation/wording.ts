@@ -31,6 +31,7 @@ const RAISE_BUDGET = 'Name one with --isolation, and give it a larger --budget';
 const UNKNOWN_REASONS: Readonly<Record<UnknownReason, string>> = {
   steps: `The search for an order of writes was too long. ${RAISE_BUDGET}`,
   stopped: `The budget ended, or the check was interrupted. ${RAISE_BUDGET}`,
+  'no-real-time': 'The history has no invocations, so its real-time order is unknown',
   memory: `The search for an order of writes needed too much memory. ${RAISE_BUDGET}`,
 };
 
