@@ -12,7 +12,7 @@ export interface Anomaly {
   readonly transactions: readonly number[];
   /** What happened: one sentence for each described edge of a cycle, otherwise one. */
   readonly sentences: readonly string[];
-  /** For registers: why the writes in the cycle cannot have had another order. */
+  /** Why writes cannot have had another order, or what an unknown outcome means for the anomaly. */
   readonly reasons?: readonly string[];
   /** Present for cycles: what `verifyCycle` replays. */
   readonly cycle?: readonly Step[];
@@ -30,7 +30,7 @@ export function refutes(anomaly: Anomaly, level: Level): boolean {
 
 /** The place of the weakest level that an anomaly breaks: the lower, the worse. */
 export function rankOf(anomaly: Pick<Anomaly, 'refutes'>): number {
-  return Math.min(...anomaly.refutes.map((level) => LEVELS.indexOf(level)));
+  return LEVELS.findIndex((level) => anomaly.refutes.includes(level));
 }
 
 /** Sorts the best example first: it breaks the weakest level, has an everyday name, and is short. */

@@ -89,7 +89,31 @@ const CASES: readonly Case[] = [
     name: 'an append that its own transaction sees too early',
     transactions: ['rx1 ax1'],
     anomalies: ['internal'],
-    strongest: ['read-committed'],
+    strongest: ['read-uncommitted'],
+  },
+  {
+    name: 'a read of the future after a milder internal anomaly',
+    transactions: ['ay1 ry', 'rx1 ax1'],
+    anomalies: ['internal'],
+    strongest: ['read-uncommitted'],
+  },
+  {
+    name: 'appends in opposite orders, where one writer may have aborted',
+    transactions: ['ax1 ay1', '?ax2 ay2', 'rx1,2 ry2,1'],
+    anomalies: ['G0'],
+    strongest: ['read-uncommitted'],
+  },
+  {
+    name: 'committed appends in opposite orders, with a crashed append between them',
+    transactions: ['ax1 ay1', '?ax2', 'ax3 ay3', 'rx1,2,3 ry3,1'],
+    anomalies: ['G0'],
+    strongest: [],
+  },
+  {
+    name: 'reads that differ only in an append that may have aborted',
+    transactions: ['?ax1', 'ax2', 'rx1,2', 'rx2'],
+    anomalies: ['incompatible-order'],
+    strongest: ['read-uncommitted'],
   },
   {
     name: 'reads that contradict each other',

@@ -12,7 +12,7 @@ export interface Inference {
   readonly stepOf: StepOf;
   /** The number of transactions that take part in a search. */
   readonly searched: number;
-  /** Whether a level can be broken although the known dependencies have no cycle that it forbids. */
+  /** Whether the cycles among the known dependencies can leave a level open. */
   readonly needsSearch: (level: Level) => boolean;
   /** Decides such a level, or records why it could not. */
   readonly search: (level: Level, limit: SearchLimit) => Task;
@@ -72,8 +72,8 @@ export function* decideLevels(context: Context, inference: Inference, wanted?: L
 
   const stronger = decideStronger();
   const remaining = searchBriefly(others.filter((level) => !isStronger(level)));
-  if (first !== undefined && (cycles && (yield* cycles.check(first))) === undefined) {
-    onAcyclic(first);
+  if (first !== undefined) {
+    if (cycles === undefined || (yield* cycles.check(first)) === undefined) onAcyclic(first);
     const meter = new Meter();
     const limit = { meter, stepsMax: budget.isCancellable ? Infinity : WANTED_FACTOR * stepsMax };
     for (const _ of search(first, limit)) {

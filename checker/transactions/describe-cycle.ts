@@ -1,6 +1,7 @@
 import { assertNever } from '../assert.ts';
 import type { Anomaly, Step } from './anomaly.ts';
-import type { TransactionHistory } from './history.ts';
+import { describeDoubt } from './describe.ts';
+import { CRASHED, type TransactionHistory } from './history.ts';
 import { classify, everydayName, fromMissed } from './names.ts';
 import type { Meter, Task } from './task.ts';
 
@@ -49,7 +50,18 @@ export function* describeCycle(
   if (more > 0) reasons.push(`the order of ${more} more pairs of writes follows in the same way`);
   const { name, refutes } = yield* classify([...cycles], meter);
   const knownAs = (yield* classify([cycle], meter)).name === name ? everydayName(cycle) : undefined;
-  return { name, knownAs, refutes, transactions: [...numbers.keys()], sentences, reasons, cycle };
+  // Read uncommitted allows reads of aborted appends, and those are no part of any order.
+  const doubtful = name === 'G0' && cycle.find(({ from }) => history.outcome[from] === CRASHED);
+  if (doubtful) reasons.push(describeDoubt(nameOf(doubtful.from)));
+  return {
+    name,
+    knownAs,
+    refutes: doubtful ? ['read-committed'] : refutes,
+    transactions: [...numbers.keys()],
+    sentences,
+    reasons,
+    cycle,
+  };
 }
 
 function describeInline(

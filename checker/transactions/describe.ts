@@ -81,6 +81,18 @@ export function describeReads(
   };
 }
 
+/**
+ * The reason why an anomaly in the order of appends does not break read uncommitted.
+ *
+ * @param subject - names a crashed transaction of which a read shows an append
+ */
+export function describeDoubt(subject: string): string {
+  return (
+    `the outcome of ${subject} is unknown. If it aborted, a transaction read aborted data (G1a), ` +
+    'which also breaks read-committed'
+  );
+}
+
 function shortened(count: number, max: number, describe: (index: number) => string): string[] {
   const range = (first: number, length: number): string[] =>
     Array.from({ length }, (_, i) => describe(first + i));

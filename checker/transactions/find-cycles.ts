@@ -69,7 +69,7 @@ export class CycleFinder {
   *addExample(level: Level): Task<boolean> {
     if (this.#examples.some((cycle) => refutes(cycle, level))) {
       const replaced = this.#checked.get(level);
-      if (replaced !== undefined) this.#context.findings.removeCycle(replaced.anomaly);
+      if (replaced !== undefined) this.#context.findings.remove(replaced.anomaly);
       return true;
     }
     const found = yield* this.check(level);
@@ -168,7 +168,7 @@ export class CycleFinder {
   *#report(links: readonly Link[]): Task<Found> {
     const { findings, history, meter } = this.#context;
     const anomaly = yield* describeCycle(history, yield* this.#steps(links), meter);
-    findings.addCycle(anomaly);
+    findings.add(anomaly);
     return { links, anomaly };
   }
 

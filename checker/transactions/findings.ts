@@ -15,28 +15,30 @@ export type UnknownReason = 'stopped' | 'steps' | 'memory' | 'no-real-time';
 /** Everything that a check has proved so far. It is correct whenever the check is abandoned. */
 export class Findings {
   readonly #counted = new Map<string, { example: Anomaly; count: number }>();
-  readonly #cycles = new Set<Anomaly>();
+  readonly #added = new Set<Anomaly>();
   readonly #satisfied = new Set<Level>();
   readonly #unknownReasons = new Map<Level, UnknownReason>();
 
   /**
    * Counts an anomaly that is not a cycle.
    *
-   * @param describe - is called only for the first anomaly of a name
+   * @param describe - is called only for the first anomaly of a name, or one that breaks a weaker level
    */
   count(name: string, levels: readonly Level[], describe: () => Example): void {
     const known = this.#counted.get(name);
-    if (known !== undefined) known.count++;
-    else this.#counted.set(name, { example: { name, refutes: levels, ...describe() }, count: 1 });
+    const count = (known?.count ?? 0) + 1;
+    if (known !== undefined && rankOf(known.example) <= rankOf({ refutes: levels })) {
+      known.count = count;
+    } else this.#counted.set(name, { example: { name, refutes: levels, ...describe() }, count });
   }
 
-  addCycle(anomaly: Anomaly): void {
-    this.#cycles.add(anomaly);
+  add(anomaly: Anomaly): void {
+    this.#added.add(anomaly);
   }
 
-  /** Removes a cycle that a better example replaces. */
-  removeCycle(anomaly: Anomaly): void {
-    this.#cycles.delete(anomaly);
+  /** Removes an added anomaly that a better example replaces. */
+  remove(anomaly: Anomaly): void {
+    this.#added.delete(anomaly);
   }
 
   /** Records the proof that the history satisfies a level, and therefore all that it includes. */
@@ -67,7 +69,7 @@ export class Findings {
 
   get all(): readonly Anomaly[] {
     const counted = this.#counted.values().map(({ example, count }) => ({ ...example, count }));
-    return [...counted, ...this.#cycles];
+    return [...counted, ...this.#added];
   }
 
   /** The best example of each name, the worst anomaly first. */

@@ -36,7 +36,7 @@ export interface ReportedAnomaly {
   readonly lines: readonly number[];
   /** What happened, in order. */
   readonly sentences: readonly string[];
-  /** For registers: why the writes in the cycle cannot have had another order. */
+  /** Why writes cannot have had another order, or what an unknown outcome means for the anomaly. */
   readonly reasons: readonly string[];
   /** One edge for each sentence; empty when the anomaly is no cycle. */
   readonly edges: readonly ReportedEdge[];

@@ -3,7 +3,7 @@ import type { Context } from '../context.ts';
 import { type Core, coreOf } from '../core.ts';
 import type { Inference } from '../decide-levels.ts';
 import { Edges } from '../edges.ts';
-import { valueAt } from '../history.ts';
+import { CRASHED, valueAt } from '../history.ts';
 import { type Level, RULES } from '../levels.ts';
 import { orderWrites } from '../search/order-writes.ts';
 import { type Cycle, type Problem, type Write } from '../search/problem.ts';
@@ -13,6 +13,7 @@ import type { WriteIndex } from '../writes.ts';
 import { addDependencies } from './dependencies.ts';
 import { orderAppends, type Orders } from './orders.ts';
 import { stepOf } from './steps.ts';
+import { decideUncommitted } from './uncommitted.ts';
 
 /** Infers dependencies on lists. Reads show the order of all appends but those that nobody read. */
 export function* inferLists(context: Context, writes: WriteIndex): Task<Inference> {
@@ -23,18 +24,30 @@ export function* inferLists(context: Context, writes: WriteIndex): Task<Inferenc
   yield* addTimeOrder(history, orders.happened, edges, meter);
   const core = yield* coreOf(history, edges, meter);
   const problem = core && (yield* findUnordered(context, core, orders));
+  const hasSeenCrashed = history.outcome.some(
+    (its, i) => its === CRASHED && orders.happened[i] === 1,
+  );
   return {
     core,
     stepOf: (link) => stepOf(context, orders, link),
     searched: core?.rows.length ?? 0,
-    // Any serial order also orders the unread appends. But with snapshots they must not overlap.
-    needsSearch: (level) => problem !== undefined && RULES[level].isOfSnapshots === true,
+    needsSearch(level) {
+      if (level === 'read-uncommitted') {
+        return hasSeenCrashed && findings.verdict('read-committed') === false;
+      }
+      // Any serial order also orders the unread appends. But with snapshots they must not overlap.
+      return problem !== undefined && RULES[level].isOfSnapshots === true;
+    },
     *search(level, limit) {
+      if (level === 'read-uncommitted') {
+        yield* decideUncommitted(context, writes);
+        return;
+      }
       if (core === undefined || problem === undefined) return;
       const ordered = yield* orderWrites(problem, level, limit, budget);
       if (ordered.type === 'found') findings.satisfy(level);
       else if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
-      else findings.addCycle(unordered(core, ordered.cycles[0] ?? [], level));
+      else findings.add(unordered(core, ordered.cycles[0] ?? [], level));
     },
   };
 }

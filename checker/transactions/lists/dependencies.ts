@@ -1,7 +1,7 @@
 import type { Context } from '../context.ts';
-import { describeValue } from '../describe.ts';
+import { describeDoubt, describeValue } from '../describe.ts';
 import { type Edges, READ_WRITE, WRITE_READ, WRITE_WRITE } from '../edges.ts';
-import { APPEND, type TransactionHistory } from '../history.ts';
+import { APPEND, CRASHED, type TransactionHistory } from '../history.ts';
 import { SNAPSHOTS_AND_UP } from '../levels.ts';
 import { eachOperation } from '../operations.ts';
 import { HEAVY, type Meter, type Task } from '../task.ts';
@@ -92,8 +92,12 @@ class Dependencies {
     const first = position[before] as number;
     const second = position[after] as number;
     if (second < 0 || (first >= 0 && first < second)) return;
-    this.#context.findings.count('incompatible-order', ['read-uncommitted'], () => ({
-      transactions: [this.#orders.owner[before] as number],
+    const transaction = this.#orders.owner[before] as number;
+    const isCrashed = this.#history.outcome[transaction] === CRASHED;
+    const level = isCrashed ? 'read-committed' : 'read-uncommitted';
+    this.#context.findings.count('incompatible-order', [level], () => ({
+      transactions: [transaction],
+      reasons: isCrashed ? [describeDoubt('T1')] : [],
       sentences: [
         `T1 appended ${this.#describe(before)} and then ${this.#describe(after)}, but reads show ` +
           (first < 0 ? 'only the second' : 'them the other way round'),
@@ -201,7 +205,9 @@ class Dependencies {
   #reportInternal(row: number, how: 'later' | 'missed' | 'changed'): void {
     const { key, nameOfKey } = this.#history;
     const name = nameOfKey(key[row] as number);
-    this.#context.findings.count('internal', SNAPSHOTS_AND_UP, () => ({
+    // What is not yet written is not committed either.
+    const levels = how === 'later' ? (['read-committed'] as const) : SNAPSHOTS_AND_UP;
+    this.#context.findings.count('internal', levels, () => ({
       transactions: [this.#orders.owner[row] as number],
       sentences: [
         how === 'later'

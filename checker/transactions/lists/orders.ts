@@ -1,5 +1,11 @@
 import type { Context } from '../context.ts';
-import { describeList, describeRead, describeReads, describeValue } from '../describe.ts';
+import {
+  describeDoubt,
+  describeList,
+  describeRead,
+  describeReads,
+  describeValue,
+} from '../describe.ts';
 import { ABORTED, COMMITTED, CRASHED, type Version } from '../history.ts';
 import { HEAVY, type Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
@@ -116,9 +122,10 @@ class Ordering {
     for (const scan of scans) {
       if (scan === longest) continue;
       if (meter.spend(HEAVY + scan.rows.length)) yield;
-      if (scan.rows.every((row, i) => row === rows[i])) continue;
+      const at = scan.rows.findIndex((row, i) => row !== rows[i]);
+      if (at < 0) continue;
       this.#isBroken[key] = 1;
-      this.#reportIncompatible(scan, longest);
+      this.#reportIncompatible([scan, longest], at);
     }
     if (this.#isBroken[key] === 1) return;
     const begin = this.#begin[key] as number;
@@ -277,20 +284,24 @@ class Ordering {
     });
   }
 
-  #reportIncompatible(a: Scan, b: Scan): void {
+  /** @param at - the first index at which the `rows` of the two versions differ */
+  #reportIncompatible(scans: readonly [Scan, Scan], at: number): void {
     const { findings, history } = this.#context;
-    findings.count('incompatible-order', ['read-uncommitted'], () => {
-      const reads = [a, b].map(({ version }) => this.#readOf(version));
-      const [one, other] = reads.map((row) => describeRead(history, row));
-      const at = a.values.findIndex((value, i) => value !== b.values[i]);
-      const [mine, yours] = [a, b].map(({ values }) => history.nameOfValue(values[at] as number));
-      return {
-        transactions: reads.map((row) => this.#writes.owner[row] as number),
-        sentences: [
-          `T1 read ${history.nameOfKey(a.key)} as ${one} and T2 as ${other}: neither is a beginning of the other ` +
-            `(element ${at + 1} is ${mine} and ${yours})`,
-        ],
-      };
+    const { owner } = this.#writes;
+    const appends = scans.map(({ rows }) => rows[at] as number);
+    const doubtful = appends.find((row) => history.outcome[owner[row] as number] === CRASHED);
+    const level = doubtful === undefined ? 'read-uncommitted' : 'read-committed';
+    findings.count('incompatible-order', [level], () => {
+      const [a, b] = scans;
+      const index = a.values.findIndex((value, i) => value !== b.values[i]);
+      const [one, other] = scans.map(({ values }) => history.nameOfValue(values[index] as number));
+      const why = `neither is a prefix of the other (element ${index + 1} is ${one} and ${other})`;
+      const reads = [this.#readOf(a.version), this.#readOf(b.version)] as const;
+      const example = describeReads(history, owner, reads, why);
+      if (doubtful === undefined) return example;
+      const transactions = [...example.transactions, owner[doubtful] as number];
+      const subject = `T${transactions.length}, which appended ${describeValue(history, doubtful)},`;
+      return { ...example, transactions, reasons: [describeDoubt(subject)] };
     });
   }
 }

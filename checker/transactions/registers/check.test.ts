@@ -36,6 +36,17 @@ test.each([
   expect(agreed(together(texts), 'registers').anomalies.map(({ name }) => name)).toEqual(names);
 });
 
+test.each([
+  ['a read of its own later write', 'wx1 rx2 wx2', 'internal', ['read-uncommitted']],
+  ['two overwrites of what was read', 'wa5 rb6 wb7 | wb6 ra5 wa8', 'G0', []],
+  ['writes to one key that alternate', 'rx1 wx2 | wx1 rx2 wx3', 'G0', []],
+  ['an overwrite of the first of two values read', 'wa1 rb1 rb2 wb3 | wb1 ra1 wa2 | wb2', 'G0', []],
+  ['reads after the writes', 'wa5 wb7 rb6 | wb6 wa8 ra5', 'G1c', ['read-uncommitted']],
+])('%s', (_, texts, name, strongest) => {
+  const verdict = agreed(together(texts), 'registers');
+  expect([verdict.anomalies[0]?.name, verdict.strongest]).toEqual([name, strongest]);
+});
+
 test('a stale read of a blind write comes with the reason for the order, which the verifier needs', () => {
   const { history, verdict } = checkText(linesOf(shortly(['wx1', 'wx2', 'rx1']), 'registers'));
   expect(verdict.anomalies).toMatchObject([

@@ -41,7 +41,7 @@ export function* inferRegisters(context: Context, writes: WriteIndex): Task<Infe
       if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
       else if (ordered.type === 'refuted') {
         for (const example of yield* examplesOf(context, ordered.cycles, findStep)) {
-          findings.addCycle(example);
+          findings.add(example);
         }
       } else {
         const isReplayed = yield* replays(history, observed, ordered.schedule, meter);
@@ -60,7 +60,7 @@ export function* inferRegisters(context: Context, writes: WriteIndex): Task<Infe
         const ordered = yield* orderWrites(problem, level, limit, budget);
         if (ordered.type !== 'refuted') continue;
         for (const example of yield* examplesOf(context, ordered.cycles, findStep)) {
-          if (example.knownAs !== undefined) findings.addCycle(example);
+          if (example.knownAs !== undefined) findings.add(example);
         }
       }
     },

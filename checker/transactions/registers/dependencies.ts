@@ -1,6 +1,6 @@
 import type { Context } from '../context.ts';
 import { describeReads, describeValue } from '../describe.ts';
-import { type Edges, WRITE_READ } from '../edges.ts';
+import { type Edges, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import { ABORTED, APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
 import { type Level, SNAPSHOTS_AND_UP } from '../levels.ts';
 import { eachOperation } from '../operations.ts';
@@ -52,6 +52,13 @@ interface Register {
   visitor: number;
   read: Version | undefined;
   own: Version | undefined;
+  /** The other transactions whose writes it has read since its own last write. */
+  sources: Source | undefined;
+}
+
+interface Source {
+  readonly writer: number;
+  readonly next: Source | undefined;
 }
 
 function versionOf(key: number, value: number, writer: number, isFinal: boolean): Version {
@@ -92,6 +99,7 @@ class Dependencies {
         visitor: NOBODY,
         read: undefined,
         own: undefined,
+        sources: undefined,
       });
     });
     yield* meter.each(this.#writes.rows.length, HEAVY, (i) => this.#addVersion(i));
@@ -116,6 +124,10 @@ class Dependencies {
     const isFinal = index + 1 === begin[key + 1] || owner[rows[index + 1] as number] !== writer;
     this.#versionAt[row] = index;
     this.#versions.push(versionOf(key, valueAt(this.#history, row) as number, writer, isFinal));
+  }
+
+  #versionWrittenAt(row: number): Version {
+    return this.#versions[this.#versionAt[row] as number] as Version;
   }
 
   /** @returns the writes to the key whose order matters */
@@ -147,23 +159,32 @@ class Dependencies {
     const register = this.#registers[key] as Register;
     if (register.visitor !== transaction) {
       register.visitor = transaction;
-      register.read = register.own = undefined;
+      register.read = register.own = register.sources = undefined;
     }
     if (this.#history.version[row] === APPEND) {
       if (register.own === undefined && register.read !== undefined) {
         this.#update(transaction, register.read);
       }
-      register.own = this.#versions[this.#versionAt[row] as number];
+      for (; register.sources !== undefined; register.sources = register.sources.next) {
+        this.#edges.add(register.sources.writer, transaction, WRITE_WRITE);
+      }
+      register.own = this.#versionWrittenAt(row);
       return;
     }
     const value = valueAt(this.#history, row);
     const write = value === undefined ? -1 : this.#writes.find(key, value);
-    if (write >= 0) {
-      this.#read(
-        transaction,
-        register,
-        this.#versions[this.#versionAt[write] as number] as Version,
+    if (write > row && this.#writes.owner[write] === transaction) {
+      // What is not yet written is not committed either.
+      this.#report(
+        'internal',
+        ['read-committed'],
+        [transaction],
+        () => `T1 read ${this.#describe(this.#versionWrittenAt(write))} before it wrote that`,
       );
+      return;
+    }
+    if (write >= 0) {
+      this.#read(transaction, register, this.#versionWrittenAt(write));
       return;
     }
     if (register.initialValue === 'unknown') {
@@ -205,7 +226,7 @@ class Dependencies {
     const { own, read } = register;
     if (seen === (own ?? read)) return;
     const { writer } = seen;
-    if (own !== undefined || read !== undefined || writer === reader) {
+    if (own !== undefined || read !== undefined) {
       this.#report('internal', SNAPSHOTS_AND_UP, [reader], () =>
         this.#contradiction(register, seen),
       );
@@ -229,13 +250,13 @@ class Dependencies {
     if (isAborted) return;
     this.#happened[writer] = 1;
     this.#edges.add(writer, reader, WRITE_READ);
+    register.sources = { writer, next: register.sources };
   }
 
   /** @param seen - differs from what the transaction last read or wrote here */
-  #contradiction({ own, read, visitor }: Register, seen: Version): string {
+  #contradiction({ own, read }: Register, seen: Version): string {
     const now = this.#describe(seen);
     if (own !== undefined) return `T1 wrote ${this.#describe(own)}, and then read ${now}`;
-    if (seen.writer === visitor) return `T1 read ${now} before it wrote that`;
     return `T1 read ${this.#describe(read as Version)}, and then ${now}`;
   }
 

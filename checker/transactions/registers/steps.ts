@@ -48,9 +48,13 @@ export function* stepOf(
       return;
     }
     const write = lastWrites.get(key);
-    if (write === undefined || (before !== initialValueOf(key) && (read ?? Infinity) > write))
-      return;
-    step = { type: 'read-write', from, to, key, before, after: valueAt(history, write) as number };
+    const isInitial = kind === READ_WRITE && before === initialValueOf(key);
+    if (write === undefined || (!isInitial && (read ?? Infinity) > write)) return;
+    const after = valueAt(history, write) as number;
+    step =
+      kind === READ_WRITE
+        ? { type: 'read-write', from, to, key, before, after }
+        : { type: 'write-write', from, to, key, before: before as number, after };
   });
   return defined<Step>(step, `no operations are behind an edge of kind ${kind}`);
 }

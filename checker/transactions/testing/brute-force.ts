@@ -10,7 +10,7 @@ const WITHOUT_REAL_TIME: Partial<Record<Level, Level>> = {
 };
 
 /**
- * Tries all initial states, orders and schedules of a small history, and finds which levels one of
+ * Tries all initial states, outcomes, orders and schedules of a small history, and finds which levels one of
  * them keeps.
  */
 export function levelsByBruteForce(
@@ -20,13 +20,26 @@ export function levelsByBruteForce(
 ): Readonly<Partial<Record<Level, boolean>>> {
   const kept = new Set<Level>();
   for (const initial of initialStates(all, objects, setting)) {
-    for (const level of levelsFrom(initial, all, objects)) kept.add(level);
+    for (const decided of outcomes(all)) {
+      for (const level of levelsFrom(initial, decided, objects)) kept.add(level);
+    }
   }
   const verdicts = LEVELS.map((level) => {
     const weaker = setting.lacksRealTime === true ? WITHOUT_REAL_TIME[level] : undefined;
     return [level, weaker === undefined ? kept.has(level) : kept.has(weaker) ? undefined : false];
   });
   return Object.fromEntries(verdicts);
+}
+
+/** Each crashed transaction either committed, and keeps `info`, or aborted. */
+function outcomes(all: readonly SmallTransaction[]): readonly (readonly SmallTransaction[])[] {
+  let histories = [all];
+  for (const [i, transaction] of all.entries()) {
+    if (transaction.outcome !== 'info') continue;
+    const aborted = { ...transaction, outcome: 'fail' } as const;
+    histories = histories.flatMap((history) => [history, history.with(i, aborted)]);
+  }
+  return histories;
 }
 
 /** An unknown state is empty, or a part of a read that no transaction wrote. */
@@ -70,24 +83,14 @@ function levelsFrom(
     }),
   }));
   if (!isPossible) return new Set();
-  const read = new Set<string>();
-  for (const { steps, outcome } of all) {
-    for (const [f, key, values] of outcome === 'ok' ? steps : []) {
-      if (f === 'r') for (const value of shown(values, objects)) read.add(`${key} ${value}`);
-    }
-  }
-  const isSeen = ({ steps }: SmallTransaction): boolean =>
-    steps.some(([f, key, value]) => f === 'append' && read.has(`${key} ${value}`));
-  const happened = all.filter(
-    (its) => its.outcome === 'ok' || (its.outcome === 'info' && isSeen(its)),
-  );
+  const happened = all.filter(({ outcome }) => outcome !== 'fail');
   const aborted = writtenBy(all.filter(({ outcome }) => outcome === 'fail'));
   const found = new Set<Level>();
   for (const order of permutations(happened)) {
     const isOrdered = (isBefore: typeof sameProcess): boolean =>
       order.every((later, i) => !order.slice(i + 1).some((its) => isBefore(its, later)));
     const isOfLists = objects === 'lists';
-    if (isOfLists ? isUncommitted(order, aborted) : read.isSubsetOf(writtenBy(all)))
+    if (isOfLists ? isUncommitted(order, aborted) : writesAfterReads(order, aborted))
       found.add('read-uncommitted');
     if (isOfLists ? isCommitted(order) : readsCommittedValues(order)) found.add('read-committed');
     if (!isSerial(order, objects)) continue;
@@ -115,14 +118,41 @@ function writtenBy(some: readonly SmallTransaction[]): ReadonlySet<string> {
   return new Set(steps.flatMap(([f, key, value]) => (f === 'append' ? [`${key} ${value}`] : [])));
 }
 
-/** Each read of a register sees nil, a write of its own, or the last one of an earlier transaction. */
+/**
+ * Each read of a register sees nil or a written value, and each write comes after the values of other
+ * transactions that its transaction has read from the key. Aborted writes are no part of the order.
+ */
+function writesAfterReads(
+  order: readonly SmallTransaction[],
+  aborted: ReadonlySet<string>,
+): boolean {
+  const writes = appendsIn(order);
+  return order.every((reader, at) =>
+    reader.steps.every(([f, key, seen], step) => {
+      if (f === 'append' || reader.outcome !== 'ok' || seen.length === 0) return true;
+      const write = writes.get(key)?.find(({ value }) => value === seen.at(-1));
+      if (write === undefined) return aborted.has(`${key} ${seen.at(-1)}`);
+      return writtenAfter(reader, step, key).length === 0 || order.indexOf(write.by) <= at;
+    }),
+  );
+}
+
+/** The values that a transaction writes to a key after one of its steps. */
+function writtenAfter({ steps }: SmallTransaction, step: number, key: string): readonly number[] {
+  return steps
+    .slice(step)
+    .flatMap(([f, its, value]) => (f === 'append' && its === key ? value : []));
+}
+
+/** Each read of a register sees nil, an earlier write of its own, or the last one of an earlier transaction. */
 function readsCommittedValues(order: readonly SmallTransaction[]): boolean {
   const writes = appendsIn(order);
   return order.every((reader, at) =>
-    reader.steps.every(([f, key, seen]) => {
+    reader.steps.every(([f, key, seen], step) => {
       if (f === 'append' || reader.outcome !== 'ok' || seen.length === 0) return true;
       const write = writes.get(key)?.find(({ value }) => value === seen.at(-1));
-      return write?.by === reader || (write?.isLast === true && order.indexOf(write.by) < at);
+      if (write?.by === reader) return !writtenAfter(reader, step, key).includes(write.value);
+      return write?.isLast === true && order.indexOf(write.by) < at;
     }),
   );
 }
@@ -194,12 +224,13 @@ function isUncommitted(order: readonly SmallTransaction[], aborted: ReadonlySet<
   );
 }
 
-/** All reads see what was committed before, to the last append of a transaction. */
+/** All reads see what was committed before, to the last append of a transaction, or their own past. */
 function isCommitted(order: readonly SmallTransaction[]): boolean {
   const appends = appendsIn(order);
   return order.every((reader, at) =>
-    reader.steps.every(([f, key, value]) => {
+    reader.steps.every(([f, key, value], step) => {
       if (f === 'append' || reader.outcome !== 'ok') return true;
+      if (writtenAfter(reader, step, key).some((each) => value.includes(each))) return false;
       const list = appends.get(key) ?? [];
       if (value.some((each, i) => list[i]?.value !== each)) return false;
       const last = list[value.length - 1];

@@ -74,6 +74,36 @@ export function drawHistory(seed: number): readonly SmallTransaction[] {
 }
 
 /**
+ * Three or four transactions, of which many crash, with appends in a random order. Some reads lack an
+ * element or swap two. Such histories are mostly near the limit of read uncommitted.
+ */
+export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
+  const below = drawing(seed);
+  const lists = ['x', 'y'].map((key) => ({ key, values: [] as number[] }));
+  const plans = Array.from({ length: 3 + below(2) }, () =>
+    Array.from({ length: 2 + below(3) }, () => {
+      const list = lists[below(2)] as (typeof lists)[number];
+      return { list, value: below(2) === 0 ? list.values.push(list.values.length + 1) : undefined };
+    }),
+  );
+  for (const { values } of lists) shuffled(values, below, below(2));
+  return plans.map((plan, i) => ({
+    process: i,
+    steps: plan.map(({ list: { key, values }, value }): SmallStep => {
+      if (value !== undefined) return ['append', key, value];
+      const seen = values.slice(0, below(values.length + 2));
+      if (below(12) === 0) seen.splice(below(seen.length), 1);
+      if (below(12) === 0) shuffled(seen, below, Math.min(1, seen.length));
+      if (below(40) === 0) seen.push(seen[0] ?? 99);
+      return ['r', key, seen];
+    }),
+    outcome: (['ok', 'ok', 'ok', 'ok', 'info', 'info', 'fail'] as const)[below(7)] ?? 'ok',
+    invoke: i,
+    complete: plans.length + i,
+  }));
+}
+
+/**
  * Gives the keys of a history an initial state, given or unknown, and sometimes removes real time.
  * Most reads start with that state. Some lack a part of it or start with another one.
  */

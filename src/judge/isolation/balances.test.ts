@@ -71,6 +71,23 @@ test.each([
     ],
     true,
   ],
+  [
+    'an account that is opened twice',
+    [
+      [null, 5],
+      [5, 4],
+      [null, 5],
+    ],
+    false,
+  ],
+  [
+    'a transfer that finds a balance that nobody wrote',
+    [
+      [null, 5],
+      [6, 4],
+    ],
+    false,
+  ],
 ] as const)('%s: %j keeps snapshot isolation: %s', (_, changes, valid) => {
   const events = changes.flatMap(([from, to], i) =>
     (['invoke', 'ok'] as const).map((type, j) => {
@@ -82,4 +99,19 @@ test.each([
     }),
   );
   expect(judged(events, 'snapshot-isolation').valid).toBe(valid);
+});
+
+test.each([
+  ['ok', [{ name: 'lost-update', lines: [1, 3], isAllowed: false }]],
+  ['info', []],
+  ['fail', []],
+] as const)('a second opening that ends %s shows %j', (end, anomalies) => {
+  const value = [
+    ['if', 'a', null],
+    ['write', 'a', 5],
+  ];
+  const events = (['invoke', 'ok', 'invoke', end] as const).map((type, index) => {
+    return { index, time: index, process: 0, type, f: 'txn', key: 'k0', value };
+  });
+  expect(judged(events, 'serializable').anomalies).toMatchObject(anomalies);
 });

@@ -37,7 +37,10 @@ interface Written {
  * - From read committed on, not all of its writers aborted.
  * - From snapshot isolation and repeatable read on, a read of all accounts finds the opening total,
  *   or no account yet. A transfer writes both accounts that it reads, so write skew cannot occur.
- *   Also, transfers replace a balance no more often than it was written.
+ *   Also, transfers replace a balance no more often than it was written, and only one transaction
+ *   opens an account.
+ *
+ * The condition of a committed transaction counts as a read.
  */
 export class BalanceCheck {
   readonly #counts = { completed: 0, crashed: 0, failed: 0 };
@@ -46,6 +49,8 @@ export class BalanceCheck {
   readonly #totals = new Map<string | undefined, number>();
   /** By the words of `balanceOf`. */
   readonly #written = new Map<string, Written>();
+  /** By the words of `accountOf`: the committed transactions that found the account absent. */
+  readonly #openers = new Map<string, HistoryEvent[]>();
   readonly #found = new Map<string, Found['anomalies'][number]>();
 
   add(event: HistoryEvent): void {
@@ -60,7 +65,12 @@ export class BalanceCheck {
     if (isAborted) return this.#abort(invoke);
     this.#read({ ...invoke, value: event.value });
     for (const part of partsOf(invoke, 'if')) {
-      this.#written.get(balanceOf(invoke, part))?.replacers.push(invoke);
+      if (part[2] !== null) this.#observe(invoke, part)?.replacers.push(invoke);
+      else {
+        const account = accountOf(invoke, part);
+        if (this.#openers.get(account)?.push(invoke) === undefined)
+          this.#openers.set(account, [invoke]);
+      }
     }
   }
 
@@ -74,6 +84,11 @@ export class BalanceCheck {
       if (writers > 0 || reader === undefined || aborted === undefined) continue;
       const sentence = `T1 read ${balance}, which only aborted transactions wrote, such as T2`;
       this.#note('G1a', sentence, [reader, aborted]);
+    }
+    for (const [account, openers] of this.#openers) {
+      if (openers.length < 2) continue;
+      const sentence = `${openers.length} transactions each found ${account} absent and opened it`;
+      this.#note('lost-update', sentence, openers);
     }
     const anomalies = Object.keys(BREAKS).flatMap((name) => this.#found.get(name) ?? []);
     const result = { ...refutedBy({ ...this.#counts, anomalies }, isolation), caveat: CAVEAT };
@@ -104,19 +119,22 @@ export class BalanceCheck {
     const reads = partsOf(reader, 'read');
     const open = reads.filter(([, , balance]) => balance !== null);
     if (open.length === 0) return;
-    for (const part of open) {
-      const balance = balanceOf(reader, part);
-      const written = this.#written.get(balance);
-      if (written !== undefined) written.reader ??= reader;
-      else
-        this.#note('unwritten-balance', `T1 read ${balance}, which nobody had written`, [reader]);
-    }
+    for (const part of open) this.#observe(reader, part);
     const total = this.#totals.get(reader.key);
     if (total === undefined || (sumOf(open) === total && open.length === reads.length)) return;
     const sentence =
       `T1 found ${sumOf(open)} in ${open.length} accounts of bank ${reader.key}, ` +
       `which was opened with ${total} in ${reads.length} accounts`;
     this.#note('wrong-total', sentence, [reader]);
+  }
+
+  /** Records that a committed transaction found a balance. */
+  #observe(reader: HistoryEvent, part: Part): Written | undefined {
+    const balance = balanceOf(reader, part);
+    const written = this.#written.get(balance);
+    if (written !== undefined) written.reader ??= reader;
+    else this.#note('unwritten-balance', `T1 read ${balance}, which nobody had written`, [reader]);
+    return written;
   }
 
   #note(name: keyof typeof BREAKS, sentence: string, events: readonly HistoryEvent[]): void {
@@ -144,8 +162,12 @@ function sumOf(parts: readonly Part[]): number {
   return parts.reduce((sum, [, , balance]) => sum + Number(balance), 0);
 }
 
-function balanceOf({ key }: HistoryEvent, [, account, balance]: Part): string {
-  return `${JSON.stringify(balance)} in account ${account} of bank ${key}`;
+function accountOf({ key }: HistoryEvent, [, account]: Part): string {
+  return `account ${account} of bank ${key}`;
+}
+
+function balanceOf(event: HistoryEvent, part: Part): string {
+  return `${JSON.stringify(part[2])} in ${accountOf(event, part)}`;
 }
 
 function lineOf({ index }: HistoryEvent): number {
