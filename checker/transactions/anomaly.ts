@@ -73,7 +73,7 @@ export type Step =
 
 /** An edge that depends on the order of two writes. */
 interface Ordered {
-  /** For registers: the cycle that there would be if `after` had been written first. */
+  /** Where no read shows the order: the cycle that `after` would close if it were written first. */
   readonly otherwise?: readonly Step[] | undefined;
 }
 

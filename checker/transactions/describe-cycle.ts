@@ -1,9 +1,9 @@
 import { assertNever } from '../assert.ts';
 import type { Anomaly, Step } from './anomaly.ts';
-import { describeDoubt } from './describe.ts';
+import { describeDoubt, describeKey } from './describe.ts';
 import { CRASHED, type TransactionHistory } from './history.ts';
 import { classify, everydayName, fromMissed } from './names.ts';
-import type { Meter, Task } from './task.ts';
+import { HEAVY, type Meter, type Task } from './task.ts';
 
 /** So many orders of writes are explained. The verifier replays all of them. */
 const REASONS_MAX = 8;
@@ -32,22 +32,30 @@ export function* describeCycle(
   const sentences = describedEdges(cycle).map((step) => sentenceOf(history, step, nameOf));
   const reasons: string[] = [];
   const cycles = new Set([cycle]);
+  const unexplained = new Set<string>();
   for (const each of cycles) {
     for (const step of each) {
-      if (meter.spend(2)) yield;
+      if (meter.spend(HEAVY)) yield;
       if (!('otherwise' in step) || step.otherwise === undefined || cycles.has(step.otherwise))
         continue;
       cycles.add(step.otherwise);
-      if (reasons.length === REASONS_MAX) continue;
-      const [before, after] = [step.before ?? 0, step.after].map(history.nameOfValue);
-      const claim = `${history.nameOfKey(step.key)} was ${before} before it was ${after}`;
+      if (reasons.length === REASONS_MAX) {
+        unexplained.add(
+          `${step.key} ${[step.before ?? 0, step.after].toSorted((a, b) => a - b).join(' ')}`,
+        );
+        continue;
+      }
       const scope = each === cycle ? '' : 'within those cases, ';
       const otherwise = describeInline(history, step.otherwise, nameOf);
-      reasons.push(`${scope}${claim}, or else this is a cycle: ${otherwise}`);
+      reasons.push(`${scope}${describeOrder(history, step)}: ${otherwise}`);
     }
   }
-  const more = cycles.size - 1 - reasons.length;
-  if (more > 0) reasons.push(`the order of ${more} more pairs of writes follows in the same way`);
+  if (unexplained.size > 0) {
+    const pairs = unexplained.size === 1 ? 'pair' : 'pairs';
+    reasons.push(
+      `the order of ${unexplained.size} more ${pairs} of writes follows in the same way`,
+    );
+  }
   const { name, refutes } = yield* classify([...cycles], meter);
   const knownAs = (yield* classify([cycle], meter)).name === name ? everydayName(cycle) : undefined;
   // Read uncommitted allows reads of aborted appends, and those are no part of any order.
@@ -64,6 +72,18 @@ export function* describeCycle(
   };
 }
 
+/** Introduces the cycle that the opposite order of two writes would close. */
+function describeOrder(
+  history: TransactionHistory,
+  step: Extract<Step, { readonly after: number }>,
+): string {
+  const key = describeKey(history, step.key);
+  const [before, after] = [step.before ?? 0, step.after].map((value) => history.nameOfValue(value));
+  return history.hasRegisters === true
+    ? `${key} was ${before} before it was ${after}, or else this is a cycle`
+    : `nobody read ${before} or ${after} in ${key}. If ${after} was appended first, this is a cycle instead`;
+}
+
 function describeInline(
   history: TransactionHistory,
   cycle: readonly Step[],
@@ -78,7 +98,7 @@ function describeInline(
 }
 
 function sentenceOf(history: TransactionHistory, step: Step, nameOf: NameOf): string {
-  const { nameOfKey, nameOfValue, hasRegisters = false } = history;
+  const { nameOfValue, hasRegisters = false } = history;
   const [from, to] = [nameOf(step.from), nameOf(step.to)];
   const wrote = (value: number): string =>
     `${hasRegisters ? 'wrote' : 'appended'} ${nameOfValue(value)} to`;
@@ -88,12 +108,12 @@ function sentenceOf(history: TransactionHistory, step: Step, nameOf: NameOf): st
     case 'real-time':
       return `${from} ended before ${to} began`;
     case 'write-write':
-      return `${from} ${wrote(step.before)} ${nameOfKey(step.key)} before ${to} ${wrote(step.after)} it`;
+      return `${from} ${wrote(step.before)} ${describeKey(history, step.key)} before ${to} ${wrote(step.after)} it`;
     case 'write-read':
-      return `${from} ${wrote(step.before)} ${nameOfKey(step.key)}, and ${to} read that`;
+      return `${from} ${wrote(step.before)} ${describeKey(history, step.key)}, and ${to} read that`;
     case 'read-write': {
       const seen = step.before === undefined ? 'nil' : nameOfValue(step.before);
-      const read = nameOfKey(step.key) + (hasRegisters ? ` as ${seen}` : '');
+      const read = describeKey(history, step.key) + (hasRegisters ? ` as ${seen}` : '');
       return `${from} read ${read} before ${to} ${wrote(step.after)} it`;
     }
     default:

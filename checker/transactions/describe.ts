@@ -30,6 +30,12 @@ export function locationOf({ fileOf, line }: TransactionHistory, transaction: nu
   return `${fileOf === undefined ? 'line ' : `${fileOf(transaction)}:`}${line[transaction]}`;
 }
 
+/** A key in a sentence. A name that could be taken for a value or a transaction gets the word "key". */
+export function describeKey({ nameOfKey }: TransactionHistory, key: number): string {
+  const name = nameOfKey(key);
+  return /^(?!T\d+$)\p{L}/u.test(name) ? name : `key ${name}`;
+}
+
 function describeOperation(history: TransactionHistory, row: number): string {
   const { hasRegisters = false, key, nameOfKey, version } = history;
   const name = nameOfKey(key[row] as number);
@@ -72,7 +78,7 @@ export function describeReads(
   why: string,
 ): Example {
   const transactions = [...new Set([owner[first] as number, owner[second] as number])];
-  const key = history.nameOfKey(history.key[first] as number);
+  const key = describeKey(history, history.key[first] as number);
   const [one, other] = [first, second].map((row) => describeRead(history, row));
   const reader = transactions.length === 1 ? 'also' : 'T2';
   return {

@@ -137,17 +137,19 @@ export class CycleVerifier {
     return this.#unknownKeyWriters.get(key)?.has(value) !== true;
   }
 
-  *#showsOnList(step: DataStep): Task<boolean> {
+  *#showsOnList(step: DataStep): Task<boolean | 'if ordered'> {
     const { detail, version } = this.#history;
     if (step.type === 'write-write') {
       // Lists only grow: a read shows the first append, and the second does not stand before it.
       this.#versionsByKey ??= yield* this.#groupVersions();
+      let isContradicted = false;
       for (const number of this.#versionsByKey.get(step.key) ?? []) {
         const indexes = yield* this.#indexVersion(number);
         const at = indexes.get(step.before) ?? Infinity;
         if (at < (indexes.get(step.after) ?? Infinity)) return true;
+        isContradicted ||= indexes.has(step.after);
       }
-      return false;
+      return !isContradicted && 'if ordered';
     }
     const isSeen = step.type === 'write-read';
     const [reader, value] = isSeen ? [step.to, step.before] : [step.from, step.after];

@@ -1,4 +1,4 @@
-import { locationOf } from './describe.ts';
+import { describeKey, locationOf } from './describe.ts';
 import { APPEND, type TransactionHistory, valueAt } from './history.ts';
 import { eachOperation } from './operations.ts';
 import type { TransactionError } from './reader.ts';
@@ -113,12 +113,12 @@ export class WriteIndex {
   }
 
   #error(row: number, repetition: string): RepeatedValueError {
-    const { fileOf, hasRegisters = false, key, line, nameOfKey, nameOfValue } = this.#history;
+    const { fileOf, hasRegisters = false, key, line, nameOfValue } = this.#history;
     const transaction = this.owner[row] as number;
     const [written, write] = hasRegisters ? ['written', 'write'] : ['appended', 'one'];
     const value = nameOfValue(valueAt(this.#history, row) as number);
     const message =
-      `${value} is ${written} to ${nameOfKey(key[row] as number)} ${repetition}: ` +
+      `${value} is ${written} to ${describeKey(this.#history, key[row] as number)} ${repetition}: ` +
       `each value may be ${written} to a key only once, or nobody knows which ${write} a read saw`;
     const file = fileOf && { file: fileOf(transaction) };
     return { kind: 'repeated-value', ...file, line: line[transaction] as number, message };

@@ -1,12 +1,14 @@
-import type { Anomaly } from '../anomaly.ts';
 import type { Context } from '../context.ts';
 import { type Core, coreOf } from '../core.ts';
 import type { Inference } from '../decide-levels.ts';
+import { describeCycle } from '../describe-cycle.ts';
 import { Edges } from '../edges.ts';
+import type { StepOf } from '../find-cycles.ts';
 import { CRASHED, valueAt } from '../history.ts';
-import { type Level, RULES } from '../levels.ts';
+import { RULES } from '../levels.ts';
 import { orderWrites } from '../search/order-writes.ts';
-import { type Cycle, type Problem, type Write } from '../search/problem.ts';
+import type { Problem, Write } from '../search/problem.ts';
+import { toProof } from '../search/proof.ts';
 import { HEAVY, type Task } from '../task.ts';
 import { addTimeOrder } from '../time.ts';
 import type { WriteIndex } from '../writes.ts';
@@ -27,9 +29,10 @@ export function* inferLists(context: Context, writes: WriteIndex): Task<Inferenc
   const hasSeenCrashed = history.outcome.some(
     (its, i) => its === CRASHED && orders.happened[i] === 1,
   );
+  const findStep: StepOf = (link) => stepOf(context, orders, link);
   return {
     core,
-    stepOf: (link) => stepOf(context, orders, link),
+    stepOf: findStep,
     searched: core?.rows.length ?? 0,
     needsSearch(level) {
       if (level === 'read-uncommitted') {
@@ -47,7 +50,11 @@ export function* inferLists(context: Context, writes: WriteIndex): Task<Inferenc
       const ordered = yield* orderWrites(problem, level, limit, budget);
       if (ordered.type === 'found') findings.satisfy(level);
       else if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
-      else findings.add(unordered(core, ordered.cycles[0] ?? [], level));
+      else {
+        const { steps } = yield* toProof(ordered.cycles[0] ?? [], findStep, meter, core.rows);
+        const cycle = yield* describeCycle(history, steps, meter);
+        findings.add({ ...cycle, name: 'no-append-order', knownAs: undefined, refutes: [level] });
+      }
     },
   };
 }
@@ -78,17 +85,4 @@ function* findUnordered(
     complete[i] = history.complete[transactions[i] as number] as number;
   });
   return { edges, groups, invoke, complete };
-}
-
-function unordered({ rows }: Core, proof: Cycle, level: Level): Anomaly {
-  const involved = proof.slice(0, 100).map(({ from }) => rows[from] as number);
-  return {
-    name: 'no-append-order',
-    refutes: [level],
-    transactions: [...new Set(involved)],
-    sentences: [
-      'nobody read some appends of these transactions, and in every order of those appends ' +
-        'one transaction misses something that its snapshot must hold',
-    ],
-  };
 }

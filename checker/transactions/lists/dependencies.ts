@@ -1,5 +1,5 @@
 import type { Context } from '../context.ts';
-import { describeDoubt, describeValue } from '../describe.ts';
+import { describeDoubt, describeKey, describeRead, describeValue } from '../describe.ts';
 import { type Edges, READ_WRITE, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import { APPEND, CRASHED, type TransactionHistory } from '../history.ts';
 import { SNAPSHOTS_AND_UP } from '../levels.ts';
@@ -22,13 +22,13 @@ class Dependencies {
   readonly #meter: Meter;
   readonly #orders: Orders;
   readonly #edges: Edges;
-  /** 1 for appends after which the same transaction appended to the same key again. */
-  readonly #isIntermediate: Uint8Array;
+  /** For an append: the next append of its transaction to the same key; 0 when there is none. */
+  readonly #nextAppend: Int32Array;
   /** By key, what the current transaction has done there; valid where `visited` says so. */
   readonly #visited: Int32Array;
   readonly #lastAppend: Int32Array;
-  readonly #seenMost: Int32Array;
-  /** By position in all orders: who read exactly what is before it, and then appended. */
+  readonly #longestRead: Int32Array;
+  /** By position in all orders: the read of exactly what is before it, which an append followed. */
   readonly #updater: Int32Array;
   /** The transactions that read all that is known of a key, by key. */
   readonly #lastReaders = new Map<number, number[]>();
@@ -40,10 +40,10 @@ class Dependencies {
     this.#meter = meter;
     this.#orders = orders;
     this.#edges = edges;
-    this.#isIntermediate = new Uint8Array(history.key.length);
+    this.#nextAppend = new Int32Array(history.key.length);
     this.#visited = new Int32Array(history.keys).fill(-1);
     this.#lastAppend = new Int32Array(history.keys);
-    this.#seenMost = new Int32Array(history.keys);
+    this.#longestRead = new Int32Array(history.keys);
     this.#updater = new Int32Array(orders.order.length + history.keys).fill(-1);
   }
 
@@ -66,29 +66,30 @@ class Dependencies {
     if (this.#visited[key] !== transaction) {
       this.#visited[key] = transaction;
       this.#lastAppend[key] = -1;
-      this.#seenMost[key] = -1;
+      this.#longestRead[key] = -1;
     }
     const before = this.#lastAppend[key] as number;
     const at = position[row] as number;
-    const most = this.#seenMost[key] as number;
+    const longest = this.#longestRead[key] as number;
+    const most = longest < 0 ? -1 : (position[longest] as number);
     if (this.#history.version[row] === APPEND) {
-      if (before < 0) this.#update(transaction, key);
-      if (at >= 0 && at < most) this.#reportInternal(row, 'later');
+      if (before < 0 && longest >= 0) this.#update(key, longest);
+      if (at >= 0 && at < most) this.#reportFutureRead(row);
       if (before >= 0) this.#succeeds(before, row);
       this.#lastAppend[key] = row;
     } else if (at >= 0) {
       // The last that it sees is its own last append.
       const own = before < 0 ? at - 1 : (position[before] as number);
-      if (own !== at - 1 || (before >= 0 && own < 0)) this.#reportInternal(row, 'missed');
-      else if (before < 0 && most >= 0 && at !== most) this.#reportInternal(row, 'changed');
-      if (at > most) this.#seenMost[key] = at;
+      if (own !== at - 1 || (before >= 0 && own < 0)) this.#reportMissedAppend(row, before);
+      else if (before < 0 && most >= 0 && at !== most) this.#reportChangedList(row);
+      if (at > most) this.#longestRead[key] = row;
     }
   }
 
   /** One transaction appended twice to a key: both must take effect, in this order. */
   #succeeds(before: number, after: number): void {
     const { position } = this.#orders;
-    this.#isIntermediate[before] = 1;
+    this.#nextAppend[before] = after;
     const first = position[before] as number;
     const second = position[after] as number;
     if (second < 0 || (first >= 0 && first < second)) return;
@@ -106,18 +107,21 @@ class Dependencies {
   }
 
   /** A transaction that has read a key appends to it. */
-  #update(transaction: number, key: number): void {
-    const seen = this.#seenMost[key] as number;
-    if (seen < 0) return;
+  #update(key: number, read: number): void {
+    const { detail, version } = this.#history;
+    const { begin, owner, position } = this.#orders;
     // Each key has one place more than appends: for those who read all of them.
-    const place = (this.#orders.begin[key] as number) + key + seen;
+    const place = (begin[key] as number) + key + (position[read] as number);
     const other = this.#updater[place] as number;
-    this.#updater[place] = transaction;
+    this.#updater[place] = read;
     if (other < 0) return;
+    // Positions leave out aborted appends, in which the two reads may differ.
+    const isIdentical = version[other] === version[read] && detail[other] === detail[read];
+    if (!isIdentical && (this.#abortedIn(other) >= 0 || this.#abortedIn(read) >= 0)) return;
     this.#context.findings.count('lost-update', SNAPSHOTS_AND_UP, () => ({
-      transactions: [other, transaction],
+      transactions: [owner[other] as number, owner[read] as number],
       sentences: [
-        `T1 and T2 read the same version of ${this.#history.nameOfKey(key)}, and both appended to it: one did not see the other`,
+        `T1 and T2 read the same version of ${this.#describeKeyOf(read)}, and both then appended to it`,
       ],
     }));
   }
@@ -134,7 +138,8 @@ class Dependencies {
   #addRead(transaction: number, row: number): void {
     const { begin, order, owner, position } = this.#orders;
     if ((this.#history.version[row] as number) < 0) return;
-    this.#findAborted(row);
+    const aborted = this.#abortedIn(row);
+    if (aborted >= 0) this.#reportAborted(row, aborted);
     const key = this.#history.key[row] as number;
     const seen = position[row] as number;
     if (seen < 0) return;
@@ -144,7 +149,7 @@ class Dependencies {
       const writer = owner[append] as number;
       if (writer !== transaction) {
         this.#edges.add(writer, transaction, WRITE_READ);
-        if (this.#isIntermediate[append] === 1) this.#reportIntermediate(row, append);
+        if (this.#nextAppend[append] !== 0) this.#checkIntermediate(row, append);
       }
     }
     if (next < (begin[key + 1] as number)) {
@@ -179,49 +184,71 @@ class Dependencies {
     }
   }
 
-  #findAborted(row: number): void {
+  /** The first append of an aborted transaction that a read shows, or -1. */
+  #abortedIn(read: number): number {
     const { detail, version } = this.#history;
+    const aborted = this.#orders.aborted.get(version[read] as number);
+    return aborted !== undefined && aborted.at < (detail[read] as number) ? aborted.row : -1;
+  }
+
+  #reportAborted(read: number, append: number): void {
     const { owner } = this.#orders;
-    const aborted = this.#orders.aborted.get(version[row] as number);
-    if (aborted === undefined || aborted.at >= (detail[row] as number)) return;
     this.#context.findings.count('G1a', ['read-committed'], () => ({
-      transactions: [owner[row] as number, owner[aborted.row] as number],
+      transactions: [owner[read] as number, owner[append] as number],
       sentences: [
-        `T1 read ${this.#describe(aborted.row, 'in')}, which T2 had appended, and T2 was aborted`,
+        `T1 read ${this.#describe(append, 'in')}, which T2 had appended, and T2 was aborted`,
       ],
     }));
   }
 
-  #reportIntermediate(row: number, append: number): void {
-    const { owner } = this.#orders;
+  /** A read ends with an append that is not the last of its transaction. */
+  #checkIntermediate(read: number, append: number): void {
+    const { owner, position } = this.#orders;
+    const next = this.#nextAppend[append] as number;
+    const at = position[next] as number;
+    // A read that shows both appends has them in the wrong order, which `succeeds` reports.
+    if (at >= 0 && at < (position[read] as number)) return;
     this.#context.findings.count('G1b', ['read-committed'], () => ({
-      transactions: [owner[row] as number, owner[append] as number],
+      transactions: [owner[read] as number, owner[append] as number],
       sentences: [
-        `T1 read ${this.#describe(append, 'in')}, which T2 had appended, but not what T2 appended after it`,
+        `T1 read ${this.#describe(append, 'in')}, which T2 had appended, ` +
+          `but not ${describeValue(this.#history, next)}, which T2 appended next`,
       ],
     }));
   }
 
-  #reportInternal(row: number, how: 'later' | 'missed' | 'changed'): void {
-    const { key, nameOfKey } = this.#history;
-    const name = nameOfKey(key[row] as number);
-    // What is not yet written is not committed either.
-    const levels = how === 'later' ? (['read-committed'] as const) : SNAPSHOTS_AND_UP;
-    this.#context.findings.count('internal', levels, () => ({
-      transactions: [this.#orders.owner[row] as number],
+  /** What is not yet written is not committed either. */
+  #reportFutureRead(append: number): void {
+    this.#context.findings.count('internal', ['read-committed'], () => ({
+      transactions: [this.#orders.owner[append] as number],
+      sentences: [`T1 read ${this.#describe(append, 'in')} before it appended that`],
+    }));
+  }
+
+  #reportMissedAppend(read: number, append: number): void {
+    const history = this.#history;
+    this.#context.findings.count('internal', SNAPSHOTS_AND_UP, () => ({
+      transactions: [this.#orders.owner[read] as number],
       sentences: [
-        how === 'later'
-          ? `T1 read ${this.#describe(row, 'in')} before it appended that`
-          : how === 'changed'
-            ? `T1 read ${name} twice and got different lists`
-            : `T1 appended to ${name}, and its next read of ${name} does not end with that`,
+        `T1 appended ${this.#describe(append)} and then read ${describeRead(history, read)}, ` +
+          `which does not end with ${describeValue(history, append)}`,
       ],
+    }));
+  }
+
+  #reportChangedList(read: number): void {
+    this.#context.findings.count('internal', SNAPSHOTS_AND_UP, () => ({
+      transactions: [this.#orders.owner[read] as number],
+      sentences: [`T1 read ${this.#describeKeyOf(read)} twice and got different lists`],
     }));
   }
 
   /** An append, such as "5 to x" or "5 in x". */
   #describe(row: number, where: 'to' | 'in' = 'to'): string {
-    const history = this.#history;
-    return `${describeValue(history, row)} ${where} ${history.nameOfKey(history.key[row] as number)}`;
+    return `${describeValue(this.#history, row)} ${where} ${this.#describeKeyOf(row)}`;
+  }
+
+  #describeKeyOf(row: number): string {
+    return describeKey(this.#history, this.#history.key[row] as number);
   }
 }

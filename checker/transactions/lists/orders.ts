@@ -1,6 +1,7 @@
 import type { Context } from '../context.ts';
 import {
   describeDoubt,
+  describeKey,
   describeList,
   describeRead,
   describeReads,
@@ -241,7 +242,7 @@ class Ordering {
     findings.count(name, ['read-uncommitted'], () => ({
       transactions: [this.#writes.owner[this.#readOf(scan.version)] as number],
       sentences: [
-        `T1 read ${history.nameOfValue(value)} in ${history.nameOfKey(scan.key)} ${REJECTIONS[name]}`,
+        `T1 read ${history.nameOfValue(value)} in ${describeKey(history, scan.key)} ${REJECTIONS[name]}`,
       ],
     }));
   }
@@ -258,7 +259,7 @@ class Ordering {
         const why = `they start from different initial states, ${describeList(history, values)} and ${other}`;
         return describeReads(history, owner, [this.#readOf(shownBy), row], why);
       }
-      const read = `${history.nameOfKey(history.key[row] as number)} as ${describeRead(history, row)}`;
+      const read = `${describeKey(history, history.key[row] as number)} as ${describeRead(history, row)}`;
       return {
         transactions: [owner[row] as number],
         sentences: [
@@ -272,7 +273,7 @@ class Ordering {
     const { findings, history } = this.#context;
     findings.count('dirty-update', ['read-committed'], () => {
       const [lower, upper] = [aborted, committed].map((row) => describeValue(history, row));
-      const key = history.nameOfKey(history.key[aborted] as number);
+      const key = describeKey(history, history.key[aborted] as number);
       const rows = [committed, aborted, this.#readOf(version)];
       return {
         transactions: [...new Set(rows.map((row) => this.#writes.owner[row] as number))],

@@ -1,5 +1,5 @@
 import type { Context } from '../context.ts';
-import { describeReads, describeValue } from '../describe.ts';
+import { describeKey, describeReads, describeValue } from '../describe.ts';
 import { type Edges, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import { ABORTED, APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
 import { type Level, SNAPSHOTS_AND_UP } from '../levels.ts';
@@ -199,7 +199,7 @@ class Dependencies {
   #reportUnwritten(reader: number, row: number, { initial, initialRead }: Register): void {
     const history = this.#history;
     const read = (): string =>
-      `T1 read ${history.nameOfKey(initial.key)} as ${describeValue(history, row)}`;
+      `T1 read ${describeKey(history, initial.key)} as ${describeValue(history, row)}`;
     if (initialRead >= 0) {
       const why = 'nobody wrote either value, and a key has only one initial state';
       this.#context.findings.count('wrong-initial-state', ['read-uncommitted'], () =>
@@ -239,7 +239,7 @@ class Dependencies {
     if (writer === NOBODY) return;
     const isAborted = this.#history.outcome[writer] === ABORTED;
     if (isAborted || !seen.isFinal) {
-      const fate = isAborted ? 'T2 was aborted' : 'T2 overwrote that before it committed';
+      const fate = isAborted ? 'T2 was aborted' : 'T2 then overwrote that value';
       this.#report(
         isAborted ? 'G1a' : 'G1b',
         ['read-committed'],
@@ -278,8 +278,7 @@ class Dependencies {
       'lost-update',
       SNAPSHOTS_AND_UP,
       [other, updater],
-      () =>
-        `T1 and T2 read ${this.#describe(seen)}, and both wrote to it: one did not see the other`,
+      () => `T1 and T2 read ${this.#describe(seen)}, and both then wrote to it`,
     );
   }
 
@@ -294,7 +293,7 @@ class Dependencies {
 
   /** Such as "x as 5". */
   #describe(version: Version): string {
-    return `${this.#history.nameOfKey(version.key)} as ${this.#valueOf(version)}`;
+    return `${describeKey(this.#history, version.key)} as ${this.#valueOf(version)}`;
   }
 
   #valueOf(version: Version): string {

@@ -12,8 +12,16 @@ export interface Proof {
   readonly cycles: number;
 }
 
-/** @param stepOf - finds the operations behind an edge that rests on no claim */
-export function* toProof(root: Cycle, stepOf: StepOf, meter: Meter): Task<Proof> {
+/**
+ * @param stepOf - finds the operations behind an edge that rests on no claim
+ * @param rows - the row of each transaction of the search, when it covered a part of the history
+ */
+export function* toProof(
+  root: Cycle,
+  stepOf: StepOf,
+  meter: Meter,
+  rows?: readonly number[],
+): Task<Proof> {
   const converted = new Map<Cycle, Step[]>();
   const stepsOf = (cycle: Cycle): Step[] => {
     if (!converted.has(cycle)) converted.set(cycle, []);
@@ -24,9 +32,10 @@ export function* toProof(root: Cycle, stepOf: StepOf, meter: Meter): Task<Proof>
   for (const [cycle, target] of converted) {
     for (const link of yield* withSessionsJoined(cycle, meter)) {
       if (meter.spend(4 * HEAVY)) yield;
-      const { from, to, kind, claim } = link;
+      const { kind, claim } = link;
+      const [from, to] = [rows?.[link.from] ?? link.from, rows?.[link.to] ?? link.to];
       if (claim === undefined) {
-        target.push(yield* stepOf(link));
+        target.push(yield* stepOf({ from, to, kind }));
         continue;
       }
       const { key, value: before } = claim.first;

@@ -3,7 +3,13 @@ import { type Level, LEVELS } from '../levels.ts';
 import { verifyCycle } from '../verify-cycle.ts';
 import { levelsByBruteForce } from './brute-force.ts';
 import { simulateDatabase } from './database.ts';
-import { drawBlindWrites, drawDirtyHistory, drawHistory, drawSetting } from './draw-history.ts';
+import {
+  drawBlindWrites,
+  drawDirtyHistory,
+  drawHistory,
+  drawSetting,
+  drawUnreadAppends,
+} from './draw-history.ts';
 import {
   historyOf,
   linesOf,
@@ -47,8 +53,8 @@ export function agreed(
 
 /** A random small history. Every third has an initial state, and half of those lack real time. */
 export function drawCase(seed: number): ReturnType<typeof drawSetting> {
-  const draw = seed % 25 === 24 ? drawBlindWrites : seed % 5 === 3 ? drawDirtyHistory : drawHistory;
-  const small = draw(seed);
+  const rare = { 0: drawUnreadAppends, 24: drawBlindWrites }[seed % 25];
+  const small = (rare ?? (seed % 5 === 3 ? drawDirtyHistory : drawHistory))(seed);
   return seed % 3 === 2 ? drawSetting(seed, small) : { small, setting: {} };
 }
 

@@ -104,6 +104,28 @@ export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
 }
 
 /**
+ * Three to five concurrent transactions that read empty keys and append to others. Nobody reads an
+ * append, so on lists the search decides snapshot isolation.
+ */
+export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
+  const below = drawing(seed);
+  const count = 3 + below(3);
+  return Array.from({ length: count }, (_, i) => ({
+    process: i,
+    steps: [
+      ['r', `k${(i + 1 + below(count - 1)) % count}`, []],
+      ['append', `k${i}`, 1],
+      ...['x', 'y', 'z'].flatMap((key): SmallStep[] =>
+        below(5) < 2 ? [['append', key, i + 1]] : [],
+      ),
+    ],
+    outcome: 'ok',
+    invoke: i,
+    complete: count + i,
+  }));
+}
+
+/**
  * Gives the keys of a history an initial state, given or unknown, and sometimes removes real time.
  * Most reads start with that state. Some lack a part of it or start with another one.
  */

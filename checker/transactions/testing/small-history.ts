@@ -20,18 +20,20 @@ export interface SmallTransaction {
 export const OBJECTS = ['lists', 'registers'] as const;
 export type Objects = (typeof OBJECTS)[number];
 
-/** The events as JSON lines. On registers, an append is a write and a read gets the last element. */
+/**
+ * The events as JSON lines. On registers, an append is a write and a read gets the last element. A
+ * key that consists of digits becomes a number.
+ */
 export function linesOf(
   transactions: readonly SmallTransaction[],
   objects: Objects = 'lists',
 ): string {
   const events = transactions.flatMap(({ process, steps: ofLists, outcome, invoke, complete }) => {
-    const steps =
-      objects === 'lists'
-        ? ofLists
-        : ofLists.map(([f, key, value]) =>
-            f === 'r' ? [f, key, value.at(-1) ?? null] : ['w', key, value],
-          );
+    const steps = ofLists.map(([f, name, value]) => {
+      const key = /^\d+$/.test(name) ? Number(name) : name;
+      if (objects === 'lists') return [f, key, value];
+      return f === 'r' ? [f, key, value.at(-1) ?? null] : ['w', key, value];
+    });
     const asked = steps.map((step) => (step[0] === 'r' ? ['r', step[1], null] : step));
     const value = outcome === 'ok' ? steps : asked;
     return [

@@ -1,0 +1,140 @@
+import { expect, test } from 'vitest';
+import { runs } from '../testing/runs.ts';
+import { LEVELS } from './levels.ts';
+import { judgeIsolation, type ReportedAnomaly } from './result.ts';
+import { drawCase } from './testing/cross-check.ts';
+import { simulateDatabase } from './testing/database.ts';
+import { checkFacts, FORMS } from './testing/fact-check.ts';
+import {
+  historyOf,
+  linesOf,
+  OBJECTS,
+  type Objects,
+  type Setting,
+  shortly,
+  type SmallStep,
+  type SmallTransaction,
+} from './testing/small-history.ts';
+
+interface Case {
+  readonly small: readonly SmallTransaction[];
+  readonly setting: Setting;
+}
+
+const together = (text: string) => shortly(text.split(' | '), { isConcurrent: true });
+
+function anomaliesOf(
+  { small, setting }: Case,
+  objects: Objects,
+  seed = 8,
+): readonly ReportedAnomaly[] {
+  const level = LEVELS[seed % LEVELS.length] ?? 'serializable';
+  const result = judgeIsolation(historyOf(small, objects, setting), level);
+  if ('message' in result) throw new Error(result.message);
+  return result.anomalies;
+}
+
+/** Renames the key x to 1, which is also a value. */
+function withNumberKey({ small, setting }: Case): Case {
+  const rename = (step: SmallStep): SmallStep =>
+    step[1] === 'x' ? (step.with(1, '1') as unknown as SmallStep) : step;
+  return {
+    small: small.map((its) => ({ ...its, steps: its.steps.map(rename) })),
+    setting: { ...setting, initial: { ...setting.initial, 1: setting.initial?.['x'] ?? [] } },
+  };
+}
+
+function drawAny(seed: number): Case {
+  if (seed % 40 !== 1) return seed % 7 === 0 ? withNumberKey(drawCase(seed)) : drawCase(seed);
+  const level = LEVELS[Math.floor(seed / 40) % LEVELS.length] ?? 'serializable';
+  return { small: simulateDatabase(level, { seed, transactions: 60 }), setting: {} };
+}
+
+/** Proofs that are too long to be described completely. Random histories rarely have them. */
+function longProofs(): readonly Case[] {
+  const keys = 'abcdefghijklmn'.split('');
+  const chain = keys.slice(1).map((key, i) => `r${keys[i]}1 w${key}1`);
+  const nested = keys.map((key, i) => `rz${i + 1} w${key}2 wz${i + 2}`);
+  return [
+    ['wx1 wa1', ...chain, 'rn1 wx2 wy1', 'rx1 ry1'],
+    ['wa1 wz1', ...chain, 'rn1 wy1', ...nested.slice(0, -1), 'rz14 wn2 wv1', 'ry1 rv1 rn1'],
+  ].map((texts) => ({ small: together(texts.join(' | ')), setting: {} }));
+}
+
+test('every statement of every anomaly is true, and every form of statement occurs', () => {
+  const seen = new Set<string>();
+  const check = (drawn: Case, objects: Objects, seed: number): void => {
+    for (const anomaly of anomaliesOf(drawn, objects, seed)) {
+      try {
+        for (const form of checkFacts(anomaly, drawn.small, objects, drawn.setting)) seen.add(form);
+      } catch (cause) {
+        const history = `${JSON.stringify(drawn.setting)}\n${linesOf(drawn.small, objects)}`;
+        throw new Error(`seed ${seed}: ${JSON.stringify(anomaly)}\n${history}`, { cause });
+      }
+    }
+  };
+  for (let seed = 0; seed < runs(16_000); seed++) {
+    for (const objects of OBJECTS) check(drawAny(seed), objects, seed);
+  }
+  for (const drawn of longProofs()) check(drawn, 'registers', 4);
+  expect(FORMS.filter((form) => !seen.has(form))).toEqual([]);
+});
+
+test('the fact check rejects untrue and unknown statements', () => {
+  const small = together('rx ay1 | ry ax1');
+  const [anomaly] = anomaliesOf({ small, setting: {} }, 'lists') as [ReportedAnomaly];
+  const check = (change: Partial<ReportedAnomaly>) => () =>
+    checkFacts({ ...anomaly, ...change }, small, 'lists', {});
+  const [, second = ''] = anomaly.sentences;
+  expect(check({})).not.toThrow();
+  expect(check({ sentences: ['T1 read x before T2 appended 2 to it', second] })).toThrow('untrue');
+  expect(check({ sentences: ['T1 missed T2', second] })).toThrow('unknown form');
+  expect(check({ lines: [1, 1] })).toThrow('two names');
+});
+
+test.each([
+  [
+    'a later read that misses an own append',
+    'ax4 | ax5 rx4,5 rx4',
+    ['T1 appended 5 to x and then read [4], which does not end with 5'],
+  ],
+  [
+    'a read that has both appends of a transaction, in the wrong order',
+    'ax4 ax5 | rx5,4',
+    ['T1 appended 4 to x and then 5 to x, but reads show them the other way round'],
+  ],
+  [
+    'two incompatible reads of one transaction',
+    'ax4 | ax5 | rx4 rx5',
+    ['T1 read x as [5] and also as [4]: neither is a prefix of the other (element 1 is 5 and 4)'],
+  ],
+  [
+    'a duplicate in a key that is a number',
+    'a77 | r77,7',
+    ['T1 read 7 in key 7 twice, though it was appended once'],
+  ],
+  [
+    'a cycle on keys that are numbers',
+    'r1 a21 | r2 a12',
+    ['T1 read key 1 before T2 appended 2 to it', 'T2 read key 2 before T1 appended 1 to it'],
+  ],
+])('the explanation of %s', (_, text, sentences) => {
+  const anomalies = anomaliesOf({ small: together(text), setting: {} }, 'lists');
+  expect(anomalies.flatMap((anomaly) => anomaly.sentences)).toEqual(sentences);
+});
+
+test('unread appends without an order are explained by their key and the cycle in each order', () => {
+  const small = together('ra ak5 ab1 | rb ak6 aa1');
+  expect(anomaliesOf({ small, setting: {} }, 'lists')[0]).toMatchObject({
+    name: 'no-append-order',
+    breaks: ['snapshot-isolation'],
+    sentences: [
+      'T1 read b before T2 appended 1 to it',
+      'T2 appended 5 to k before T1 appended 6 to it',
+    ],
+    reasons: [
+      'nobody read 5 or 6 in k. If 6 was appended first, this is a cycle instead: ' +
+        'T2 read a before T1 appended 1 to it; T1 appended 6 to k before T2 appended 5 to it',
+    ],
+  });
+});

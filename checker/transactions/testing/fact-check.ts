@@ -1,0 +1,208 @@
+import type { ReportedAnomaly } from '../result.ts';
+import type { Objects, Setting, SmallTransaction } from './small-history.ts';
+import {
+  ANOMALY_FORMS,
+  DOUBT_FORMS,
+  EDGE_FORMS,
+  type Fields,
+  type Form,
+  KeyFacts,
+  listText,
+  ORDER_FORMS,
+  type Scene,
+  visible,
+} from './statements.ts';
+
+const MORE_ORDERS =
+  /^the order of (?:1 more pair|(?!1 )\d+ more pairs) of writes follows in the same way$/;
+const MORE_EDGES = /^… \d+ more$/;
+
+/** All forms of statements, as `checkFacts` names them. */
+export const FORMS: readonly string[] = [
+  ...[...EDGE_FORMS, ...ORDER_FORMS, ...DOUBT_FORMS, ...Object.values(ANOMALY_FORMS).flat()].map(
+    ({ text }) => text,
+  ),
+  MORE_ORDERS.source,
+  MORE_EDGES.source,
+];
+
+/** A key that is a number must have the word "key" before it. */
+const PLACEHOLDERS = {
+  k: '[a-z]\\w*|key \\d+',
+  tu: 'T\\d+',
+  abn: '\\d+|nil',
+  lmij: '\\[[^\\]]*\\]',
+};
+const patterns = new Map<string, RegExp>();
+
+function patternOf({ text }: Form): RegExp {
+  const known = patterns.get(text);
+  if (known !== undefined) return known;
+  const source = text.replaceAll(/\{(\w)\}|[.()]/g, (all, name: string | undefined, at: number) => {
+    if (name === undefined) return `\\${all}`;
+    if (text.indexOf(all) < at) return `\\k<${name}>`;
+    return `(?<${name}>${Object.entries(PLACEHOLDERS).find(([names]) => names.includes(name))?.[1]})`;
+  });
+  const pattern = new RegExp(`^${source}$`);
+  patterns.set(text, pattern);
+  return pattern;
+}
+
+function must(holds: boolean, what: string): asserts holds {
+  if (!holds) throw new Error(what);
+}
+
+/**
+ * Checks every statement of an anomaly against the history.
+ *
+ * @returns the forms of its statements
+ * @throws Error for a statement that is untrue or has an unknown form
+ */
+export function checkFacts(
+  anomaly: ReportedAnomaly,
+  all: readonly SmallTransaction[],
+  objects: Objects,
+  setting: Setting,
+): readonly string[] {
+  const events = all.flatMap((its) => [{ at: its.invoke, its }, { at: its.complete }]);
+  const lines = events.toSorted((a, b) => a.at - b.at);
+  const named = anomaly.lines.map((line) => {
+    const transaction = lines[line - 1]?.its;
+    must(transaction !== undefined, `line ${line} is no invocation`);
+    return transaction;
+  });
+  must(new Set(named).size === named.length, 'a transaction has two names');
+  const expected = named.map((its, i) => `line ${anomaly.lines[i]}, ${describe(its, objects)}`);
+  must(expected.join('\n') === anomaly.transactions.join('\n'), `expected ${expected.join('; ')}`);
+  return new FactCheck(anomaly, { all, named, objects, setting }).run();
+}
+
+function describe({ process, steps, outcome }: SmallTransaction, objects: Objects): string {
+  const operations = steps.map(([f, key, value]) => {
+    if (f === 'append') return `${objects === 'lists' ? 'append' : 'w'} ${key} ${value}`;
+    if (outcome !== 'ok') return `r ${key} ?`;
+    return `r ${key} ${objects === 'lists' ? listText(value) : (visible(value, objects)[0] ?? 'nil')}`;
+  });
+  const fate = { ok: '', fail: ' (aborted)', info: ' (outcome unknown)' }[outcome];
+  return `process ${process}: ${operations.join(', ')}${fate}`;
+}
+
+interface Statement<F extends Form> {
+  readonly form: F;
+  readonly fields: Fields;
+  /** The name of the key, or null. */
+  readonly key: string | null;
+}
+
+class FactCheck {
+  readonly #anomaly: ReportedAnomaly;
+  readonly #scene: Scene;
+  readonly #forms: string[] = [];
+  /** Orders of two writes: those that edges use, that need a reason, and that reasons prove or assume. */
+  readonly #used = new Set<string>();
+  readonly #needed: string[] = [];
+  readonly #proved = new Set<string>();
+  readonly #assumed = new Set<string>();
+
+  constructor(anomaly: ReportedAnomaly, scene: Scene) {
+    this.#anomaly = anomaly;
+    this.#scene = scene;
+  }
+
+  run(): readonly string[] {
+    const { count, edges, name, reasons, sentences } = this.#anomaly;
+    must((count === null) === edges.length > 0, 'exactly the cycles have no count');
+    if (edges.length > 0) this.#checkMainCycle();
+    else for (const sentence of sentences) this.#check(sentence, ANOMALY_FORMS[name] ?? []);
+    for (const reason of reasons) this.#checkReason(reason);
+    if (this.#forms.includes(MORE_ORDERS.source)) return this.#forms;
+    for (const order of this.#needed) {
+      must(this.#proved.has(order) || this.#assumed.has(order), `nothing shows ${order}`);
+    }
+    if (this.#forms.includes(MORE_EDGES.source)) return this.#forms;
+    for (const order of this.#assumed) must(this.#used.has(order), `no edge uses ${order}`);
+    return this.#forms;
+  }
+
+  #checkMainCycle(): void {
+    const { edges, knownAs, name, reasons, sentences } = this.#anomaly;
+    const drawn = this.#checkCycle(sentences).map(({ form, fields, key }) => ({
+      from: Number(fields.t.slice(1)) - 1,
+      type: form.type,
+      key,
+    }));
+    must(JSON.stringify(drawn) === JSON.stringify(edges), 'the edges differ from the sentences');
+    const types = edges.map(({ type }) => type);
+    const shape = `${types.join(' ')} on ${new Set(edges.map(({ key }) => key)).size} keys`;
+    must(knownAs === null || SHAPES[knownAs] === shape, `${shape} is no ${knownAs}`);
+    // With several cycles, the name is that of the mildest.
+    must(reasons.length > 0 || name === nameOf(types), `the cycle is ${nameOf(types)}`);
+  }
+
+  #checkCycle(sentences: readonly string[]): readonly Statement<(typeof EDGE_FORMS)[number]>[] {
+    const parts = sentences.map((its) =>
+      MORE_EDGES.test(its) ? undefined : this.#check(its, EDGE_FORMS),
+    );
+    for (const [i, edge] of parts.entries()) {
+      if (edge === undefined) {
+        this.#forms.push(MORE_EDGES.source);
+        continue;
+      }
+      const { form, fields, key } = edge;
+      const previous = parts.at(i - 1)?.fields.u ?? fields.t;
+      must(previous === fields.t && fields.t !== fields.u, `${sentences[i]} continues no cycle`);
+      const facts = new KeyFacts(this.#scene, key ?? '');
+      must(facts.transaction(fields.t).outcome !== 'fail', `${fields.t} was aborted`);
+      const order = `${key}: ${fields.a} < ${fields.b}`;
+      this.#used.add(order);
+      if (form.isOrderShown?.(facts, fields) === false) this.#needed.push(order);
+    }
+    return parts.filter((edge) => edge !== undefined);
+  }
+
+  #checkReason(reason: string): void {
+    const [head = '', cycle] = reason.split(': ');
+    if (MORE_ORDERS.test(reason)) this.#forms.push(MORE_ORDERS.source);
+    else if (cycle === undefined) this.#check(reason, DOUBT_FORMS);
+    else {
+      const { key, fields } = this.#check(head, ORDER_FORMS);
+      this.#proved.add(`${key}: ${fields.a} < ${fields.b}`);
+      this.#assumed.add(`${key}: ${fields.b} < ${fields.a}`);
+      this.#checkCycle(cycle.split('; '));
+    }
+  }
+
+  #check<F extends Form>(text: string, forms: readonly F[]): Statement<F> {
+    for (const form of forms) {
+      const match = patternOf(form).exec(text);
+      if (match === null) continue;
+      const fields = match.groups as Fields;
+      const key = match.groups?.['k']?.replace('key ', '') ?? null;
+      must(
+        form.holds(new KeyFacts(this.#scene, key ?? ''), fields, this.#scene),
+        `untrue: ${text}`,
+      );
+      this.#forms.push(form.text);
+      return { form, fields, key };
+    }
+    throw new Error(`unknown form: ${text}`);
+  }
+}
+
+const SHAPES: Readonly<Record<string, string>> = {
+  'read skew': 'read-write write-read on 2 keys',
+  'write skew': 'read-write read-write on 2 keys',
+  'long fork': 'read-write write-read read-write write-read on 2 keys',
+};
+
+function nameOf(types: readonly string[]): string {
+  const missed = types.filter((type) => type === 'read-write').length;
+  const isAdjacent = [...types, types[0]].join().includes('read-write,read-write');
+  const names = [types.includes('write-read') ? 'G1c' : 'G0', 'G-single'];
+  const suffix = types.includes('real-time')
+    ? '-realtime'
+    : types.includes('session')
+      ? '-process'
+      : '';
+  return (names[missed] ?? (isAdjacent ? 'G2-item' : 'G-nonadjacent')) + suffix;
+}

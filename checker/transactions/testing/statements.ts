@@ -1,0 +1,399 @@
+// Every form of statement that an anomaly can contain, with the facts that it asserts. The facts are
+// checked against the transactions as the test drew them, without any code of the checker.
+import type { Objects, Setting, SmallTransaction } from './small-history.ts';
+
+/** A read or a write. A read of a register has at most one value; unknown reads are left out. */
+interface Access {
+  readonly isWrite: boolean;
+  readonly values: readonly number[];
+}
+
+/** The facts about one key, for the transactions T1, T2 and so on of one anomaly. */
+export class KeyFacts {
+  readonly #all: readonly SmallTransaction[];
+  readonly #named: readonly SmallTransaction[];
+  readonly #objects: Objects;
+  readonly #key: string;
+  readonly initial: readonly number[] | 'unknown';
+
+  constructor(scene: Scene, key: string) {
+    this.#all = scene.all;
+    this.#named = scene.named;
+    this.#objects = scene.objects;
+    this.#key = key;
+    const initial = scene.setting.initial?.[key] ?? [];
+    this.initial = initial === 'unknown' ? initial : visible(initial, scene.objects);
+  }
+
+  transaction(name: string): SmallTransaction {
+    const found = this.#named[Number(name.slice(1)) - 1];
+    if (found === undefined) throw new Error(`${name} is not among the transactions`);
+    return found;
+  }
+
+  /** Whether a transaction has accesses that match, in this order. */
+  did(name: string, ...patterns: readonly Pattern[]): boolean {
+    let matched = 0;
+    for (const access of this.#accesses(this.transaction(name))) {
+      if (patterns[matched]?.(access) === true) matched++;
+    }
+    return matched === patterns.length;
+  }
+
+  /** The results of the reads of one transaction, or of all. */
+  reads(name?: string): readonly (readonly number[])[] {
+    return (name === undefined ? this.#all : [this.transaction(name)])
+      .flatMap((transaction) => this.#accesses(transaction))
+      .flatMap(({ isWrite, values }) => (isWrite ? [] : [values]));
+  }
+
+  writes(name?: string): readonly number[] {
+    return (name === undefined ? this.#all : [this.transaction(name)])
+      .flatMap((transaction) => this.#accesses(transaction))
+      .flatMap(({ isWrite, values }) => (isWrite ? values : []));
+  }
+
+  /** Whether a register can have had this value initially. */
+  isInitial(value: string): boolean {
+    if (this.initial === 'unknown') return !this.writes().includes(Number(value));
+    return value === String(this.initial[0] ?? 'nil');
+  }
+
+  #accesses({ steps, outcome }: SmallTransaction): readonly Access[] {
+    return steps.flatMap(([f, key, value]): Access[] => {
+      if (key !== this.#key) return [];
+      if (f === 'append') return [{ isWrite: true, values: [value] }];
+      return outcome === 'ok' ? [{ isWrite: false, values: visible(value, this.#objects) }] : [];
+    });
+  }
+}
+
+export interface Scene {
+  readonly all: readonly SmallTransaction[];
+  /** T1, T2 and so on. */
+  readonly named: readonly SmallTransaction[];
+  readonly objects: Objects;
+  readonly setting: Setting;
+}
+
+export function visible(values: readonly number[], objects: Objects): readonly number[] {
+  return objects === 'lists' ? values : values.slice(-1);
+}
+
+export function listText(values: readonly number[]): string {
+  return `[${(values.length > 12 ? [...values.slice(0, 6), '…', ...values.slice(-6)] : values).join(' ')}]`;
+}
+
+type Pattern = (access: Access) => boolean;
+
+const anyWrite: Pattern = ({ isWrite }) => isWrite;
+const wrote =
+  (value: string): Pattern =>
+  (its) =>
+    its.isWrite && its.values[0] === Number(value);
+const read =
+  (holds: (values: readonly number[]) => boolean): Pattern =>
+  (its) =>
+    !its.isWrite && holds(its.values);
+const isShownAs = (values: readonly number[], text: string): boolean =>
+  text === listText(values) || (values.length < 2 && text === String(values[0] ?? 'nil'));
+const readAs = (text: string): Pattern => read((values) => isShownAs(values, text));
+const readWith = (value: string): Pattern => read((values) => values.includes(Number(value)));
+
+/** The placeholders of a form: transactions, values and lists, as text. */
+export type Fields = Readonly<Record<'t' | 'u' | 'a' | 'b' | 'n' | 'l' | 'm' | 'i' | 'j', string>>;
+
+export interface Form {
+  /** `{t}` and `{u}` are transactions, `{k}` is the key, `{a}` and `{b}` are values, `{n}` is a number, and the others are lists. */
+  readonly text: string;
+  readonly holds: (key: KeyFacts, fields: Fields, scene: Scene) => boolean;
+}
+
+/** A sentence for an edge from `{t}` to `{u}`. */
+export interface EdgeForm extends Form {
+  readonly type: string;
+  /** For an edge that needs `{a}` written before `{b}`: whether the history shows that by itself. */
+  readonly isOrderShown?: (key: KeyFacts, fields: Fields) => boolean;
+}
+
+function endedBefore(key: KeyFacts, { t, u }: Fields): boolean {
+  const first = key.transaction(t);
+  return first.outcome === 'ok' && first.complete < key.transaction(u).invoke;
+}
+
+export const EDGE_FORMS: readonly EdgeForm[] = [
+  {
+    type: 'session',
+    text: '{t} ended before {u} began, in the same process',
+    holds: (key, f) =>
+      endedBefore(key, f) && key.transaction(f.t).process === key.transaction(f.u).process,
+  },
+  {
+    type: 'real-time',
+    text: '{t} ended before {u} began',
+    holds: (key, f, { setting }) => endedBefore(key, f) && setting.lacksRealTime !== true,
+  },
+  ...['appended', 'wrote'].map((verb): EdgeForm => ({
+    type: 'write-read',
+    text: `{t} ${verb} {a} to {k}, and {u} read that`,
+    holds: (key, { t, u, a }) => key.did(t, wrote(a)) && key.did(u, readWith(a)),
+  })),
+  {
+    type: 'write-write',
+    text: '{t} appended {a} to {k} before {u} appended {b} to it',
+    holds: (key, { t, u, a, b }) => key.did(t, wrote(a)) && key.did(u, wrote(b)),
+    isOrderShown: (key, { a, b }) =>
+      key
+        .reads()
+        .some((list) => list.includes(+a) && !list.slice(0, list.indexOf(+a)).includes(+b)),
+  },
+  {
+    type: 'write-write',
+    text: '{t} wrote {a} to {k} before {u} wrote {b} to it',
+    holds: (key, { t, u, a, b }) => key.did(t, wrote(a)) && key.did(u, wrote(b)),
+    isOrderShown: (key, { u, a, b }) => key.did(u, readAs(a), wrote(b)),
+  },
+  {
+    type: 'read-write',
+    text: '{t} read {k} before {u} appended {b} to it',
+    holds: (key, { t, u, b }) =>
+      key.reads(t).some((list) => !list.includes(+b)) && key.did(u, wrote(b)),
+  },
+  {
+    type: 'read-write',
+    text: '{t} read {k} as {a} before {u} wrote {b} to it',
+    holds: (key, { t, u, a, b }) => key.did(t, readAs(a)) && key.did(u, wrote(b)),
+    isOrderShown: (key, { u, a, b }) => key.isInitial(a) || key.did(u, readAs(a), wrote(b)),
+  },
+];
+
+/** The introduction of the cycle that `{b}` would close if it were written before `{a}`. */
+export const ORDER_FORMS: readonly Form[] = ['', 'within those cases, '].flatMap(
+  (scope): Form[] => [
+    {
+      text: `${scope}{k} was {a} before it was {b}, or else this is a cycle`,
+      holds: (key, { a, b }) => a !== b && [+a, +b].every((value) => key.writes().includes(value)),
+    },
+    {
+      text: `${scope}nobody read {a} or {b} in {k}. If {b} was appended first, this is a cycle instead`,
+      holds: (key, { a, b }) =>
+        [+a, +b].every(
+          (value) => key.writes().includes(value) && !key.reads().flat().includes(value),
+        ),
+    },
+  ],
+);
+
+const DOUBT =
+  'is unknown. If it aborted, a transaction read aborted data (G1a), which also breaks read-committed';
+
+function isSeenCrashed(name: string, facts: KeyFacts, scene: Scene, only?: string): boolean {
+  const { outcome, steps } = facts.transaction(name);
+  const isSeen = steps.some(
+    ([f, key, value]) =>
+      f === 'append' &&
+      (only === undefined || value === +only) &&
+      new KeyFacts(scene, key).reads().flat().includes(value),
+  );
+  return outcome === 'info' && isSeen;
+}
+
+export const DOUBT_FORMS: readonly Form[] = [
+  {
+    text: `the outcome of {t} ${DOUBT}`,
+    holds: (key, { t }, scene) => isSeenCrashed(t, key, scene),
+  },
+  {
+    text: `the outcome of {t}, which appended {a}, ${DOUBT}`,
+    holds: (key, { t, a }, scene) => isSeenCrashed(t, key, scene, a),
+  },
+];
+
+/** A form for two reads, by two transactions or by one. */
+function twoReads(
+  value: readonly [string, string],
+  why: string,
+  differ: (a: readonly number[], b: readonly number[], key: KeyFacts, fields: Fields) => boolean,
+): readonly Form[] {
+  return ['T2', 'also'].map((second) => ({
+    text: `T1 read {k} as {${value[0]}} and ${second} as {${value[1]}}: ${why}`,
+    holds(key, fields) {
+      const shownAs = (name: string, field: string): readonly (readonly number[])[] =>
+        key.reads(name).filter((values) => isShownAs(values, fields[field as keyof Fields]));
+      const others = shownAs(second === 'T2' ? 'T2' : 'T1', value[1]);
+      return shownAs('T1', value[0]).some((a) => others.some((b) => differ(a, b, key, fields)));
+    },
+  }));
+}
+
+function unwrittenPrefix(values: readonly number[], key: KeyFacts): readonly number[] {
+  const end = values.findIndex((value) => key.writes().includes(value));
+  return end < 0 ? values : values.slice(0, end);
+}
+
+const isAborted = (key: KeyFacts, name: string): boolean =>
+  key.transaction(name).outcome === 'fail';
+
+/** The sentences of the anomalies that are not cycles, by name. */
+export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
+  G1a: [
+    {
+      text: 'T1 read {a} in {k}, which T2 had appended, and T2 was aborted',
+      holds: (key, { a }) =>
+        key.did('T1', readWith(a)) && key.did('T2', wrote(a)) && isAborted(key, 'T2'),
+    },
+    {
+      text: 'T1 read {k} as {a}, which T2 had written, and T2 was aborted',
+      holds: (key, { a }) =>
+        key.did('T1', readAs(a)) && key.did('T2', wrote(a)) && isAborted(key, 'T2'),
+    },
+  ],
+  G1b: [
+    {
+      text: 'T1 read {a} in {k}, which T2 had appended, but not {b}, which T2 appended next',
+      holds: (key, { a, b }) =>
+        key.reads('T1').some((list) => list.includes(+a) && !list.includes(+b)) &&
+        key.writes('T2').some((value, i, all) => value === +a && all[i + 1] === +b),
+    },
+    {
+      text: 'T1 read {k} as {a}, which T2 had written, and T2 then overwrote that value',
+      holds: (key, { a }) => key.did('T1', readAs(a)) && key.did('T2', wrote(a), anyWrite),
+    },
+  ],
+  'dirty-update': [
+    {
+      text: 'T1 appended {b} to {k} after {a} and committed; T2 had appended {a} and was aborted',
+      holds: (key, { a, b }) =>
+        key.did('T1', wrote(b)) &&
+        key.transaction('T1').outcome === 'ok' &&
+        key.did('T2', wrote(a)) &&
+        isAborted(key, 'T2') &&
+        key.reads().some((list) => list.includes(+a) && list.indexOf(+a) < list.indexOf(+b)),
+    },
+    {
+      text: 'T1 read {k} as {a}, updated it and committed; T2 had written that value and was aborted',
+      holds: (key, { a }) =>
+        key.did('T1', readAs(a), anyWrite) && key.did('T2', wrote(a)) && isAborted(key, 'T2'),
+    },
+  ],
+  'lost-update': [
+    {
+      text: 'T1 and T2 read the same version of {k}, and both then appended to it',
+      holds: (key) =>
+        key.reads('T1').some((list) =>
+          ['T1', 'T2'].every((name) =>
+            key.did(
+              name,
+              read((its) => its.join() === list.join()),
+              anyWrite,
+            ),
+          ),
+        ),
+    },
+    {
+      text: 'T1 and T2 read {k} as {a}, and both then wrote to it',
+      holds: (key, { a }) => ['T1', 'T2'].every((name) => key.did(name, readAs(a), anyWrite)),
+    },
+  ],
+  internal: [
+    {
+      text: 'T1 read {a} in {k} before it appended that',
+      holds: (key, { a }) => key.did('T1', readWith(a), wrote(a)),
+    },
+    {
+      text: 'T1 appended {a} to {k} and then read {l}, which does not end with {a}',
+      holds: (key, { a, l }) =>
+        key.did(
+          'T1',
+          wrote(a),
+          read((list) => listText(list) === l && list.at(-1) !== +a),
+        ),
+    },
+    {
+      text: 'T1 read {k} twice and got different lists',
+      holds: (key) => new Set(key.reads('T1').map(String)).size > 1,
+    },
+    {
+      text: 'T1 read {k} as {a} before it wrote that',
+      holds: (key, { a }) => key.did('T1', readAs(a), wrote(a)),
+    },
+    {
+      text: 'T1 wrote {k} as {a}, and then read {k} as {b}',
+      holds: (key, { a, b }) => a !== b && key.did('T1', wrote(a), readAs(b)),
+    },
+    {
+      text: 'T1 read {k} as {a}, and then {k} as {b}',
+      holds: (key, { a, b }) => a !== b && key.did('T1', readAs(a), readAs(b)),
+    },
+  ],
+  'incompatible-order': [
+    ...twoReads(
+      ['l', 'm'],
+      'neither is a prefix of the other (element {n} is {a} and {b})',
+      (one, other, _, { n, a, b }) => a !== b && one[+n - 1] === +a && other[+n - 1] === +b,
+    ),
+    {
+      text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show only the second',
+      holds(key, { a, b }) {
+        const seen = key.reads().flat();
+        return key.did('T1', wrote(a), wrote(b)) && seen.includes(+b) && !seen.includes(+a);
+      },
+    },
+    {
+      text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show them the other way round',
+      holds: (key, { a, b }) =>
+        key.did('T1', wrote(a), wrote(b)) &&
+        key.reads().some((list) => list.includes(+b) && list.indexOf(+b) < list.indexOf(+a)),
+    },
+  ],
+  'duplicate-elements': [
+    {
+      text: 'T1 read {a} in {k} twice, though it was appended once',
+      holds: (key, { a }) =>
+        key.writes().includes(+a) &&
+        key.reads('T1').some((list) => list.indexOf(+a) < list.lastIndexOf(+a)),
+    },
+  ],
+  'unwritten-element': [
+    {
+      text: 'T1 read {a} in {k} which nobody had appended',
+      holds: (key, { a }) => key.did('T1', readWith(a)) && !key.writes().includes(+a),
+    },
+    {
+      text: 'T1 read {k} as {a}, which nobody had written',
+      holds: (key, { a }) =>
+        key.did('T1', readAs(a)) && !key.writes().includes(+a) && !key.isInitial(a),
+    },
+  ],
+  'wrong-initial-state': [
+    {
+      text: 'T1 read {k} as nil, but its initial value is {a}',
+      holds: (key, { a }) =>
+        key.did('T1', readAs('nil')) && key.initial !== 'unknown' && key.initial[0] === +a,
+    },
+    {
+      text: 'T1 read {k} as {l}, which does not start with its initial state {i}',
+      holds(key, { l, i }) {
+        const { initial } = key;
+        if (initial === 'unknown' || listText(initial) !== i) return false;
+        return key.did(
+          'T1',
+          read((list) => listText(list) === l && initial.some((its, at) => its !== list[at])),
+        );
+      },
+    },
+    ...twoReads(
+      ['a', 'b'],
+      'nobody wrote either value, and a key has only one initial state',
+      (_, __, key, { a, b }) => a !== b && key.isInitial(a) && key.isInitial(b),
+    ),
+    ...twoReads(
+      ['l', 'm'],
+      'they start from different initial states, {i} and {j}',
+      (one, other, key, { i, j }) =>
+        i !== j &&
+        listText(unwrittenPrefix(one, key)) === i &&
+        listText(unwrittenPrefix(other, key)) === j,
+    ),
+  ],
+};
