@@ -33,7 +33,7 @@ export function locationOf({ fileOf, line }: TransactionHistory, transaction: nu
 /** A key in a sentence. A name that could be taken for a value or a transaction gets the word "key". */
 export function describeKey({ nameOfKey }: TransactionHistory, key: number): string {
   const name = nameOfKey(key);
-  return /^(?!T\d+$)\p{L}/u.test(name) ? name : `key ${name}`;
+  return /^[-+\d"[({]|^(?:T\d+|nil)$/.test(name) ? `key ${name}` : name;
 }
 
 function describeOperation(history: TransactionHistory, row: number): string {

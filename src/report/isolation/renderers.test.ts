@@ -34,6 +34,30 @@ test.each([isolationText, isolationMarkdown, isolationHtml])(
   },
 );
 
+test('each undecided level is listed with its reason, also in a stored result that has none', () => {
+  const kept = writeSkew('read-committed');
+  const levels = {
+    ...kept.levels,
+    'snapshot-isolation': 'unknown',
+    'strong-snapshot-isolation': 'unknown',
+  } as const;
+  const unknownReasons = {
+    'snapshot-isolation': 'memory',
+    'strong-snapshot-isolation': 'no-real-time',
+  } as const;
+  const text = isolationText({ ...kept, levels, unknownReasons });
+  expect(text).toMatch(/undecided: snapshot-isolation\. .*memory/);
+  expect(text).toMatch(/undecided: strong-snapshot-isolation\. .*real-time order/);
+  expect(isolationText({ ...kept, levels })).toMatch(/undecided: .*, .* was too long/);
+});
+
+test('the text counts the edges that the result of a very long cycle omits', () => {
+  const result = writeSkew('serializable');
+  const sentences = Array.from({ length: 200 }, () => 'an edge');
+  const anomalies = result.anomalies.map((its) => ({ ...its, sentences, omittedEdges: 800 }));
+  expect(isolationText({ ...result, anomalies })).toContain('… 988 more (--json has 188 of them)');
+});
+
 test('a key from the history stays text', () => {
   const result = writeSkew('serializable', '<b>\n\u001B[2J');
   expect(isolationHtml(result)).not.toContain('<b>');
