@@ -85,33 +85,3 @@ export function valueAt(history: TransactionHistory, row: number): number | unde
     ? undefined
     : history.versions[version]?.values[detail - 1];
 }
-
-/** One read, write or append. */
-export interface MicroOperation {
-  readonly isWrite: boolean;
-  readonly key: number;
-  /** See `valueAt`. */
-  readonly value: number | undefined;
-  /** All that a read returned. Undefined for writes, and for reads whose result is unknown. */
-  readonly seen: readonly number[] | undefined;
-}
-
-/** The operations of a transaction as objects. */
-export function operationsIn(
-  history: TransactionHistory,
-  transaction: number,
-): readonly MicroOperation[] {
-  const { begin, detail, end, key, version, versions } = history;
-  const operations: MicroOperation[] = [];
-  for (let row = begin[transaction] as number; row < (end[transaction] as number); row++) {
-    const its = version[row] as number;
-    const seen = its < 0 ? undefined : versions[its]?.values.slice(0, detail[row]);
-    operations.push({
-      isWrite: its === APPEND,
-      key: key[row] as number,
-      value: valueAt(history, row),
-      seen,
-    });
-  }
-  return operations;
-}
