@@ -10,9 +10,9 @@ export interface Anomaly {
   readonly refutes: readonly Level[];
   /** Rows of the transactions that took part. Sentences call them T1, T2 and so on. */
   readonly transactions: readonly number[];
-  /** What happened: one sentence for each edge of a cycle, otherwise one. */
+  /** What happened: one sentence for each described edge of a cycle, otherwise one. */
   readonly sentences: readonly string[];
-  /** For registers: why the writes in the cycle cannot have had another order. */
+  /** Why writes cannot have had another order, or what an unknown outcome means for the anomaly. */
   readonly reasons?: readonly string[];
   /** Present for cycles: what `verifyCycle` replays. */
   readonly cycle?: readonly Step[];
@@ -20,14 +20,17 @@ export interface Anomaly {
   readonly count?: number;
 }
 
+/** The evidence for an anomaly that is not a cycle. */
+export type Example = Pick<Anomaly, 'transactions' | 'sentences' | 'reasons'>;
+
 /** Whether a level forbids an anomaly. */
 export function refutes(anomaly: Anomaly, level: Level): boolean {
   return anomaly.refutes.some((weakest) => includes(level, weakest));
 }
 
 /** The place of the weakest level that an anomaly breaks: the lower, the worse. */
-export function rankOf(anomaly: Anomaly): number {
-  return Math.min(...anomaly.refutes.map((level) => LEVELS.indexOf(level)));
+export function rankOf(anomaly: Pick<Anomaly, 'refutes'>): number {
+  return LEVELS.findIndex((level) => anomaly.refutes.includes(level));
 }
 
 /** Sorts the best example first: it breaks the weakest level, has an everyday name, and is short. */
@@ -70,7 +73,7 @@ export type Step =
 
 /** An edge that depends on the order of two writes. */
 interface Ordered {
-  /** For registers: the cycle that there would be if `after` had been written first. */
+  /** Where no read shows the order: the cycle that `after` would close if it were written first. */
   readonly otherwise?: readonly Step[] | undefined;
 }
 
@@ -78,20 +81,4 @@ interface Ordered {
 interface Pair {
   readonly from: number;
   readonly to: number;
-}
-
-/** Keeps one anomaly of each name, and counts the others. */
-export class Anomalies {
-  readonly #found = new Map<string, { first: Anomaly; count: number }>();
-
-  /** @param tell - is only asked for the first of a name */
-  add(name: string, tell: () => Omit<Anomaly, 'name' | 'count'>): void {
-    const known = this.#found.get(name);
-    if (known === undefined) this.#found.set(name, { first: { name, ...tell() }, count: 1 });
-    else known.count++;
-  }
-
-  get all(): readonly Anomaly[] {
-    return [...this.#found.values()].map(({ first, count }) => ({ ...first, count }));
-  }
 }

@@ -1,9 +1,11 @@
+import type { Example } from './anomaly.ts';
 import {
   ABORTED,
+  APPEND,
   COMMITTED,
   NO_PROCESS,
-  operationsIn,
   type TransactionHistory,
+  valueAt,
 } from './history.ts';
 
 /** Longer lists and longer transactions are cut in the middle. */
@@ -12,32 +14,94 @@ const OPERATIONS_MAX = 40;
 
 /** A transaction in one line, such as `line 7, process 2: r x [1 2], append x 3`. */
 export function describeTransaction(history: TransactionHistory, row: number): string {
-  const { line, outcome, process, hasRegisters = false } = history;
-  const steps = shortened(
-    operationsIn(history, row),
-    OPERATIONS_MAX,
-    ({ isWrite, key, value, seen }) => {
-      const name = history.nameOfKey(key);
-      const text = value === undefined ? 'nil' : history.nameOfValue(value);
-      if (isWrite) return `${hasRegisters ? 'w' : 'append'} ${name} ${text}`;
-      if (seen === undefined) return `r ${name} ?`;
-      return `r ${name} ${hasRegisters ? text : describeList(history, seen)}`;
-    },
+  const { begin, end, outcome, process } = history;
+  const first = begin[row] as number;
+  const steps = shortened((end[row] as number) - first, OPERATIONS_MAX, (i) =>
+    describeOperation(history, first + i),
   );
   const its = process[row] as number;
   const by = its === NO_PROCESS ? '' : `, process ${history.nameOfProcess(its)}`;
   const fate = outcome[row] === ABORTED ? ' (aborted)' : ' (outcome unknown)';
-  return `line ${line[row]}${by}: ${steps.join(', ')}${outcome[row] === COMMITTED ? '' : fate}`;
+  return `${locationOf(history, row)}${by}: ${steps.join(', ')}${outcome[row] === COMMITTED ? '' : fate}`;
+}
+
+/** Where a transaction is recorded: `line 7`, or `client-1.jsonl:7` in merged logs. */
+export function locationOf({ fileOf, line }: TransactionHistory, transaction: number): string {
+  return `${fileOf === undefined ? 'line ' : `${fileOf(transaction)}:`}${line[transaction]}`;
+}
+
+/** A key in a sentence. A name that could be taken for a value or a transaction gets the word "key". */
+export function describeKey({ nameOfKey }: TransactionHistory, key: number): string {
+  const name = nameOfKey(key);
+  return /^[-+\d"[({]|^(?:T\d+|nil)$/.test(name) ? `key ${name}` : name;
+}
+
+function describeOperation(history: TransactionHistory, row: number): string {
+  const { hasRegisters = false, key, nameOfKey, version } = history;
+  const name = nameOfKey(key[row] as number);
+  if (version[row] !== APPEND) return `r ${name} ${describeRead(history, row)}`;
+  return `${hasRegisters ? 'w' : 'append'} ${name} ${describeValue(history, row)}`;
+}
+
+/** The value that an operation wrote, or the last value that it read. */
+export function describeValue(history: TransactionHistory, row: number): string {
+  const value = valueAt(history, row);
+  return value === undefined ? 'nil' : history.nameOfValue(value);
+}
+
+/** The result of a read: a list, the value of a register, or `?` when it is unknown. */
+export function describeRead(history: TransactionHistory, row: number): string {
+  const { detail, hasRegisters = false, version, versions } = history;
+  const values = versions[version[row] as number]?.values;
+  if (values === undefined) return '?';
+  return hasRegisters ? describeValue(history, row) : describeList(history, values, detail[row]);
 }
 
 export function describeList(
   { nameOfValue }: TransactionHistory,
   values: readonly number[],
+  length: number = values.length,
 ): string {
-  return `[${shortened(values, ELEMENTS_MAX, nameOfValue).join(' ')}]`;
+  return `[${shortened(length, ELEMENTS_MAX, (i) => nameOfValue(values[i] as number)).join(' ')}]`;
 }
 
-function shortened<T>(all: readonly T[], max: number, tell: (its: T) => string): readonly string[] {
-  if (all.length <= max) return all.map(tell);
-  return [...all.slice(0, max / 2).map(tell), '…', ...all.slice(-max / 2).map(tell)];
+/**
+ * Two reads of one key that contradict each other. One transaction may have made both.
+ *
+ * @param owner - the transaction of each operation
+ * @param why - why the reads contradict each other
+ */
+export function describeReads(
+  history: TransactionHistory,
+  owner: Int32Array,
+  [first, second]: readonly [number, number],
+  why: string,
+): Example {
+  const transactions = [...new Set([owner[first] as number, owner[second] as number])];
+  const key = describeKey(history, history.key[first] as number);
+  const [one, other] = [first, second].map((row) => describeRead(history, row));
+  const reader = transactions.length === 1 ? 'also' : 'T2';
+  return {
+    transactions,
+    sentences: [`T1 read ${key} as ${one} and ${reader} as ${other}: ${why}`],
+  };
+}
+
+/**
+ * The reason why an anomaly in the order of appends does not break read uncommitted.
+ *
+ * @param subject - names a crashed transaction of which a read shows an append
+ */
+export function describeDoubt(subject: string): string {
+  return (
+    `the outcome of ${subject} is unknown. If it aborted, a transaction read aborted data (G1a), ` +
+    'which also breaks read-committed'
+  );
+}
+
+function shortened(count: number, max: number, describe: (index: number) => string): string[] {
+  const range = (first: number, length: number): string[] =>
+    Array.from({ length }, (_, i) => describe(first + i));
+  if (count <= max) return range(0, count);
+  return [...range(0, max / 2), '…', ...range(count - max / 2, max / 2)];
 }

@@ -15,6 +15,9 @@ export const LEVELS = [
 
 export type Level = (typeof LEVELS)[number];
 
+/** The weakest levels at which a transaction reads from one state of the database. */
+export const SNAPSHOTS_AND_UP: readonly Level[] = ['snapshot-isolation', 'repeatable-read'];
+
 /** What a level forbids, as a graph. */
 interface Rule {
   /** The levels that it includes directly. */
@@ -63,6 +66,10 @@ export const RULES: Readonly<Record<Level, Rule>> = {
     edges: DEPENDENCIES | SESSION | REAL_TIME,
   },
 };
+
+export function needsRealTime(level: Level): boolean {
+  return (RULES[level].edges & REAL_TIME) !== 0;
+}
 
 /** Whether `level` is `weaker`, or includes it. */
 export function includes(level: Level, weaker: Level): boolean {

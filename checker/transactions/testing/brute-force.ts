@@ -1,31 +1,96 @@
-import type { Level } from '../levels.ts';
-import type { Objects, SmallTransaction } from './small-history.ts';
+import { type Level, LEVELS } from '../levels.ts';
+import type { Objects, Setting, SmallStep, SmallTransaction } from './small-history.ts';
 
 type Lists = ReadonlyMap<string, readonly number[]>;
 
-/** Tries all orders and all schedules of a small history, and finds which levels one of them keeps. */
+/** Without real time, these levels are broken with their session variant, and otherwise unknown. */
+const WITHOUT_REAL_TIME: Partial<Record<Level, Level>> = {
+  'strong-snapshot-isolation': 'strong-session-snapshot-isolation',
+  'strict-serializable': 'strong-session-serializable',
+};
+
+/**
+ * Tries all initial states, outcomes, orders and schedules of a small history, and finds which levels one of
+ * them keeps.
+ */
 export function levelsByBruteForce(
   all: readonly SmallTransaction[],
   objects: Objects,
-): ReadonlySet<Level> {
-  const read = new Set<string>();
-  for (const { steps, outcome } of all) {
-    for (const [f, key, values] of outcome === 'ok' ? steps : []) {
-      if (f === 'r') for (const value of shown(values, objects)) read.add(`${key} ${value}`);
+  setting: Setting = {},
+): Readonly<Partial<Record<Level, boolean>>> {
+  const kept = new Set<Level>();
+  for (const initial of initialStates(all, objects, setting)) {
+    for (const decided of outcomes(all)) {
+      for (const level of levelsFrom(initial, decided, objects)) kept.add(level);
     }
   }
-  const isSeen = ({ steps }: SmallTransaction): boolean =>
-    steps.some(([f, key, value]) => f === 'append' && read.has(`${key} ${value}`));
-  const happened = all.filter(
-    (its) => its.outcome === 'ok' || (its.outcome === 'info' && isSeen(its)),
-  );
+  const verdicts = LEVELS.map((level) => {
+    const weaker = setting.lacksRealTime === true ? WITHOUT_REAL_TIME[level] : undefined;
+    return [level, weaker === undefined ? kept.has(level) : kept.has(weaker) ? undefined : false];
+  });
+  return Object.fromEntries(verdicts);
+}
+
+/** Each crashed transaction either committed, and keeps `info`, or aborted. */
+function outcomes(all: readonly SmallTransaction[]): readonly (readonly SmallTransaction[])[] {
+  let histories = [all];
+  for (const [i, transaction] of all.entries()) {
+    if (transaction.outcome !== 'info') continue;
+    const aborted = { ...transaction, outcome: 'fail' } as const;
+    histories = histories.flatMap((history) => [history, history.with(i, aborted)]);
+  }
+  return histories;
+}
+
+/** An unknown state is empty, or a part of a read that no transaction wrote. */
+function initialStates(
+  all: readonly SmallTransaction[],
+  objects: Objects,
+  { initial = {} }: Setting,
+): readonly Lists[] {
+  const written = writtenBy(all);
+  const reads = all.flatMap(({ steps }) => steps).filter((step) => step[0] === 'r');
+  let states: readonly Lists[] = [new Map()];
+  for (const [key, given] of Object.entries(initial)) {
+    const prefixes = reads
+      .flatMap(([, read, values]) => (read === key ? [shown(values, objects)] : []))
+      .flatMap((values) => values.map((_, i) => values.slice(0, i + 1)))
+      .filter((values) => values.every((value) => !written.has(`${key} ${value}`)));
+    const distinct = new Map(prefixes.map((values) => [values.join(), values]));
+    const candidates = given === 'unknown' ? [[], ...distinct.values()] : [shown(given, objects)];
+    states = states.flatMap((state) => candidates.map((list) => new Map(state).set(key, list)));
+  }
+  return states;
+}
+
+/** Each read starts with the initial state. Without that state, the history starts from empty keys. */
+function levelsFrom(
+  initial: Lists,
+  recorded: readonly SmallTransaction[],
+  objects: Objects,
+): ReadonlySet<Level> {
+  let isPossible = true;
+  const all = recorded.map((transaction) => ({
+    ...transaction,
+    steps: transaction.steps.map((step): SmallStep => {
+      if (step[0] === 'append' || transaction.outcome !== 'ok') return step;
+      const [seen, state] = [shown(step[2], objects), initial.get(step[1]) ?? []];
+      if (state.every((value, i) => seen[i] === value))
+        return ['r', step[1], seen.slice(state.length)];
+      // Only a write replaces the value of a register, and nothing removes elements from a list.
+      isPossible &&= objects === 'registers' && seen.length > 0;
+      return step;
+    }),
+  }));
+  if (!isPossible) return new Set();
+  const happened = all.filter(({ outcome }) => outcome !== 'fail');
   const aborted = writtenBy(all.filter(({ outcome }) => outcome === 'fail'));
   const found = new Set<Level>();
   for (const order of permutations(happened)) {
     const isOrdered = (isBefore: typeof sameProcess): boolean =>
       order.every((later, i) => !order.slice(i + 1).some((its) => isBefore(its, later)));
     const isOfLists = objects === 'lists';
-    if (isOfLists ? isUncommitted(order, aborted) : read.isSubsetOf(writtenBy(all)))
+    if (isOfLists ? isUncommitted(order, aborted) : writesAfterReads(order, aborted))
       found.add('read-uncommitted');
     if (isOfLists ? isCommitted(order) : readsCommittedValues(order)) found.add('read-committed');
     if (!isSerial(order, objects)) continue;
@@ -53,14 +118,41 @@ function writtenBy(some: readonly SmallTransaction[]): ReadonlySet<string> {
   return new Set(steps.flatMap(([f, key, value]) => (f === 'append' ? [`${key} ${value}`] : [])));
 }
 
-/** Each read of a register sees nil, a write of its own, or the last one of an earlier transaction. */
+/**
+ * Each read of a register sees nil or a written value, and each write comes after the values of other
+ * transactions that its transaction has read from the key. Aborted writes are no part of the order.
+ */
+function writesAfterReads(
+  order: readonly SmallTransaction[],
+  aborted: ReadonlySet<string>,
+): boolean {
+  const writes = appendsIn(order);
+  return order.every((reader, at) =>
+    reader.steps.every(([f, key, seen], step) => {
+      if (f === 'append' || reader.outcome !== 'ok' || seen.length === 0) return true;
+      const write = writes.get(key)?.find(({ value }) => value === seen.at(-1));
+      if (write === undefined) return aborted.has(`${key} ${seen.at(-1)}`);
+      return writtenAfter(reader, step, key).length === 0 || order.indexOf(write.by) <= at;
+    }),
+  );
+}
+
+/** The values that a transaction writes to a key after one of its steps. */
+function writtenAfter({ steps }: SmallTransaction, step: number, key: string): readonly number[] {
+  return steps
+    .slice(step)
+    .flatMap(([f, its, value]) => (f === 'append' && its === key ? value : []));
+}
+
+/** Each read of a register sees nil, an earlier write of its own, or the last one of an earlier transaction. */
 function readsCommittedValues(order: readonly SmallTransaction[]): boolean {
   const writes = appendsIn(order);
   return order.every((reader, at) =>
-    reader.steps.every(([f, key, seen]) => {
+    reader.steps.every(([f, key, seen], step) => {
       if (f === 'append' || reader.outcome !== 'ok' || seen.length === 0) return true;
       const write = writes.get(key)?.find(({ value }) => value === seen.at(-1));
-      return write?.by === reader || (write?.isLast === true && order.indexOf(write.by) < at);
+      if (write?.by === reader) return !writtenAfter(reader, step, key).includes(write.value);
+      return write?.isLast === true && order.indexOf(write.by) < at;
     }),
   );
 }
@@ -132,12 +224,13 @@ function isUncommitted(order: readonly SmallTransaction[], aborted: ReadonlySet<
   );
 }
 
-/** All reads see what was committed before, to the last append of a transaction. */
+/** All reads see what was committed before, to the last append of a transaction, or their own past. */
 function isCommitted(order: readonly SmallTransaction[]): boolean {
   const appends = appendsIn(order);
   return order.every((reader, at) =>
-    reader.steps.every(([f, key, value]) => {
+    reader.steps.every(([f, key, value], step) => {
       if (f === 'append' || reader.outcome !== 'ok') return true;
+      if (writtenAfter(reader, step, key).some((each) => value.includes(each))) return false;
       const list = appends.get(key) ?? [];
       if (value.some((each, i) => list[i]?.value !== each)) return false;
       const last = list[value.length - 1];

@@ -1,4 +1,4 @@
-import type { SmallStep, SmallTransaction } from './small-history.ts';
+import type { Setting, SmallStep, SmallTransaction } from './small-history.ts';
 
 /** Whole numbers below a limit; the same seed gives the same ones (mulberry32). */
 export function drawing(seed: number): (limit: number) => number {
@@ -71,6 +71,86 @@ export function drawHistory(seed: number): readonly SmallTransaction[] {
       outcome: luck > 1 ? 'ok' : luck > 0 ? 'info' : 'fail',
     };
   });
+}
+
+/**
+ * Three or four transactions, of which many crash, with appends in a random order. Some reads lack an
+ * element or swap two. Such histories are mostly near the limit of read uncommitted.
+ */
+export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
+  const below = drawing(seed);
+  const lists = ['x', 'y'].map((key) => ({ key, values: [] as number[] }));
+  const plans = Array.from({ length: 3 + below(2) }, () =>
+    Array.from({ length: 2 + below(3) }, () => {
+      const list = lists[below(2)] as (typeof lists)[number];
+      return { list, value: below(2) === 0 ? list.values.push(list.values.length + 1) : undefined };
+    }),
+  );
+  for (const { values } of lists) shuffled(values, below, below(2));
+  return plans.map((plan, i) => ({
+    process: i,
+    steps: plan.map(({ list: { key, values }, value }): SmallStep => {
+      if (value !== undefined) return ['append', key, value];
+      const seen = values.slice(0, below(values.length + 2));
+      if (below(12) === 0) seen.splice(below(seen.length), 1);
+      if (below(12) === 0) shuffled(seen, below, Math.min(1, seen.length));
+      if (below(40) === 0) seen.push(seen[0] ?? 99);
+      return ['r', key, seen];
+    }),
+    outcome: (['ok', 'ok', 'ok', 'ok', 'info', 'info', 'fail'] as const)[below(7)] ?? 'ok',
+    invoke: i,
+    complete: plans.length + i,
+  }));
+}
+
+/**
+ * Three to five concurrent transactions that read empty keys and append to others. Nobody reads an
+ * append, so on lists the search decides snapshot isolation.
+ */
+export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
+  const below = drawing(seed);
+  const count = 3 + below(3);
+  return Array.from({ length: count }, (_, i) => ({
+    process: i,
+    steps: [
+      ['r', `k${(i + 1 + below(count - 1)) % count}`, []],
+      ['append', `k${i}`, 1],
+      ...['x', 'y', 'z'].flatMap((key): SmallStep[] =>
+        below(5) < 2 ? [['append', key, i + 1]] : [],
+      ),
+    ],
+    outcome: 'ok',
+    invoke: i,
+    complete: count + i,
+  }));
+}
+
+/**
+ * Gives the keys of a history an initial state, given or unknown, and sometimes removes real time.
+ * Most reads start with that state. Some lack a part of it or start with another one.
+ */
+export function drawSetting(
+  seed: number,
+  plain: readonly SmallTransaction[],
+): { readonly small: readonly SmallTransaction[]; readonly setting: Setting } {
+  const below = drawing(~seed);
+  const states = [[], [0], [0], [100, 101]];
+  const drawState = (): readonly number[] => states[below(states.length)] ?? [];
+  const actual = new Map(['x', 'y', 'z'].map((key) => [key, drawState()]));
+  const small = plain.map((transaction) => ({
+    ...transaction,
+    steps: transaction.steps.map((step): SmallStep => {
+      if (step[0] === 'append') return step;
+      const state = actual.get(step[1]) ?? [];
+      const wrong = [drawState(), state.slice(0, -1), [...state, 102]];
+      return ['r', step[1], [...(wrong[below(60)] ?? state), ...step[2]]];
+    }),
+  }));
+  const initial = actual.entries().map(([key, state]) => [key, below(3) ? state : 'unknown']);
+  return {
+    small,
+    setting: { initial: Object.fromEntries(initial), lacksRealTime: below(2) === 0 },
+  };
 }
 
 function shuffled(

@@ -20,18 +20,20 @@ export interface SmallTransaction {
 export const OBJECTS = ['lists', 'registers'] as const;
 export type Objects = (typeof OBJECTS)[number];
 
-/** The events as JSON lines. On registers, an append is a write and a read gets the last element. */
+/**
+ * The events as JSON lines. On registers, an append is a write and a read gets the last element. A
+ * key that consists of digits becomes a number.
+ */
 export function linesOf(
   transactions: readonly SmallTransaction[],
   objects: Objects = 'lists',
 ): string {
   const events = transactions.flatMap(({ process, steps: ofLists, outcome, invoke, complete }) => {
-    const steps =
-      objects === 'lists'
-        ? ofLists
-        : ofLists.map(([f, key, value]) =>
-            f === 'r' ? [f, key, value.at(-1) ?? null] : ['w', key, value],
-          );
+    const steps = ofLists.map(([f, name, value]) => {
+      const key = /^\d+$/.test(name) ? Number(name) : name;
+      if (objects === 'lists') return [f, key, value];
+      return f === 'r' ? [f, key, value.at(-1) ?? null] : ['w', key, value];
+    });
     const asked = steps.map((step) => (step[0] === 'r' ? ['r', step[1], null] : step));
     const value = outcome === 'ok' ? steps : asked;
     return [
@@ -50,16 +52,45 @@ export interface Checked {
   readonly verdict: TransactionVerdict;
 }
 
-/** Reads and checks a history. @throws Error when it is none */
-export function checkText(text: string | Uint8Array): Checked {
+/** @throws Error when the text is no history of transactions */
+export function readText(text: string | Uint8Array): TransactionHistory {
   const reader = new TransactionReader();
   const error = reader.push(typeof text === 'string' ? new TextEncoder().encode(text) : text);
   if (error !== undefined) throw new Error(`${error.line}: ${error.message}`);
   const read = reader.finish();
   if (!read.ok) throw new Error(`${read.error.line}: ${read.error.message}`);
-  const verdict = checkTransactions(read.history);
+  return read.history;
+}
+
+/** What is known about a history besides its transactions. */
+export interface Setting {
+  /** By the name of the key. A register has the last element of its list. */
+  readonly initial?: Readonly<Record<string, readonly number[] | 'unknown'>>;
+  readonly lacksRealTime?: boolean;
+}
+
+export function historyOf(
+  transactions: readonly SmallTransaction[],
+  objects: Objects,
+  { initial = {}, lacksRealTime = false }: Setting = {},
+): TransactionHistory {
+  const history = readText(linesOf(transactions, objects));
+  const states = new Map<number, readonly number[] | 'unknown'>();
+  for (let key = 0; key < history.keys; key++) {
+    const state = initial[history.nameOfKey(key)];
+    if (state === undefined) continue;
+    // A small natural number is its own atom.
+    states.set(key, state === 'unknown' || objects === 'lists' ? state : state.slice(-1));
+  }
+  return { ...history, hasRegisters: objects === 'registers', initial: states, lacksRealTime };
+}
+
+/** Reads and checks a history. @throws Error when it is none */
+export function checkText(text: string | Uint8Array): Checked {
+  const history = readText(text);
+  const verdict = checkTransactions(history);
   if ('message' in verdict) throw new Error(`${verdict.line}: ${verdict.message}`);
-  return { history: read.history, verdict };
+  return { history, verdict };
 }
 
 /**

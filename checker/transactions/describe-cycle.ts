@@ -1,0 +1,122 @@
+import { assertNever } from '../assert.ts';
+import type { Anomaly, Step } from './anomaly.ts';
+import { describeDoubt, describeKey } from './describe.ts';
+import { CRASHED, type TransactionHistory } from './history.ts';
+import { classify, everydayName, fromMissed } from './names.ts';
+import { HEAVY, type Meter, type Task } from './task.ts';
+
+/** So many orders of writes are explained. The verifier replays all of them. */
+const REASONS_MAX = 8;
+/** Descriptions omit the middle of longer cycles. The verifier replays all edges. */
+const [EDGES_MAX, REASON_EDGES_MAX] = [200, 12];
+
+type NameOf = (transaction: number) => string;
+
+/** The edges of a cycle that have a sentence: all of them, or the first and the last ones. */
+export function describedEdges(cycle: readonly Step[], max: number = EDGES_MAX): readonly Step[] {
+  return cycle.length <= max ? cycle : [...cycle.slice(0, max / 2), ...cycle.slice(-max / 2)];
+}
+
+/** Names a cycle and describes it, together with the cycles that prove its orders of writes. */
+export function* describeCycle(
+  history: TransactionHistory,
+  steps: readonly Step[],
+  meter: Meter,
+): Task<Anomaly> {
+  const cycle = fromMissed(steps);
+  const numbers = new Map<number, number>();
+  const nameOf: NameOf = (row) => {
+    if (!numbers.has(row)) numbers.set(row, numbers.size + 1);
+    return `T${numbers.get(row)}`;
+  };
+  const sentences = describedEdges(cycle).map((step) => sentenceOf(history, step, nameOf));
+  const reasons: string[] = [];
+  const cycles = new Set([cycle]);
+  const unexplained = new Set<string>();
+  for (const each of cycles) {
+    for (const step of each) {
+      if (meter.spend(HEAVY)) yield;
+      if (!('otherwise' in step) || step.otherwise === undefined || cycles.has(step.otherwise))
+        continue;
+      cycles.add(step.otherwise);
+      if (reasons.length === REASONS_MAX) {
+        unexplained.add(
+          `${step.key} ${[step.before ?? 0, step.after].toSorted((a, b) => a - b).join(' ')}`,
+        );
+        continue;
+      }
+      const scope = each === cycle ? '' : 'within those cases, ';
+      const otherwise = describeInline(history, step.otherwise, nameOf);
+      reasons.push(`${scope}${describeOrder(history, step)}: ${otherwise}`);
+    }
+  }
+  if (unexplained.size > 0) {
+    const pairs = unexplained.size === 1 ? 'pair' : 'pairs';
+    reasons.push(
+      `the order of ${unexplained.size} more ${pairs} of writes follows in the same way`,
+    );
+  }
+  const { name, refutes } = yield* classify([...cycles], meter);
+  const knownAs = (yield* classify([cycle], meter)).name === name ? everydayName(cycle) : undefined;
+  // Read uncommitted allows reads of aborted appends, and those are no part of any order.
+  const doubtful = name === 'G0' && cycle.find(({ from }) => history.outcome[from] === CRASHED);
+  if (doubtful) reasons.push(describeDoubt(nameOf(doubtful.from)));
+  return {
+    name,
+    knownAs,
+    refutes: doubtful ? ['read-committed'] : refutes,
+    transactions: [...numbers.keys()],
+    sentences,
+    reasons,
+    cycle,
+  };
+}
+
+/** Introduces the cycle that the opposite order of two writes would close. */
+function describeOrder(
+  history: TransactionHistory,
+  step: Extract<Step, { readonly after: number }>,
+): string {
+  const key = describeKey(history, step.key);
+  const [before, after] = [step.before ?? 0, step.after].map((value) => history.nameOfValue(value));
+  return history.hasRegisters === true
+    ? `${key} was ${before} before it was ${after}, or else this is a cycle`
+    : `nobody read ${before} or ${after} in ${key}. If ${after} was appended first, this is a cycle instead`;
+}
+
+function describeInline(
+  history: TransactionHistory,
+  cycle: readonly Step[],
+  nameOf: NameOf,
+): string {
+  const parts = describedEdges(cycle, REASON_EDGES_MAX).map((step) =>
+    sentenceOf(history, step, nameOf),
+  );
+  const omitted = cycle.length - parts.length;
+  if (omitted > 0) parts.splice(parts.length / 2, 0, `… ${omitted} more`);
+  return parts.join('; ');
+}
+
+function sentenceOf(history: TransactionHistory, step: Step, nameOf: NameOf): string {
+  const { nameOfValue, hasRegisters = false } = history;
+  const [from, to] = [nameOf(step.from), nameOf(step.to)];
+  const wrote = (value: number): string =>
+    `${hasRegisters ? 'wrote' : 'appended'} ${nameOfValue(value)} to`;
+  switch (step.type) {
+    case 'session':
+      return `${from} ended before ${to} began, in the same process`;
+    case 'real-time':
+      return `${from} ended before ${to} began`;
+    case 'write-write':
+      return `${from} ${wrote(step.before)} ${describeKey(history, step.key)} before ${to} ${wrote(step.after)} it`;
+    case 'write-read':
+      return `${from} ${wrote(step.before)} ${describeKey(history, step.key)}, and ${to} read that`;
+    case 'read-write': {
+      const seen = step.before === undefined ? 'nil' : nameOfValue(step.before);
+      const read = describeKey(history, step.key) + (hasRegisters ? ` as ${seen}` : '');
+      return `${from} read ${read} before ${to} ${wrote(step.after)} it`;
+    }
+    default:
+      return assertNever(step);
+  }
+}

@@ -1,0 +1,81 @@
+import { type Anomaly, byWorth, type Example, rankOf, refutes } from './anomaly.ts';
+import { includes, type Level } from './levels.ts';
+import { mildnessOf } from './names.ts';
+
+/**
+ * Why a level is undecided.
+ *
+ * - `stopped`: `isOver` returned true.
+ * - `steps`: the search for an order of writes reached its limit of steps.
+ * - `memory`: that search needed more than `memoryBytesMax`.
+ * - `no-real-time`: the level needs real time, which the history does not record.
+ */
+export type UnknownReason = 'stopped' | 'steps' | 'memory' | 'no-real-time';
+
+/** Everything that a check has proved so far. It is correct whenever the check is abandoned. */
+export class Findings {
+  readonly #counted = new Map<string, { example: Anomaly; count: number }>();
+  readonly #added = new Set<Anomaly>();
+  readonly #satisfied = new Set<Level>();
+  readonly #unknownReasons = new Map<Level, UnknownReason>();
+
+  /**
+   * Counts an anomaly that is not a cycle.
+   *
+   * @param describe - is called only for the first anomaly of a name, or one that breaks a weaker level
+   */
+  count(name: string, levels: readonly Level[], describe: () => Example): void {
+    const known = this.#counted.get(name);
+    const count = (known?.count ?? 0) + 1;
+    if (known !== undefined && rankOf(known.example) <= rankOf({ refutes: levels })) {
+      known.count = count;
+    } else this.#counted.set(name, { example: { name, refutes: levels, ...describe() }, count });
+  }
+
+  add(anomaly: Anomaly): void {
+    this.#added.add(anomaly);
+  }
+
+  /** Removes an added anomaly that a better example replaces. */
+  remove(anomaly: Anomaly): void {
+    this.#added.delete(anomaly);
+  }
+
+  /** Records the proof that the history satisfies a level, and therefore all that it includes. */
+  satisfy(level: Level): void {
+    this.#satisfied.add(level);
+  }
+
+  leaveUndecided(level: Level, reason: UnknownReason): void {
+    this.#unknownReasons.set(level, reason);
+    // One search decides both levels.
+    if (level === 'serializable') this.#unknownReasons.set('repeatable-read', reason);
+  }
+
+  /** An open level without a recorded reason was not reached before the check was abandoned. */
+  unknownReason(level: Level): UnknownReason {
+    return this.#unknownReasons.get(level) ?? 'stopped';
+  }
+
+  /** @returns undefined while nothing proves or refutes the level */
+  verdict(level: Level): boolean | undefined {
+    if (this.all.some((anomaly) => refutes(anomaly, level))) return false;
+    return this.#satisfied.values().some((other) => includes(other, level)) || undefined;
+  }
+
+  isOpen(level: Level): boolean {
+    return this.verdict(level) === undefined;
+  }
+
+  get all(): readonly Anomaly[] {
+    const counted = this.#counted.values().map(({ example, count }) => ({ ...example, count }));
+    return [...counted, ...this.#added];
+  }
+
+  /** The best example of each name, the worst anomaly first. */
+  get examples(): readonly Anomaly[] {
+    return [...Map.groupBy(this.all, ({ name }) => name).values()]
+      .flatMap((same) => same.toSorted(byWorth).slice(0, 1))
+      .toSorted((a, b) => rankOf(a) - rankOf(b) || mildnessOf(a.name) - mildnessOf(b.name));
+  }
+}
