@@ -162,7 +162,7 @@ function addRun(
     .addOption(
       new Option(
         '--threshold <condition>',
-        "'p99(read) < 50ms', 'unavailable < 3s', 'ok(write) > 99%', 'staleness(max) < 200ms'; repeatable",
+        "'p99(read) < 50ms', 'unavailable < 3s', 'ok(write) > 99%', 'staleness(max) < 200ms', 'versions(max) < 2'; repeatable",
       )
         .argParser(append)
         .default([], 'none'),

@@ -24,6 +24,7 @@ describe('parsing a threshold', () => {
     ['ok(write, fault) > 99%', 'ok', '>', 0.99, 'ratio'],
     ['rate(read) >= 100.5 / s', 'rate', '>=', 100.5, 'perSecond'],
     ['staleness( max ) < 200ms', 'staleness', '<', 200 * MS, 'ns'],
+    ['versions(p99) <= 0', 'staleness', '<=', 0, 'count'],
   ])('%s is read correctly', (text, type, comparator, limit, unit) => {
     expect(parsed(text)).toMatchObject({ metric: { type }, comparator, limit, unit });
     expect(parsed(text).text).toBe(text.trim());
@@ -42,6 +43,10 @@ describe('parsing a threshold', () => {
     ['staleness(read) < 5ms', 'grammar', 11],
     ['staleness(max, fault) < 5ms', 'grammar', 14],
     ['staleness(max) < 5%', 'value', 18],
+    ['versions(max) < 2ms', 'value', 17],
+    ['versions(max) < 1.5', 'value', 17],
+    ['versions(max) < 0', 'value', 17],
+    ['versions(max) >= 0', 'value', 18],
     ['p99(mutations) < 5ms', 'function', 5],
     ['p99 < 5', 'value', 7],
     ['p99 < -5ms', 'value', 7],
@@ -188,7 +193,7 @@ describe('a threshold without anything to measure', () => {
 
 describe('a threshold on how stale reads were', () => {
   const late = { p50Ns: 0, p99Ns: 150 * MS, maxNs: 250 * MS, versionsMax: 3, worstAtNs: SECOND };
-  const rows = [{ node: null, reads: 100, stale: 5, ...late }];
+  const rows = [{ node: null, reads: 100, stale: 5, versionsP50: 0, versionsP99: 2, ...late }];
   const read = { line: 7, key: 'k1', process: '1', atNs: 0, node: 'n1', role: null, term: null };
   const corrupt = {
     ...read,
@@ -197,7 +202,7 @@ describe('a threshold on how stale reads were', () => {
     value: 9,
     why: 'never-written' as const,
   };
-  const none = { tested: 0, broken: 0 };
+  const none = { tested: 0, broken: 0, undecided: null };
   const report: StalenessReport = {
     schema: 1,
     model: 'register',
@@ -223,6 +228,9 @@ describe('a threshold on how stale reads were', () => {
     ['staleness(max) <= 250ms', true, 250 * MS],
     ['staleness(p99) < 200ms', true, 150 * MS],
     ['staleness(p50) < 1ms', true, 0],
+    ['versions(max) < 3', false, 3],
+    ['versions(p99) <= 2', true, 2],
+    ['versions(p50) < 1', true, 0],
   ])('%s is compared with the history', (text, kept, value) => {
     expect(judge(text, report)).toMatchObject({ kept, value });
   });

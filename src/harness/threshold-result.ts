@@ -10,9 +10,10 @@ import {
   EVERY_F,
   type LatencyStatistic,
   type Metric,
-  type StalenessStatistic,
   type Threshold,
 } from './threshold.ts';
+
+type StalenessMetric = Extract<Metric, { readonly type: 'staleness' }>;
 
 /** A measured value, or the reason why there is none. */
 export type Measured = number | { readonly why: string };
@@ -39,14 +40,18 @@ export function evaluateThreshold(
  */
 export function evaluateStaleness(
   threshold: Threshold,
-  { statistic }: Extract<Metric, { readonly type: 'staleness' }>,
+  metric: StalenessMetric,
   staleness: StalenessReport | undefined,
 ): ThresholdResult {
-  return resultOf(threshold, `staleness(${statistic})`, measureStaleness(statistic, staleness));
+  return resultOf(
+    threshold,
+    `${metric.name}(${metric.statistic})`,
+    measureStaleness(metric, staleness),
+  );
 }
 
 function measureStaleness(
-  statistic: StalenessStatistic,
+  { name, statistic }: StalenessMetric,
   staleness: StalenessReport | undefined,
 ): Measured {
   const [all] = staleness?.rows ?? [];
@@ -55,8 +60,11 @@ function measureStaleness(
     return { why: `${corrupt} ${corrupt === 1 ? 'read' : 'reads'} returned what was never there` };
   }
   if (all === undefined || all.reads === 0) return { why: 'no read could be measured' };
+  if (name === 'versions') {
+    return { p50: all.versionsP50, p99: all.versionsP99, max: all.versionsMax }[statistic];
+  }
   const late = { p50: all.p50Ns, p99: all.p99Ns, max: all.maxNs }[statistic];
-  return late ?? { why: 'the history has no times' };
+  return late ?? { why: `the history has no times; set a limit on versions(${statistic}) instead` };
 }
 
 function resultOf(threshold: Threshold, name: string, measured: Measured): ThresholdResult {
@@ -115,7 +123,7 @@ function holds(value: number, comparator: Comparator, limit: number): boolean {
 }
 
 /** What the clients of a run have measured themselves. */
-export type ClientMetric = Exclude<Metric, { readonly type: 'staleness' }>;
+export type ClientMetric = Exclude<Metric, StalenessMetric>;
 
 /** As in a threshold: `p99(read)`. */
 export function nameOf(metric: ClientMetric): string {

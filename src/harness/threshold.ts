@@ -5,7 +5,7 @@ import type { ThresholdResult } from '../statistics/snapshot.ts';
 export const LATENCY_STATISTICS = ['p50', 'p90', 'p95', 'p99', 'p999', 'max', 'mean'] as const;
 export type LatencyStatistic = (typeof LATENCY_STATISTICS)[number];
 
-/** How late reads were; see `StaleRow`. */
+/** Statistics of `staleness(…)` and `versions(…)`; see `StaleRow`. */
 export const STALENESS_STATISTICS = ['p50', 'p99', 'max'] as const;
 export type StalenessStatistic = (typeof STALENESS_STATISTICS)[number];
 
@@ -30,8 +30,12 @@ export type Metric =
   | { readonly type: 'ok'; readonly f: string; readonly phase?: Phase }
   /** Ok operations per second. */
   | { readonly type: 'rate'; readonly f: string; readonly phase?: Phase }
-  /** How late reads were by proof; one that is not stale counts as 0. */
-  | { readonly type: 'staleness'; readonly statistic: StalenessStatistic };
+  /** How stale reads provably were, in time or in versions. A read that is not stale counts as 0. */
+  | {
+      readonly type: 'staleness';
+      readonly name: 'staleness' | 'versions';
+      readonly statistic: StalenessStatistic;
+    };
 
 export type Comparator = '<' | '<=' | '>' | '>=';
 
@@ -69,6 +73,7 @@ const METRICS: readonly string[] = [
   'ok',
   'rate',
   'staleness',
+  'versions',
 ];
 const NAME = /[^\s(),<>=]+/y;
 
@@ -78,7 +83,7 @@ const NAME = /[^\s(),<>=]+/y;
  * - `unavailable < 3s`, `unavailable(mutations) < 3s`, `unavailable(write) < 3s`
  * - `ok(write) > 99%`, `ok > 99%`, `ok(read, fault) > 50%`
  * - `rate(read) > 100/s`, `rate > 500/s`
- * - `staleness(max) < 200ms`; also p50, p99
+ * - `staleness(max) < 200ms`, `versions(max) < 2`; also p50, p99
  *
  * @param functions - every f of the workload
  */
@@ -109,7 +114,9 @@ export function parseMetric(text: string, functions: readonly string[]): Metric 
 }
 
 /** In what a metric is measured. */
-export function unitOf({ type }: Metric): 'ns' | 'ratio' | 'perSecond' {
+export function unitOf(metric: Metric): Threshold['unit'] {
+  const { type } = metric;
+  if (type === 'staleness' && metric.name === 'versions') return 'count';
   if (type === 'ok') return 'ratio';
   return type === 'rate' ? 'perSecond' : 'ns';
 }
@@ -120,7 +127,8 @@ function readMetric(reader: Reader, functions: readonly string[]): Metric {
   if (name === undefined || !METRICS.includes(name.text)) {
     throw reader.unexpected('grammar', `a metric: ${METRICS.join(', ')}`, name);
   }
-  if (name.text === 'staleness') return readStaleness(reader);
+  if (name.text === 'staleness' || name.text === 'versions')
+    return readStaleness(reader, name.text);
   const hasArguments = reader.take(/\(/y) !== undefined;
   const isUnavailable = name.text === 'unavailable';
   const names = isUnavailable ? [...functions, 'mutations'] : functions;
@@ -136,7 +144,7 @@ function readMetric(reader: Reader, functions: readonly string[]): Metric {
   return { type: name.text === 'ok' ? 'ok' : 'rate', ...of };
 }
 
-function readStaleness(reader: Reader): Metric {
+function readStaleness(reader: Reader, metric: 'staleness' | 'versions'): Metric {
   const expected = `a statistic in parentheses: ${STALENESS_STATISTICS.join(', ')}`;
   if (reader.take(/\(/y) === undefined) throw reader.unexpected('grammar', expected);
   const name = reader.take(NAME);
@@ -145,7 +153,7 @@ function readStaleness(reader: Reader): Metric {
   if (reader.take(/\)/y) === undefined) {
     throw reader.unexpected('grammar', 'a closing parenthesis');
   }
-  return { type: 'staleness', statistic };
+  return { type: 'staleness', name: metric, statistic };
 }
 
 function readFunction(reader: Reader, names: readonly string[]): string {
@@ -175,6 +183,7 @@ const FORMS = {
   ns: 'a duration with its unit (ns, us, ms, s, m, h), such as 50ms',
   ratio: 'a share in percent, such as 99.9%',
   perSecond: 'a rate per second, such as 500/s',
+  count: 'a whole number without a unit, such as 2',
 } as const;
 
 function readLimit(reader: Reader, comparator: Comparator, unit: keyof typeof FORMS): number {
@@ -190,6 +199,7 @@ function readLimit(reader: Reader, comparator: Comparator, unit: keyof typeof FO
 
 function limitOf(text: string, unit: keyof typeof FORMS): number | undefined {
   if (unit === 'ns') return parseDuration(text.replace(/(\d)\s+(?=[a-z])/, '$1'));
+  if (unit === 'count') return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
   const pattern = unit === 'ratio' ? /^(-?\d+(?:\.\d+)?)\s*%$/ : /^(-?\d+(?:\.\d+)?)\s*\/\s*s$/;
   const number = pattern.exec(text)?.[1];
   if (number === undefined) return undefined;
@@ -207,6 +217,10 @@ function boundOf(
   comparator: Comparator,
   unit: keyof typeof FORMS,
 ): string | undefined {
+  if (unit === 'count') {
+    const isTrivial = limit === 0 && (comparator === '<' || comparator === '>=');
+    return isTrivial ? `a number above 0 after ${comparator}` : undefined;
+  }
   if (unit !== 'ratio') {
     const isSensible = limit > 0 && Number.isFinite(limit);
     return isSensible ? undefined : `${unit === 'ns' ? 'a duration' : 'a rate'} above 0`;

@@ -15,7 +15,7 @@ import { commandOf, optionOf, withoutDefect } from './command-line.ts';
 import { describePlantedBug } from '../rundir/planted-bug.ts';
 import { verdictHeadline } from '../rundir/verdict-headline.ts';
 import { measuredRun } from './run-staleness.ts';
-import { describeStaleReads } from './text/stale-reads.ts';
+import { describeStaleReads, hasAnomalies } from './text/stale-reads.ts';
 import { describeStaleness } from './text/staleness.ts';
 import { describeThreshold, thresholdsOf } from './thresholds.ts';
 import { culprits } from '../rundir/verdict.ts';
@@ -225,10 +225,8 @@ function latencyCells({ f, outcome, perSecond, latency }: LatencyRow): readonly 
 /** By the history, whatever the workload. */
 function staleReads(report: StalenessReport): readonly string[] {
   const { headline, header, rows, sentences, worst } = describeStaleReads(report);
-  const [all] = report.rows;
-  const isQuiet = (all?.reads ?? 0) === 0 || (all?.stale === 0 && report.corrupt.length === 0);
   const title = ['## How stale reads were', '', `${plain(headline)}.`];
-  if (isQuiet) return title;
+  if (rows.length === 0 || !hasAnomalies(report)) return title;
   const said = [...sentences, ...worst].map((line) => `- ${plain(line)}`);
   return [...title, '', ...table(header, rows), '', ...said, '', 'Each of them: `stale.csv`.'];
 }

@@ -1,5 +1,6 @@
 import { NEVER } from '../../checker/index.ts';
-import { INITIAL, NONE, type Versions } from './versions.ts';
+import { NONE, READ } from './effects.ts';
+import { INITIAL, type Versions } from './versions.ts';
 
 /**
  * The versions that took effect, in chains: a write, then the compare-and-set that found its value, and so on. Nothing
@@ -12,41 +13,30 @@ export interface Chains {
   readonly starts: Int32Array;
 }
 
-/** When the operations on each version began and ended, by one clock: ranks, or nanoseconds. */
+/** When the operations on each version began and ended, as ranks. */
 export interface Spans {
   readonly writeBegins: Float64Array;
-  /** The first completion among its write and its reads. */
+  /** When it showed; Infinity if it never did. */
   readonly firstEnds: Float64Array;
-  /** The last invocation among its reads; -Infinity where there are none. */
-  readonly lastReadBegins: Float64Array;
+  /** The row of the read that was invoked last; NONE if it has no reads. */
+  readonly lastReads: Int32Array;
 }
 
-export function spansOf(versions: Versions, clock: 'rank' | 'time'): Spans {
-  const { table, count, writer, of, isRead } = versions;
-  const { columns } = table;
-  const begins = clock === 'rank' ? table.invoke : columns.invokeTime;
-  const ends = clock === 'rank' ? table.return : columns.returnTime;
+export function spansOf({ table, count, writer, of, kind, shownAt }: Versions): Spans {
   const writeBegins = new Float64Array(count).fill(-Infinity);
   const firstEnds = new Float64Array(count).fill(Infinity);
-  const lastReadBegins = new Float64Array(count).fill(-Infinity);
+  const lastReads = new Int32Array(count).fill(NONE);
   // It was there before everything.
   firstEnds[INITIAL] = -Infinity;
   for (let version = INITIAL + 1; version < count; version++) {
-    writeBegins[version] = begins[writer[version] as number] as number;
+    writeBegins[version] = table.invoke[writer[version] as number] as number;
+    if (shownAt[version] !== NEVER) firstEnds[version] = shownAt[version] as number;
   }
   for (let row = 0; row < table.size; row++) {
     const version = of[row] as number;
-    if (version === NONE) continue;
-    if (isRead[row] === 1) {
-      const begin = begins[row] as number;
-      if (begin > (lastReadBegins[version] as number)) lastReadBegins[version] = begin;
-    }
-    const end = ends[row] as number;
-    if (table.return[row] !== NEVER && end < (firstEnds[version] as number)) {
-      firstEnds[version] = end;
-    }
+    if (version !== NONE && kind[row] === READ) lastReads[version] = row;
   }
-  return { writeBegins, firstEnds, lastReadBegins };
+  return { writeBegins, firstEnds, lastReads };
 }
 
 /** @returns undefined when the mutations contradict one another: two found one version, or they go round in a circle */

@@ -1,5 +1,6 @@
-import { chainsOf, spansOf } from './chains.ts';
-import { INITIAL, NONE, type Versions } from './versions.ts';
+import { spansOf, type Chains } from './chains.ts';
+import { NONE, READ } from './effects.ts';
+import { INITIAL, type Versions } from './versions.ts';
 
 /** The initial version ends before everything; but after nothing, which begins at -1. */
 const BEFORE_ALL = -0.5;
@@ -16,9 +17,8 @@ const BEFORE_ALL = -0.5;
  *
  * A write counts as ended when a read of it has ended: it was there by then.
  */
-export function isTwoAtomic(versions: Versions): boolean {
-  const chains = chainsOf(versions);
-  return chains !== undefined && new Epochs(versions, chains.order).canPlaceAll();
+export function isTwoAtomic(versions: Versions, chains: Chains): boolean {
+  return new Epochs(versions, chains.order).canPlaceAll();
 }
 
 type EpochEnd = 'complete' | 'impossible' | 'too-long';
@@ -44,8 +44,8 @@ class Epochs {
   #left: number;
 
   constructor(versions: Versions, shown: Int32Array) {
-    const { table, count, from, of, isRead } = versions;
-    const { writeBegins, firstEnds } = spansOf(versions, 'rank');
+    const { table, count, from, of, kind } = versions;
+    const { writeBegins, firstEnds } = spansOf(versions);
     this.#versions = versions;
     this.#begins = writeBegins;
     this.#begins[INITIAL] = NONE;
@@ -63,7 +63,7 @@ class Epochs {
     this.#lastEnd = byEnd.at(-1) ?? NONE;
     const rows: number[] = [];
     for (let row = 0; row < table.size; row++) {
-      if (isRead[row] === 1 && of[row] !== NONE) rows.push(row);
+      if (kind[row] === READ && of[row] !== NONE) rows.push(row);
     }
     this.#reads = Int32Array.from(rows);
     this.#readsLeft = rows.length;

@@ -1,5 +1,6 @@
 import { NEVER } from '../../checker/index.ts';
-import { INITIAL, NONE, type Versions } from './versions.ts';
+import { NONE, READ } from './effects.ts';
+import { INITIAL, type Versions } from './versions.ts';
 
 /** A read of a version that had certainly been overwritten before the read began. Rows are those of the table. */
 export interface LateRead {
@@ -8,9 +9,14 @@ export interface LateRead {
   readonly newer: number;
   /** The operation whose completion proves it first: that mutation, or a read that saw what it wrote. */
   readonly proof: number;
+  /** From the completion of the proof to the invocation of the read; null without times. */
+  readonly lateNs: number | null;
   /** At least so many newer versions were there. */
   readonly versionsBehind: number;
 }
+
+/** Limits the work per read. The number of versions that it is behind stays a lower bound. */
+const EARLY_SUCCESSORS_MAX = 64;
 
 /**
  * Finds reads that are stale by proof, each with the earliest proof. Assumed of the store is only this:
@@ -28,27 +34,68 @@ export interface LateRead {
  * So one of two reads that disagree about such writes must be stale, and neither is named.
  *
  * The versions that a read is behind are the mutations that were invoked after `v` had shown, and have shown before
- * the read began: all of them took effect in between.
+ * the read began: all of them took effect in between. So did the compare-and-set operations that continue from `v`
+ * and were invoked earlier, if they have shown.
  *
- * @returns by completion
+ * @param overwriters - from `overwritersOf`
+ * @param times - from `eventTimes`
+ * @returns in the order of invocation
  */
-export function findLateReads(versions: Versions): readonly LateRead[] {
-  const { table, of, isRead, shownAt, shownBy, writer } = versions;
-  const overwriters = overwritersOf(versions);
-  const found = new Map<number, Omit<LateRead, 'versionsBehind'>>();
+export function findLateReads(
+  versions: Versions,
+  overwriters: Int32Array,
+  times: Float64Array | undefined,
+): readonly LateRead[] {
+  const { table, count, of, kind, shownAt, shownBy, writer, invokedBefore } = versions;
   const late: LateRead[] = [];
-  for (let rank = 0; rank < table.events.length; rank++) {
-    const event = table.events[rank] as number;
-    const row = event >>> 1;
-    if ((event & 1) === 0 || isRead[row] === 0 || of[row] === NONE) continue;
-    const by = overwriters[of[row] as number] as number;
-    if (by === NONE || (shownAt[by] as number) > (table.invoke[row] as number)) continue;
-    found.set(row, { row, newer: writer[by] as number, proof: shownBy[by] as number });
+  // The versions that have shown so far, counted by the rows of their writes.
+  const shown = new SuffixCounts(table.size);
+  let byShowing: Int32Array | undefined;
+  let successors: Int32Array | undefined;
+  let next = 0;
+  for (let row = 0; row < table.size; row++) {
+    const version = of[row] as number;
+    if (kind[row] !== READ || version === NONE) continue;
+    const by = overwriters[version] as number;
+    const begin = table.invoke[row] as number;
+    if (by === NONE || (shownAt[by] as number) > begin) continue;
+    byShowing ??= inOrderOfShowing(versions);
+    for (; next < count && (shownAt[byShowing[next] as number] as number) < begin; next++) {
+      const write = writer[byShowing[next] as number] as number;
+      if (write !== NONE) shown.add(write);
+    }
+    successors ??= findSuccessors(versions);
+    const firstNewer = invokedBefore[version] as number;
+    let early = 0;
+    for (let at = successors[version] as number; early < EARLY_SUCCESSORS_MAX; early++) {
+      if (at === NONE || at === version || (writer[at] as number) >= firstNewer) break;
+      if ((shownAt[at] as number) > begin) break;
+      at = successors[at] as number;
+    }
+    const versionsBehind = Math.max(1, early + shown.from(firstNewer));
+    const lateNs =
+      times === undefined
+        ? null
+        : (times[begin] as number) - (times[shownAt[by] as number] as number);
+    const [newer, proof] = [writer[by] as number, shownBy[by] as number];
+    late.push({ row, newer, proof, lateNs, versionsBehind });
   }
-  if (found.size === 0) return late;
-  const behind = countVersions(versions, found);
-  for (const [row, read] of found) late.push({ ...read, versionsBehind: behind.get(row) ?? 1 });
   return late;
+}
+
+/** Per version: a compare-and-set that replaced it; NONE if none has shown. */
+function findSuccessors({ count, from, shownAt }: Versions): Int32Array {
+  const successors = new Int32Array(count).fill(NONE);
+  for (let version = INITIAL + 1; version < count; version++) {
+    const expected = from[version] as number;
+    if (expected !== NONE && shownAt[version] !== NEVER) successors[expected] = version;
+  }
+  return successors;
+}
+
+function inOrderOfShowing({ count, shownAt }: Versions): Int32Array {
+  const versions = Array.from({ length: count }, (_, version) => version);
+  return Int32Array.from(versions.sort((a, b) => (shownAt[a] as number) - (shownAt[b] as number)));
 }
 
 /** Per version: of those that are certainly newer, the first that shows; NONE where none does. */
@@ -57,7 +104,7 @@ export function overwritersOf({
   count,
   from,
   of,
-  isRead,
+  kind,
   shownAt,
   invokedBefore,
 }: Versions): Int32Array {
@@ -68,7 +115,7 @@ export function overwritersOf({
   // Per row: of the versions written by it and by later rows, the first that shows.
   const firstSince = new Int32Array(table.size + 1).fill(NONE);
   for (let row = table.size - 1; row >= 0; row--) {
-    const version = isRead[row] === 1 ? NONE : (of[row] as number);
+    const version = kind[row] === READ ? NONE : (of[row] as number);
     const isShown = version !== NONE && shownAt[version] !== NEVER;
     const later = firstSince[row + 1] as number;
     firstSince[row] = isShown ? earlier(version, later) : later;
@@ -84,35 +131,6 @@ export function overwritersOf({
     overwriters[expected] = earlier(overwriters[expected] as number, version);
   }
   return overwriters;
-}
-
-/** One look at all events, with a count of the versions that have shown, by the row of their writes. */
-function countVersions(
-  { table, of, isRead, shownAt, shownBy, writer, count, invokedBefore }: Versions,
-  reads: ReadonlyMap<number, unknown>,
-): ReadonlyMap<number, number> {
-  const shownByRank = new Map<number, number[]>();
-  for (let version = INITIAL + 1; version < count; version++) {
-    const rank = shownAt[version] as number;
-    if (shownBy[version] === NONE) continue;
-    const same = shownByRank.get(rank);
-    if (same === undefined) shownByRank.set(rank, [version]);
-    else same.push(version);
-  }
-  const shown = new SuffixCounts(table.size);
-  const behind = new Map<number, number>();
-  for (let rank = 0; rank < table.events.length; rank++) {
-    const event = table.events[rank] as number;
-    const row = event >>> 1;
-    if ((event & 1) === 1) {
-      for (const version of shownByRank.get(rank) ?? []) shown.add(writer[version] as number);
-    } else if (isRead[row] === 1 && reads.has(row)) {
-      const versionsSince = shown.from(invokedBefore[of[row] as number] as number);
-      // A compare-and-set may have been on its way when the version that it ends showed.
-      behind.set(row, Math.max(1, versionsSince));
-    }
-  }
-  return behind;
 }
 
 /** Counts rows, and tells how many there are from one row on (a Fenwick tree). */

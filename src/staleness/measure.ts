@@ -1,7 +1,6 @@
 import {
   Cursor,
   groupByKey,
-  NEVER,
   sliceColumns,
   Table,
   type Columns,
@@ -9,13 +8,11 @@ import {
   type Model,
   type Operation,
 } from '../../checker/index.ts';
-import { hasTimes, smallestDelta } from './delta.ts';
-import { isTwoAtomic } from './k-atomic.ts';
-import { withEarlierReads } from './earlier-reads.ts';
-import { findLateReads } from './late-reads.ts';
-import { GUARANTEES, sessionFindings, type Guarantee, type Tested } from './sessions.ts';
-import { isAllSaid } from './whole.ts';
-import { NONE, versionsOf, type Corruption, type Versions } from './versions.ts';
+import { decideConsistency, type Consistency } from './consistency.ts';
+import type { Linearizability } from './decider.ts';
+import { findEffects, NONE, READ } from './effects.ts';
+import { analyzeRegister, type Register } from './register.ts';
+import type { Corruption } from './versions.ts';
 
 /** A read that is stale by proof. */
 export interface StaleRead {
@@ -41,42 +38,28 @@ export interface CorruptRead {
   readonly why: Corruption;
 }
 
-/** A figure of a whole history, or a bound below which it is not. */
-export interface Smallest {
-  /** Null: no number is enough. */
-  readonly value: number | null;
-  /** False: it may be more. */
-  readonly isExact: boolean;
-}
-
 /** How many completed reads say nothing, and why. */
 export interface UnmeasuredReads {
   readonly why: 'repeated' | 'unknown-beginning' | 'depends-on-state';
   readonly reads: number;
 }
 
-export interface Staleness {
+export interface Staleness extends Consistency {
+  /** False if the history records only the order of its events. */
+  readonly hasTimes: boolean;
   /** Completed reads that were measured, by the node that served them; null where the history names none. */
   readonly readsByNode: ReadonlyMap<string | null, number>;
   readonly unmeasured: readonly UnmeasuredReads[];
   /** In the order in which they began. */
   readonly stale: readonly StaleRead[];
   readonly corrupt: readonly CorruptRead[];
-  /**
-   * The smallest Δ, in nanoseconds, for which the history is Δ-atomic, corrupt reads left out. Undefined: it has no times, and
-   * is not linearizable.
-   */
-  readonly delta: Smallest | undefined;
-  /** The smallest k for which it is k-atomic, corrupt reads left out. */
-  readonly k: Smallest;
-  readonly guarantees: Readonly<Record<Guarantee, Tested>>;
 }
 
 export interface MeasureOptions {
   /** What a key held at first; undefined: nobody knows. Default: what new ones hold. */
   readonly initialOf?: (key: string | undefined) => Json | undefined;
-  /** Decides what versions alone do not; undefined where it takes too long. Default: it never knows. */
-  readonly isLinearizable?: (register: Table) => boolean | undefined;
+  /** Called for a register that the built-in search does not decide. Default: it never knows. */
+  readonly isLinearizable?: Linearizability;
 }
 
 /** Measures how stale the reads of a history are, register by register. */
@@ -87,19 +70,20 @@ export function measureStaleness(
 ): Staleness {
   const { columns, starts } = groupByKey(history);
   const refused = refusedValues(history, model);
-  const total = new Total(model, isLinearizable);
-  for (let part = 0; part + 1 < starts.length; part++) {
-    const [begin, end] = [starts[part] as number, starts[part + 1] as number];
-    const table = new Table(sliceColumns(columns, begin, end));
-    const key = table.columns.key[0] ?? NONE;
-    const versions = versionsOf(table, model, {
-      initial: initialOf(table.key),
-      refused: refused.get(key) ?? new Set(),
-    });
-    if (versions === undefined) total.leaveOut(table, model);
-    else total.add(versions);
+  const reads = new ReadTotals();
+  // One register at a time, so that only those that need a search stay in memory.
+  function* registers(): Generator<Register> {
+    for (let part = 0; part + 1 < starts.length; part++) {
+      const [begin, end] = [starts[part] as number, starts[part + 1] as number];
+      const table = new Table(sliceColumns(columns, begin, end));
+      const effects = findEffects(table, model, initialOf(table.key));
+      const register = analyzeRegister(effects, refused.get(table.columns.key[0] ?? NONE));
+      reads.add(register);
+      yield register;
+    }
   }
-  return total.result();
+  const consistency = decideConsistency(registers(), isLinearizable);
+  return { hasTimes: history.linesForTimes === undefined, ...reads.result(), ...consistency };
 }
 
 /** What writes that certainly failed were to write, as ids of values, by the number of the key. */
@@ -120,152 +104,54 @@ function refusedValues(
   return byKey;
 }
 
-/** What the registers so far come to together. */
-class Total {
+/** The reads of all registers so far. */
+class ReadTotals {
   readonly #readsByNode = new Map<string | null, number>();
   readonly #unmeasured = new Map<UnmeasuredReads['why'], number>();
   readonly #stale: StaleRead[] = [];
   readonly #corrupt: CorruptRead[] = [];
-  readonly #guarantees = new Map<Guarantee, Tested>();
-  #delta: number | undefined = 0;
-  #k: Smallest = { value: 1, isExact: true };
-  /** Registers whose versions do not say all, so that their Δ may be more. */
-  readonly #doubtful: Table[] = [];
-  readonly #model: Model;
-  readonly #isLinearizable: (register: Table) => boolean | undefined;
 
-  constructor(model: Model, isLinearizable: (register: Table) => boolean | undefined) {
-    this.#model = model;
-    this.#isLinearizable = isLinearizable;
-  }
-
-  /** A register whose values depend on what was there before: it has no versions. */
-  leaveOut(table: Table, model: Model): void {
-    const cursor = new Cursor(table.columns);
-    let reads = 0;
-    for (let row = 0; row < table.size; row++) {
-      if (table.isCompleted(row) && model.isReadOnly(cursor.at(row))) reads++;
+  add({ effects: { table, kind }, versions, late, violations }: Register): void {
+    if (versions === undefined) {
+      this.#countUnmeasured('depends-on-state', kind.filter((each) => each === READ).length);
+      return;
     }
-    this.#countUnmeasured('depends-on-state', reads);
-    this.#bound(table, { delta: 0, k: { value: 1, isExact: true }, isWhole: false });
-  }
-
-  add(versions: Versions): void {
-    const { table, of, isRead, corrupt, unmeasured } = versions;
+    const { of, corrupt, unmeasured } = versions;
     for (const [why, reads] of unmeasured) this.#countUnmeasured(why, reads);
     for (const { row, why } of corrupt) this.#corrupt.push({ read: table.operation(row), why });
-    const { nodes, node, servedBy } = table.columns;
+    const { nodes, node, servedBy, values } = table.columns;
+    const nameOf = (number: number): string | undefined => (number < 0 ? undefined : nodes[number]);
     for (let row = 0; row < table.size; row++) {
-      if (isRead[row] === 0 || of[row] === NONE || table.return[row] === NEVER) continue;
-      const name = nodes[servedBy[row] as number] ?? nodes[node[row] as number] ?? null;
+      if (kind[row] !== READ || of[row] === NONE) continue;
+      const name = nameOf(servedBy[row] as number) ?? nameOf(node[row] as number) ?? null;
       this.#readsByNode.set(name, (this.#readsByNode.get(name) ?? 0) + 1);
     }
-    const mostBehind = this.#addStale(versions);
-    const delta = smallestDelta(versions);
-    const k = smallestK(versions, { delta, mostBehind });
-    this.#bound(table, { delta, k, isWhole: isAllSaid(versions) });
+    for (const { row, newer, proof, lateNs, versionsBehind } of late) {
+      this.#stale.push({
+        read: table.operation(row),
+        lateNs,
+        versionsBehind,
+        newer: {
+          id: table.id(newer),
+          value: values.value(versions.value[of[newer] as number] as number),
+        },
+        proof: table.id(proof),
+        missedOwnWrite: violations.readYourWrites.has(row),
+        wentBack: violations.monotonicReads.has(row),
+      });
+    }
   }
 
-  result(): Staleness {
-    const none: Tested = { tested: 0, broken: 0 };
-    const [ryw, mr, mw, wfr] = GUARANTEES.map((each) => this.#guarantees.get(each) ?? none);
+  result(): Pick<Staleness, 'readsByNode' | 'unmeasured' | 'stale' | 'corrupt'> {
     return {
       readsByNode: this.#readsByNode,
       unmeasured: [...this.#unmeasured].map(([why, reads]) => ({ why, reads })),
       stale: this.#stale.sort((a, b) => a.read.id - b.read.id),
       corrupt: this.#corrupt.sort((a, b) => a.read.id - b.read.id),
-      delta: this.#smallestDelta(),
-      k: this.#k,
-      guarantees: {
-        readYourWrites: ryw ?? none,
-        monotonicReads: mr ?? none,
-        monotonicWrites: mw ?? none,
-        writesFollowReads: wfr ?? none,
-      },
     };
   }
 
   #countUnmeasured(why: UnmeasuredReads['why'], reads: number): void {
     if (reads > 0) this.#unmeasured.set(why, (this.#unmeasured.get(why) ?? 0) + reads);
   }
-
-  /** @returns by how many versions the worst read is behind */
-  #addStale(versions: Versions): number {
-    const { table } = versions;
-    const { columns } = table;
-    const late = findLateReads(versions);
-    const { guarantees, missedOwnWrite, wentBack } = sessionFindings(versions, late);
-    for (const each of GUARANTEES) {
-      const before = this.#guarantees.get(each) ?? { tested: 0, broken: 0 };
-      const { tested, broken } = guarantees[each];
-      this.#guarantees.set(each, {
-        tested: before.tested + tested,
-        broken: before.broken + broken,
-      });
-    }
-    const isTimed = late.length > 0 && hasTimes(table);
-    let most = 0;
-    for (const { row, newer, proof, versionsBehind } of late) {
-      const read = table.operation(row);
-      const version = versions.of[newer] as number;
-      this.#stale.push({
-        read,
-        lateNs: isTimed ? read.invokeTime - (columns.returnTime[proof] as number) : null,
-        versionsBehind,
-        newer: {
-          id: table.id(newer),
-          value: columns.values.value(versions.value[version] as number),
-        },
-        proof: table.id(proof),
-        missedOwnWrite: missedOwnWrite.has(row),
-        wentBack: wentBack.has(row),
-      });
-      if (versionsBehind > most) most = versionsBehind;
-    }
-    return most;
-  }
-
-  /** @param found - what the versions of the register say; it may be worse where they are not all of it */
-  #bound(
-    table: Table,
-    found: { readonly delta: number | undefined; readonly k: Smallest; readonly isWhole: boolean },
-  ): void {
-    const { delta, k } = found;
-    const known = found.isWhole || delta !== 0 ? undefined : this.#isLinearizable(table);
-    const isWhole = found.isWhole || known === true;
-    if (!isWhole) this.#doubtful.push(table);
-    const least = known === false ? 2 : k.value;
-    this.#k = greater(this.#k, { value: least, isExact: k.isExact && isWhole });
-    if (this.#delta === undefined || delta === undefined) this.#delta = undefined;
-    else this.#delta = Math.max(this.#delta, delta);
-  }
-
-  /** It is exact when it is enough for the doubtful registers, too. */
-  #smallestDelta(): Smallest | undefined {
-    const delta = this.#delta;
-    if (delta === undefined) return undefined;
-    if (delta === Infinity) return { value: null, isExact: true };
-    const isEnough = (table: Table): boolean =>
-      delta > 0 &&
-      hasTimes(table) &&
-      this.#isLinearizable(withEarlierReads(table, this.#model, delta)) === true;
-    return { value: delta, isExact: this.#doubtful.every(isEnough) };
-  }
-}
-
-/** A read that is behind by n versions returns none of the n newest ones. */
-function smallestK(
-  versions: Versions,
-  { delta, mostBehind }: { readonly delta: number | undefined; readonly mostBehind: number },
-): Smallest {
-  if (delta === 0) return { value: 1, isExact: true };
-  if (delta === Infinity) return { value: null, isExact: true };
-  if (mostBehind >= 2) return { value: mostBehind + 1, isExact: false };
-  return isTwoAtomic(versions) ? { value: 2, isExact: true } : { value: 3, isExact: false };
-}
-
-/** Of two registers the worse one counts. */
-function greater(a: Smallest, b: Smallest): Smallest {
-  if (a.value === null || b.value === null) return { value: null, isExact: true };
-  return { value: Math.max(a.value, b.value), isExact: a.isExact && b.isExact };
 }

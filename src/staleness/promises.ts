@@ -1,5 +1,5 @@
+import { GUARANTEES, type Guarantee } from './guarantees.ts';
 import type { StalenessReport } from './report.ts';
-import { GUARANTEES, type Guarantee } from './sessions.ts';
 
 /** What a store may still promise after a history: the strongest that the history does not refute. */
 export type StillPossible =
@@ -11,12 +11,11 @@ export type StillPossible =
   | { readonly type: 'nothing' };
 
 export function stillPossible({
-  corrupt,
   delta,
   k,
   guarantees,
-}: Pick<StalenessReport, 'corrupt' | 'delta' | 'k' | 'guarantees'>): StillPossible {
-  if (corrupt.length > 0 || k.value === null) return { type: 'nothing' };
+}: Pick<StalenessReport, 'delta' | 'k' | 'guarantees'>): StillPossible {
+  if (k.value === null) return { type: 'nothing' };
   if (delta?.value === 0 && delta.isExact) return { type: 'linearizable' };
   return {
     type: 'sessions',

@@ -1,7 +1,8 @@
 import type { Json } from '../../checker/index.ts';
-import type { Smallest, UnmeasuredReads } from './measure.ts';
+import type { Smallest } from './delta.ts';
+import type { Guarantee, GuaranteeResult } from './guarantees.ts';
+import type { UnmeasuredReads } from './measure.ts';
 import type { StaleRow } from './rows.ts';
-import type { Guarantee, Tested } from './sessions.ts';
 import type { Corruption } from './versions.ts';
 
 /** Version of the document that `gong stale --json` prints. */
@@ -56,5 +57,5 @@ export interface StalenessReport {
   /** Nanoseconds; null: not linearizable, and without times nobody can say more. */
   readonly delta: Smallest | null;
   readonly k: Smallest;
-  readonly guarantees: Readonly<Record<Guarantee, Tested>>;
+  readonly guarantees: Readonly<Record<Guarantee, GuaranteeResult>>;
 }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { columnsOf, MODELS, pair, type Json } from '../../checker/index.ts';
 import { defined } from '../lib/assert.ts';
+import { GUARANTEES } from './guarantees.ts';
 import { measureStaleness } from './measure.ts';
-import type { Guarantee } from './sessions.ts';
 
 type Step = readonly [process: number, f: 'read' | 'write' | 'cas', value: Json];
 
@@ -16,8 +16,7 @@ function brokenBy(...steps: readonly Step[]): readonly string[] {
   if (!paired.ok) throw new Error(paired.error.message);
   const model = defined(MODELS.get('cas-register'), 'it is known');
   const { guarantees } = measureStaleness(columnsOf(paired.history.operations), model);
-  const names = Object.keys(guarantees) as readonly Guarantee[];
-  return names.filter((name) => guarantees[name].broken > 0);
+  return GUARANTEES.filter((name) => guarantees[name].broken > 0);
 }
 
 test('a process that misses its own write has lost read-your-writes', () => {

@@ -1,127 +1,129 @@
 import { NEVER } from '../../checker/index.ts';
-import { defined } from '../lib/assert.ts';
-import { overwritersOf, type LateRead } from './late-reads.ts';
-import { NONE, type Versions } from './versions.ts';
+import type { Chains } from './chains.ts';
+import { NONE, READ, WRITE, type Effects } from './effects.ts';
+import type { Predecessors } from './session-order.ts';
+import { VersionOrder } from './version-order.ts';
+import type { Versions } from './versions.ts';
 
-/**
- * What a store may promise to each of its clients alone (Terry and others: Session guarantees for weakly consistent
- * replicated data, PDIS 1994). A session is a process of the history. Each register is looked at by itself.
- */
-export const GUARANTEES = [
-  'readYourWrites',
-  'monotonicReads',
-  'monotonicWrites',
-  'writesFollowReads',
-] as const;
-export type Guarantee = (typeof GUARANTEES)[number];
-
-export interface Tested {
-  /** Operations that could have shown that it is broken. */
-  readonly tested: number;
-  /** Those that did. */
-  readonly broken: number;
+/** What the versions of a register prove about read your writes or monotonic reads. */
+export interface ReadViolations {
+  /** Rows of reads that certainly returned an older version than one of their predecessors. */
+  readonly rows: ReadonlySet<number>;
+  /** True if no version order satisfies the guarantee, even where no single read is to blame. */
+  readonly isBroken: boolean;
 }
 
-export interface SessionFindings {
-  readonly guarantees: Readonly<Record<Guarantee, Tested>>;
-  /** Late reads, by their rows, that missed what their own process had written before. */
-  readonly missedOwnWrite: ReadonlySet<number>;
-  /** Late reads, by their rows, that went back behind what their own process had read before. */
-  readonly wentBack: ReadonlySet<number>;
-}
-
-/** What one process has done so far, as rows; NONE for nothing. */
-interface Session {
-  lastWrite: number;
-  /** Of the versions that it has read, the write that began last. */
-  newestRead: number;
-  hasRead: boolean;
-  /** Versions that came back later, as far as the process had written or read them. */
-  readonly wrote: number[];
-  readonly read: number[];
+export interface ReadViolationOptions {
+  /** Undefined if the writes have no valid order. Then only single reads can prove a violation. */
+  readonly chains: Chains | undefined;
+  /** Per row: 1 for a read that constrains no later read. */
+  readonly ignored?: Uint8Array;
 }
 
 /**
- * Tells which guarantees are certainly broken. All that is assumed is what `findLateReads` assumes.
- *
- * - *Read your writes*, *monotonic reads*: a process reads a version that was certainly overwritten by what it had
- *   written itself, or by what it had read before.
- * - *Monotonic writes*, *writes follow reads*: they are about the order in which the store applies writes. An old read
- *   says nothing about it, but a compare-and-set does: it found a version that was over already. If the session which
- *   had written (or read) that version had then written another one, the two were applied in the wrong order, or the
- *   later one was lost.
+ * Decides whether each read can have returned a version at least as new as those of its
+ * predecessors. The result is exact if the versions describe every operation. Otherwise a violation
+ * is certain, and its absence is not.
  */
-export function sessionFindings(versions: Versions, late: readonly LateRead[]): SessionFindings {
-  const { table, of, from, isRead, invokedBefore, shownAt } = versions;
-  const { backUntil, tested: tries } = versionsThatCameBack(versions);
-  const isLate = new Set(late.map(({ row }) => row));
-  const missedOwnWrite = new Set<number>();
-  const wentBack = new Set<number>();
-  const count: Record<Guarantee, { tested: number; broken: number }> = {
-    readYourWrites: { tested: 0, broken: 0 },
-    monotonicReads: { tested: 0, broken: 0 },
-    monotonicWrites: { tested: tries, broken: 0 },
-    writesFollowReads: { tested: tries, broken: 0 },
-  };
-  const sessions = new Map<number, Session>();
-  // A process does one thing after the other, so that its rows are in order.
+export function findReadViolations(
+  versions: Versions,
+  { starts, rows: predecessors }: Predecessors,
+  { chains, ignored }: ReadViolationOptions,
+): ReadViolations {
+  const { table, kind, of, from, writer, invokedBefore } = versions;
+  const order = chains === undefined ? undefined : new VersionOrder(versions, chains);
+  const rows = new Set<number>();
+  /** Per read: the last version that its session is known to have read by then. */
+  const lastSeen = new Int32Array(table.size).fill(NONE);
+  /** Per read: of the versions that its session has read by then, the write that began last. */
+  const lastWrite = new Int32Array(table.size).fill(NONE);
   for (let row = 0; row < table.size; row++) {
+    if (kind[row] !== READ) continue;
     const version = of[row] as number;
-    if (version === NONE || table.return[row] === NEVER) continue;
-    const process = defined(table.columns.process[row], 'each row has a process');
-    const session = sessions.get(process) ?? newSession();
-    sessions.set(process, session);
-    if (isRead[row] === 0) {
-      const isBeforeReturn = (old: number): boolean =>
-        old !== version && (shownAt[version] as number) < (backUntil.get(old) ?? NONE);
-      if (session.wrote.some(isBeforeReturn)) count.monotonicWrites.broken++;
-      if (session.read.some(isBeforeReturn)) count.writesFollowReads.broken++;
-      session.lastWrite = row;
-      // To find a version is to have read it.
-      const found = from[version] as number;
-      if (backUntil.has(found)) session.read.push(found);
-      if (backUntil.has(version)) session.wrote.push(version);
-      continue;
+    let seen = NONE;
+    let write = NONE;
+    for (let at = starts[row] as number; at < (starts[row + 1] as number); at++) {
+      const earlier = predecessors[at] as number;
+      const isWrite = kind[earlier] === WRITE;
+      const required = (isWrite ? of[earlier] : lastSeen[earlier]) as number;
+      if (required === NONE) continue;
+      seen = required;
+      write = Math.max(write, isWrite ? earlier : (lastWrite[earlier] as number));
+      if (version === NONE || version === required) continue;
+      if (from[required] === version || order?.require(required, version) === false) rows.add(row);
     }
-    const firstNewer = invokedBefore[version] as number;
-    if (session.lastWrite !== NONE) {
-      count.readYourWrites.tested++;
-      if (isLate.has(row) && session.lastWrite >= firstNewer) missedOwnWrite.add(row);
+    if (version !== NONE) {
+      if (write >= (invokedBefore[version] as number)) rows.add(row);
+      if (ignored?.[row] !== 1) {
+        seen = version;
+        write = Math.max(write, writer[version] as number);
+      }
     }
-    if (session.hasRead) {
-      count.monotonicReads.tested++;
-      if (isLate.has(row) && session.newestRead >= firstNewer) wentBack.add(row);
-    }
-    session.hasRead = true;
-    session.newestRead = Math.max(session.newestRead, versions.writer[version] as number);
-    if (backUntil.has(version)) session.read.push(version);
+    lastSeen[row] = seen;
+    lastWrite[row] = write;
   }
-  count.readYourWrites.broken = missedOwnWrite.size;
-  count.monotonicReads.broken = wentBack.size;
-  return { guarantees: count, missedOwnWrite, wentBack };
+  return { rows, isBroken: rows.size > 0 || order?.isSatisfiable() === false };
 }
 
-function newSession(): Session {
-  return { lastWrite: NONE, newestRead: NONE, hasRead: false, wrote: [], read: [] };
+/**
+ * Marks the reads that may have returned an unknown initial value without breaking monotonic reads:
+ * their session had read no other value before.
+ */
+export function findPossiblyInitialReads(
+  { table, kind, expected }: Effects,
+  { starts, rows }: Predecessors,
+): Uint8Array {
+  const marks = new Uint8Array(table.size);
+  for (let row = 0; row < table.size; row++) {
+    if (kind[row] !== READ) continue;
+    marks[row] = 1;
+    for (let at = starts[row] as number; at < (starts[row + 1] as number); at++) {
+      const earlier = rows[at] as number;
+      if (marks[earlier] === 0 || expected[earlier] !== expected[row]) marks[row] = 0;
+    }
+  }
+  return marks;
 }
 
-/** Versions that a compare-and-set found after they were over, each with the rank at which the last such one began. */
-function versionsThatCameBack(versions: Versions): {
-  readonly backUntil: ReadonlyMap<number, number>;
-  readonly tested: number;
-} {
-  const { table, count, from, writer, shownAt } = versions;
-  const overwriters = overwritersOf(versions);
-  const backUntil = new Map<number, number>();
-  let tested = 0;
-  for (let version = 1; version < count; version++) {
-    const found = from[version] as number;
-    if (found === NONE || shownAt[version] === NEVER) continue;
-    tested++;
-    const begin = table.invoke[writer[version] as number] as number;
-    const by = overwriters[found] as number;
-    if (by === NONE || (shownAt[by] as number) > begin) continue;
-    backUntil.set(found, Math.max(begin, backUntil.get(found) ?? NONE));
-  }
-  return { backUntil, tested };
+/**
+ * Counts the compare-and-set operations that refute monotonic writes or writes follow reads. A
+ * session wrote or read a version and then completed a write, but a compare-and-set that was invoked
+ * after that write still found the version. The store applied the two in the wrong order, or lost
+ * the later one.
+ *
+ * @param sessions - from `numberSessions`
+ */
+export function countWriteViolations(
+  { table, count, kind, of, from, writer, shownAt }: Versions,
+  sessions: Int32Array,
+): { readonly monotonicWrites: number; readonly writesFollowReads: number } {
+  const countAfter = (versionOf: (row: number) => number): number => {
+    /** Per version: when a write first showed that a session invoked after writing or reading it. */
+    const replacedAt = new Int32Array(count).fill(NEVER);
+    /** Per session: when the first of its writes showed that are invoked after the current event. */
+    const nextWrite = new Int32Array(table.size).fill(NEVER);
+    for (const event of table.events.toReversed()) {
+      const row = event >>> 1;
+      const session = sessions[row] as number;
+      const next = nextWrite[session] as number;
+      if ((event & 1) === 1) {
+        const version = versionOf(row);
+        if (version !== NONE) replacedAt[version] = Math.min(replacedAt[version] as number, next);
+      } else if (kind[row] === WRITE && table.isCompleted(row)) {
+        nextWrite[session] = Math.min(next, shownAt[of[row] as number] as number);
+      }
+    }
+    const isViolation = (found: number, version: number): boolean =>
+      found !== NONE &&
+      shownAt[version] !== NEVER &&
+      (replacedAt[found] as number) < (table.invoke[writer[version] as number] as number);
+    return from.filter(isViolation).length;
+  };
+  return {
+    monotonicWrites: countAfter((row) => (kind[row] === WRITE ? (of[row] as number) : NONE)),
+    // A successful compare-and-set has read the version that it expects.
+    writesFollowReads: countAfter(
+      (row) => (kind[row] === WRITE ? from[of[row] as number] : of[row]) as number,
+    ),
+  };
 }

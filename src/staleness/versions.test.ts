@@ -55,7 +55,7 @@ test('a read is not called stale that may have seen a value from before the hist
   expect({ stale, corrupt, delta }).toEqual({
     stale: [],
     corrupt: [],
-    delta: { value: 0, isExact: false },
+    delta: { value: 0, isExact: true },
   });
   expect(unmeasured).toEqual([{ why: 'unknown-beginning', reads: 2 }]);
 });
@@ -88,4 +88,15 @@ test('of two writes at the same time neither makes a read of the other stale', (
     delta: { value: 20, isExact: true },
     k: { value: 2, isExact: true },
   });
+});
+
+test('a compare-and-set that overlaps the write it replaces counts as a newer version', () => {
+  const { stale } = measured([
+    ['invoke', 2, 'cas', [1, 2]],
+    ...write(1, 1),
+    ['ok', 2, 'cas', [1, 2]],
+    ...write(1, 3),
+    ...read(3, 1),
+  ]);
+  expect(stale.map(({ versionsBehind }) => versionsBehind)).toEqual([2]);
 });

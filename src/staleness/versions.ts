@@ -1,8 +1,6 @@
-import { Cursor, NEVER, type Json, type Model, type Table } from '../../checker/index.ts';
-import { defined } from '../lib/assert.ts';
+import { NEVER, type Table } from '../../checker/index.ts';
+import { MISMATCH, NONE, READ, WRITE, type Effects } from './effects.ts';
 
-/** No version, no row. */
-export const NONE = -1;
 /** The version that was there before the first write. */
 export const INITIAL = 0;
 
@@ -43,7 +41,8 @@ export interface Versions {
   readonly invokedBefore: Int32Array;
   /** Per row: the version that it wrote or read; NONE for what says nothing. */
   readonly of: Int32Array;
-  readonly isRead: Uint8Array;
+  /** Per row, as in `Effects`. */
+  readonly kind: Uint8Array;
   /** Reads of values that are no version, by completion. */
   readonly corrupt: readonly { readonly row: number; readonly why: Corruption }[];
   /** Compare-and-set operations that found another value than the one of this version, by their rows. */
@@ -55,124 +54,101 @@ export interface Versions {
    * value that was written twice, say, is left out.
    */
   readonly isWhole: boolean;
+  /**
+   * True if a read, or a compare-and-set that took effect, found a value that the register cannot
+   * have held.
+   */
+  readonly hasImpossibleValue: boolean;
 }
 
-export interface VersionsOptions {
-  /** What the register held at first; undefined: nobody knows. */
-  readonly initial: Json | undefined;
-  /** Values of writes that certainly failed. */
-  readonly refused: ReadonlySet<number>;
-}
-
-/** What each operation does: ids of values; undefined for what it does not do. */
-interface Effect {
-  readonly requires: number | undefined;
-  readonly forbids: number | undefined;
-  readonly produces: number | undefined;
-}
+/** Stands for the version of a value that was written more than once. */
+const REPEATED = -2;
 
 /**
  * Finds the versions of one register.
  *
- * @returns undefined when the effect of an operation depends on the state: then there are no versions
+ * @param effects - none of them depends on the state
+ * @param failed - ids of the values of writes that certainly failed
  */
-export function versionsOf(
-  table: Table,
-  model: Model,
-  { initial, refused }: VersionsOptions,
-): Versions | undefined {
-  const effects = effectsOf(table, model);
-  if (effects === undefined) return undefined;
+export function findVersions(effects: Effects, failed: ReadonlySet<number> | undefined): Versions {
+  const { table, kind, expected, initial, valueIds } = effects;
   const { size, invoke, return: returns } = table;
-  const writer = new Int32Array(size + 1).fill(NONE);
-  const value = new Int32Array(size + 1);
-  const from = new Int32Array(size + 1).fill(NONE);
-  const of = new Int32Array(size).fill(NONE);
-  const isRead = new Uint8Array(size);
-  const byValue = new Map<number, number>();
-  const repeated = new Set<number>();
-  if (initial !== undefined) byValue.set(table.columns.values.id(initial), INITIAL);
-  let count = 1;
-  for (let row = 0; row < size; row++) {
-    const { produces } = defined(effects[row], 'each row has an effect');
-    if (produces === undefined) {
-      isRead[row] = 1;
-      continue;
-    }
-    if (byValue.has(produces)) repeated.add(produces);
-    else byValue.set(produces, count);
-    writer[count] = row;
-    value[count] = produces;
-    of[row] = count++;
-  }
+  const { count, writer, value, of, byValue } = numberWrites(effects);
+  const from = new Int32Array(count).fill(NONE);
   const corrupt: { row: number; why: Corruption }[] = [];
   const notFound: { row: number; version: number }[] = [];
   const unmeasured = new Map<Unmeasured, number>();
+  /** Versions of compare-and-set operations that cannot have found the value they expect. */
+  const impossible: number[] = [];
   let isWhole = true;
-  const isAfterWrite = (row: number, version: number): boolean =>
-    (returns[writer[version] as number] as number) < (invoke[row] as number);
-  for (let row = 0; row < size; row++) {
-    const { requires, forbids, produces } = defined(effects[row], 'each row has an effect');
-    // A value that nobody writes is never there: not to find it says nothing.
-    const missing = forbids === undefined ? undefined : byValue.get(forbids);
-    if (missing !== undefined) {
-      if (repeated.has(forbids ?? 0)) isWhole = false;
-      else notFound.push({ row, version: missing });
+  const problemOf = (row: number, version: number): Unmeasured | Corruption | undefined => {
+    if (version === REPEATED) return 'repeated';
+    if (version === INITIAL) return undefined;
+    if (version === NONE) {
+      if (initial === NONE) return 'unknown-beginning';
+      const id = valueIds[expected[row] as number] as number;
+      return failed?.has(id) === true ? 'write-failed' : 'never-written';
     }
-    if (requires === undefined) continue;
-    const version = byValue.get(requires);
-    const isMutation = produces !== undefined;
-    const isCompleted = returns[row] !== NEVER;
-    if (!isMutation && !isCompleted) continue;
-    let why: Unmeasured | Corruption | undefined;
-    if (version === undefined) {
-      if (initial === undefined) why = 'unknown-beginning';
-      else why = refused.has(requires) ? 'write-failed' : 'never-written';
-    } else if (repeated.has(requires)) {
-      why = 'repeated';
-    } else if (initial === undefined && (isMutation || !isAfterWrite(row, version))) {
+    const write = writer[version] as number;
+    if (initial === NONE) {
       // The register may have held the same value before the history began.
-      why = 'unknown-beginning';
-    } else if (
-      version !== INITIAL &&
-      (invoke[writer[version] as number] as number) > (returns[row] as number)
-    ) {
-      why = 'written-later';
+      const isAfterWrite = (returns[write] as number) < (invoke[row] as number);
+      return kind[row] === READ && isAfterWrite ? undefined : 'unknown-beginning';
     }
-    if (why === undefined) {
-      if (isMutation) from[of[row] as number] = version ?? NONE;
-      else of[row] = version ?? NONE;
+    return (invoke[write] as number) > (returns[row] as number) ? 'written-later' : undefined;
+  };
+  for (let row = 0; row < size; row++) {
+    if (expected[row] === NONE) continue;
+    const version = byValue[expected[row] as number] as number;
+    if (kind[row] === MISMATCH) {
+      if (version === REPEATED) isWhole = false;
+      else if (version !== NONE) notFound.push({ row, version });
       continue;
     }
-    if (why === 'repeated' || why === 'unknown-beginning') {
+    const isRead = kind[row] === READ;
+    const why = problemOf(row, version);
+    if (why === undefined) {
+      if (isRead) of[row] = version;
+      else from[of[row] as number] = version;
+    } else if (why === 'repeated' || why === 'unknown-beginning') {
       isWhole = false;
-      if (!isMutation) unmeasured.set(why, (unmeasured.get(why) ?? 0) + 1);
-    } else if (!isMutation) {
+      if (isRead) unmeasured.set(why, (unmeasured.get(why) ?? 0) + 1);
+    } else if (isRead) {
       corrupt.push({ row, why });
-    } else if (isCompleted) {
-      isWhole = false;
+    } else {
+      impossible.push(of[row] as number);
     }
   }
   corrupt.sort((a, b) => (returns[a.row] as number) - (returns[b.row] as number));
-  const common = { table, count, writer, value, from, of, isRead };
-  const rest = { corrupt, notFound, unmeasured, isWhole };
-  return { ...common, ...rest, ...showings(table, { count, from, of }) };
+  const shown = showings(table, { count, from, of });
+  const hasImpossibleValue =
+    corrupt.length > 0 || impossible.some((version) => shown.shownAt[version] !== NEVER);
+  const common = { table, count, writer, value, from, of, kind };
+  return { ...common, corrupt, notFound, unmeasured, isWhole, hasImpossibleValue, ...shown };
 }
 
-function effectsOf(table: Table, model: Model): readonly Effect[] | undefined {
-  const { size, columns } = table;
-  const { values } = columns;
-  const cursor = new Cursor(columns);
-  const id = (value: Json | undefined): number | undefined =>
-    value === undefined ? undefined : values.id(value);
-  const effects: Effect[] = [];
-  for (let row = 0; row < size; row++) {
-    const effect = model.overwrite?.(cursor.at(row));
-    if (effect === undefined) return undefined;
-    const { requires, forbids, produces } = effect;
-    effects.push({ requires: id(requires), forbids: id(forbids), produces: id(produces) });
+/** Gives each mutation a version. `byValue` holds the version of each value, NONE or REPEATED. */
+function numberWrites({ table, kind, written, initial, valueCount, valueIds }: Effects): Pick<
+  Versions,
+  'count' | 'writer' | 'value' | 'of'
+> & {
+  readonly byValue: Int32Array;
+} {
+  const writer = new Int32Array(table.size + 1).fill(NONE);
+  const value = new Int32Array(table.size + 1);
+  const of = new Int32Array(table.size).fill(NONE);
+  const byValue = new Int32Array(valueCount).fill(NONE);
+  if (initial !== NONE) byValue[initial] = INITIAL;
+  let count = 1;
+  for (let row = 0; row < table.size; row++) {
+    if (kind[row] !== WRITE) continue;
+    const number = written[row] as number;
+    byValue[number] = byValue[number] === NONE ? count : REPEATED;
+    writer[count] = row;
+    value[count] = valueIds[number] as number;
+    of[row] = count++;
   }
-  return effects;
+  return { count, writer, value, of, byValue };
 }
 
 /** Looks at the completions in order: each version shows at the first that proves it. */

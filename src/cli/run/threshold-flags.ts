@@ -71,7 +71,7 @@ function fixOf(type: ThresholdProblem['type'], workload: string): string {
     case 'function':
       return `name one of them, or another --workload than ${workload}`;
     case 'value':
-      return `for example --threshold 'p99(*) < 50ms', 'ok(*) >= 99.9%' or 'rate(*) > 500/s'`;
+      return `for example --threshold 'p99(*) < 50ms', 'ok(*) >= 99.9%', 'rate(*) > 500/s' or 'versions(max) < 2'`;
     default:
       return assertNever(type);
   }

@@ -33,7 +33,10 @@ export function addStale(
     .argument('[file]', 'a history as gong check takes it, such as results/latest')
     .option('--model <name>', `what the objects are: ${names?.models ?? ''}`)
     .addOption(
-      new Option('--threshold <condition>', "'staleness(max) < 200ms', p50 and p99 too; repeatable")
+      new Option(
+        '--threshold <condition>',
+        "'staleness(max) < 200ms' or 'versions(max) < 2', p50 and p99 too; repeatable",
+      )
         .argParser((text, before: readonly string[]) => [...before, text])
         .default([], 'none'),
     )

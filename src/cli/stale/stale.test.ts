@@ -89,6 +89,7 @@ test.each([
   [['stale', '--read-modes', 'all', '--threshold', 'staleness(max) < 1s'], 'GONG-E293'],
   [['stale', 'history.jsonl', '--threshold', 'p99(read) < 5ms'], 'GONG-E171'],
   [['run', '--workload', 'queue', '--threshold', 'staleness(max) < 1s'], 'GONG-E175'],
+  [['run', '--workload', 'queue', '--threshold', 'versions(max) < 2'], 'GONG-E175'],
 ])('gong %j is refused with %s before anything starts', (args, code) => {
   const { status, stdout, stderr } = gong(...args);
   expect(stderr).toContain(code);

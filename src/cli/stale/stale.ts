@@ -104,7 +104,7 @@ function thresholdsOf(
       why: result.ok
         ? 'the other metrics are those of gong run'
         : `expected at position ${result.problem.position}: ${result.problem.expected}`,
-      fix: `for example --threshold 'staleness(max) < 200ms'; there are ${STALENESS_STATISTICS.join(', ')}`,
+      fix: `for example --threshold 'staleness(max) < 200ms' or 'versions(max) < 2'; there are ${STALENESS_STATISTICS.join(', ')}`,
     });
   });
   return (staleness) =>

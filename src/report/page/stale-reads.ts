@@ -1,6 +1,6 @@
 import type { StalePoints, StaleReads } from '../../page/data.ts';
 import type { StalenessReport } from '../../staleness/report.ts';
-import { describeStaleReads } from '../text/stale-reads.ts';
+import { describeStaleReads, hasAnomalies } from '../text/stale-reads.ts';
 import { told } from './texts.ts';
 
 /** Points that are drawn: more would hide each other. */
@@ -9,11 +9,11 @@ const POINTS_MAX = 5_000;
 /** How stale reads were, in words. */
 export function staleReadsOf(report: StalenessReport): StaleReads {
   const { headline, header, rows, sentences, worst } = describeStaleReads(report);
-  const isAny = report.stale.length > 0 || report.corrupt.length > 0;
+  const isAny = hasAnomalies(report);
   const table = { title: 'How stale reads were, by node', header, rows };
   return {
     headline: told(headline, 1_000),
-    table: isAny ? table : null,
+    table: isAny && rows.length > 0 ? table : null,
     sentences: isAny ? sentences.map((line) => told(line, 1_000)) : [],
     worst: worst.map((line) => told(line, 1_000)),
   };

@@ -1,10 +1,10 @@
-import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import { formatDuration, formatInstant, SECOND } from '../../lib/duration.ts';
 import { shortened } from '../markdown.ts';
-import type { Smallest } from '../../staleness/measure.ts';
+import type { Smallest } from '../../staleness/delta.ts';
+import { GUARANTEES, type Guarantee, type Undecided } from '../../staleness/guarantees.ts';
 import { stillPossible } from '../../staleness/promises.ts';
 import type { ReportedStaleRead, StalenessReport } from '../../staleness/report.ts';
 import type { StaleRow } from '../../staleness/rows.ts';
-import { GUARANTEES, type Guarantee } from '../../staleness/sessions.ts';
 
 /** How stale the reads of a history were, for people. */
 export interface StaleReadsText {
@@ -20,6 +20,7 @@ export interface StaleReadsText {
 }
 
 const WORST_MAX = 5;
+const DAY = 86_400 * SECOND;
 
 const NAMES: Readonly<Record<Guarantee, string>> = {
   readYourWrites: 'read your writes',
@@ -33,6 +34,12 @@ const UNMEASURED = {
   'unknown-beginning': 'their value may be from before the history',
   'depends-on-state': 'what was written to their key depends on what was there (append)',
 } as const;
+
+const UNDECIDED: Readonly<Record<Undecided, string>> = {
+  'no-version-order': 'no order of the writes explains the history',
+  'unknown-initial-value': 'it depends on the unknown initial value',
+  'search-limit': 'the search for an order of the writes reached its limit',
+};
 
 const CORRUPT = {
   'never-written': 'nobody wrote',
@@ -61,19 +68,22 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
       ...unmeasured.map(
         ({ why, reads }) => `${count(reads, 'read')} not measured: ${UNMEASURED[why]}`,
       ),
-      ...(isMeasured ? describeWhole(report) : []),
+      ...(isMeasured || unmeasured.length > 0 || hasAnomalies(report) ? describeWhole(report) : []),
     ],
     worst: worst.slice(0, WORST_MAX).map(describeRead),
   };
 }
 
+/** Whether the history deviates from a single copy in any way, so that a report needs the details. */
+export function hasAnomalies({ k }: StalenessReport): boolean {
+  return k.value !== 1;
+}
+
 /** What the history as a whole says. */
 function describeWhole(report: StalenessReport): readonly string[] {
-  // What was never there has no age, and does not count in these.
-  const others = report.corrupt.length === 0 ? '' : 'without the corrupt reads: ';
   return [
-    `${others}${describeDelta(report.delta)}`,
-    `${others}${describeK(report.k)}`,
+    describeDelta(report.delta),
+    describeK(report.k),
     ...GUARANTEES.map((each) => describeGuarantee(report, each)),
     describePossible(report),
   ];
@@ -85,7 +95,7 @@ function headlineOf({ rows, readMode }: StalenessReport): string {
   if (all === undefined || all.reads === 0) return `no read could be measured${mode}`;
   const of = `of ${count(all.reads, 'read')}${mode}`;
   if (all.stale === 0) return `none ${of} was stale`;
-  const late = all.maxNs === null ? '' : `${formatDuration(all.maxNs)} and `;
+  const late = all.maxNs === null ? '' : `${lateness(all.maxNs)} and `;
   return (
     `${all.stale} ${of} ${all.stale === 1 ? 'was' : 'were'} stale, ${share(all)}: ` +
     `by up to ${late}${count(all.versionsMax, 'version')}`
@@ -104,8 +114,9 @@ function cells(row: StaleRow): readonly string[] {
   ];
 }
 
-/** Of most reads, which are not late at all, one character. */
+/** Formats a delay: `0` without a unit, and long ones in days. */
 export function lateness(ns: number): string {
+  if (ns >= 2 * DAY) return `${(ns / DAY).toFixed(ns < 100 * DAY ? 1 : 0)} days`;
   return ns === 0 ? '0' : formatDuration(ns);
 }
 
@@ -119,14 +130,14 @@ export function share({ stale, reads }: Pick<StaleRow, 'stale' | 'reads'>): stri
 function describeDelta(delta: Smallest | null): string {
   if (delta === null) return 'Δ-atomic for no Δ that is known: the history has no times';
   if (delta.value === null)
-    return 'Δ-atomic for no Δ: writes were lost, or applied in another order';
+    return 'Δ-atomic for no Δ: writes were lost or reordered, or a value was found that was never there';
   if (delta.value === 0) {
     return delta.isExact
       ? 'Δ = 0: linearizable, as if there were one copy'
       : 'Δ is 0 or more: not every operation could be taken into account';
   }
-  const isIt = delta.isExact ? 'Δ =' : 'Δ is at least';
-  return `${isIt} ${formatDuration(delta.value)}: were all reads asked for so much earlier, the history would be linearizable`;
+  if (!delta.isExact) return `Δ is at least ${lateness(delta.value)}: a lower bound`;
+  return `Δ = ${lateness(delta.value)}: were all reads asked for so much earlier, the history would be linearizable`;
 }
 
 function describeK({ value, isExact }: Smallest): string {
@@ -137,7 +148,8 @@ function describeK({ value, isExact }: Smallest): string {
 }
 
 function describeGuarantee({ guarantees }: StalenessReport, name: Guarantee): string {
-  const { tested, broken } = guarantees[name];
+  const { tested, broken, undecided } = guarantees[name];
+  if (undecided !== null) return `${NAMES[name]}: not decided: ${UNDECIDED[undecided]}`;
   if (broken > 0) return `${NAMES[name]}: BROKEN by ${broken} of ${count(tested, 'operation')}`;
   return tested === 0
     ? `${NAMES[name]}: no operation could have shown that it is broken`
@@ -159,7 +171,7 @@ function describeRead(read: ReportedStaleRead): string {
   const state = [role, term === null ? null : `term ${term}`].filter((word) => word !== null);
   const where =
     node === null ? '' : ` on ${node}${state.length === 0 ? '' : ` (${state.join(', ')})`}`;
-  const late = read.lateNs === null ? '' : `${formatDuration(read.lateNs)} late, `;
+  const late = read.lateNs === null ? '' : `${lateness(read.lateNs)} late, `;
   const during = faults.length === 0 ? '' : `, during ${faults.join(', ')}`;
   return (
     `line ${line}: read${key === null ? '' : ` of ${shortened(key, 40)}`} by process ${process}${where}` +

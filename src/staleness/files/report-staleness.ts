@@ -1,13 +1,15 @@
 import {
   decideKey,
   MODELS,
+  operationsOf,
   processNameOf,
+  Table,
   type Json,
   type Model,
-  type Table,
 } from '../../../checker/index.ts';
 import type { FirstState, FirstStates, ReadHistory } from '../../histories/read.ts';
 import { faultWindows, overlapping } from '../../judge/faults.ts';
+import type { Linearizability } from '../decider.ts';
 import { measureStaleness, type StaleRead } from '../measure.ts';
 import {
   STALENESS_SCHEMA,
@@ -27,7 +29,7 @@ export interface StalenessContext {
 }
 
 /**
- * How often the search may look at its clock, for all registers that versions alone do not decide: some seconds at most.
+ * How often the checker may read its clock, for all registers that are left to it: some seconds at most.
  * It is no real clock, so that the same history has the same figures on every machine.
  */
 const SEARCH_TICKS = 1_000;
@@ -60,8 +62,7 @@ export function reportStaleness(
   const lineOf = (index: number): number => lines?.[index] ?? index + 1;
   const found = measureStaleness(columns, model, {
     initialOf: (key) => initialOf(model, key, firstStates),
-    // Where they did not begin as new ones do, the model knows too little of them.
-    ...(firstStates === undefined ? { isLinearizable: searchFor(model) } : {}),
+    isLinearizable: checkerFor(model, firstStates),
   });
   const told = (read: StaleRead['read']): ReportedRead => {
     const node = nodeOf(read);
@@ -118,22 +119,36 @@ function initialOf(
   return state.type === 'known' ? state.state : undefined;
 }
 
-/** Looks for a legal order of registers that versions alone do not decide, all of them within one budget. */
-function searchFor(model: Model): (register: Table) => boolean | undefined {
+/** Checks registers for linearizability, each from its initial state and all within one budget. */
+function checkerFor(model: Model, states: FirstStates | undefined): Linearizability {
   let ticks = 0;
   const budget = {
     now: () => ticks++,
     deadlineNs: SEARCH_TICKS,
     memoryBytesMax: SEARCH_BYTES,
   };
-  return (register) => {
-    if (ticks >= SEARCH_TICKS) return undefined;
-    const decision = decideKey(register, model, budget);
+  const check = (table: Table): boolean | undefined => {
+    const decision = decideKey(table, model, budget);
     for (;;) {
       const step = decision.next();
       // Why it is none would take as long again.
       if (step.value === 'refuted') return false;
       if (step.done === true) return step.value.valid === 'unknown' ? undefined : step.value.valid;
     }
+  };
+  return (buildTable) => {
+    if (ticks++ >= SEARCH_TICKS) return undefined;
+    const table = buildTable();
+    const initial = initialOf(model, table.key, states);
+    if (initial === model.initial) return check(table);
+    const operations = table.operations();
+    const known = initial === undefined ? undefined : model.begins?.at(initial, () => operations);
+    if (typeof known === 'string') return undefined;
+    const beginnings = known === undefined ? model.begins?.any(operations) : [known];
+    const results = beginnings?.map((beginning) =>
+      check(Table.of([...operationsOf(beginning, table.operation(0)), ...operations])),
+    );
+    if (results?.includes(true) === true) return true;
+    return results?.includes(undefined) === false ? false : undefined;
   };
 }

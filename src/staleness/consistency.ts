@@ -1,0 +1,151 @@
+import { Decider, type Linearizability } from './decider.ts';
+import { findSmallestDelta, type Smallest } from './delta.ts';
+import { earlierBegins } from './earlier-reads.ts';
+import {
+  GUARANTEES,
+  perGuarantee,
+  READ_GUARANTEES,
+  type Guarantee,
+  type GuaranteeResult,
+  type Undecided,
+} from './guarantees.ts';
+import type { Register } from './register.ts';
+
+/** How consistent a history is as a whole. Its worst register decides each figure. */
+export interface Consistency {
+  /**
+   * The smallest Δ, in nanoseconds, for which the history is Δ-atomic. Undefined: it has no times,
+   * and is not linearizable.
+   */
+  readonly delta: Smallest | undefined;
+  /** The smallest k for which it is k-atomic. */
+  readonly k: Smallest;
+  readonly guarantees: Readonly<Record<Guarantee, GuaranteeResult>>;
+}
+
+/**
+ * Decides Δ, k and the session guarantees in two passes. The first pass collects the violations
+ * that the linear-time checks prove. The second pass searches only for what is still open.
+ */
+export function decideConsistency(
+  registers: Iterable<Register>,
+  isLinearizable: Linearizability,
+): Consistency {
+  const decider = new Decider(isLinearizable);
+  const totals = new Totals(decider);
+  const open: Register[] = [];
+  for (const register of registers) {
+    decider.fund(register);
+    totals.addProofs(register);
+    if (register.isExact || !register.mayHaveOrder) totals.resolve(register);
+    else open.push(register);
+  }
+  for (const register of open) totals.resolve(register);
+  return totals.result();
+}
+
+const NO_BOUND: Smallest = { value: null, isExact: true };
+
+class Totals {
+  readonly #decider: Decider;
+  readonly #guarantees = perGuarantee(() => ({
+    tested: 0,
+    broken: 0,
+    undecided: null as Undecided | null,
+  }));
+  /** False once a register has no valid order of its writes. Then no Δ and no k is enough. */
+  #hasOrder = true;
+  /** False once a register without times is not linearizable. */
+  #hasDelta = true;
+  #delta = { value: 0, isExact: true };
+  #k = { value: 1, isExact: true };
+
+  constructor(decider: Decider) {
+    this.#decider = decider;
+  }
+
+  addProofs(register: Register): void {
+    const { effects, times, tested, broken, late, mayBeAtomic, mayHaveOrder } = register;
+    for (const guarantee of GUARANTEES) {
+      this.#guarantees[guarantee].tested += tested[guarantee];
+      this.#guarantees[guarantee].broken += broken[guarantee];
+    }
+    for (const { lateNs, versionsBehind } of late) {
+      this.#delta.value = Math.max(this.#delta.value, Math.ceil(lateNs ?? 0));
+      // A read that is behind by n versions returns none of the n newest ones.
+      this.#raiseK(versionsBehind + 1);
+    }
+    if (mayBeAtomic || !mayHaveOrder || times === undefined) return;
+    this.#delta = findSmallestDelta(times, Math.max(this.#delta.value, 1), (deltaNs) =>
+      register.mayBeLinearizable(earlierBegins(effects.table, times, deltaNs)),
+    );
+  }
+
+  resolve(register: Register): void {
+    const isAtomic = this.#decider.isAtomic(register, this.#k.value > 1);
+    if (isAtomic === true) return;
+    if (isAtomic === false) {
+      this.#delta.value = Math.max(this.#delta.value, 1);
+      this.#hasDelta &&= register.times !== undefined;
+      this.#raiseK(2);
+    }
+    const results = READ_GUARANTEES.filter(
+      (guarantee) => this.#guarantees[guarantee].broken === 0 && register.tested[guarantee] > 0,
+    ).map((guarantee) => ({ guarantee, holds: this.#decider.satisfies(register, guarantee) }));
+    const hasOrder =
+      results.some(({ holds }) => holds === true) || this.#decider.hasOrder(register);
+    if (hasOrder === false) {
+      this.#hasOrder = false;
+      for (const guarantee of GUARANTEES) this.#leaveUndecided(guarantee, 'no-version-order');
+      return;
+    }
+    if (hasOrder === undefined) {
+      for (const guarantee of GUARANTEES) this.#leaveUndecided(guarantee, 'search-limit');
+    }
+    for (const { guarantee, holds } of results) {
+      if (holds === undefined) this.#leaveUndecided(guarantee, 'search-limit');
+      else if (!holds && hasOrder === true) this.#guarantees[guarantee].broken++;
+    }
+    if (register.needsRepeatedInitial) {
+      this.#leaveUndecided('monotonicReads', 'unknown-initial-value');
+    }
+    if (!this.#hasOrder) return;
+    if (!register.isExact) this.#resolveDelta(register, hasOrder);
+    this.#resolveK(register);
+  }
+
+  result(): Consistency {
+    const guarantees = perGuarantee((guarantee): GuaranteeResult => {
+      const { tested, broken, undecided } = this.#guarantees[guarantee];
+      return { tested, broken, undecided: tested === 0 || broken > 0 ? null : undecided };
+    });
+    if (!this.#hasOrder) return { delta: NO_BOUND, k: NO_BOUND, guarantees };
+    return { delta: this.#hasDelta ? this.#delta : undefined, k: this.#k, guarantees };
+  }
+
+  #resolveDelta(register: Register, hasOrder: true | undefined): void {
+    const { value, isExact } = this.#delta;
+    if (!isExact || !this.#hasDelta) return;
+    const { times } = register;
+    const isDeltaAtomic = (deltaNs: number): boolean | undefined =>
+      this.#decider.isDeltaAtomic(register, deltaNs);
+    if (times === undefined || value === 0) this.#delta.isExact = false;
+    else if (hasOrder === undefined) this.#delta.isExact = isDeltaAtomic(value) === true;
+    else this.#delta = findSmallestDelta(times, value, isDeltaAtomic);
+  }
+
+  #resolveK(register: Register): void {
+    if (!this.#k.isExact) return;
+    const isTwoAtomic = this.#k.value === 2 ? this.#decider.isTwoAtomic(register) : undefined;
+    if (isTwoAtomic === false) this.#raiseK(3);
+    if (isTwoAtomic === undefined) this.#k.isExact = false;
+  }
+
+  #raiseK(least: number): void {
+    if (least > this.#k.value) this.#k = { value: least, isExact: this.#k.isExact && least <= 2 };
+  }
+
+  #leaveUndecided(guarantee: Guarantee, why: Undecided): void {
+    this.#guarantees[guarantee].undecided ??= why;
+  }
+}

@@ -1,0 +1,44 @@
+/**
+ * The session guarantees of Terry et al. (Session guarantees for weakly consistent replicated data,
+ * PDIS 1994). Each is checked per key. `docs/stale-reads.md` has the definitions.
+ */
+export const GUARANTEES = [
+  'readYourWrites',
+  'monotonicReads',
+  'monotonicWrites',
+  'writesFollowReads',
+] as const;
+export type Guarantee = (typeof GUARANTEES)[number];
+
+/** The guarantees that constrain which version a read may return. */
+export const READ_GUARANTEES = ['readYourWrites', 'monotonicReads'] as const;
+export type ReadGuarantee = (typeof READ_GUARANTEES)[number];
+
+/** Why a guarantee is neither proved nor refuted. */
+export type Undecided =
+  /** No order of the writes explains the history, however stale the reads may be. */
+  | 'no-version-order'
+  /** It holds only if the unknown initial value equals a value that was written later. */
+  | 'unknown-initial-value'
+  /** The search for a version order reached its limit. */
+  | 'search-limit';
+
+/** The result for one guarantee. It is kept if `tested > 0`, `broken` is 0 and `undecided` is null. */
+export interface GuaranteeResult {
+  /** Operations that could have broken it. */
+  readonly tested: number;
+  /** A lower bound on the operations that broke it. */
+  readonly broken: number;
+  /** Null if it is kept, broken or untested. */
+  readonly undecided: Undecided | null;
+}
+
+/** Builds a record with one entry for each guarantee. */
+export function perGuarantee<T>(entry: (guarantee: Guarantee) => T): Record<Guarantee, T> {
+  return {
+    readYourWrites: entry('readYourWrites'),
+    monotonicReads: entry('monotonicReads'),
+    monotonicWrites: entry('monotonicWrites'),
+    writesFollowReads: entry('writesFollowReads'),
+  };
+}

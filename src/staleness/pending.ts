@@ -1,0 +1,105 @@
+import { IGNORED, MISMATCH, NONE, READ, WRITE, type Effects } from './effects.ts';
+
+/** The list of mutations that expect no particular value. */
+export const BLIND_WRITES = 0;
+/** The list of read-only operations that accept more than one value. */
+export const OBSERVERS = 1;
+/** The list of crashed writes whose values no operation expects. They are interchangeable. */
+export const SPARE_WRITES = 2;
+
+/**
+ * The operations that a search has not placed yet. Each is in one doubly linked list, ordered by
+ * invocation. Operations must be restored in the reverse order of their removal (dancing links).
+ */
+export class Pending {
+  readonly #effects: Effects;
+  /** Entries below `table.size` are rows; the others are the heads of circular lists. */
+  readonly #next: Int32Array;
+  readonly #previous: Int32Array;
+  readonly #isRemoved: Uint8Array;
+  /** Per value: pending mutations that write it. */
+  readonly #writers: Int32Array;
+  /** Per value: pending completed operations that must find it. */
+  readonly #finders: Int32Array;
+
+  constructor(effects: Effects) {
+    const { table, kind, expected, written, valueCount, dependsOnState } = effects;
+    this.#effects = effects;
+    this.#next = new Int32Array(table.size + 3 + 2 * valueCount);
+    for (let entry = 0; entry < this.#next.length; entry++) this.#next[entry] = entry;
+    this.#previous = this.#next.slice();
+    this.#isRemoved = new Uint8Array(table.size);
+    this.#writers = new Int32Array(valueCount);
+    this.#finders = new Int32Array(valueCount);
+    const isExpected = new Uint8Array(valueCount);
+    for (const value of expected) if (value !== NONE) isExpected[value] = 1;
+    for (let row = 0; row < table.size; row++) {
+      if (kind[row] === IGNORED) continue;
+      const value = expected[row] as number;
+      let list = kind[row] === WRITE ? BLIND_WRITES : OBSERVERS;
+      if (value !== NONE && kind[row] !== MISMATCH) {
+        list = kind[row] === READ ? readsOf(value) : swapsOf(value);
+      } else if (!table.isCompleted(row) && !dependsOnState) {
+        if (isExpected[written[row] as number] === 0) list = SPARE_WRITES;
+      }
+      this.#next[row] = table.size + list;
+      this.#previous[row] = this.#previous[table.size + list] as number;
+      this.restore(row);
+    }
+  }
+
+  /** The first row of a list; NONE if the list is empty or does not exist. */
+  first(list: number): number {
+    return this.after(this.#effects.table.size + list);
+  }
+
+  /** The next row of the same list; NONE at its end. `row` may be the one that was removed last. */
+  after(row: number): number {
+    const next = this.#next[row] ?? NONE;
+    return next < this.#isRemoved.length ? next : NONE;
+  }
+
+  has(row: number): boolean {
+    return this.#isRemoved[row] === 0;
+  }
+
+  /** Whether a pending completed operation must find a value that no pending mutation can write. */
+  isIrreplaceable(value: number): boolean {
+    if (value === NONE || this.#effects.dependsOnState) return false;
+    return this.#writers[value] === 0 && this.#finders[value] !== 0;
+  }
+
+  remove(row: number): void {
+    this.#next[this.#previous[row] as number] = this.#next[row] as number;
+    this.#previous[this.#next[row] as number] = this.#previous[row] as number;
+    this.#isRemoved[row] = 1;
+    this.#count(row, -1);
+  }
+
+  restore(row: number): void {
+    this.#next[this.#previous[row] as number] = row;
+    this.#previous[this.#next[row] as number] = row;
+    this.#isRemoved[row] = 0;
+    this.#count(row, 1);
+  }
+
+  #count(row: number, change: number): void {
+    const { table, kind, expected, written } = this.#effects;
+    const found = expected[row] as number;
+    const left = written[row] as number;
+    if (left !== NONE) this.#writers[left] = (this.#writers[left] as number) + change;
+    if (found !== NONE && kind[row] !== MISMATCH && table.isCompleted(row)) {
+      this.#finders[found] = (this.#finders[found] as number) + change;
+    }
+  }
+}
+
+/** The list of reads that returned a value. */
+export function readsOf(value: number): number {
+  return 3 + 2 * value;
+}
+
+/** The list of compare-and-set operations that expect a value, completed or crashed. */
+export function swapsOf(value: number): number {
+  return 4 + 2 * value;
+}

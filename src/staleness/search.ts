@@ -1,0 +1,284 @@
+import { MISMATCH, NONE, READ, type Effects } from './effects.ts';
+import { BLIND_WRITES, OBSERVERS, Pending, readsOf, SPARE_WRITES, swapsOf } from './pending.ts';
+import type { Predecessors } from './session-order.ts';
+
+/** Where an order may place reads. All other operations stay between invocation and completion. */
+export interface ReadRules {
+  /** Per row: the rank at which a read counts as invoked; ascending. Default: before all events. */
+  readonly begins?: Int32Array | undefined;
+  /** Operations that must be placed before each read. */
+  readonly after?: Predecessors;
+  /** A read may return one of this many newest versions. Default: 1. */
+  readonly k?: 1 | 2;
+}
+
+/** The steps that a search may take. The search subtracts those that it takes. */
+export interface StepBudget {
+  steps: number;
+}
+
+/** Cost of one call of the model, and of one configuration, relative to visiting a list entry. */
+const MODEL_STEPS = 16;
+const CONFIGURATION_STEPS = 4;
+
+/**
+ * Searches for an order of the operations on one register in which every result is legal. Unlike
+ * the linear-time checks, it handles repeated values, an unknown initial value, appends and
+ * compare-and-set operations that were not applied.
+ *
+ * This is the search of Wing and Gong with Lowe's memoization. It branches only on mutations: a
+ * read-only operation is placed as soon as it is legal, which never excludes an order.
+ *
+ * @returns undefined if the budget ran out, or if there are too many possible initial values
+ */
+export function hasLegalOrder(
+  effects: Effects,
+  rules: ReadRules,
+  budget: StepBudget,
+): boolean | undefined {
+  const { table, initial, valueCount, dependsOnState } = effects;
+  if (budget.steps < table.size || (initial === NONE && dependsOnState)) return undefined;
+  budget.steps -= table.size;
+  const pending = new Pending(effects);
+  const values = Array.from({ length: valueCount }, (_, value) => value);
+  const unwritten = values.filter((value) => pending.isIrreplaceable(value));
+  // As an initial value, NONE stands for any value that no operation names.
+  const initialValues = initial === NONE ? [NONE, ...values] : [initial];
+  const search = new Search(effects, pending, rules, budget);
+  for (const value of initialValues) {
+    if (unwritten.some((required) => required !== value)) continue;
+    const result = search.run(value);
+    if (result !== false) return result;
+  }
+  return false;
+}
+
+/** The placed operations, the last one first. Configurations share their common part. */
+interface Trail {
+  readonly row: number;
+  readonly rest: Trail | undefined;
+  readonly length: number;
+  /** Hash of the set of rows, independent of their order. */
+  readonly hash: number;
+}
+
+interface Configuration {
+  readonly trail: Trail | undefined;
+  readonly current: number;
+  readonly previous: number;
+  readonly frontier: number;
+  /** Mutations that remain to be tried, the most urgent one last. */
+  readonly untried: number[];
+}
+
+class Search {
+  readonly #effects: Effects;
+  readonly #pending: Pending;
+  readonly #rules: ReadRules;
+  readonly #budget: StepBudget;
+  /** Configurations that lead to no legal order, by hash. */
+  readonly #failed = new Map<number, Configuration[]>();
+  #trail: Trail | undefined;
+  #current = NONE;
+  /** The value before the current one if reads may return it; otherwise NONE. */
+  #previous = NONE;
+  /** Rank of the first completion of a pending operation. Only earlier invocations can be placed. */
+  #frontier = 0;
+
+  constructor(effects: Effects, pending: Pending, rules: ReadRules, budget: StepBudget) {
+    this.#effects = effects;
+    this.#pending = pending;
+    this.#rules = rules;
+    this.#budget = budget;
+  }
+
+  run(initial: number): boolean | undefined {
+    const start = { trail: undefined, current: initial, previous: NONE, frontier: 0, untried: [] };
+    const stack: Configuration[] = [];
+    this.#restore(start);
+    do {
+      this.#placeReadOnly();
+      if (this.#frontier === this.#effects.table.events.length) return true;
+      this.#budget.steps -= CONFIGURATION_STEPS;
+      if (this.#budget.steps < 0) return undefined;
+      if (!this.#hasFailedBefore()) stack.push(this.#configuration());
+    } while (this.#placeNextMutation(stack));
+    return false;
+  }
+
+  /** Backtracks to the last configuration with an untried mutation. False if there is none. */
+  #placeNextMutation(stack: Configuration[]): boolean {
+    for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
+      this.#restore(top);
+      const row = top.untried.pop();
+      if (row !== undefined) {
+        if (this.#mutate(row)) return true;
+        continue;
+      }
+      const failed = this.#failed.get(this.#hash());
+      if (failed === undefined) this.#failed.set(this.#hash(), [top]);
+      else failed.push(top);
+      stack.pop();
+    }
+    return false;
+  }
+
+  /** False if the mutation is illegal, or destroys a value that a pending operation needs. */
+  #mutate(row: number): boolean {
+    const written = this.#effects.written[row] as number;
+    const next = written === NONE ? this.#step(this.#current, row) : written;
+    if (next === NONE) return false;
+    const lost = this.#rules.k === 2 ? this.#previous : this.#current;
+    if (this.#rules.k === 2) this.#previous = this.#current;
+    this.#current = next;
+    this.#place(row);
+    return lost === next || lost === this.#previous || !this.#pending.isIrreplaceable(lost);
+  }
+
+  /** Places every read-only operation that is legal now, and advances the frontier. */
+  #placeReadOnly(): void {
+    const { events } = this.#effects.table;
+    while (this.#budget.steps >= 0) {
+      const trail = this.#trail;
+      for (; this.#frontier < events.length; this.#frontier++) {
+        const event = events[this.#frontier] as number;
+        if ((event & 1) === 1 && this.#pending.has(event >>> 1)) break;
+        this.#budget.steps--;
+      }
+      if (this.#current !== NONE) this.#placeLegal(readsOf(this.#current));
+      if (this.#previous !== NONE) this.#placeLegal(readsOf(this.#previous));
+      this.#placeLegal(OBSERVERS);
+      if (this.#trail === trail) return;
+    }
+  }
+
+  #placeLegal(list: number): void {
+    const { table, kind } = this.#effects;
+    const pending = this.#pending;
+    for (let row = pending.first(list); row !== NONE; row = pending.after(row)) {
+      this.#budget.steps--;
+      const begin = kind[row] === READ ? this.#rules.begins?.[row] : table.invoke[row];
+      if ((begin ?? 0) <= this.#frontier) {
+        if (this.#isLegal(row)) this.#place(row);
+      } else if (kind[row] === READ || !this.#effects.dependsOnState) {
+        // All later rows begin later. That is not so if reads follow a compare-and-set in one list.
+        return;
+      }
+    }
+  }
+
+  #isLegal(row: number): boolean {
+    const { kind, expected } = this.#effects;
+    const current = this.#current;
+    if (kind[row] === MISMATCH) return expected[row] !== current;
+    const { after } = this.#rules;
+    if (after !== undefined) {
+      for (let at = after.starts[row] as number; at < (after.starts[row + 1] as number); at++) {
+        if (this.#pending.has(after.rows[at] as number)) return false;
+      }
+    }
+    if (expected[row] !== NONE || this.#step(current, row) !== NONE) return true;
+    return this.#previous !== NONE && this.#step(this.#previous, row) !== NONE;
+  }
+
+  #configuration(): Configuration {
+    const { table, written } = this.#effects;
+    const untried: number[] = [];
+    this.#addCandidates(BLIND_WRITES, untried);
+    if (this.#current !== NONE) this.#addCandidates(swapsOf(this.#current), untried);
+    const spare = this.#pending.first(SPARE_WRITES);
+    if (this.#isInvoked(spare) && this.#isUseful(written[spare] as number)) untried.push(spare);
+    const deadline = (row: number): number => {
+      const value = written[row] as number;
+      const read = value === NONE ? NONE : this.#pending.first(readsOf(value));
+      const end = table.return[row] as number;
+      return read === NONE ? end : Math.min(end, table.return[read] as number);
+    };
+    if (untried.length > 1) untried.sort((a, b) => deadline(b) - deadline(a) || b - a);
+    return {
+      trail: this.#trail,
+      current: this.#current,
+      previous: this.#previous,
+      frontier: this.#frontier,
+      untried,
+    };
+  }
+
+  #addCandidates(list: number, candidates: number[]): void {
+    const { table, written, dependsOnState } = this.#effects;
+    const pending = this.#pending;
+    let crashedValues: Set<number> | undefined;
+    for (let row = pending.first(list); this.#isInvoked(row); row = pending.after(row)) {
+      this.#budget.steps--;
+      if (!table.isCompleted(row) && !dependsOnState) {
+        // Crashed mutations with the same effect are interchangeable once they are invoked.
+        const value = written[row] as number;
+        if (!this.#isUseful(value) || crashedValues?.has(value) === true) continue;
+        (crashedValues ??= new Set()).add(value);
+      }
+      candidates.push(row);
+    }
+  }
+
+  /** Whether writing a value now can make a pending operation legal. */
+  #isUseful(value: number): boolean {
+    const pending = this.#pending;
+    return (
+      pending.first(readsOf(value)) !== NONE ||
+      pending.first(swapsOf(value)) !== NONE ||
+      this.#isInvoked(pending.first(OBSERVERS))
+    );
+  }
+
+  #isInvoked(row: number): boolean {
+    return row !== NONE && (this.#effects.table.invoke[row] as number) < this.#frontier;
+  }
+
+  #step(value: number, row: number): number {
+    this.#budget.steps -= MODEL_STEPS;
+    return this.#effects.step(value, row);
+  }
+
+  #place(row: number): void {
+    this.#pending.remove(row);
+    const rest = this.#trail;
+    const length = (rest?.length ?? 0) + 1;
+    this.#trail = { row, rest, length, hash: (rest?.hash ?? 0) ^ scramble(row) };
+  }
+
+  #restore({ trail, current, previous, frontier }: Configuration): void {
+    for (; this.#trail !== trail && this.#trail !== undefined; this.#trail = this.#trail.rest) {
+      this.#pending.restore(this.#trail.row);
+    }
+    this.#current = current;
+    this.#previous = previous;
+    this.#frontier = frontier;
+  }
+
+  #hash(): number {
+    return (this.#trail?.hash ?? 0) ^ scramble(~this.#current);
+  }
+
+  #hasFailedBefore(): boolean {
+    return this.#failed.get(this.#hash())?.some((failed) => this.#isAt(failed)) ?? false;
+  }
+
+  /** Compares in full, but only as far back as the two trails differ. */
+  #isAt({ trail, current, previous }: Configuration): boolean {
+    if (current !== this.#current || previous !== this.#previous) return false;
+    if (trail?.length !== this.#trail?.length) return false;
+    let ours = this.#trail;
+    for (let theirs = trail; theirs !== ours && theirs !== undefined; theirs = theirs.rest) {
+      this.#budget.steps--;
+      if (this.#pending.has(theirs.row)) return false;
+      ours = ours?.rest;
+    }
+    return true;
+  }
+}
+
+/** A 30-bit hash of an integer. */
+function scramble(number: number): number {
+  const mixed = Math.imul(number + 1, 0x9e37_79b1);
+  return Math.imul(mixed ^ (mixed >>> 15), 0x85eb_ca6b) >>> 2;
+}

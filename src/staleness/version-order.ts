@@ -1,0 +1,102 @@
+import type { Chains } from './chains.ts';
+import { NONE } from './effects.ts';
+import type { Versions } from './versions.ts';
+
+const OPEN = 0;
+const VISITING = 1;
+const ORDERED = 2;
+
+/**
+ * Constraints on the order of the versions of a register, in addition to those of the history: a
+ * version that showed before a write was invoked precedes that write, and each chain of
+ * compare-and-set operations is contiguous.
+ */
+export class VersionOrder {
+  readonly #versions: Versions;
+  readonly #chains: Chains;
+  /** Per version: its chain, and its index in `Chains.order`. */
+  readonly #chain: Int32Array;
+  readonly #index: Int32Array;
+  /** Per chain: the first of its incoming edges, which form a linked list. */
+  readonly #firstEdge: Int32Array;
+  readonly #nextEdge: number[] = [];
+  readonly #source: number[] = [];
+
+  /** @param chains - the history alone allows an order of them */
+  constructor(versions: Versions, chains: Chains) {
+    const { order, starts } = chains;
+    this.#versions = versions;
+    this.#chains = chains;
+    this.#chain = new Int32Array(versions.count);
+    this.#index = new Int32Array(versions.count);
+    this.#firstEdge = new Int32Array(starts.length - 1).fill(NONE);
+    for (let index = 0, chain = 0; index < order.length; index++) {
+      if (index === starts[chain + 1]) chain++;
+      this.#chain[order[index] as number] = chain;
+      this.#index[order[index] as number] = index;
+    }
+  }
+
+  /**
+   * Requires that `older` is not newer than `newer`. Both must have shown.
+   *
+   * @returns false, and adds nothing, if their chain has them in the opposite order
+   */
+  require(older: number, newer: number): boolean {
+    const source = this.#chain[older] as number;
+    const target = this.#chain[newer] as number;
+    if (source === target) return (this.#index[older] as number) <= (this.#index[newer] as number);
+    this.#nextEdge.push(this.#firstEdge[target] as number);
+    this.#firstEdge[target] = this.#source.push(source) - 1;
+    return true;
+  }
+
+  /**
+   * Whether a total order satisfies all constraints. This is a depth-first topological sort of the
+   * chains in linear time. The real-time edges are implicit: chains are sorted by when they showed,
+   * so a chain has an unordered real-time predecessor only if the first other unordered chain is one.
+   */
+  isSatisfiable(): boolean {
+    const { shownAt, writer, table } = this.#versions;
+    const { order, starts } = this.#chains;
+    const count = starts.length - 1;
+    const state = new Uint8Array(count);
+    const edges = this.#firstEdge.slice();
+    const lastBegins = new Int32Array(count).fill(NONE);
+    for (const version of order) {
+      const chain = this.#chain[version] as number;
+      const begin = table.invoke[writer[version] as number] ?? NONE;
+      lastBegins[chain] = Math.max(lastBegins[chain] as number, begin);
+    }
+    let first = 0;
+    let second = 0;
+    const nextPredecessor = (chain: number): number => {
+      while (edges[chain] !== NONE) {
+        const edge = edges[chain] as number;
+        edges[chain] = this.#nextEdge[edge] as number;
+        const source = this.#source[edge] as number;
+        if (state[source] !== ORDERED) return source;
+      }
+      while (second <= first || state[second] === ORDERED) second++;
+      const other = chain === first ? second : first;
+      if (other >= count) return NONE;
+      const root = order[starts[other] as number] as number;
+      return (shownAt[root] as number) < (lastBegins[chain] as number) ? other : NONE;
+    };
+    const stack: number[] = [];
+    while (first < count) {
+      const chain = stack.pop() ?? first;
+      state[chain] = VISITING;
+      const predecessor = nextPredecessor(chain);
+      if (predecessor === NONE) {
+        state[chain] = ORDERED;
+        while (state[first] === ORDERED) first++;
+      } else if (state[predecessor] === OPEN) {
+        stack.push(chain, predecessor);
+      } else {
+        return false;
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,61 @@
+import type { Chains, Spans } from './chains.ts';
+import { NONE } from './effects.ts';
+import { INITIAL } from './versions.ts';
+
+/**
+ * Decides a register with unique values in one pass (Gibbons & Korach 1997, with compare-and-set; the proof is in
+ * `checker/engines/zones.ts`).
+ *
+ * Within a chain no operation may end before one on an earlier version begins. A chain as a whole has a zone between
+ * its first end `f` and its last begin `s`. It is *forward* when `f < s`: then the register held the chain all that
+ * time. So forward zones must not overlap, and no other zone may lie within one.
+ *
+ * @param readBegins - per row: the rank at which a read counts as invoked; ascending
+ */
+export function isLinearizableByZones(
+  chains: Chains,
+  spans: Spans,
+  readBegins: Int32Array,
+): boolean {
+  const { order, starts } = chains;
+  const { writeBegins, firstEnds, lastReads } = spans;
+  const zones = starts.length - 1;
+  const ends = new Float64Array(zones);
+  const begins = new Float64Array(zones);
+  for (let chain = 0; chain < zones; chain++) {
+    let firstEnd = Infinity;
+    let lastBegin = -Infinity;
+    const stop = starts[chain + 1] as number;
+    for (let at = starts[chain] as number; at < stop; at++) {
+      const version = order[at] as number;
+      const end = firstEnds[version] as number;
+      if (version !== INITIAL && end < lastBegin) return false;
+      const read = lastReads[version] as number;
+      const readBegin = read === NONE ? -Infinity : (readBegins[read] as number);
+      firstEnd = Math.min(firstEnd, end);
+      lastBegin = Math.max(lastBegin, writeBegins[version] as number, readBegin);
+    }
+    ends[chain] = firstEnd;
+    begins[chain] = lastBegin;
+  }
+  return areApart(ends, begins);
+}
+
+/** @param ends - of each zone its `f`, ascending. @param begins - its `s` */
+function areApart(ends: Float64Array, begins: Float64Array): boolean {
+  // Forward zones do not overlap so far: only the last of them can reach as far as the next zone.
+  let heldFrom = -Infinity;
+  let heldUntil = -Infinity;
+  for (let zone = 0; zone < ends.length; zone++) {
+    const end = ends[zone] as number;
+    const begin = begins[zone] as number;
+    if (end < begin) {
+      if (end < heldUntil) return false;
+      heldFrom = end;
+      heldUntil = begin;
+    } else if (heldFrom < begin && end < heldUntil) {
+      return false;
+    }
+  }
+  return true;
+}
