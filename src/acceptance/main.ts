@@ -52,6 +52,7 @@ import { simulatorDefects } from './scenarios/simulator-defects.ts';
 import { simulatorReplay } from './scenarios/simulator-replay.ts';
 import { simulatorSpeed } from './scenarios/simulator-speed.ts';
 import { readModes } from './scenarios/read-modes.ts';
+import { staleOracle } from './scenarios/stale-oracle.ts';
 import { staleRead } from './scenarios/stale-read.ts';
 import { stopOnViolation } from './scenarios/stop-on-violation.ts';
 import { transactions } from './scenarios/transactions.ts';
@@ -68,6 +69,7 @@ const SCENARIOS: readonly Scenario[] = [
   mainJob,
   seeds,
   staleRead,
+  staleOracle,
   readModes,
   compare,
   sweep,
