@@ -23,6 +23,9 @@ export interface Consistency {
   readonly guarantees: Readonly<Record<Guarantee, GuaranteeResult>>;
 }
 
+/** Up to this many operations, a search costs less than keeping the register for the second pass. */
+const SMALL_REGISTER = 32;
+
 /**
  * Decides Δ, k and the session guarantees in two passes. The first pass collects the violations
  * that the linear-time checks prove. The second pass searches only for what is still open.
@@ -37,7 +40,8 @@ export function decideConsistency(
   for (const register of registers) {
     decider.fund(register);
     totals.addProofs(register);
-    if (register.isExact || !register.mayHaveOrder) totals.resolve(register);
+    const isSmall = register.effects.table.size <= SMALL_REGISTER;
+    if (isSmall || register.isExact || !register.mayHaveOrder) totals.resolve(register);
     else open.push(register);
   }
   for (const register of open) totals.resolve(register);
@@ -76,9 +80,9 @@ class Totals {
       this.#raiseK(versionsBehind + 1);
     }
     if (mayBeAtomic || !mayHaveOrder || times === undefined) return;
-    this.#delta = findSmallestDelta(times, Math.max(this.#delta.value, 1), (deltaNs) =>
+    this.#delta.value = findSmallestDelta(times, Math.max(this.#delta.value, 1), (deltaNs) =>
       register.mayBeLinearizable(earlierBegins(effects.table, times, deltaNs)),
-    );
+    ).value;
   }
 
   resolve(register: Register): void {
