@@ -75,6 +75,8 @@ export interface Stuck {
 export interface CounterexampleOperation {
   /** As it counts: a weak one has no outcome and never returns, though it may have one in the history. */
   readonly operation: Operation;
+  /** The same operation with its recorded outcome. Reports describe this one. */
+  readonly recorded: Operation;
   /** Weakened: it may take effect once, at any time after its invocation, or never. */
   readonly isWeak: boolean;
   /**

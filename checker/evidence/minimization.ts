@@ -233,8 +233,9 @@ export class Minimization {
         .sort((a, b) => a - b)
         .map((row) => {
           const isWeak = !isStrong.has(row);
-          const operation = isWeak ? asOpen(table.operation(row)) : table.operation(row);
-          return { operation, isWeak, isOwn: before?.ownIds.has(operation.id) === true };
+          const recorded = table.operation(row);
+          const isOwn = before?.ownIds.has(recorded.id) === true;
+          return { operation: isWeak ? asOpen(recorded) : recorded, recorded, isWeak, isOwn };
         }),
     };
   }

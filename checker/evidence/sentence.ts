@@ -93,13 +93,11 @@ function generalSentence({ model, strong, all, own, before, say }: Scene): strin
   const key = all[0] === undefined ? '' : ofTheKey(all[0]);
   const isTold = new Set([...strong, ...own].map(({ id }) => id));
   const weak = all.filter(({ id }) => !isTold.has(id)).length;
-  const told = strong
-    .slice(0, NAMED_MAX)
-    .map(
-      (each) =>
-        `${model.describe({ ...each, key: undefined })} by ${say.process(each.process)} ` +
-        `(${say.span(each)})`,
-    );
+  const told = strong.slice(0, NAMED_MAX).map((each) => {
+    // An operation that sets the initial state belongs to no process.
+    const by = each.id < 0 ? '' : ` by ${say.process(each.process)}`;
+    return `${model.describe({ ...each, key: undefined })}${by} (${say.span(each)})`;
+  });
   const more = strong.length - told.length;
   const rest = more > 0 ? `, and ${more} more` : '';
   const from =

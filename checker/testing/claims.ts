@@ -6,12 +6,14 @@ interface Told {
   readonly process: number;
   readonly input: Json;
   readonly output: Json;
-  /** Its place among the events; of each, the time is that many milliseconds. */
+  /** The time of its invocation, in milliseconds. */
   readonly begin: number;
   /** Infinity: it is not known to have ended. */
   readonly end: number;
   readonly type: 'ok' | 'fail' | 'info';
   readonly applied: boolean;
+  readonly node: string | undefined;
+  readonly servedBy: string | undefined;
 }
 
 type Check = (found: readonly string[], told: readonly Told[]) => boolean;
@@ -29,13 +31,13 @@ function toldBy(events: readonly HistoryEvent[]): readonly Told[] {
     const { type, process, f, value } = event;
     if (type !== 'invoke' || process === 'nemesis') return [];
     const after = events.slice(at + 1).find((each) => each.process === process);
-    const begin = event.index;
-    const asked = { f, process, input: value, begin };
+    const begin = event.time / 1e6;
+    const asked = { f, process, input: value, begin, node: event.node, servedBy: after?.servedBy };
     if (after === undefined || after.type === 'info' || after.type === 'invoke') {
       return [{ ...asked, output: null, end: Infinity, type: 'info', applied: true }];
     }
-    const { index: end, value: output, applied = true } = after;
-    return [{ ...asked, output, end, type: after.type, applied }];
+    const { time, value: output, applied = true } = after;
+    return [{ ...asked, output, end: time / 1e6, type: after.type, applied }];
   });
 }
 
@@ -653,18 +655,32 @@ const PATTERNS = FORMS.map(([name, pattern, check]) => ({
   check,
 }));
 
+/** Checks the nodes that a sentence names, and removes them from it. @throws if one is wrong */
+function withoutNodes(sentence: string, told: readonly Told[]): string {
+  const pattern = new RegExp(`(${BY}|${AT}) on (\\w+)(?: \\(served by (\\w+)\\))?`, 'g');
+  return sentence.replaceAll(pattern, (_, ...groups: readonly (string | undefined)[]) => {
+    const [mention = '', process, begin = '', end = '', endProcess = '', node, servedBy] = groups;
+    const it =
+      process === undefined
+        ? answered(told, end, endProcess)
+        : told.find((each) => each.begin === millisecond(begin));
+    if (it?.node === node && (servedBy === undefined || it?.servedBy === servedBy)) return mention;
+    throw new Error(`the node is wrong (${mention}): ${sentence}`);
+  });
+}
+
 /**
  * Reads a sentence as people would, and looks at the events whether it is so. It shares nothing with what
  * makes the sentences.
  *
- * @param events - on the object in question, with their places in the history for an index, and as many
- *   milliseconds for a time
+ * @param events - on the object in question; their times are whole milliseconds, and increase strictly
  * @throws where it is not so, or says something that has no form here
  */
 export function claimed(sentence: string, events: readonly HistoryEvent[]): void {
   const told = toldBy(events);
+  const bare = withoutNodes(sentence, told);
   for (const { name, pattern, check } of PATTERNS) {
-    const found = pattern.exec(sentence);
+    const found = pattern.exec(bare);
     if (found === null) continue;
     const groups = Array.from(found.slice(1), (group: string | undefined) => group ?? '');
     let why = 'it is not so';

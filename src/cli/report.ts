@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises';
 import {
   explain,
   meaningOfExit,
@@ -13,7 +12,6 @@ import { writeFailure } from '../report/failure/files.ts';
 import { describeDoubts, describeResult } from '../report/text/result.ts';
 import { usualSettings } from './run/recorded-settings.ts';
 import { describeThresholds } from './threshold-text.ts';
-import type { JudgeVerdict } from '../rundir/verdict.ts';
 
 /** The options of `gong report` as the parser gives them. */
 export interface ReportFlags {
@@ -30,7 +28,7 @@ export interface ReportFlags {
  */
 export async function reportVerb(directory: string, flags: ReportFlags): Promise<ExitCode> {
   const record = await readRunRecord(directory);
-  const { paths, outcome } = record;
+  const { paths, outcome, verdict } = record;
   const { files, problems } = await writeReports(record, {
     opsCsvHistoryBytesMax: Infinity,
     html: flags.html !== false,
@@ -38,8 +36,7 @@ export async function reportVerb(directory: string, flags: ReportFlags): Promise
   });
   const written = [...files];
   let explained = '';
-  if (record.verdict !== undefined) {
-    const verdict = JSON.parse(await readFile(paths.verdict, 'utf8')) as JudgeVerdict;
+  if (verdict !== undefined) {
     explained = explain(verdict);
     if (verdict.valid === false && record.historyBytes !== undefined) {
       await writeFailure(paths, verdict);

@@ -122,5 +122,8 @@ function asTheyEnded(
   faults: readonly FaultWindow[],
   windows: readonly FaultWindow[],
 ): readonly FaultWindow[] {
-  return faults.map((fault) => windows.find(({ start }) => start === fault.start) ?? fault);
+  return faults.map((fault) => ({
+    ...fault,
+    ...windows.find(({ start }) => start === fault.start),
+  }));
 }

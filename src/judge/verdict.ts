@@ -1,4 +1,5 @@
 import {
+  asOpen,
   instantForm,
   Phrases,
   processNameOf,
@@ -44,20 +45,29 @@ export function reportFailure(
   windows: readonly FaultWindow[],
 ): ReportedFailure {
   const { columns } = table;
-  // The evidence may contain an operation without its completion. The history has the whole
-  // operation.
-  const report = (operation: Operation): ReportedOperation => {
-    const row = table.rowOf(operation.id);
-    return reportOperation(row === undefined ? operation : table.operation(row), telling, columns);
-  };
-  const reportId = (id: number): ReportedOperation =>
-    reportOperation(
-      table.operation(defined(table.rowOf(id), 'an order names known operations')),
-      telling,
-      columns,
-    );
   const { stuck, staleReads, counterexample } = verdict;
-  const { model } = telling;
+  const { model, lineOf } = telling;
+  // The evidence may contain an operation without its completion, so look up the recorded one.
+  const recorded = (id: number): Operation =>
+    table.operation(defined(table.rowOf(id), 'the evidence names known operations'));
+  const report = ({ id }: Operation): ReportedOperation =>
+    reportOperation(recorded(id), telling, columns);
+  const reportInOrder = (id: number): ReportedOperation => {
+    const operation = recorded(id);
+    const isResultIgnored =
+      operation.return > stuck.operation.return &&
+      model.effectKey(operation) !== model.effectKey(asOpen(operation));
+    const reported = reportOperation(operation, telling, columns);
+    return isResultIgnored ? { ...reported, isResultIgnored } : reported;
+  };
+  const faultsDuring = (operation: Operation): readonly FaultWindow[] => {
+    const faults = overlapping(windows, { from: operation.invoke, to: operation.return });
+    if (columns.linesForTimes === undefined) return faults;
+    return faults.map((fault) => {
+      const heal = fault.heal === null ? null : lineOf(fault.heal);
+      return { ...fault, lines: { start: lineOf(fault.start), heal } };
+    });
+  };
   const form = instantForm(columns);
   const reported = (state: Json): Json => model.reportState?.(state) ?? state;
   return {
@@ -69,45 +79,41 @@ export function reportFailure(
       counterexample === undefined ? null : reportCounterexample(counterexample, telling, columns),
     staleReads: staleReads
       .toSorted((a, b) => b.staleByNs - a.staleByNs)
-      .map((stale) => reportStale(stale, { report, windows, columns })),
+      .map((stale) => reportStale(stale, { report, faultsDuring, columns })),
     staleReadsTotal: staleReads.length,
     stuck: {
       isExact: stuck.isExact,
       placed: stuck.placed,
-      lastPlaced: stuck.order.map(reportId),
+      lastPlaced: stuck.order.map(reportInOrder),
       state: reported(stuck.state),
       states: stuck.states.map(reported),
       rejection: stuck.rejection ?? null,
       note: stuck.note ?? null,
       concurrent: stuck.candidates.map(({ operation, isPlaced, rejection }) => ({
-        operation: report(operation),
+        operation: reportInOrder(operation.id),
         isPlaced,
         rejection: rejection ?? null,
       })),
     },
-    duringFaults: overlapping(windows, {
-      from: stuck.operation.invoke,
-      to: stuck.operation.return,
-    }),
+    duringFaults: faultsDuring(stuck.operation),
     ...(form === 3 ? {} : { instantForm: form }),
   };
 }
 
-/** Describes operations as the counterexample has them: weakened ones have no result there. */
+/** Describes every operation as it was recorded, and marks those whose results are not needed. */
 function reportCounterexample(
   { isMinimal, operations, before }: Counterexample,
   telling: Telling,
   columns: Columns,
 ): ReportedCounterexample {
   const { model } = telling;
-  const parts = operations.map(({ operation, isWeak, isOwn }): ReportedPart => {
-    const returnIndex = Number.isFinite(operation.return) ? operation.return : null;
-    const isBefore = isOwn || operation.id < 0;
+  const parts = operations.map(({ recorded, isWeak, isOwn }): ReportedPart => {
+    const returnIndex = Number.isFinite(recorded.return) ? recorded.return : null;
     return {
-      ...reportOperation(operation, telling, columns),
-      returnIndex,
+      ...reportOperation(recorded, telling, columns),
+      ...(isWeak ? { returnIndex: null, recordedReturnIndex: returnIndex } : { returnIndex }),
       isWeak,
-      isOwn: isBefore,
+      isOwn: isOwn || recorded.id < 0,
     };
   });
   return {
@@ -124,19 +130,20 @@ function reportStale(
   stale: StaleRead,
   parts: {
     readonly report: (operation: Operation) => ReportedOperation;
-    readonly windows: readonly FaultWindow[];
+    readonly faultsDuring: (operation: Operation) => readonly FaultWindow[];
     readonly columns: Columns;
   },
 ): ReportedStaleRead {
-  const { report, windows, columns } = parts;
+  const { report, faultsDuring, columns } = parts;
+  const isTimed = columns.linesForTimes === undefined && stale.overwrittenBy.id >= 0;
   return {
     read: report(stale.read),
     value: stale.value,
     overwrittenBy: report(stale.overwrittenBy),
     newerValue: stale.newerValue,
-    staleByNs: columns.linesForTimes === undefined ? stale.staleByNs : null,
+    staleByNs: isTimed ? stale.staleByNs : null,
     sentence: staleSentence(stale, columns),
-    duringFaults: overlapping(windows, { from: stale.read.invoke, to: stale.read.return }),
+    duringFaults: faultsDuring(stale.read),
   };
 }
 
@@ -162,7 +169,9 @@ function reportOperation(
     applied: operation.applied,
     invokeTime: isTimed ? operation.invokeTime : null,
     returnTime: isTimed && isCompleted ? operation.returnTime : null,
-    ...(isTimed || !isCompleted ? {} : { returnLine: lineOf(operation.return) }),
+    ...(isTimed || !isCompleted || operation.id < 0
+      ? {}
+      : { returnLine: lineOf(operation.return) }),
     node: operation.node ?? null,
     servedBy: operation.servedBy ?? null,
   };

@@ -240,11 +240,13 @@ export interface PageOperation {
   /** Who was asked, and who answered. */
   readonly node: string;
   readonly outcome: (typeof OUTCOMES)[number];
-  /** Positions in the history of its invocation and its completion; null: it may take effect until the end. */
+  /** Positions in the history of its invocation and of its `ok`, `fail` or `info`; null: there is none. */
   readonly begin: number;
   readonly end: number | null;
   readonly beginNs: number | null;
   readonly endNs: number | null;
   /** One of the few that prove the violation. */
   readonly isProof: boolean;
+  /** Part of the counterexample, though the proof does not need its result. */
+  readonly isWeak: boolean;
 }

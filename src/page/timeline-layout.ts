@@ -56,7 +56,7 @@ class Sight {
   }
 
   isNamed(operation: PageOperation): boolean {
-    return operation.isProof || this.isCulprit(operation);
+    return operation.isProof || operation.isWeak || this.isCulprit(operation);
   }
 
   label(operation: PageOperation): string {
@@ -65,7 +65,7 @@ class Sight {
     return this.isCulprit(operation) ? `✕ ${short}` : short;
   }
 
-  /** The node, and the faults that were in force. */
+  /** The node, and the faults that were in force while the client waited. */
   below({ node, begin, end }: PageOperation): string {
     const inForce = this.#faults
       .filter((fault) => fault.begin < (end ?? Infinity) && (fault.end ?? Infinity) > begin)
@@ -110,7 +110,8 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
     const lane = lanes.get(operation.client);
     const x = xOf(operation.begin);
     const closing = closings.get(operation);
-    const end = closing === undefined ? width : xOf(closing) - (operation.end === null ? 2 : 0);
+    const end =
+      closing === undefined ? width : xOf(closing) - (operation.outcome === 'info' ? 2 : 0);
     const isNamed = sight.isNamed(operation);
     const place = order.indexOf(operation.line);
     const label = sight.label(operation);
@@ -167,7 +168,7 @@ function closingsOf(operations: readonly PageOperation[]): ReadonlyMap<PageOpera
   const closings = new Map<PageOperation, number>();
   for (const own of Map.groupBy(operations, ({ client }) => client).values()) {
     for (const [i, operation] of own.entries()) {
-      const closing = operation.end ?? own[i + 1]?.begin;
+      const closing = (operation.outcome === 'info' ? null : operation.end) ?? own[i + 1]?.begin;
       if (closing !== undefined) closings.set(operation, closing);
     }
   }

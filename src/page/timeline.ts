@@ -82,8 +82,8 @@ export function drawTimeline(parts: TimelineParts): HTMLElement {
 
 function barGroup(bar: TimelineBar, isChosen: boolean): SVGGElement {
   const { operation, x, y, width, height, label, below, place, isCulprit, isNamed } = bar;
-  const { outcome, text, client, line } = operation;
-  const kind = isCulprit ? 'culprit' : isNamed ? 'proof' : 'other';
+  const { outcome, text, client, line, isWeak } = operation;
+  const kind = isCulprit ? 'culprit' : isWeak ? 'unneeded' : isNamed ? 'proof' : 'other';
   const others = `${place === undefined ? '' : ' placed'}${isChosen ? ' chosen' : ''}`;
   const about = `${text}, ${client} on ${below}, ${isCulprit ? 'fits nowhere' : outcome}`;
   const number = place === undefined ? undefined : s('tspan', { class: 'place' }, `${place} `);

@@ -78,6 +78,7 @@ class ViolationView {
       { class: 'legend' },
       h('span', { class: 'key culprit' }, '✕ fits nowhere'),
       h('span', { class: 'key proof' }, 'with it proves the violation'),
+      h('span', { class: 'key unneeded' }, 'the proof does not need its result'),
       h('span', { class: 'key placed' }, '1 2 3 the last legal order'),
       h('span', { class: 'key weak' }, 'at any time, or never'),
       h('span', {}, 'Events in their order, not to scale.'),
@@ -169,12 +170,13 @@ function linkTo({ line, text, client, node }: PageOperation): HTMLElement {
 }
 
 function detailsOf(operation: PageOperation): readonly Node[] {
-  const { line, text, client, node, outcome, beginNs, endNs } = operation;
+  const { line, text, client, node, outcome, beginNs, endNs, isWeak } = operation;
   const from = beginNs === null ? '' : `, ${formatInstant(beginNs)}`;
   const to = endNs === null ? '' : ` to ${formatInstant(endNs)}`;
   const took = beginNs === null || endNs === null ? '' : ` (${formatDuration(endNs - beginNs)})`;
   const ended = { ok: '', fail: '; it failed', info: '; its outcome is unknown' }[outcome];
-  const said = `${client} on ${node}${from}${to}${took}${ended}`;
+  const unneeded = isWeak ? '; the proof does not need its result' : '';
+  const said = `${client} on ${node}${from}${to}${took}${ended}${unneeded}`;
   const where =
     line > 0 ? h('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`) : 'made by Gong';
   return [h('strong', {}, text), document.createTextNode(`, ${said}, `), h('span', {}, where)];

@@ -14,6 +14,7 @@ import { type RunPaths, runPaths } from '../rundir/paths.ts';
 import type { LoadReport } from '../statistics/load.ts';
 import type { RunStatisticsSnapshot } from '../statistics/run-statistics.ts';
 import { readStatistics, readVerdict, reasonOf, type StoredStatistics } from './documents.ts';
+import { withRecordedOutcomes } from './recorded-outcomes.ts';
 import type { JudgeVerdict } from '../rundir/verdict.ts';
 
 /** What a run came to: known to the run at its end, and to its directory ever after. */
@@ -88,7 +89,7 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     paths,
     manifest,
     historyBytes,
-    verdict: verdict.document,
+    verdict: verdict.document && (await withRecordedOutcomes(verdict.document, history)),
     ...measuredOf(statistics.document),
     ...log,
     missing,

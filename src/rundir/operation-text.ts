@@ -7,8 +7,18 @@ export function processOf({ process, processName: name }: ReportedOperation): st
   return processName(process, name);
 }
 
+/** `write 5, process 4 on n2 (served by n1), 0.004 s to 0.005 s, line 7`. */
+export function describeOperation(operation: ReportedOperation, form?: InstantForm): string {
+  const { id, description, node, servedBy, isResultIgnored } = operation;
+  if (id < 0) return `${description}, before everything else`;
+  const on = node === null ? '' : ` on ${node}`;
+  const served = servedBy === null || servedBy === node ? '' : ` (served by ${servedBy})`;
+  const ignored = isResultIgnored === true ? ' [completed later; its result is ignored here]' : '';
+  return `${description}, ${processOf(operation)}${on}${served}, ${whenOf(operation, form)}${ignored}`;
+}
+
 /** `0.004 s to 0.005 s, line 7`, or `line 7 to line 9` where the file has no times. @param form - of instants */
-export function whenOf(operation: ReportedOperation, form?: InstantForm): string {
+function whenOf(operation: ReportedOperation, form?: InstantForm): string {
   const { invokeTime, returnTime, returnLine } = operation;
   const line = `line ${operation.line}`;
   if (invokeTime === null) {

@@ -16,9 +16,11 @@ export interface FaultWindow {
   /** Positions in the order of events. */
   readonly start: number;
   readonly heal: number | null;
+  /** Only where the file has no times: the lines of the two events, which replace the times. */
+  readonly lines?: { readonly start: number; readonly heal: number | null };
 }
 
-/** An operation as JSON can hold it. Times are nanoseconds since the run began; null where the file has none. */
+/** An operation as it was recorded. Times are nanoseconds since the run began; null where the file has none. */
 export interface ReportedOperation {
   /** Index of its invocation in the history. */
   readonly id: number;
@@ -36,12 +38,17 @@ export interface ReportedOperation {
   readonly outcome: 'ok' | 'info';
   readonly applied: boolean;
   readonly invokeTime: number | null;
-  /** Null where it never completed, or had not at the moment in question. */
+  /** Null where it never completed. */
   readonly returnTime: number | null;
   /** Only where the file has no times: of the file, where its completion stands, if it has one. */
   readonly returnLine?: number;
   readonly node: string | null;
   readonly servedBy: string | null;
+  /**
+   * Only in `stuck`: the operation completed after `couldNotPlace`, so the order there disregards its
+   * result.
+   */
+  readonly isResultIgnored?: true;
 }
 
 /** The version that a node ran, as `--from` and `--to` name it. */
@@ -55,7 +62,7 @@ export interface ReportedStaleRead {
   readonly value: Json;
   readonly overwrittenBy: ReportedOperation;
   readonly newerValue: Json;
-  /** Null where the file has no times. */
+  /** Null where the file has no times, or `overwrittenBy` is the initial state. */
   readonly staleByNs: number | null;
   /** What happened, from the evidence alone. */
   readonly sentence: string;
@@ -67,10 +74,15 @@ export interface ReportedStaleRead {
 
 /** One operation of a counterexample. */
 export interface ReportedPart extends ReportedOperation {
-  /** It may take effect once, at any time after its invocation, or never. */
+  /**
+   * The proof does not need the result of this operation: it holds whether the operation takes effect
+   * at any time after its invocation, or never. `outcome` is still the recorded one.
+   */
   readonly isWeak: boolean;
   /** Position of its completion in the history; of Gong's own the last before which it completed. Null: weak. */
   readonly returnIndex: number | null;
+  /** Only of a weak operation: the position of its recorded completion; null if it has none. */
+  readonly recordedReturnIndex?: number | null;
   /** An operation of Gong's own, which sums up what had happened before: it stands in no history. */
   readonly isOwn: boolean;
 }
@@ -206,6 +218,15 @@ export function failuresInOrder({
 
 function isOf(failure: ReportedFailure, stale: ReportedStaleRead | null): boolean {
   return stale !== null && failure.key === stale.read.key;
+}
+
+/** The stale read that reports present for a key: the worst of the history, else the most stale. */
+export function worstStaleRead(
+  { failures, stale: { worst } }: JudgeVerdict,
+  key: string | null,
+): ReportedStaleRead | undefined {
+  if (worst !== null && worst.read.key === key) return worst;
+  return failures.find((failure) => failure.key === key)?.staleReads[0];
 }
 
 /** The operation that tells most of a failed key: what, on which node, under which fault. */

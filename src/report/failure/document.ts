@@ -1,7 +1,6 @@
-import type { InstantForm } from '../../../checker/index.ts';
 import { beginOf, endOf, instantsText, timelineOf } from './timeline.ts';
 import { describeFaultInForce } from '../text/faults.ts';
-import { processOf, whenOf } from '../../rundir/operation-text.ts';
+import { describeOperation, processOf } from '../../rundir/operation-text.ts';
 import { describePlantedBug } from '../../rundir/planted-bug.ts';
 import { fenced, plain, table } from '../markdown.ts';
 import { timelineSvg } from './timeline-svg.ts';
@@ -83,7 +82,8 @@ function pictureOf({ failure }: FailureParts, plantedBug: string | undefined): s
   if (drawn === undefined) return undefined;
   const timeline = timelineOf(drawn, failure.couldNotPlace.id);
   const key = failure.key === null ? '' : `key ${failure.key}: `;
-  const count = drawn.length === 1 ? 'this operation fits' : `these ${drawn.length} operations fit`;
+  const strong = failure.counterexample?.operations.filter(({ isWeak }) => !isWeak).length;
+  const count = strong === 1 ? 'one operation fits' : `${strong} operations fit`;
   const cause = plantedBug === undefined ? '' : ` (planted bug ${plantedBug})`;
   return timelineSvg(timeline, `${key}${count} no order${cause}`);
 }
@@ -112,7 +112,7 @@ function section(
   const { counterexample } = failure;
   const drawn = drawnOf(counterexample);
   if (counterexample === null || counterexample === undefined || drawn === undefined) {
-    lines.push('', 'The budget ended before a minimal counterexample was found.');
+    lines.push('', 'No counterexample that is small enough to show was found within the budget.');
   } else {
     lines.push('', ...meaning(counterexample, drawn.length));
     const timeline = timelineOf(drawn, failure.couldNotPlace.id);
@@ -122,7 +122,7 @@ function section(
   }
   lines.push('', ...place(failure));
   for (const fault of failure.duringFaults) {
-    lines.push('', `Fault in force: ${plain(describeFaultInForce(fault))}.`);
+    lines.push('', `Fault in force: ${plain(describeFaultInForce(fault, failure.instantForm))}.`);
   }
   if (histories.length > 0) {
     lines.push('', 'To be judged again:', '');
@@ -142,6 +142,7 @@ function meaning(
 ): readonly string[] {
   const weak = operations.filter(({ isWeak }) => isWeak).length;
   const strong = operations.length - weak;
+  const crashed = operations.filter(({ outcome }) => outcome === 'info').length;
   const own = operations.some(({ isOwn }) => isOwn);
   const sentences = [
     before === null
@@ -154,15 +155,18 @@ function meaning(
       ? 'It is minimal: were the outcome of any one of them unknown, there would be an order.'
       : undefined,
     isMinimal ? undefined : 'The budget ended before it was known to be minimal.',
-    weak > 0
-      ? `The outcome of ${weak} more is left open (dashed): once, at any time after the invocation, or never.`
+    weak > crashed
+      ? `The proof does not need the result of ${weak - crashed} more that completed (white, or in parentheses).`
+      : undefined,
+    crashed > 0
+      ? `The outcome of ${crashed} more is unknown (dashed): once, at any time after the invocation, or never.`
       : undefined,
     own
       ? 'What came before (grey) is none of the history: Gong sums up with it what had happened.'
       : undefined,
     drawn < operations.length
       ? drawn === strong
-        ? 'These are not shown: there are too many.'
+        ? 'Only the operations that the proof needs are shown.'
         : `The last ${drawn} are shown.`
       : undefined,
   ];
@@ -176,21 +180,26 @@ function rows(operations: readonly ReportedPart[], culprit: ReportedOperation): 
   return table(
     ['operation', '#', 'process', 'node', 'from', 'to', 'line', 'counts as'],
     operations.map((operation, i) => {
-      const { id, description, isWeak, isOwn } = operation;
-      const isOpen = isWeak || endOf(operation) === undefined;
-      const counted = isWeak ? 'left open' : id === culprit.id ? 'done, fits nowhere' : 'done';
+      const { description, isOwn, invokeTime } = operation;
+      const end = operation.outcome === 'ok' ? (instants[2 * i + 1] ?? '') : '…';
       return [
         description,
         String(i + 1),
         isOwn ? '' : processCell(operation),
         isOwn ? '' : nodeOf(operation),
         isOwn ? '' : (instants[2 * i] ?? ''),
-        isOwn ? (instants[2 * i] ?? '') : isOpen ? '…' : (instants[2 * i + 1] ?? ''),
+        isOwn && invokeTime === null ? '' : end,
         isOwn ? '' : String(operation.line),
-        isOwn ? 'what came before' : counted,
+        roleOf(operation, culprit),
       ];
     }),
   );
+}
+
+function roleOf({ id, outcome, isWeak, isOwn }: ReportedPart, culprit: ReportedOperation): string {
+  if (isOwn) return 'what came before';
+  if (isWeak) return outcome === 'ok' ? 'done, result not needed' : 'left open';
+  return id === culprit.id ? 'done, fits nowhere' : 'done';
 }
 
 /** In a column that says that it is a process. */
@@ -208,7 +217,7 @@ function place({ couldNotPlace, stuck, instantForm }: ReportedFailure): readonly
   const where = stuck.isExact
     ? 'All that completed before is linearizable; with this operation no order is left:'
     : 'By this operation the history is not linearizable; the budget ended before the first such one was known:';
-  const lines = [where, '', `- ${plain(line(couldNotPlace, instantForm))}`];
+  const lines = [where, '', `- ${plain(describeOperation(couldNotPlace, instantForm))}`];
   if (stuck.note !== null) lines.push(`- ${plain(stuck.note)}`);
   if (stuck.placed > 0) {
     const rejected = stuck.rejection === null ? '' : `: ${plain(stuck.rejection)}`;
@@ -220,17 +229,8 @@ function place({ couldNotPlace, stuck, instantForm }: ReportedFailure): readonly
       '',
       'That order ends with:',
       '',
-      ...last.map((each) => `- ${plain(line(each, instantForm))}`),
+      ...last.map((each) => `- ${plain(describeOperation(each, instantForm))}`),
     );
   }
   return lines;
-}
-
-function line(operation: ReportedOperation, form: InstantForm | undefined): string {
-  if (operation.id < 0) return `${operation.description}, before everything else`;
-  const node = nodeOf(operation);
-  return (
-    `${operation.description}, ${processOf(operation)}${node === '' ? '' : ` on ${node}`}, ` +
-    whenOf(operation, form)
-  );
 }

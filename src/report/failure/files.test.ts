@@ -85,3 +85,16 @@ test('two keys whose names make the same file name get a file each', async () =>
     expect.arrayContaining(['a_b.jsonl', 'a_b-2.jsonl']),
   );
 });
+
+test('after an interruption the explanation is written without the histories of the keys', async () => {
+  using run = await sampleRun({ isStale: true });
+  const { verdict } = await judgeFile(run.paths.history);
+  await writeFailure(run.paths, verdict, AbortSignal.abort());
+  const { failureDir } = run.paths;
+  expect(readdirSync(failureDir).toSorted()).toEqual([
+    'explain-1.jsonl',
+    'explain-1.svg',
+    'explain.md',
+  ]);
+  expect((await judgeFile(join(failureDir, 'explain-1.jsonl'))).verdict.valid).toBe(false);
+});

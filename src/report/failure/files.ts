@@ -17,15 +17,25 @@ import { isolationMarkdown } from '../isolation/markdown.ts';
 
 /** Keys that are explained, and whose histories are written out. */
 const KEYS_MAX = 5;
+/**
+ * How much of a file is read again for the original events of its counterexamples. Later
+ * counterexamples are written from the verdict, so that the time does not grow with the file.
+ */
+const CHUNKS_MAX = 3;
 
 /**
  * `failure/`: the explanation with its pictures, the minimal counterexample of each key that failed, and the
  * history of that key (with all faults); `gong check` judges both by themselves. The history is read once, and
  * memory does not grow with it. A run that broke its isolation level gets the explanation alone.
  *
+ * @param signal - when it aborts, the histories of the keys are left out
  * @throws UserError (`infrastructure`, GONG-E041)
  */
-export async function writeFailure(paths: RunPaths, verdict: JudgeVerdict): Promise<void> {
+export async function writeFailure(
+  paths: RunPaths,
+  verdict: JudgeVerdict,
+  signal?: AbortSignal,
+): Promise<void> {
   await makeDirectory(paths.failureDir);
   if (verdict.transactions !== undefined) {
     return writeWhole(
@@ -34,8 +44,9 @@ export async function writeFailure(paths: RunPaths, verdict: JudgeVerdict): Prom
     );
   }
   const failures = failuresInOrder(verdict).slice(0, KEYS_MAX);
-  const files = namesOf(failures.map(({ key }) => key));
-  const minimal = await writeHistories(paths, files, failures);
+  const names = namesOf(failures.map(({ key }) => key));
+  const minimal = failures.map((failure) => new MinimalHistory(failure.counterexample));
+  const files = (await writeHistories(paths, names, minimal, signal)) ? names : new Map();
   await writeExplanation(paths.failureDir, 'explain', { verdict, failures, minimal, files });
 }
 
@@ -67,16 +78,13 @@ export async function explainFile(
   }
   const failures = failuresInOrder(verdict).slice(0, KEYS_MAX);
   const minimal = failures.map((failure) => new MinimalHistory(failure.counterexample));
-  // Dequeues that a drain became stand in no file.
-  if (verdict.isRearranged === true) {
-    for (const each of minimal) for (const event of each.toldEvents()) each.add(event);
-  }
-  // What came from a pipe cannot be read again: it is explained without its counterexamples as files.
-  const isRead = history !== STANDARD_INPUT && verdict.isRearranged !== true;
-  const events = isRead ? eventsOf(history, reading) : [];
-  for await (const event of events) {
-    for (const each of minimal) each.add(event);
-    if (minimal.every(({ isWhole }) => isWhole)) break;
+  // A pipe cannot be read again, and the ids of a rearranged history are not positions in the file.
+  if (history !== STANDARD_INPUT && verdict.isRearranged !== true) {
+    let chunks = 0;
+    for await (const events of chunksOf(history, reading)) {
+      for (const event of events) for (const each of minimal) each.add(event);
+      if (++chunks === CHUNKS_MAX || minimal.every(({ isWhole }) => isWhole)) break;
+    }
   }
   await writeExplanation(directory, stem, { verdict, failures, minimal, files: new Map() });
   return file;
@@ -103,11 +111,11 @@ async function writeExplanation(
   const { verdict, failures, minimal, files } = parts;
   const explained: FailureParts[] = [];
   for (const [i, failure] of failures.entries()) {
-    const history = minimal[i];
+    const lines = minimal[i]?.lines ?? [];
     const histories: { what: string; file: string }[] = [];
     const file = `${stem}-${i + 1}.jsonl`;
-    if (history !== undefined && history.lines.length > 0) {
-      await writeWhole(path.join(directory, file), history.lines.join(''));
+    if (lines.length > 0) {
+      await writeWhole(path.join(directory, file), lines.join(''));
       histories.push({ what: 'the counterexample alone', file });
     }
     const whole = files.get(failure.key);
@@ -125,34 +133,46 @@ async function writeExplanation(
   }
 }
 
-/** Each under the name of a neighbour until it is whole. @returns the counterexamples, met on the way */
+/**
+ * Writes the history of each key atomically, and passes all events to the counterexamples.
+ *
+ * @returns false when it was interrupted and wrote nothing
+ */
 async function writeHistories(
   { history, failureDir }: RunPaths,
   files: ReadonlyMap<string | null, string>,
-  failures: readonly ReportedFailure[],
-): Promise<readonly MinimalHistory[]> {
-  const minimal = failures.map((failure) => new MinimalHistory(failure.counterexample));
+  minimal: readonly MinimalHistory[],
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
   const extracts = new Map(
     [...files].map(([key, name]) => [key, new Extract(path.join(failureDir, name))]),
   );
   try {
-    for await (const event of eventsOf(history)) {
-      for (const each of minimal) each.add(event);
-      if (event.process === 'nemesis') for (const extract of extracts.values()) extract.add(event);
-      else extracts.get(event.key ?? null)?.add(event);
+    for await (const events of chunksOf(history)) {
+      signal?.throwIfAborted();
+      for (const event of events) {
+        for (const each of minimal) each.add(event);
+        if (event.process === 'nemesis')
+          for (const extract of extracts.values()) extract.add(event);
+        else extracts.get(event.key ?? null)?.add(event);
+      }
     }
     for (const extract of extracts.values()) await extract.finish();
   } catch (error) {
     for (const extract of extracts.values()) await extract.abandon();
+    if (signal?.aborted === true) return false;
     throw error;
   }
-  return minimal;
+  return true;
 }
 
-/** Those before the first malformed line, if there is one: what was judged had none. */
-async function* eventsOf(history: string, reading?: Reading): AsyncGenerator<HistoryEvent> {
+/** The events before the first malformed line, if there is one: what was judged had none. */
+async function* chunksOf(
+  history: string,
+  reading?: Reading,
+): AsyncGenerator<readonly HistoryEvent[]> {
   try {
-    for await (const events of historyEvents(history, reading)) yield* events;
+    yield* historyEvents(history, reading);
   } catch (error) {
     const isMalformed = error instanceof UserError && /E10[23]$/.test(error.code);
     if (!isMalformed) throw error;

@@ -19,7 +19,7 @@ const COLOURS = {
   rule: '#d0d7de',
   strong: '#cfe3fb',
   strongEdge: '#2f6fbf',
-  weakEdge: '#8c959f',
+  openEdge: '#8c959f',
   culprit: '#ffd8d3',
   culpritEdge: '#cf222e',
   own: '#eaeef2',
@@ -27,8 +27,8 @@ const COLOURS = {
 
 /**
  * A timeline as a picture: plain SVG, no script, no font, no link. A lane for each process, a bar from each
- * invocation to its completion; what may take effect at any time, or never, is hatched and dashed up to the
- * end. Events stand in their order, with their instants below.
+ * invocation to its completion. A bar is white if the proof does not need the result. An operation that never
+ * completed is hatched and dashed up to the end. Events stand in their order, with their instants below.
  */
 export function timelineSvg(timeline: Timeline, title: string): string {
   const { lanes, instants } = timeline;
@@ -36,7 +36,7 @@ export function timelineSvg(timeline: Timeline, title: string): string {
   const left = MARGIN + Math.ceil(titles) + 14;
   const places = placesOf(timeline, left);
   const last = places.at(-1) ?? left;
-  const weakRoom = Math.max(
+  const openRoom = Math.max(
     0,
     ...lanes.flatMap(({ bars }) =>
       bars
@@ -44,7 +44,7 @@ export function timelineSvg(timeline: Timeline, title: string): string {
         .map((bar) => (places[bar.begin] ?? left) + widthOf(bar) - last),
     ),
   );
-  const right = last + Math.max(24, weakRoom);
+  const right = last + Math.max(24, openRoom);
   const legend = legendOf(lanes.flatMap(({ bars }) => bars));
   const texts = Math.max(title.length, legend.length) * CHARACTER;
   const width = Math.ceil(Math.max(right, last + LAST_INSTANT, MARGIN + texts) + MARGIN);
@@ -84,6 +84,11 @@ export function timelineSvg(timeline: Timeline, title: string): string {
 function legendOf(bars: readonly Bar[]): string {
   const parts = ['in the order of events, not to scale'];
   if (bars.some(({ isCulprit }) => isCulprit)) parts.push('red: fits nowhere');
+  if (
+    bars.some(({ end, operation }) => end !== undefined && operation.isWeak && !operation.isOwn)
+  ) {
+    parts.push('white: result not needed');
+  }
   if (bars.some(({ end }) => end === undefined)) parts.push('dashed: at any time, or never');
   if (bars.some(({ operation }) => operation.isOwn)) parts.push('grey: what came before');
   return parts.join(' · ');
@@ -91,14 +96,7 @@ function legendOf(bars: readonly Bar[]): string {
 
 /** The x of each event: every bar has room for its label. */
 function placesOf({ lanes, instants }: Timeline, left: number): readonly number[] {
-  const ending = new Map<number, Bar>();
-  for (const { bars } of lanes) {
-    for (const [i, bar] of bars.entries()) {
-      const next = bars[i + 1];
-      if (bar.end !== undefined) ending.set(bar.end, bar);
-      else if (next !== undefined) ending.set(next.begin, bar);
-    }
-  }
+  const ending = new Map(lanes.flatMap(({ bars }) => bars).map((bar) => [bar.end, bar]));
   const places: number[] = [];
   for (let place = 0; place < instants.length; place++) {
     const before = places.at(-1);
@@ -125,13 +123,12 @@ function barOf(
 ): readonly XmlElement[] {
   const x = places[bar.begin] ?? 0;
   const end = bar.end === undefined ? right : (places[bar.end] ?? right);
-  const isWeak = bar.end === undefined;
   const colours = bar.operation.isOwn
     ? { fill: COLOURS.own, stroke: COLOURS.faint }
     : bar.isCulprit
       ? { fill: COLOURS.culprit, stroke: COLOURS.culpritEdge }
-      : { fill: COLOURS.strong, stroke: COLOURS.strongEdge };
-  const weak = { fill: 'url(#hatch)', stroke: COLOURS.weakEdge, 'stroke-dasharray': '5 4' };
+      : { fill: bar.operation.isWeak ? '#ffffff' : COLOURS.strong, stroke: COLOURS.strongEdge };
+  const open = { fill: 'url(#hatch)', stroke: COLOURS.openEdge, 'stroke-dasharray': '5 4' };
   return [
     rectangle({
       x,
@@ -140,7 +137,7 @@ function barOf(
       height: BAR_HEIGHT,
       rx: 4,
       'stroke-width': bar.isCulprit ? 2 : 1,
-      ...(isWeak ? weak : colours),
+      ...(bar.end === undefined ? open : colours),
     }),
     text({ x: x + 8, y: y + 15, fill: COLOURS.text }, shown(bar)),
   ];

@@ -10,7 +10,7 @@ export interface Bar {
   readonly number: number;
   /** Place of its invocation among the events that are drawn, from 0. */
   readonly begin: number;
-  /** Place of its completion; undefined for a weak one, which may take effect until the end. */
+  /** Place of its completion; undefined if it never completed. */
   readonly end: number | undefined;
   /** True for the one that no order can hold. */
   readonly isCulprit: boolean;
@@ -18,7 +18,7 @@ export interface Bar {
 
 export interface Lane {
   readonly title: string;
-  /** From left to right. */
+  /** From left to right. They do not overlap. */
   readonly bars: readonly Bar[];
 }
 
@@ -33,7 +33,8 @@ export interface Timeline {
 export type Instant = number | string;
 
 /**
- * Orders the events of a counterexample: a lane for each process, the checker's own write first. Events are
+ * Orders the events of a counterexample: a lane for each process, the checker's own write first. A process
+ * whose operations overlap gets several lanes. Events are
  * drawn one after the other; how long it took between two is told, not drawn, since it may be microseconds
  * here and minutes there.
  *
@@ -42,17 +43,16 @@ export type Instant = number | string;
 export function timelineOf(operations: readonly ReportedPart[], culprit: number): Timeline {
   const events = operations
     .flatMap((operation, i) => {
-      const { id, returnIndex } = operation;
-      const begin = { i, time: beginOf(operation), position: id, isEnd: false };
-      const end = endOf(operation);
-      if (returnIndex === null || end === undefined) return [begin];
-      return [begin, { i, time: end, position: returnIndex, isEnd: true }];
+      const begin = { i, time: beginOf(operation), position: operation.id, isEnd: false };
+      const position = operation.returnIndex ?? operation.recordedReturnIndex ?? null;
+      if (position === null) return [begin];
+      return [begin, { i, time: endOf(operation), position, isEnd: true }];
     })
     .toSorted((a, b) => a.position - b.position);
   const begins = new Map<number, number>();
   const completes = new Map<number, number>();
   for (const [place, { i, isEnd }] of events.entries()) (isEnd ? completes : begins).set(i, place);
-  const lanes = new Map<string, Bar[]>();
+  const lanes: { readonly title: string; readonly bars: Bar[] }[] = [];
   for (const [i, operation] of operations.entries()) {
     const title = laneOf(operation);
     const bar: Bar = {
@@ -60,14 +60,16 @@ export function timelineOf(operations: readonly ReportedPart[], culprit: number)
       number: i + 1,
       begin: begins.get(i) ?? 0,
       end: completes.get(i),
-      isCulprit: operation.id === culprit,
+      isCulprit: operation.id === culprit && !operation.isWeak,
     };
-    const bars = lanes.get(title);
-    if (bars === undefined) lanes.set(title, [bar]);
-    else bars.push(bar);
+    const free = lanes.find(
+      (lane) => lane.title === title && (lane.bars.at(-1)?.end ?? Infinity) < bar.begin,
+    );
+    if (free === undefined) lanes.push({ title, bars: [bar] });
+    else free.bars.push(bar);
   }
   return {
-    lanes: [...lanes].map(([title, bars]) => ({ title, bars })),
+    lanes,
     instants: events.map(({ time, i }) => (operations[i]?.isOwn === true ? undefined : time)),
   };
 }

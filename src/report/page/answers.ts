@@ -7,6 +7,7 @@ import {
   type JudgeVerdict,
   type ReportedOperation,
   type ReportedStaleRead,
+  worstStaleRead,
 } from '../../rundir/verdict.ts';
 import { commandOf, withoutFaults } from '../command-line.ts';
 import type { RunRecord } from '../record.ts';
@@ -29,7 +30,7 @@ export function answersOf(
   const [first] = all;
   if (first === undefined) return [];
   const hadFaults = faults.some(({ outcome }) => outcome === 'injected');
-  const stale = staleReadOf(verdict, first);
+  const stale = worstStaleRead(verdict, first.key);
   const answers: Answer[] = [
     lostWrite(first, stale, fateOfMissedWrite),
     { question: 'Which node served it?', answer: servers(first, all) },
@@ -57,12 +58,6 @@ export function answersOf(
     });
   }
   return answers.map((each) => ({ ...each, answer: each.answer.map((line) => told(line, 1_000)) }));
-}
-
-function staleReadOf(verdict: JudgeVerdict, { key }: Culprit): ReportedStaleRead | undefined {
-  const { worst } = verdict.stale;
-  if (worst !== null && worst.read.key === key) return worst;
-  return verdict.failures.find((failure) => failure.key === key)?.staleReads[0];
 }
 
 function lostWrite(

@@ -41,7 +41,9 @@ export class FaultSpans {
         endNs: null,
       });
     } else if (phase === 'heal') {
-      const open = this.#spans.findLastIndex((span) => span.end === null && span.fault === number);
+      const open = this.#spans.findLastIndex(
+        (span) => span.end === null && span.kind === f && span.fault === number,
+      );
       const span = this.#spans[open];
       if (span !== undefined) this.#spans[open] = { ...span, end: index, endNs: time };
     }

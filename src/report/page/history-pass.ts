@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { type HistoryEvent, JsonlReader } from '../../../checker/index.ts';
 import type { Violation } from '../../page/data.ts';
-import { failuresInOrder, type JudgeVerdict } from '../../rundir/verdict.ts';
+import { failuresInOrder, type JudgeVerdict, worstStaleRead } from '../../rundir/verdict.ts';
 import { type FaultSpan, FaultSpans } from './fault-spans.ts';
 import { OperationCells } from './operation-cells.ts';
 import { ViolationContext } from './violation-context.ts';
@@ -32,7 +32,10 @@ export async function readForPage(
   const failures = verdict === undefined ? [] : failuresInOrder(verdict).slice(0, VIOLATIONS_MAX);
   const each = Math.min(OTHERS_EACH_MAX, Math.ceil(OTHERS_MAX / Math.max(1, failures.length)));
   const contexts = new Map(
-    failures.map((failure) => [failure.key, new ViolationContext(failure, each)]),
+    failures.map((failure) => [
+      failure.key,
+      new ViolationContext(failure, verdict && worstStaleRead(verdict, failure.key), each),
+    ]),
   );
   const cells = new OperationCells();
   const faults = new FaultSpans();

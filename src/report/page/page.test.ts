@@ -234,7 +234,11 @@ test('a run of the first release gives a whole page', async () => {
   const data = JSON.parse(/id="data">(.*)<\/script>/.exec(text)?.[1] ?? '') as PageData;
   expect(data.answers).toHaveLength(5);
   expect(data.violations).toHaveLength(6);
-  expect(data.violations[0]?.operations.filter(({ isProof }) => isProof)).toHaveLength(3);
+  expect(data.violations[0]?.operations.filter(({ isProof }) => isProof)).toHaveLength(2);
+  // Its stored verdict calls this write's outcome unknown, and its history does not.
+  expect(data.violations[0]?.operations.filter(({ isWeak }) => isWeak)).toMatchObject([
+    { text: 'write 6', outcome: 'ok' },
+  ]);
   expect(data.charts?.lanes.map(({ node }) => node)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
   expect(data.charts?.faults.length).toBeGreaterThan(0);
   expect(data.charts?.quantiles?.p99Ns.some((ns) => ns !== null)).toBe(true);

@@ -27,6 +27,8 @@ interface Passing {
 /** What the history says around one failed key: told event by event, in bounded memory. */
 export class ViolationContext {
   readonly failure: ReportedFailure;
+  /** The stale read that the page presents for this key. */
+  readonly #stale: ReportedStaleRead | undefined;
   readonly #othersMax: number;
   /** By the position of their invocation: those that the verdict names. */
   readonly #named = new Map<number, Passing | undefined>();
@@ -36,10 +38,11 @@ export class ViolationContext {
   #after = 0;
   #foundAgain: number | undefined;
 
-  constructor(failure: ReportedFailure, othersMax: number) {
+  constructor(failure: ReportedFailure, stale: ReportedStaleRead | undefined, othersMax: number) {
     this.failure = failure;
+    this.#stale = stale;
     this.#othersMax = othersMax;
-    for (const { id } of namedIn(failure)) this.#named.set(id, undefined);
+    for (const { id } of namedIn(failure, stale)) this.#named.set(id, undefined);
     this.#lastNamed = Math.max(...this.#named.keys());
   }
 
@@ -69,7 +72,7 @@ export class ViolationContext {
 
   /** Whether the write that the worst stale read missed was there for others: undefined when none was missed. */
   get fateOfMissedWrite(): string | undefined {
-    const [worst] = this.failure.staleReads;
+    const worst = this.#stale;
     if (worst === undefined) return undefined;
     const value = told(JSON.stringify(worst.newerValue), 80);
     return this.#foundAgain === undefined
@@ -79,10 +82,10 @@ export class ViolationContext {
 
   /** A read finds what it returns, a compare-and-set that was applied what it expected. */
   #noteFound(invoke: HistoryEvent, { value, applied }: HistoryEvent): void {
-    const [worst] = this.failure.staleReads;
+    const worst = this.#stale;
     if (worst === undefined || this.#foundAgain !== undefined) return;
     const isSwap = invoke.f === 'cas' && Array.isArray(invoke.value) && applied !== false;
-    if (invoke.value !== null && !isSwap) return;
+    if (!isSwap && invoke.f !== 'read' && invoke.f !== 'get') return;
     const found = isSwap ? (invoke.value as readonly Json[])[0] : value;
     const acknowledged = worst.overwrittenBy.returnTime;
     if (acknowledged === null || invoke.time <= acknowledged) return;
@@ -101,13 +104,15 @@ export class ViolationContext {
     for (const passing of this.#others.slice(-this.#othersMax - AFTER_MAX)) {
       operations.set(passing.invoke.index, ofHistory(passing));
     }
-    for (const operation of namedIn(failure)) {
+    for (const operation of namedIn(failure, this.#stale)) {
       const { id } = operation;
       const part = proof.get(id);
       const completion = this.#named.get(id)?.completion;
-      const end = part === undefined ? (completion?.index ?? null) : part.returnIndex;
-      const isProof = part !== undefined || id === couldNotPlace.id;
-      const shown = { ...ofVerdict(operation, end), isProof };
+      const end = completion?.index ?? part?.returnIndex ?? part?.recordedReturnIndex ?? null;
+      const isWeak = part?.isWeak === true && id !== couldNotPlace.id;
+      const isProof = part?.isWeak === false || id === couldNotPlace.id;
+      const endNs = operation.returnTime ?? completion?.time ?? null;
+      const shown = { ...ofVerdict(operation), end, endNs, isProof, isWeak };
       operations.set(id, part?.isOwn === true ? { ...shown, ...OWN } : shown);
     }
     const shown = [...operations.values()].toSorted((a, b) => a.begin - b.begin);
@@ -126,9 +131,10 @@ export class ViolationContext {
 }
 
 /** All that the page shows by name: the proof, the last legal order, what fits nowhere, and the worst stale read. */
-function namedIn(failure: ReportedFailure): readonly ReportedOperation[] {
-  const { counterexample, stuck, couldNotPlace, staleReads } = failure;
-  const worst = staleReads[0];
+function namedIn(
+  { counterexample, stuck, couldNotPlace }: ReportedFailure,
+  worst: ReportedStaleRead | undefined,
+): readonly ReportedOperation[] {
   return [
     ...(worst === undefined ? [] : [worst.overwrittenBy, worst.read]),
     ...stuck.lastPlaced.slice(-ORDER_MAX),
@@ -142,8 +148,10 @@ function lineOf({ line, id }: ReportedOperation): number {
   return line > 0 ? line : -1 - Math.abs(id);
 }
 
-function ofVerdict(operation: ReportedOperation, end: number | null): PageOperation {
-  const { id, key, description, node, servedBy, outcome, invokeTime, returnTime } = operation;
+function ofVerdict(
+  operation: ReportedOperation,
+): Omit<PageOperation, 'end' | 'endNs' | 'isProof' | 'isWeak'> {
+  const { id, key, description, node, servedBy, outcome, invokeTime } = operation;
   const isServedElsewhere = servedBy !== null && servedBy !== node;
   return {
     line: lineOf(operation),
@@ -152,10 +160,7 @@ function ofVerdict(operation: ReportedOperation, end: number | null): PageOperat
     node: `${node ?? '?'}${isServedElsewhere ? ` → ${servedBy}` : ''}`,
     outcome,
     begin: id,
-    end,
     beginNs: invokeTime,
-    endNs: returnTime,
-    isProof: false,
   };
 }
 
@@ -172,10 +177,11 @@ function ofHistory({ invoke, completion }: Passing): PageOperation {
     node: told(servedBy === node ? node : `${node} → ${servedBy}`, 80),
     outcome,
     begin: index,
-    end: outcome === 'info' ? null : (completion?.index ?? null),
+    end: completion?.index ?? null,
     beginNs: time,
     endNs: completion?.time ?? null,
     isProof: false,
+    isWeak: false,
   };
 }
 

@@ -1,3 +1,4 @@
+import type { InstantForm } from '../../../checker/index.ts';
 import { evidence } from '../../../nemesis/index.ts';
 import { formatInstant } from '../../lib/duration.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
@@ -38,22 +39,21 @@ export function onVictims(victims: readonly string[]): string {
 }
 
 /** `partition:leader-minority of n1, n5, 13.848 s to 17.710 s`. */
-export function describeFaultInForce({
-  kind,
-  shape,
-  victims,
-  startTime,
-  healTime,
-}: FaultWindow): string {
+export function describeFaultInForce(
+  { kind, shape, victims, startTime, healTime, lines }: FaultWindow,
+  form?: InstantForm,
+): string {
   const name = shape === null ? kind : `${kind}:${shape}`;
   const of = victims.length === 0 ? '' : ` of ${victims.join(', ')}`;
-  const until = healTime === null ? 'the end' : formatInstant(healTime);
-  return `${name}${of}, ${formatInstant(startTime)} to ${until}`;
+  const [start, heal] = lines === undefined ? [startTime, healTime] : [lines.start, lines.heal];
+  const format = (at: number): string =>
+    lines === undefined ? formatInstant(at, form) : `line ${at}`;
+  return `${name}${of}, ${format(start)} to ${heal === null ? 'the end' : format(heal)}`;
 }
 
 /** All that were in force, or that there was none. */
 export function describeFaultsInForce(faults: readonly FaultWindow[]): string {
   return faults.length === 0
     ? 'no fault was in force'
-    : `during ${faults.map(describeFaultInForce).join(' and ')}`;
+    : `during ${faults.map((fault) => describeFaultInForce(fault)).join(' and ')}`;
 }

@@ -12,8 +12,8 @@ const DRAWN_MAX = 12;
 
 /**
  * A timeline of characters: `|write 1|` for an operation from its invocation to its completion,
- * `|write 1 ~~~>` for one that may take effect at any time after, or never. Where it would be wider than it
- * may be, bars have numbers.
+ * `(write 1)` for one whose result the proof does not need, and `|write 1 ~~~>` for one that never
+ * completed. Where it would be wider than it may be, bars have numbers.
  */
 export function timelineText(timeline: Timeline, widthMax: number = WIDTH_MAX): readonly string[] {
   const named = drawn(timeline, (bar) => shortened(printable(labelOf(bar)), LABEL_MAX));
@@ -58,12 +58,12 @@ function drawn({ lanes, instants }: Timeline, label: (bar: Bar) => string): read
       const begin = columns[bar.begin] ?? 0;
       const end = bar.end === undefined ? until : (columns[bar.end] ?? begin);
       const room = end - begin - 1;
+      const [left, right] = bar.operation.isWeak ? '()' : '||';
       const text =
         bar.end === undefined
           ? `|${`${label(bar)} `.padEnd(room - 1, '~')}>`
-          : `|${label(bar).padEnd(room, ' ')}|`;
-      // A weak one goes on below what the same process did next.
-      line = line.slice(0, begin).padEnd(begin) + text;
+          : `${left}${label(bar).padEnd(room, ' ')}${right}`;
+      line = line.padEnd(begin) + text;
     }
     return `${title.padEnd(margin)}  ${line}`.trimEnd();
   });
@@ -71,21 +71,13 @@ function drawn({ lanes, instants }: Timeline, label: (bar: Bar) => string): read
 
 /** The column of each event: its bar has room for its label. */
 function columnsOf({ lanes, instants }: Timeline, label: (bar: Bar) => string): readonly number[] {
-  const endingAt = new Map<number, Bar>();
-  for (const { bars } of lanes) {
-    for (const [i, bar] of bars.entries()) {
-      if (bar.end !== undefined) endingAt.set(bar.end, bar);
-      // The next of the same process begins behind the label of one that has no end.
-      const next = bars[i + 1];
-      if (bar.end === undefined && next !== undefined) endingAt.set(next.begin, bar);
-    }
-  }
+  const endingAt = new Map(lanes.flatMap(({ bars }) => bars).map((bar) => [bar.end, bar]));
   const columns: number[] = [];
   for (let place = 0; place < instants.length; place++) {
     const before = place === 0 ? 0 : (columns[place - 1] ?? 0) + GAP;
     const bar = endingAt.get(place);
-    const room = bar === undefined ? 0 : (columns[bar.begin] ?? 0) + label(bar).length + 3;
-    columns.push(Math.max(before, room - (bar?.end === undefined ? 0 : 2)));
+    const room = bar === undefined ? 0 : (columns[bar.begin] ?? 0) + label(bar).length + 1;
+    columns.push(Math.max(before, room));
   }
   return columns;
 }

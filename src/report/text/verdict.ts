@@ -1,9 +1,10 @@
 import type { InstantForm, Json, QueueElements, SetElements } from '../../../checker/index.ts';
-import { formatDuration, formatInstant, SECOND } from '../../lib/duration.ts';
+import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { onOneLine } from '../../lib/one-line.ts';
-import { processOf, whenOf } from '../../rundir/operation-text.ts';
+import { describeOperation } from '../../rundir/operation-text.ts';
 import { verdictHeadline } from '../../rundir/verdict-headline.ts';
 import { explainElements } from './elements.ts';
+import { describeFaultInForce } from './faults.ts';
 import {
   type FaultWindow,
   type JudgeVerdict,
@@ -50,7 +51,7 @@ export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): st
     lines.push('', total === 1 ? 'the stale read:' : `the worst of ${total} stale reads:`);
     lines.push(
       worst.sentence,
-      ...worst.duringFaults.map((fault) => explainFault(fault, worst.read)),
+      ...worst.duringFaults.map((fault) => explainFault(fault, worst.read, first?.instantForm)),
     );
   }
   if (first !== undefined) lines.push('', ...explainFailure(first, draw));
@@ -107,7 +108,7 @@ export function explainFailure(
     failure.sentence,
     ...(drawing.length === 0 ? [] : ['', ...drawing.map((each) => `  ${each}`), '']),
     ...explainCounterexample(failure),
-    `  could not be placed: ${line(couldNotPlace, form)}`,
+    `  could not be placed: ${describeOperation(couldNotPlace, form)}`,
   ];
   if (!stuck.isExact) {
     lines.push('    (the budget ended before the first such operation was known for certain)');
@@ -123,17 +124,21 @@ export function explainFailure(
   }
   const last = stuck.lastPlaced.slice(-3);
   if (last.length > 0)
-    lines.push('  that order ends with:', ...last.map((each) => `    ${line(each, form)}`));
+    lines.push(
+      '  that order ends with:',
+      ...last.map((each) => `    ${describeOperation(each, form)}`),
+    );
   if (stuck.concurrent.length > 0) lines.push('  concurrent with it:');
   for (const { operation, isPlaced, rejection } of stuck.concurrent.slice(0, CONCURRENT_MAX)) {
     const why = isPlaced ? ' [placed before]' : rejection === null ? '' : ` [${rejection}]`;
-    lines.push(`    ${line(operation, form)}${why}`);
+    lines.push(`    ${describeOperation(operation, form)}${why}`);
   }
   const hidden = stuck.concurrent.length - CONCURRENT_MAX;
-  if (hidden > 0) lines.push(`    … and ${hidden} more`);
+  // The verdict holds a limited number of concurrent operations.
+  if (hidden > 0) lines.push(`    … and at least ${hidden} more`);
   lines.push(
     ...explainStale(failure),
-    ...failure.duringFaults.map((fault) => explainFault(fault, couldNotPlace)),
+    ...failure.duringFaults.map((fault) => explainFault(fault, couldNotPlace, form)),
   );
   return lines;
 }
@@ -152,8 +157,11 @@ function explainCounterexample({
   );
   const lines = shownParts.map((part) => {
     if (part.isOwn) return `    ${part.description} [what came before, summed up]`;
-    if (part.isWeak) return `    ${line(part, form)} [at any time after, or never]`;
-    return `    ${line(part, form)}${part.id === couldNotPlace.id ? ' [fits nowhere]' : ''}`;
+    const text = `    ${describeOperation(part, form)}`;
+    if (!part.isWeak) return part.id === couldNotPlace.id ? `${text} [fits nowhere]` : text;
+    return part.outcome === 'ok'
+      ? `${text} [the proof does not need its result]`
+      : `${text} [at any time after, or never]`;
   });
   const hidden = operations.length - shownParts.length;
   const count = proof.length;
@@ -185,22 +193,21 @@ function explainStale(failure: ReportedFailure): readonly string[] {
     const { staleByNs } = stale;
     const isLate = staleByNs !== null && staleByNs >= 0;
     const late = isLate ? `, ${formatDuration(staleByNs)} late` : '';
-    const by = line(stale.overwrittenBy, failure.instantForm);
-    return `    ${line(stale.read, failure.instantForm)}: overwritten by ${by}${late}`;
+    const by = describeOperation(stale.overwrittenBy, failure.instantForm);
+    return `    ${describeOperation(stale.read, failure.instantForm)}: overwritten by ${by}${late}`;
   });
   return [`  stale reads of this key, by proof: ${failure.staleReadsTotal}`, ...shownReads];
 }
 
-function explainFault(fault: FaultWindow, operation: ReportedOperation): string {
-  const shape = fault.shape === null ? '' : `:${fault.shape}`;
-  const victims = fault.victims.length === 0 ? '' : ` of ${fault.victims.join(', ')}`;
-  const until = fault.healTime === null ? 'the end' : formatInstant(fault.healTime);
-  const server = operation.servedBy ?? operation.node;
-  const isVictim = server !== null && fault.victims.includes(server);
-  return (
-    `  fault in force: ${fault.kind}${shape}${victims}, ` +
-    `${formatInstant(fault.startTime)} to ${until}${isVictim ? `; ${server} served it` : ''}`
-  );
+function explainFault(
+  fault: FaultWindow,
+  { node, servedBy }: ReportedOperation,
+  form: InstantForm | undefined,
+): string {
+  const text = `  fault in force: ${describeFaultInForce(fault, form)}`;
+  const server = servedBy ?? node;
+  if (server === null || !fault.victims.includes(server)) return text;
+  return servedBy === null ? `${text}; it was sent to ${server}` : `${text}; ${server} served it`;
 }
 
 const WHY: Readonly<Record<UndecidedReason, string>> = {
@@ -231,16 +238,6 @@ function explainUnknown(verdict: JudgeVerdict): readonly string[] {
     );
     return [`not decided (${WHY[reason]}): ${names}${more}`, ...progress];
   });
-}
-
-function line(operation: ReportedOperation, form: InstantForm | undefined): string {
-  if (operation.id < 0) return `${operation.description}, before everything else`;
-  const node = operation.node === null ? '' : ` on ${operation.node}`;
-  const isForwarded = operation.servedBy !== null && operation.servedBy !== operation.node;
-  const served = isForwarded ? ` (served by ${operation.servedBy})` : '';
-  return (
-    `${operation.description}, ${processOf(operation)}${node}${served}, ` + whenOf(operation, form)
-  );
 }
 
 function shown(state: Json): string {

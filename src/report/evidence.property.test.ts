@@ -1,0 +1,373 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { MODELS } from '../../checker/index.ts';
+import { judgeFile } from '../judge/index.ts';
+import { defined } from '../lib/assert.ts';
+import { formatDuration } from '../lib/duration.ts';
+import { UserError } from '../lib/user-error.ts';
+import { layoutTimeline } from '../page/timeline-layout.ts';
+import { runPaths } from '../rundir/paths.ts';
+import {
+  failuresInOrder,
+  type FaultWindow,
+  type JudgeVerdict,
+  type ReportedFailure,
+  type ReportedOperation,
+  type ReportedStaleRead,
+} from '../rundir/verdict.ts';
+import { explainDocument } from './failure/document.ts';
+import { explainFile } from './failure/files.ts';
+import { MinimalHistory } from './failure/minimal-history.ts';
+import { timelineOf } from './failure/timeline.ts';
+import { junitXml } from './junit.ts';
+import { readForPage } from './page/history-pass.ts';
+import type { RunRecord } from './record.ts';
+import { summaryMarkdown } from './summary.ts';
+import {
+  randomRecording,
+  victimsOf,
+  type RecordedPair,
+  type Recording,
+} from './testing/random-recording.ts';
+import { RecordedFacts } from './testing/recorded-facts.ts';
+import { timelineText } from './text/timeline.ts';
+import { explain, explainFailure } from './text/verdict.ts';
+
+const HISTORIES = process.env['GONG_RUNS'] === 'all' ? 3_000 : 16;
+
+const directory = mkdtempSync(join(tmpdir(), 'gong-evidence-'));
+const paths = runPaths(directory);
+afterAll(() => rmSync(directory, { recursive: true }));
+
+function checkOperation(reported: ReportedOperation, facts: RecordedFacts): void {
+  if (reported.id < 0) return;
+  const recorded = facts.at(reported.line);
+  const { begin, end } = recorded;
+  const ok = facts.ok(recorded);
+  expect(end?.type).not.toBe('fail');
+  facts.adoptSpelling(reported.input);
+  facts.adoptSpelling(reported.output);
+  expect(reported).toMatchObject({
+    f: begin.f,
+    input: begin.value,
+    output: ok?.value ?? null,
+    outcome: ok === undefined ? 'info' : 'ok',
+    applied: ok?.applied ?? true,
+    description: facts.description(recorded),
+    invokeTime: facts.isTimed ? begin.time : null,
+    returnTime: facts.isTimed ? (ok?.time ?? null) : null,
+    node: begin.node,
+    servedBy: ok?.servedBy ?? null,
+  });
+  expect(reported.key).toBe(begin.key ?? null);
+  expect(reported.processName ?? `process ${reported.process}`).toBe(facts.process(recorded));
+  expect(reported.returnLine).toBe(facts.isTimed ? undefined : ok?.line);
+}
+
+function checkFaults(
+  reported: readonly FaultWindow[],
+  { line }: ReportedOperation,
+  facts: RecordedFacts,
+): void {
+  expect(reported).toMatchObject(
+    facts.faultsDuring(facts.at(line)).map(({ begin, end }) => ({
+      kind: begin.f,
+      victims: victimsOf(begin),
+      ...(facts.isTimed
+        ? { startTime: begin.time, healTime: end?.time ?? null }
+        : { lines: { start: begin.line, heal: end?.line ?? null } }),
+    })),
+  );
+}
+
+function precedes(a: RecordedPair, b: RecordedPair): boolean {
+  return a.end?.type === 'ok' && a.end.index < b.begin.index;
+}
+
+function checkStaleRead(stale: ReportedStaleRead, facts: RecordedFacts): void {
+  checkOperation(stale.read, facts);
+  checkOperation(stale.overwrittenBy, facts);
+  checkFaults(stale.duringFaults, stale.read, facts);
+  facts.checkSentence(stale.sentence, stale.read.key);
+  if (stale.overwrittenBy.id < 0) return expect(stale.staleByNs).toBeNull();
+  const [write, read] = [facts.at(stale.overwrittenBy.line), facts.at(stale.read.line)];
+  expect(precedes(write, read)).toBe(true);
+  expect(stale.staleByNs).toBe(facts.isTimed ? read.begin.time - (write.end?.time ?? 0) : null);
+}
+
+function checkFailure(failure: ReportedFailure, facts: RecordedFacts): void {
+  const { couldNotPlace, counterexample, stuck, staleReads } = failure;
+  const concurrent = stuck.concurrent.map(({ operation }) => operation);
+  const parts = counterexample?.operations ?? [];
+  for (const each of [couldNotPlace, ...parts, ...stuck.lastPlaced, ...concurrent]) {
+    checkOperation(each, facts);
+  }
+  checkFaults(failure.duringFaults, couldNotPlace, facts);
+  for (const stale of staleReads) checkStaleRead(stale, facts);
+  // The explanations of kubernetes are tested one by one, beside its rules.
+  if (facts.recording.model.name !== 'kubernetes') {
+    facts.checkSentence(failure.sentence, failure.key);
+  }
+  const culprit = facts.at(couldNotPlace.line);
+  for (const { operation, rejection } of stuck.concurrent) {
+    const other = facts.at(operation.line);
+    expect(precedes(other, culprit) || precedes(culprit, other)).toBe(false);
+    if (operation.outcome === 'ok') expect(rejection ?? '').not.toContain('unknown');
+    const isPending = (facts.ok(other)?.index ?? Infinity) > (culprit.end?.index ?? 0);
+    if (isPending) expect(rejection ?? '').not.toContain('it returned');
+    else expect(operation.isResultIgnored).toBeUndefined();
+  }
+  const order = stuck.lastPlaced.filter(({ id }) => id >= 0).map(({ line }) => facts.at(line));
+  for (const [i, later] of order.entries()) {
+    expect(order.slice(0, i).some((earlier) => precedes(later, earlier))).toBe(false);
+  }
+}
+
+function checkCounts(verdict: JudgeVerdict, facts: RecordedFacts): void {
+  const count = (type: string): number =>
+    facts.recording.operations.filter(({ end }) => (end?.type ?? 'info') === type).length;
+  const [completed, crashed, failed] = [count('ok'), count('info'), count('fail')];
+  expect(verdict).toMatchObject({ completed, crashed, failed, operations: completed + crashed });
+  const stale = verdict.failures.reduce((sum, each) => sum + each.staleReadsTotal, 0);
+  expect(verdict.stale.total).toBe(stale);
+}
+
+const LISTED = /^(?: {4}|- | {2}could not be placed: )(.+? on n\d.*?line (\d+).*)$/;
+const STALE = /^(.+): overwritten by (.+?)(?:, ([\d.]+ m?s) late)?$/;
+
+/** Checks the lines of a text that list an operation, and returns how many there are. */
+function checkListedOperations(lines: readonly string[], facts: RecordedFacts): number {
+  const recordedIn = (text: string): RecordedPair => facts.at(/, line (\d+)/.exec(text)?.[1]);
+  const listed = lines.flatMap((line) => LISTED.exec(line)?.[1] ?? []);
+  for (const text of listed.filter((each) => /, line \d/.test(each))) {
+    const [, read = text, write, late] = STALE.exec(text) ?? [];
+    const recorded = recordedIn(read);
+    const summary = facts.summary(recorded);
+    expect(read.slice(0, summary.length)).toBe(summary);
+    const wrongMark = facts.ok(recorded) ? 'or never' : 'not need its result';
+    expect(read).not.toContain(wrongMark);
+    if (write === undefined) continue;
+    if (write.endsWith('before everything else')) {
+      expect(late).toBeUndefined();
+      continue;
+    }
+    const overwrite = recordedIn(write);
+    expect(write).toBe(facts.summary(overwrite));
+    const lateNs = recorded.begin.time - (overwrite.end?.time ?? 0);
+    expect(late).toBe(facts.isTimed ? formatDuration(lateNs) : undefined);
+  }
+  return listed.length;
+}
+
+function checkFaultLines(lines: readonly string[], of: RecordedPair[], facts: RecordedFacts): void {
+  const expected = of.flatMap((operation) => {
+    const servedBy = facts.ok(operation)?.servedBy;
+    const server = servedBy ?? defined(operation.begin.node, 'a node');
+    const hit = servedBy === undefined ? `; it was sent to ${server}` : `; ${server} served it`;
+    return facts.faultTexts(operation).map((text) => text + (text.includes(server) ? hit : ''));
+  });
+  const stated = lines.flatMap((line) => /^ {2}fault in force: (.+)$/.exec(line)?.[1] ?? []);
+  expect(stated).toEqual(expected);
+}
+
+function checkTerminal(verdict: JudgeVerdict, facts: RecordedFacts): void {
+  for (const failure of verdict.failures) {
+    const lines = explainFailure(failure);
+    expect(checkListedOperations(lines, facts)).toBeGreaterThan(0);
+    checkFaultLines(lines, [facts.at(failure.couldNotPlace.line)], facts);
+  }
+  const { worst } = verdict.stale;
+  const headline = explain(verdict)
+    .split('\n\n')
+    .find((paragraph) => /^the (worst of|stale read)/.test(paragraph));
+  if (worst === null || headline === undefined) return;
+  checkFaultLines(headline.split('\n'), [facts.at(worst.read.line)], facts);
+}
+
+/** Bars stand in the recorded order of events, and only those of crashed operations are open. */
+function checkTimeline(failure: ReportedFailure, facts: RecordedFacts): void {
+  const operations = failure.counterexample?.operations ?? [];
+  if (operations.length === 0) return;
+  const timeline = timelineOf(operations, failure.couldNotPlace.id);
+  // Without room for labels, each bar has its number.
+  const bars = timelineText(timeline, 0).flatMap((line) => [
+    ...line.matchAll(/[|(]#(\d+)[ ~]*([|)>])/g),
+  ]);
+  expect(bars).toHaveLength(operations.length);
+  const events = bars.flatMap(({ 0: bar, 1: number, 2: last, index: column }) => {
+    const { line, isOwn, isWeak } = defined(operations[Number(number) - 1], 'a bar');
+    if (isOwn) return [];
+    const recorded = facts.at(line);
+    const ok = facts.ok(recorded);
+    expect(last).toBe(ok === undefined ? '>' : isWeak ? ')' : '|');
+    const end = ok === undefined ? [] : [{ index: ok.index, column: column + bar.length - 1 }];
+    return [{ index: recorded.begin.index, column }, ...end];
+  });
+  const drawn = events.toSorted((a, b) => a.column - b.column);
+  expect(drawn).toEqual(events.toSorted((a, b) => a.index - b.index));
+}
+
+function checkDocument(verdict: JudgeVerdict, facts: RecordedFacts): void {
+  const failures = failuresInOrder(verdict).map((failure) => ({ failure, histories: [] }));
+  const [document] = explainDocument({ verdict, failures, stem: 'explain' });
+  const sections = defined(document, 'it').text.replaceAll('\\', '').split('\n## ').slice(1);
+  expect(sections).toHaveLength(verdict.failures.length);
+  for (const [i, { counterexample, couldNotPlace }] of failuresInOrder(verdict).entries()) {
+    const section = defined(sections[i], 'a section');
+    const lines = section.split('\n');
+    expect(checkListedOperations(lines, facts)).toBeGreaterThan(0);
+    const faults = lines.flatMap((line) => /^Fault in force: (.+)\.$/.exec(line)?.[1] ?? []);
+    expect(faults).toEqual(facts.faultTexts(facts.at(couldNotPlace.line)));
+    if (counterexample === null) continue;
+    for (const row of lines.filter((line) => line.startsWith('| ')).slice(2)) checkRow(row, facts);
+    const weak = counterexample.operations.filter(({ isWeak }) => isWeak);
+    const crashed = weak.filter(({ isOwn, line }) => !isOwn && !facts.ok(facts.at(line))).length;
+    const stated = (pattern: RegExp): number => Number(pattern.exec(section)?.[1] ?? 0);
+    expect(stated(/The outcome of (\d+) more is unknown/)).toBe(crashed);
+    expect(stated(/the result of (\d+) more that completed/)).toBe(weak.length - crashed);
+  }
+}
+
+/** @param isReread - takes the events from the history file, as `--explain` does for a small one */
+async function checkMinimalHistories(
+  verdict: JudgeVerdict,
+  { model, reading }: Recording,
+  isReread: boolean,
+): Promise<void> {
+  if (isReread) await explainFile(paths.history, verdict, { directory, stem: 'explain', reading });
+  for (const [i, { counterexample }] of failuresInOrder(verdict).entries()) {
+    if (counterexample === null) continue;
+    const file = join(directory, `explain-${i + 1}.jsonl`);
+    if (!isReread) writeFileSync(file, new MinimalHistory(counterexample).lines.join(''));
+    expect((await judgeFile(file, { model, isHinting: false })).verdict.valid).toBe(false);
+  }
+}
+
+function checkRow(row: string, facts: RecordedFacts): void {
+  const [description, , process, node, from, to, line, role] = row
+    .slice(1, -1)
+    .split('|')
+    .map((cell) => cell.trim());
+  if (role === 'what came before') return expect(row).not.toMatch(/unknown|line/);
+  const recorded = facts.at(line);
+  const ok = facts.ok(recorded);
+  expect(description).toBe(facts.description(recorded));
+  expect(process).toBe(facts.process(recorded).replace('process ', ''));
+  expect(facts.summary(recorded)).toContain(` on ${node}, `);
+  expect([from, to]).toEqual([facts.moment(recorded.begin), ok ? facts.moment(ok) : '…']);
+  expect(role?.startsWith('done')).toBe(ok !== undefined);
+}
+
+async function checkPage(verdict: JudgeVerdict, facts: RecordedFacts): Promise<void> {
+  const { violations, fateOfMissedWrite } = await readForPage(paths.history, verdict);
+  for (const violation of violations) {
+    for (const { operation, below } of layoutTimeline(violation, 1).bars) {
+      if (operation.line < 0) continue;
+      const recorded = facts.at(operation.line);
+      const { begin, end } = recorded;
+      expect(operation).toMatchObject({
+        client: facts.process(recorded),
+        outcome: end?.type ?? 'info',
+        begin: begin.index,
+        end: end?.index ?? null,
+        beginNs: begin.time,
+        endNs: end?.time ?? null,
+      });
+      if (end?.type === 'ok') expect(operation.text).not.toContain('outcome unknown');
+      const faults = facts.faultsDuring(recorded).map(({ begin: { f, value } }) => {
+        const { fault } = value as { readonly fault?: number };
+        return fault === undefined ? f : `fault ${fault + 1}`;
+      });
+      expect(below.replaceAll(' hit it', '').split(' · ').slice(1)).toEqual(faults.slice(0, 2));
+    }
+  }
+  const { worst } = verdict.stale;
+  if (worst === null || worst.overwrittenBy.id < 0) return;
+  const write = facts.at(worst.overwrittenBy.line);
+  const finder = facts.recording.operations.some((each) => {
+    const ok = facts.ok(each);
+    if (ok === undefined || !precedes(write, each) || ok.key !== write.begin.key) return false;
+    const [expected] = [each.begin.value].flat();
+    if (ok.f === 'cas') return ok.applied !== false && expected === worst.newerValue;
+    return ['read', 'get'].includes(ok.f) && ok.value === worst.newerValue;
+  });
+  expect(fateOfMissedWrite).toContain(`found ${JSON.stringify(worst.newerValue)}`);
+  expect(fateOfMissedWrite?.startsWith('No operation')).toBe(!finder);
+}
+
+function checkSummaries(verdict: JudgeVerdict, facts: RecordedFacts): void {
+  const record: RunRecord = {
+    ...{ paths, verdict, faults: [], gateFailures: [], exits: [], missing: [] },
+    ...{ manifest: undefined, historyBytes: 0, statistics: undefined },
+    ...{ load: undefined, outcome: undefined },
+  };
+  const summary = /on node (\w+), (.+):\n\n.+\n.+\n(.+), line (\d+) of history/g;
+  const junit = /operation: (.+), line (\d+) of history.jsonl\nnode: (\w+)\nfault: ([^<\n]+)/g;
+  const stated = [
+    ...summaryMarkdown(record)
+      .matchAll(summary)
+      .map(([, node, faults, description, line]) => ({ node, faults, description, line })),
+    ...junitXml(record)
+      .replaceAll('&quot;', '"')
+      .matchAll(junit)
+      .map(([, description, line, node, faults]) => ({ node, faults, description, line })),
+  ];
+  expect(stated).toHaveLength(2 * verdict.failures.length);
+  for (const { line, ...claims } of stated) {
+    const recorded = facts.at(line);
+    const faults = facts.faultTexts(recorded);
+    expect(claims).toEqual({
+      node: recorded.end?.servedBy ?? recorded.begin.node,
+      faults: faults.length === 0 ? 'no fault was in force' : `during ${faults.join(' and ')}`,
+      description: facts.description(recorded),
+    });
+  }
+}
+
+/** @returns the failures that were checked; none if the history is linearizable or malformed */
+async function checkReports(name: string, seed: number): Promise<readonly ReportedFailure[]> {
+  const facts = new RecordedFacts(randomRecording(name, seed));
+  const { text, model, reading, style } = facts.recording;
+  writeFileSync(paths.history, text);
+  const judged = await judgeFile(paths.history, { model, reading, isHinting: false }).catch(
+    (error: unknown) => {
+      // A falsified result may be one that the model cannot read.
+      if (error instanceof UserError && error.code === 'GONG-E104') return undefined;
+      throw error;
+    },
+  );
+  if (judged?.verdict.valid !== false) return [];
+  const verdict: JudgeVerdict = JSON.parse(JSON.stringify(judged.verdict));
+  // The counts include the operations that produce an initial state.
+  if (reading.firstStates === undefined) checkCounts(verdict, facts);
+  for (const failure of verdict.failures) {
+    checkFailure(failure, facts);
+    checkTimeline(failure, facts);
+  }
+  if (verdict.stale.worst !== null) checkStaleRead(verdict.stale.worst, facts);
+  checkTerminal(verdict, facts);
+  checkDocument(verdict, facts);
+  // Writing the files takes longer than everything else.
+  await checkMinimalHistories(verdict, facts.recording, seed % 7 === 1);
+  if (style === 'run') {
+    checkSummaries(verdict, facts);
+    await checkPage(verdict, facts);
+  }
+  return verdict.failures;
+}
+
+test.each([...MODELS.keys()])('reports on %s histories state only recorded facts', async (name) => {
+  let failures = 0;
+  // The search takes long on etcd histories.
+  const histories = name === 'etcd' ? HISTORIES / 4 : HISTORIES;
+  for (let seed = 1; seed <= histories; seed++) {
+    try {
+      failures += (await checkReports(name, seed)).length;
+    } catch (cause) {
+      throw new Error(`seed ${seed} fails`, { cause });
+    }
+  }
+  expect(failures).toBeGreaterThan(0);
+});

@@ -1,0 +1,63 @@
+import { rmSync, writeFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { writeJsonlLine, type HistoryEvent, type Json } from '../../checker/index.ts';
+import { judgeFile } from '../judge/index.ts';
+import type { JudgeVerdict, ReportedPart } from '../rundir/verdict.ts';
+import { readRunRecord } from './record.ts';
+import { sampleRun, type SampleRun } from './testing/sample-run.ts';
+import { explain } from './text/verdict.ts';
+
+/** The proof of this stale read does not need the result of the write. */
+function historyText(writeEnds: 'ok' | 'info' | undefined): string {
+  const events: (readonly [HistoryEvent['type'] | undefined, number, string, Json])[] = [
+    ['invoke', 0, 'write', 6],
+    [writeEnds, 0, 'write', 6],
+    ['invoke', 1, 'cas', [6, 7]],
+    ['ok', 1, 'cas', [6, 7]],
+    ['invoke', 2, 'read', null],
+    ['ok', 2, 'read', 6],
+  ];
+  return events
+    .flatMap(([type, process, f, value]) => (type === undefined ? [] : { type, process, f, value }))
+    .map((event, index) => writeJsonlLine({ ...event, index, time: index * 1e6 }))
+    .join('');
+}
+
+/** Stores the verdict without the recorded outcomes of weak operations. @returns the full one */
+async function storeWithoutOutcomes({ paths }: SampleRun, text: string): Promise<JudgeVerdict> {
+  writeFileSync(paths.history, text);
+  const { verdict } = await judgeFile(paths.history);
+  const unknown = { outcome: 'info', output: null, returnTime: null };
+  const description = 'write 6 (outcome unknown)';
+  const stored = JSON.stringify(verdict, (_, value: Partial<ReportedPart> | null) =>
+    value?.isWeak === true
+      ? { ...value, ...unknown, description, recordedReturnIndex: undefined }
+      : value,
+  );
+  writeFileSync(paths.verdict, stored);
+  return verdict;
+}
+
+test.each(['ok', 'info', undefined] as const)(
+  'a stored verdict gets the recorded outcome of a weak operation from the history (%s)',
+  async (writeEnds) => {
+    using run = await sampleRun();
+    const verdict = await storeWithoutOutcomes(run, historyText(writeEnds));
+    expect(verdict.failures[0]?.counterexample?.operations[0]?.isWeak).toBe(true);
+    expect((await readRunRecord(run.paths.root)).verdict).toEqual(verdict);
+    expect(explain(verdict)).toContain(
+      writeEnds === 'ok'
+        ? 'write 6, process 0, 0.000 s to 0.001 s, line 1 [the proof does not need its result]'
+        : 'write 6 (outcome unknown), process 0, 0.000 s never completed, line 1 [at any time',
+    );
+  },
+);
+
+test('without the history, a stored verdict makes no claim about a weak operation', async () => {
+  using run = await sampleRun();
+  await storeWithoutOutcomes(run, historyText('ok'));
+  rmSync(run.paths.history);
+  const { verdict } = await readRunRecord(run.paths.root);
+  const operations = verdict?.failures[0]?.counterexample?.operations;
+  expect(operations?.map(({ f }) => f)).toEqual(['cas', 'read']);
+});

@@ -1,0 +1,170 @@
+import {
+  MODELS,
+  writeJsonlLine,
+  type HistoryEvent,
+  type Json,
+  type Model,
+} from '../../../checker/index.ts';
+import { falsifiedHistory } from '../../../checker/testing/falsified.ts';
+import { mulberry32 } from '../../../checker/testing/generate.ts';
+import type { Reading } from '../../histories/read.ts';
+import { defined } from '../../lib/assert.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
+
+/** `run`: as `gong run` writes it. `intervals`: one row for each operation, in any order. */
+const STYLES = ['run', 'run', 'named', 'untimed', 'intervals'] as const;
+const NODES = ['n1', 'n2', 'n3'] as const;
+const FAULT_KINDS = ['partition', 'kill', 'pause'] as const;
+
+/** Initial states that one operation produces, so that an explanation can name it. */
+const INITIAL_STATES: Readonly<Record<string, Json>> = {
+  register: 1,
+  'cas-register': 1,
+  kv: 1,
+  set: [1],
+  queue: [1],
+  'unordered-queue': [1],
+  stack: [1],
+  'append-list': [1],
+  counter: 2,
+  'grow-counter': 2,
+  mutex: true,
+};
+
+/** An event with its line in the file. */
+export interface RecordedEvent extends HistoryEvent {
+  readonly line: number;
+}
+
+/** An operation or a fault. */
+export interface RecordedPair {
+  readonly begin: RecordedEvent;
+  /** The `ok`, `fail` or `info` of an operation, or the heal of a fault. */
+  readonly end: RecordedEvent | undefined;
+}
+
+/** A history file, and what it records. Nothing here comes from Gong's readers. */
+export interface Recording {
+  readonly model: Model;
+  readonly style: (typeof STYLES)[number];
+  readonly text: string;
+  readonly reading: Reading;
+  readonly events: readonly RecordedEvent[];
+  readonly operations: readonly RecordedPair[];
+  readonly faults: readonly RecordedPair[];
+}
+
+type Random = () => number;
+
+function pick<T>(random: Random, from: readonly T[]): T {
+  return defined(from[Math.floor(random() * from.length)], 'there is a choice');
+}
+
+/** A random history with wrong results, crashed and failed operations, and overlapping faults. */
+export function randomRecording(name: string, seed: number): Recording {
+  const model = defined(MODELS.get(name), 'a model');
+  const random = mulberry32(seed ^ 0x5eed);
+  const style = pick(random, STYLES);
+  const served = withNodes(falsifiedHistory(name, seed), random);
+  let time = 0;
+  const timed = (style === 'intervals' ? served : withFaults(served, random)).map(
+    (event, index): RecordedEvent => {
+      if (index > 0) time += Math.ceil(random() * 9) * MILLISECOND;
+      return { ...event, index, time, line: index + 1 };
+    },
+  );
+  const { text, events } =
+    style === 'intervals'
+      ? writeIntervals(timed, random)
+      : { text: timed.map((event) => writeEvent(event, style)).join(''), events: timed };
+  const state = random() < 0.25 ? INITIAL_STATES[name] : undefined;
+  const reading: Reading = {
+    ...(style === 'intervals' && { timeUnit: 'ms' }),
+    ...(style === 'named' && { timeUnit: 'ns' }),
+    ...(state !== undefined && { firstStates: { all: { type: 'known', state } } }),
+  };
+  const { operations, faults } = pairUp(events);
+  return { model, style, text, reading, events, operations, faults };
+}
+
+function withNodes(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
+  return events.map((event) => {
+    const node = defined(NODES[Number(event.process) % NODES.length], 'a node');
+    const isServed = event.type === 'ok' && random() < 0.7;
+    return { ...event, node, ...(isServed && { servedBy: pick(random, NODES) }) };
+  });
+}
+
+/** Faults of different kinds overlap, and some never heal. Only some histories number them. */
+function withFaults(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
+  const isNumbered = random() < 0.7;
+  const open = new Map<string, number>();
+  return events.flatMap((event, at) => {
+    if (random() > 0.25) return [event];
+    const f = pick(random, FAULT_KINDS);
+    const healed = open.get(f);
+    const number = isNumbered && { fault: healed ?? at };
+    if (!open.delete(f)) open.set(f, at);
+    const value =
+      healed === undefined
+        ? { phase: 'start', ...number, victims: [pick(random, NODES)] }
+        : { phase: 'heal', ...number };
+    return [{ index: 0, time: 0, type: 'info', process: 'nemesis', f, value } as const, event];
+  });
+}
+
+function writeEvent(recorded: RecordedEvent, style: Recording['style']): string {
+  const { line: _line, ...event } = recorded;
+  if (style === 'run') return writeJsonlLine(event);
+  const { index: _index, time, ...untimed } = event;
+  const process = event.process === 'nemesis' ? 'nemesis' : `client-${event.process}`;
+  return `${JSON.stringify(style === 'named' ? { ...untimed, time, process } : untimed)}\n`;
+}
+
+function writeIntervals(
+  events: readonly RecordedEvent[],
+  random: Random,
+): Pick<Recording, 'text' | 'events'> {
+  const rows = pairUp(events)
+    .operations.map((operation) => ({ ...operation, rank: random() }))
+    .toSorted((a, b) => a.rank - b.rank);
+  const lines = rows.map(({ begin, end }) => {
+    const { process, f, key, node, value: input, time } = begin;
+    const { type = 'info', value: output, applied, servedBy } = end ?? {};
+    const times = { start: time / MILLISECOND, end: end && end.time / MILLISECOND };
+    const row = { process, type, f, key, input, output, applied, node, servedBy, ...times };
+    return `${JSON.stringify(row)}\n`;
+  });
+  const lineOf = (event: RecordedEvent): number =>
+    1 + rows.findIndex(({ begin, end }) => event === begin || event === end);
+  return {
+    text: lines.join(''),
+    events: events.map((event) => ({ ...event, line: lineOf(event) })),
+  };
+}
+
+function pairUp(events: readonly RecordedEvent[]): Pick<Recording, 'operations' | 'faults'> {
+  const pairs = (
+    isBegin: (event: RecordedEvent) => boolean,
+    isEnd: (event: RecordedEvent, begin: RecordedEvent) => boolean,
+  ): readonly RecordedPair[] =>
+    events.filter(isBegin).map((begin) => ({
+      begin,
+      end: events.find((event) => event.index > begin.index && isEnd(event, begin)),
+    }));
+  return {
+    operations: pairs(
+      ({ type }) => type === 'invoke',
+      (event, begin) => event.process === begin.process,
+    ),
+    faults: pairs(
+      (event) => event.process === 'nemesis' && victimsOf(event).length > 0,
+      (event, begin) => event.process === 'nemesis' && event.f === begin.f,
+    ),
+  };
+}
+
+/** The victims of the event that starts a fault; none for a heal. */
+export function victimsOf({ value }: HistoryEvent): readonly string[] {
+  return (value as { readonly victims?: readonly string[] }).victims ?? [];
+}

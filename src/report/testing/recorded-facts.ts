@@ -1,0 +1,139 @@
+import type { HistoryEvent, Json } from '../../../checker/index.ts';
+import { canonicalJson } from '../../../checker/json.ts';
+import { claimed } from '../../../checker/testing/claims.ts';
+import { defined } from '../../lib/assert.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import {
+  victimsOf,
+  type RecordedEvent,
+  type RecordedPair,
+  type Recording,
+} from './random-recording.ts';
+
+/** Stands for the initial state when explanations are checked. */
+const INITIAL_PROCESS = 9_999;
+
+function seconds(ns: number): string {
+  return `${(ns / SECOND).toFixed(3)} s`;
+}
+
+/** What a report may truthfully say about a recording. It shares no code with the reports. */
+export class RecordedFacts {
+  readonly recording: Recording;
+  readonly isTimed: boolean;
+  readonly #spellings = new Map<string, Json>();
+
+  constructor(recording: Recording) {
+    this.recording = recording;
+    this.isTimed = recording.style !== 'untimed';
+  }
+
+  /** The operation that was invoked in a line. */
+  at(line: number | string | undefined): RecordedPair {
+    const found = this.recording.operations.find(({ begin }) => begin.line === Number(line));
+    return defined(found, `an operation is invoked in line ${line}`);
+  }
+
+  /** Undefined unless the operation was acknowledged. */
+  ok({ end }: RecordedPair): RecordedEvent | undefined {
+    return end?.type === 'ok' ? end : undefined;
+  }
+
+  process({ begin }: RecordedPair): string {
+    return `${this.recording.style === 'named' ? 'client-' : 'process '}${begin.process}`;
+  }
+
+  /** The reader may reorder the members of an object. Descriptions then use the order of this value. */
+  adoptSpelling(value: Json): void {
+    this.#spellings.set(canonicalJson(value), value);
+  }
+
+  /** The model's description of the recorded call and result. */
+  description(operation: RecordedPair): string {
+    const { f, key, value, process } = operation.begin;
+    const spelled = (each: Json): Json => this.#spellings.get(canonicalJson(each)) ?? each;
+    const ok = this.ok(operation);
+    return this.recording.model.describe({
+      ...{ id: 0, invoke: 0, return: 0, invokeTime: 0, returnTime: 0 },
+      ...{ process: Number(process), f, key, node: undefined, servedBy: undefined },
+      input: spelled(value),
+      outcome: ok === undefined ? 'info' : 'ok',
+      output: spelled(ok?.value ?? null),
+      applied: ok?.applied ?? true,
+    });
+  }
+
+  /** The line with which the terminal and `explain.md` present an operation. */
+  summary(operation: RecordedPair): string {
+    const { begin } = operation;
+    const ok = this.ok(operation);
+    const servedBy = ok?.servedBy ?? begin.node;
+    const served = servedBy === begin.node ? '' : ` (served by ${servedBy})`;
+    const end = ok === undefined ? 'never completed' : `to ${this.moment(ok)}`;
+    const when = this.isTimed
+      ? `${this.moment(begin)} ${end}, line ${begin.line}`
+      : `line ${begin.line}${ok === undefined ? ',' : ''} ${end}`;
+    return `${this.description(operation)}, ${this.process(operation)} on ${begin.node}${served}, ${when}`;
+  }
+
+  moment({ time, line }: RecordedEvent): string {
+    return this.isTimed ? seconds(time) : `line ${line}`;
+  }
+
+  /** The faults that were in force between the invocation of an operation and its response. */
+  faultsDuring({ begin, end }: RecordedPair): readonly RecordedPair[] {
+    return this.recording.faults.filter(
+      (fault) =>
+        fault.begin.index < (end?.index ?? Infinity) &&
+        begin.index < (fault.end?.index ?? Infinity),
+    );
+  }
+
+  /** `kill of n1, 0.004 s to the end` for each fault during an operation. */
+  faultTexts(operation: RecordedPair): readonly string[] {
+    return this.faultsDuring(operation).map(({ begin, end }) => {
+      const until = end === undefined ? 'the end' : this.moment(end);
+      return `${begin.f} of ${victimsOf(begin).join(', ')}, ${this.moment(begin)} to ${until}`;
+    });
+  }
+
+  /** Checks every claim of a one-sentence explanation about a key. @throws if one is untrue */
+  checkSentence(sentence: string, key: string | null): void {
+    const { events, style } = this.recording;
+    const wrongNotation = this.isTimed ? /\bline \d/ : /\d (?:n|µ|m)?s\b/;
+    if (wrongNotation.test(sentence) || (style === 'named' && /process \d/.test(sentence))) {
+      throw new Error(`the file has no such notation: ${sentence}`);
+    }
+    const standard = sentence
+      .replaceAll('client-', 'process ')
+      .replaceAll(/\b(in )?line (\d+)/g, (_, at: string | undefined, line: string) => {
+        const { time } = defined(events[Number(line) - 1], `line ${line} exists`);
+        return `${at === undefined ? '' : 'at '}${seconds(time)}`;
+      })
+      // All events move by a second, so that the initial state has times before them.
+      .replaceAll(/\d+\.\d{3} s/g, (time) => seconds((Number.parseFloat(time) + 1) * SECOND))
+      .replaceAll(' (at the beginning)', ` by process ${INITIAL_PROCESS} (0.000 s to 0.001 s)`)
+      .replaceAll(
+        /(?<=acknowledged|the last) at the beginning/g,
+        ` at 0.001 s by process ${INITIAL_PROCESS}`,
+      )
+      .replaceAll('at the beginning', `by process ${INITIAL_PROCESS} at 0.000 s`);
+    const ofKey = events.filter((each) => each.process !== 'nemesis' && (each.key ?? null) === key);
+    const moved = ofKey.map((event) => ({ ...event, time: event.time + SECOND }));
+    claimed(standard, [...this.#initialEvents(), ...moved]);
+  }
+
+  /** The initial state as the operation that produces it. */
+  #initialEvents(): readonly HistoryEvent[] {
+    const { model, reading } = this.recording;
+    const initial = reading.firstStates?.all;
+    if (initial?.type !== 'known') return [];
+    const f = model.functions.find((each) => !['read', 'get'].includes(each));
+    const [value = null]: readonly Json[] = f === 'acquire' ? [] : [initial.state].flat();
+    const event = { index: 0, process: INITIAL_PROCESS, f: defined(f, 'a mutation'), value };
+    return [
+      { ...event, type: 'invoke', time: 0 },
+      { ...event, type: 'ok', time: MILLISECOND },
+    ];
+  }
+}
