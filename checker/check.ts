@@ -1,5 +1,5 @@
 import { decideTable } from './engines/auto.ts';
-import type { Step } from './engines/run.ts';
+import { finish, type Step } from './engines/run.ts';
 import { collectEvidence } from './evidence/collect.ts';
 import { idsOf } from './evidence/stuck.ts';
 import type { Operation } from './history.ts';
@@ -138,11 +138,7 @@ export function checkKey(
   budget: Budget,
   options: DecideOptions = {},
 ): KeyVerdict {
-  const decision = decideKey(history, model, budget, options);
-  for (;;) {
-    const step = decision.next();
-    if (step.done === true) return step.value;
-  }
+  return finish(decideKey(history, model, budget, options));
 }
 
 /**

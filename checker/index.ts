@@ -29,7 +29,8 @@ export {
 } from './evidence/phrases.ts';
 export { sentenceOf, staleSentence } from './evidence/sentence.ts';
 export { findStaleReads, type StaleRead } from './evidence/stale-read.ts';
-export { verifyWitness } from './evidence/verify-witness.ts';
+export { GRACE_NS, within, withGrace } from './engines/run.ts';
+export { verifyInSlices, verifyWitness } from './evidence/verify-witness.ts';
 export { asOpen } from './evidence/weakening.ts';
 export { openColumns } from './format/column-reader.ts';
 export { completionsOf, type Completions } from './format/completions.ts';

@@ -58,7 +58,7 @@ export interface Stuck {
   readonly order: readonly number[];
   /** The state after that order. */
   readonly state: Json;
-  /** Why the model rejects `operation` in that state; undefined when it would fit there. */
+  /** Why the model rejects `operation` in that state; undefined when it fits, or time ran out. */
   readonly rejection: string | undefined;
   /**
    * Different states in which orders of everything else that had completed ended, `state` first; at

@@ -40,7 +40,7 @@ export function cellBeginnings(
         const values = heldAtFirst(demands);
         // Where nothing can be written, something else does as well: what found nothing alone is known.
         const able = values.filter((value) => hasDelete || value !== null);
-        if (able.length > 1) open.push(...able.map((value) => txn([[cell, value]])));
+        if (able.length > 1) for (const value of able) open.push(txn([[cell, value]]));
         else if (able[0] !== undefined && able[0] !== null) known.push([cell, able[0]]);
       }
       return [

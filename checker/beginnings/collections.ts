@@ -1,5 +1,6 @@
 import type { Json, Operation } from '../history.ts';
 import { canonicalJson, isArray } from '../json.ts';
+import { Tally } from '../models/elements.ts';
 import {
   BEGINNINGS_MAX,
   inOrder,
@@ -45,16 +46,26 @@ export const setBeginnings: Beginnings = {
   any(operations) {
     const [first, ...others] = readsOf(operations);
     if (first === undefined) return [[]];
-    const inAll = new Map(first.seen.map((element) => [canonicalJson(element), element]));
+    /** For each candidate: how many reads in a row have returned it. */
+    const streaks = new Tally();
+    for (const element of first.seen) streaks.set(element, 1);
     for (const { f, input, return: end } of operations) {
-      if (f === 'add' && end < first.invoke) inAll.delete(canonicalJson(input));
+      if (f === 'add' && end < first.invoke) streaks.set(input, 0);
     }
+    let reads = 1;
+    let isAnyLeft = true;
     for (const { seen } of others) {
-      if (inAll.size === 0) break;
-      const its = new Set(seen.map(canonicalJson));
-      for (const text of inAll.keys()) if (!its.has(text)) inAll.delete(text);
+      if (!isAnyLeft) break;
+      isAnyLeft = false;
+      for (const element of seen) {
+        if (streaks.get(element) !== reads) continue;
+        streaks.set(element, reads + 1);
+        isAnyLeft = true;
+      }
+      reads++;
     }
-    return [inOrder([...inAll.values()].map(putter('add')))];
+    const inAll = [...streaks.entries()].filter(([, streak]) => streak === reads);
+    return [inOrder(inAll.map(([element]) => putter('add')(element)))];
   },
 };
 
@@ -130,13 +141,16 @@ export function takingBeginnings(put: string, take: string): Beginnings {
         const most = isAny ? sideBySide(all.map(putFirst)) : inOrder(all.map(putFirst));
         return least.length === all.length ? [most] : [sideBySide(least.map(putFirst)), most];
       }
-      let choices: readonly (readonly Json[])[] = [[]];
+      const lost = crashed.map(({ invoke }) => invoke);
+      let choices: readonly Json[][] = [[]];
       for (const each of traffic) {
         const least = missing(each);
-        const most = Math.max(least, room(each, empties, crashed));
+        const most = Math.max(least, room(each, empties, lost));
         if (choices.length * (most - least + 1) > BEGINNINGS_MAX) return undefined;
+        for (const inside of choices) for (let i = 0; i < least; i++) inside.push(each.element);
+        if (most === least) continue;
         choices = Array.from({ length: most - least + 1 }, (_, more) =>
-          choices.map((inside) => [...inside, ...repeated(each.element, least + more)]),
+          choices.map((inside) => [...inside, ...repeated(each.element, more)]),
         ).flat();
       }
       return choices.map((inside) => sideBySide(inside.map(putFirst)));
@@ -182,24 +196,29 @@ function trafficOf(
 function missing({ puts, takes }: Traffic): number {
   const begun = puts.map(({ invoke }) => invoke);
   const ends = takes.map((each) => each.return).toSorted((a, b) => a - b);
-  return Math.max(0, ...ends.map((end, i) => i + 1 - countBelow(begun, end)));
+  return ends.reduce((most, end, i) => Math.max(most, i + 1 - countBelow(begun, end)), 0);
 }
 
-/** How many may have been inside, where somebody found it empty. */
+/**
+ * How many may have been inside, where somebody found it empty.
+ *
+ * @param lost - invocations of crashed takes, ascending
+ */
 function room(
   { puts, takes }: Traffic,
   empties: readonly Operation[],
-  crashed: readonly Operation[],
+  lost: readonly number[],
 ): number {
   const begun = takes.map(({ invoke }) => invoke);
-  const lost = crashed.map(({ invoke }) => invoke);
   const done = puts.map((each) => each.return).toSorted((a, b) => a - b);
-  return Math.min(
-    ...empties.map(({ invoke, return: end }) => {
-      const taken = countBelow(begun, end);
-      return Math.min(taken, taken + countBelow(lost, end) - countBelow(done, invoke));
-    }),
-  );
+  let most = Infinity;
+  for (const { invoke, return: end } of empties) {
+    const taken = countBelow(begun, end);
+    most = Math.min(most, taken, taken + countBelow(lost, end) - countBelow(done, invoke));
+    // Less room than this makes no difference.
+    if (most <= 0) break;
+  }
+  return most;
 }
 
 function repeated(element: Json, times: number): readonly Json[] {

@@ -1,8 +1,8 @@
 import type { Operation } from '../history.ts';
 import { BEGINNINGS_MAX, type Beginning, type Beginnings } from './beginning.ts';
 
-/** Sums that are looked through. */
-const SUMS_MAX = 4096;
+/** Any one result gives all possible sums. Further results only narrow them down, up to this cost. */
+const ADDS_EXAMINED_MAX = 2_000_000;
 
 /**
  * Of counters: a sum. Whoever was told one knows the first, but for what was being added at that time: any part of
@@ -16,13 +16,15 @@ export function counterBeginnings(isGrowing: boolean): Beginnings {
     if (told.length === 0) return [0];
     const adds = operations.filter(({ f, input }) => f !== 'read' && input !== 0);
     let fewest: ReadonlySet<number> | undefined;
+    let examined = 0;
     for (const each of told) {
-      const sums = firstSums(each, adds, fewest?.size ?? SUMS_MAX);
+      const sums = firstSums(each, adds, fewest?.size ?? BEGINNINGS_MAX);
       if (sums !== undefined) fewest = sums;
-      // Later ones know no more, most often.
-      if (fewest?.size === 1) break;
+      const later = adds.findIndex(({ invoke }) => invoke > each.return);
+      examined += later < 0 ? adds.length : later;
+      if (fewest?.size === 1 || examined > ADDS_EXAMINED_MAX) break;
     }
-    if (fewest === undefined || fewest.size > BEGINNINGS_MAX) return undefined;
+    if (fewest === undefined) return undefined;
     const possible = [...fewest].filter((sum) => !isGrowing || sum >= 0);
     return possible.length === 0 ? [0] : possible;
   };
@@ -45,13 +47,15 @@ function firstSums(
   most: number,
 ): ReadonlySet<number> | undefined {
   const own = told.f === 'incr' ? Number(told.input) : 0;
-  let sums = new Set([Number(told.output) - own]);
+  let certain = Number(told.output) - own;
+  /** Sums of the additions that may or may not have been counted. */
+  const open = new Set([0]);
   for (const { id, invoke, return: end, input } of adds) {
     if (invoke > told.return) break;
     if (id === told.id) continue;
-    const without = [...sums].map((sum) => sum - Number(input));
-    sums = new Set(end < told.invoke ? without : [...sums, ...without]);
-    if (sums.size > most) return undefined;
+    if (end < told.invoke) certain -= Number(input);
+    else for (const sum of [...open]) open.add(sum + Number(input));
+    if (open.size > most) return undefined;
   }
-  return sums;
+  return new Set(open.values().map((sum) => certain - sum));
 }

@@ -31,7 +31,8 @@ export function kvBeginnings(overwriteOf: OverwriteOf): Beginnings {
     at: (state) => (state === null ? [] : [[put(state)]]),
     any(operations) {
       const appends = operations.filter(({ f }) => f === 'append');
-      const demands = operations.map((operation): Demand => {
+      const telling = appends.length === 0 ? operations : tellingOf(operations, overwriteOf);
+      const demands = telling.map((operation): Demand => {
         const { f, output, outcome } = operation;
         // It may have found nothing, or an empty text.
         const isEmpty = f === 'get' && outcome === 'ok' && output === '';
@@ -47,6 +48,27 @@ export function kvBeginnings(overwriteOf: OverwriteOf): Beginnings {
       return [values.length === 1 && values[0] === null ? [] : sideBySide(values.map(put))];
     },
   };
+}
+
+/** So many reads that certainly saw the initial value are enough to narrow it down. */
+const FIRST_READS_MAX = 16;
+
+/**
+ * Leaves out reads that are not needed to find the initial value, because each costs a pass over the
+ * appends: those invoked after it was overwritten, and all others once some have certainly seen it.
+ */
+function tellingOf(
+  operations: readonly Operation[],
+  overwriteOf: OverwriteOf,
+): readonly Operation[] {
+  const writes = operations.filter((each) => overwriteOf(each)?.produces !== undefined);
+  const begun = writes[0]?.invoke ?? Infinity;
+  const overwritten = writes.reduce((first, each) => Math.min(first, each.return), Infinity);
+  const certain = operations.filter((each) => each.f === 'get' && each.return < begun);
+  const first = new Set(certain.slice(0, FIRST_READS_MAX));
+  return operations.filter(
+    (each) => each.f !== 'get' || (first.size > 0 ? first.has(each) : each.invoke < overwritten),
+  );
 }
 
 function demandOf(operation: Operation, effect: Overwrite | undefined): Demand {
@@ -70,7 +92,8 @@ function demandOf(operation: Operation, effect: Overwrite | undefined): Demand {
 function begunWith(found: Json, by: Operation, appends: readonly Operation[]): readonly Json[] {
   if (typeof found !== 'string' || appends.length === 0) return [found];
   const before = appends.filter(({ invoke }) => invoke < by.return);
-  const texts = [...new Set(before.map(({ input }) => textOf(input)))];
+  const texts = new Set(before.map(({ input }) => textOf(input)));
+  const lengths = [...new Set(texts.values().map(({ length }) => length))];
   const lengthOf = (each: readonly Operation[]): number =>
     each.reduce((sum, { input }) => sum + textOf(input).length, 0);
   const most = lengthOf(before);
@@ -80,7 +103,7 @@ function begunWith(found: Json, by: Operation, appends: readonly Operation[]): r
   for (let at = found.length; at >= Math.max(0, found.length - most); at--) {
     const isEnd =
       fits.has(at) ||
-      texts.some((text) => fits.has(at + text.length) && found.startsWith(text, at));
+      lengths.some((length) => fits.has(at + length) && texts.has(found.slice(at, at + length)));
     if (!isEnd) continue;
     fits.add(at);
     if (found.length - at >= least) begun.push(found.slice(0, at));

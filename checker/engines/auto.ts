@@ -57,7 +57,10 @@ export function* decideTable(
   const asked = forcedEngine === undefined ? [...SPECIALISED, wgl] : [forcedEngine];
   for (const engine of asked) {
     const decide = engine.prepare(table, model);
-    if (decide !== undefined) return { ...(yield* decide(budget)), engine: engine.name };
+    if (decide === undefined) continue;
+    const decision = yield* decide(budget);
+    if (decision.type === 'unknown' && decision.reason === 'engine') continue;
+    return { ...decision, engine: engine.name };
   }
   return { type: 'unknown', reason: 'engine', provenRank: 0, engine: forced ?? wgl.name };
 }

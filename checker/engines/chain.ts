@@ -79,12 +79,15 @@ class Walk {
   #position = 0;
   #state: number;
   /**
-   * Lists of pending operations without a place: completed and crashed mutations by class; reads.
+   * Pending operations without a place. Completed mutations are in one skew heap for each class,
+   * ordered by return. Crashed ones are in one list for each class, reads in one for each state.
    */
   readonly #completed: Int32Array;
   readonly #crashed: Int32Array;
-  #reads = NONE;
+  readonly #reads = new Map<number, number>();
+  /** For each row: its successor in a list, or its two children in a heap. */
   readonly #next: Int32Array;
+  readonly #right: Int32Array;
 
   constructor(table: Table, chain: Chain) {
     this.#returns = table.return;
@@ -92,6 +95,7 @@ class Walk {
     this.#isPlaced = new Uint8Array(table.size);
     this.#order = new Int32Array(table.size);
     this.#next = new Int32Array(table.size).fill(NONE);
+    this.#right = new Int32Array(table.size).fill(NONE);
     this.#completed = new Int32Array(chain.classes).fill(NONE);
     this.#crashed = new Int32Array(chain.classes).fill(NONE);
     this.#state = chain.stateAfter[0] as number;
@@ -109,17 +113,18 @@ class Walk {
     const { classOf, wants } = this.#chain;
     const itsClass = classOf[row] as number;
     const isCrashed = this.#returns[row] === NEVER;
-    if (itsClass !== NONE) {
-      const list = isCrashed ? this.#crashed : this.#completed;
-      this.#next[row] = list[itsClass] as number;
-      list[itsClass] = row;
+    if (itsClass !== NONE && isCrashed) {
+      this.#next[row] = this.#crashed[itsClass] as number;
+      this.#crashed[itsClass] = row;
+    } else if (itsClass !== NONE) {
+      this.#completed[itsClass] = this.#merge(this.#completed[itsClass] as number, row);
     } else if (!isCrashed) {
       const wanted = wants[row] as number;
       if (wanted === this.#state || Number.isNaN(wanted)) {
         this.#place(row);
       } else {
-        this.#next[row] = this.#reads;
-        this.#reads = row;
+        this.#next[row] = this.#reads.get(wanted) ?? NONE;
+        this.#reads.set(wanted, row);
       }
     }
   }
@@ -161,37 +166,39 @@ class Walk {
       this.#place(crashed);
       return true;
     }
-    let best = first;
-    let beforeBest = NONE;
-    let before = first;
-    for (let row = this.#next[first] as number; row !== NONE; row = this.#next[row] as number) {
-      if ((this.#returns[row] as number) < (this.#returns[best] as number)) {
-        best = row;
-        beforeBest = before;
-      }
-      before = row;
-    }
-    const after = this.#next[best] as number;
-    if (beforeBest === NONE) this.#completed[itsClass] = after;
-    else this.#next[beforeBest] = after;
-    this.#place(best);
+    this.#completed[itsClass] = this.#merge(
+      this.#next[first] as number,
+      this.#right[first] as number,
+    );
+    this.#place(first);
     return true;
+  }
+
+  /** Merges two skew heaps (Sleator & Tarjan 1986). @returns the root; NONE if both are empty */
+  #merge(one: number, other: number): number {
+    let [a, b] = [one, other];
+    let root = NONE;
+    let parent = NONE;
+    while (a !== NONE && b !== NONE) {
+      if ((this.#returns[b] as number) < (this.#returns[a] as number)) [a, b] = [b, a];
+      if (parent === NONE) root = a;
+      else this.#next[parent] = a;
+      parent = a;
+      a = this.#right[parent] as number;
+      this.#right[parent] = this.#next[parent] as number;
+    }
+    const rest = a === NONE ? b : a;
+    if (parent === NONE) return rest;
+    this.#next[parent] = rest;
+    return root;
   }
 
   /** Places all pending reads that fit the present state. */
   #serve(): void {
-    const { wants } = this.#chain;
-    let before = NONE;
-    for (let row = this.#reads; row !== NONE; row = this.#next[row] as number) {
-      if (wants[row] !== this.#state) {
-        before = row;
-        continue;
-      }
-      this.#place(row);
-      const after = this.#next[row] as number;
-      if (before === NONE) this.#reads = after;
-      else this.#next[before] = after;
-    }
+    const first = this.#reads.get(this.#state);
+    if (first === undefined) return;
+    this.#reads.delete(this.#state);
+    for (let row = first; row !== NONE; row = this.#next[row] as number) this.#place(row);
   }
 
   #place(row: number): void {

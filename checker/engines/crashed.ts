@@ -23,6 +23,9 @@ export class Crashed {
   readonly #usedOf: Int32Array;
   readonly #runOf: Int32Array;
   readonly #packing: Packing;
+  /** For each state: the runs that produce it from another required state, as linked lists. */
+  readonly #firstProducer: Int32Array;
+  readonly #nextProducer: Int32Array;
   /** How many crashed operations were used from each pool, packed into words. */
   readonly used: Int32Array;
   readonly runs: number;
@@ -32,7 +35,7 @@ export class Crashed {
    *   that counts its uses, from 0; NONE if nothing counts them. By default each run has its own
    */
   constructor(problem: Problem, pools?: Int32Array) {
-    const { crashedRuns, completed, size, invoke } = problem;
+    const { crashedRuns, completed, size, invoke, values } = problem;
     this.#problem = problem;
     this.#isExact = pools === undefined;
     this.runs = crashedRuns.length;
@@ -50,6 +53,24 @@ export class Crashed {
     this.#usedOf = new Int32Array(invoked.length);
     this.#packing = packing(invoked.map((all) => all.length));
     this.used = new Int32Array(this.#packing.words);
+    this.#firstProducer = new Int32Array(this.runs === 0 ? 0 : (values?.states ?? 0)).fill(NONE);
+    this.#nextProducer = new Int32Array(this.runs);
+    for (const [run, { first }] of crashedRuns.entries()) {
+      if (values === undefined || values.requires[first] === NONE) continue;
+      const made = values.produces[first] as number;
+      this.#nextProducer[run] = this.#firstProducer[made] as number;
+      this.#firstProducer[made] = run;
+    }
+  }
+
+  /** The first run of CAS operations that produce a state; NONE without any. */
+  firstProducer(state: number): number {
+    return this.#firstProducer[state] as number;
+  }
+
+  /** The next run of CAS operations that produce the same state as this one; NONE without any. */
+  nextProducer(run: number): number {
+    return this.#nextProducer[run] as number;
   }
 
   get guards(): Int32Array {

@@ -50,6 +50,11 @@ export type Decided = Decision & { readonly engine: EngineName };
 /** A way to decide histories. Most engines can decide only some kinds. */
 export interface Engine {
   readonly name: EngineName;
-  /** Finds out in one pass whether this engine can decide the history. @returns undefined if not */
+  /**
+   * Finds out in one pass whether this engine can decide the history. If that shows only later, the
+   * decision is `unknown` for the reason `engine`.
+   *
+   * @returns undefined if it cannot
+   */
   prepare(table: Table, model: Model): ((budget: Budget) => Generator<Slice, Decision>) | undefined;
 }

@@ -68,15 +68,15 @@ export class LooseSearch {
   }
 
   #refine(overused: readonly number[]): void {
+    const together = new Set<number>();
     for (const run of overused) {
-      if (this.#how[run] !== UNCOUNTED) {
-        // Only count groups that produce the same state apart once every state has had its turn.
-        if (this.#singly?.length === 0) this.#how[run] = ALONE;
-        continue;
-      }
-      for (let other = 0; other < this.#made.length; other++) {
-        if (this.#made[other] === this.#made[run]) this.#how[other] = TOGETHER;
-      }
+      const made = this.#made[run] as number;
+      if (this.#how[run] === UNCOUNTED && !together.has(made)) together.add(made);
+      // Only count groups that produce the same state apart once every state has had its turn.
+      else if (this.#singly?.length === 0) this.#how[run] = ALONE;
+    }
+    for (const [run, made] of this.#made.entries()) {
+      if (this.#how[run] === UNCOUNTED && together.has(made)) this.#how[run] = TOGETHER;
     }
   }
 

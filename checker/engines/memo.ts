@@ -36,6 +36,7 @@ export class Memo {
   #young: Generation;
   #old: Generation;
   #forgotten = 0;
+  #compared = 0;
 
   /** @param bytesMax - limit for both generations together; a few entries are always kept */
   constructor(configuration: Configuration, bytesMax: number) {
@@ -87,6 +88,13 @@ export class Memo {
     return true;
   }
 
+  /** How many words were compared since the last call, at most. */
+  takeWork(): number {
+    const work = this.#compared * this.#stride;
+    this.#compared = 0;
+    return work;
+  }
+
   clear(): void {
     this.#forgotten += this.#young.entries + this.#old.entries;
     this.#young.clear();
@@ -105,6 +113,7 @@ export class Memo {
     let at = generation.first(hash);
     for (; at !== 0; at = arena[at] as number) {
       if (arena[at + 1] !== hash || arena[at + 2] !== position || arena[at + 3] !== state) continue;
+      this.#compared++;
       const order = this.#compare(arena, at + HEADER);
       if (order > 0) return at;
       if (order < 0) dominated = -at;

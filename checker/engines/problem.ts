@@ -2,6 +2,7 @@ import type { Json, Operation } from '../history.ts';
 import { REJECTED, type Model } from '../models/model.ts';
 import { Cursor, type Table } from '../table.ts';
 import { NONE, Numbering } from './numbering.ts';
+import { finish, inSlices, type Slice } from './run.ts';
 import { States, Transitions } from './states.ts';
 
 export { NEVER } from '../table.ts';
@@ -51,6 +52,8 @@ export interface Problem {
 export interface StateSpace {
   /** Memory in use, in bytes; an estimate. */
   readonly bytes: number;
+  /** The total size of the states that the model was asked about so far, in bytes. */
+  readonly bytesVisited: number;
   /** Forgets all states but these, and replaces them in the array by their new numbers. */
   forgetAllBut(live: Int32Array): void;
 }
@@ -104,10 +107,15 @@ export function overwritesOf(table: Table, model: Model): Overwrites | undefined
 
 /** Prepares the history of one object for the search. */
 export function compile(table: Table, model: Model): Problem {
+  return finish(compileInSlices(table, model));
+}
+
+/** Like `compile`. It yields only for a large history. */
+export function* compileInSlices(table: Table, model: Model): Generator<Slice, Problem> {
   const overwrites = overwritesOf(table, model);
   return overwrites === undefined
-    ? compileGeneric(table, model)
-    : compileOverwriting(table, model, overwrites);
+    ? yield* compileGeneric(table, model)
+    : yield* compileOverwriting(table, model, overwrites);
 }
 
 /**
@@ -168,7 +176,11 @@ export function usefulCrashed(table: Table, overwrites: Overwrites): readonly nu
   return [...kept].toSorted((a, b) => a - b);
 }
 
-function compileOverwriting(table: Table, model: Model, overwrites: Overwrites): Problem {
+function* compileOverwriting(
+  table: Table,
+  model: Model,
+  overwrites: Overwrites,
+): Generator<Slice, Problem> {
   const { values } = table.columns;
   const completed = completedRows(table);
   // A crashed CAS from a value to itself changes nothing, so it can be left out.
@@ -191,7 +203,7 @@ function compileOverwriting(table: Table, model: Model, overwrites: Overwrites):
   const width = states + 1;
   const conditions = new Map<number, number>();
   const classNumbers = new Map<number, number>();
-  const numbered = number(table, completed, crashed, (row) => {
+  const numbered = yield* number(table, completed, crashed, (row) => {
     // Combine two numbers at a time. With hundreds of thousands of states, three numbers in one
     // would exceed what a double holds exactly, and different operations would get one class.
     const required = stateOf(overwrites.requires[row] as number) + 1;
@@ -239,23 +251,33 @@ function compileOverwriting(table: Table, model: Model, overwrites: Overwrites):
   };
 }
 
-function compileGeneric(table: Table, model: Model): Problem {
+function* compileGeneric(table: Table, model: Model): Generator<Slice, Problem> {
   const cursor = new Cursor(table.columns);
   const isReadOnly = new Uint8Array(table.size);
-  for (let row = 0; row < table.size; row++) {
-    isReadOnly[row] = model.isReadOnly(cursor.at(row)) ? 1 : 0;
-  }
+  yield* inSlices(table.size, (from, to) => {
+    for (let row = from; row < to; row++)
+      isReadOnly[row] = model.isReadOnly(cursor.at(row)) ? 1 : 0;
+  });
   const completed = completedRows(table);
   const crashed: number[] = [];
   for (let row = 0; row < table.size; row++) {
     if (!table.isCompleted(row) && isReadOnly[row] === 0) crashed.push(row);
   }
   const classNumbers = new Map<string, number>();
-  const numbered = number(table, completed, crashed, (row) =>
+  const numbered = yield* number(table, completed, crashed, (row) =>
     classNumber(classNumbers, model.effectKey(cursor.at(row))),
   );
   const { rows, classOf } = numbered;
-  const fold = model.folding?.(table.operations()) ?? ((state: Json): Json => state);
+  const operations: Operation[] = [];
+  yield* inSlices(model.folding === undefined ? 0 : table.size, (from, to) => {
+    for (let row = from; row < to; row++) operations.push(table.operation(row));
+  });
+  const fold = model.folding?.(operations) ?? ((state: Json): Json => state);
+  operations.length = 0;
+  const isFree = yield* freeOperations(numbered, model, (operation) =>
+    table.operation(rows[operation] as number),
+  );
+  let bytesVisited = 0;
   let states = new States();
   const known = new Transitions();
   return {
@@ -269,18 +291,20 @@ function compileGeneric(table: Table, model: Model): Problem {
       const itsClass = classOf[operation] as number;
       const seen = known.get(from, itsClass);
       if (seen !== undefined) return seen;
+      bytesVisited += states.bytesOf(from);
       const step = model.step(states.value(from), cursor.at(rows[operation] as number));
       const next = step === REJECTED ? NONE : states.number(fold(step));
       known.set(from, itsClass, next);
       return next;
     },
-    isFree: freeOperations(numbered, model, (operation) =>
-      table.operation(rows[operation] as number),
-    ),
+    isFree,
     values: undefined,
     space: {
       get bytes() {
         return states.bytes + known.bytes;
+      },
+      get bytesVisited() {
+        return bytesVisited;
       },
       forgetAllBut(live) {
         const old = states;
@@ -298,12 +322,13 @@ function compileGeneric(table: Table, model: Model): Problem {
  * Ask the model about this many pairs. With more overlaps the search would not end in time anyway.
  */
 const PAIRS_MAX = 4_000_000;
+const PAIRS_PER_SLICE = 50_000;
 
-function freeOperations(
+function* freeOperations(
   { size, completed, classOf, invoke, return: returns }: Numbered,
   model: Model,
   at: (operation: number) => Operation,
-): Uint8Array | undefined {
+): Generator<Slice, Uint8Array | undefined> {
   if (model.commutes === undefined) return undefined;
   const isFree = new Uint8Array(size).fill(1, 0, completed);
   const known = new Map<string, boolean>();
@@ -320,6 +345,7 @@ function freeOperations(
   );
   let open: number[] = [];
   let pairs = 0;
+  let sliceEnd = PAIRS_PER_SLICE;
   for (const operation of order) {
     const begin = invoke[operation] as number;
     open = open.filter((other) => (returns[other] as number) > begin);
@@ -331,6 +357,9 @@ function freeOperations(
       isFree[other] = 0;
     }
     open.push(operation);
+    if (pairs < sliceEnd) continue;
+    sliceEnd = pairs + PAIRS_PER_SLICE;
+    yield 'running';
   }
   return isFree;
 }
@@ -355,19 +384,22 @@ type Numbered = Pick<
 >;
 
 /** Numbers the operations: completed ones first, then crashed ones by class and invocation. */
-function number(
+function* number(
   table: Table,
   completed: Int32Array,
   crashed: readonly number[],
   classOfRow: (row: number) => number,
-): Numbered {
+): Generator<Slice, Numbered> {
   const size = completed.length + crashed.length;
   const rows = new Int32Array(size);
   const classOf = new Int32Array(size);
   rows.set(completed);
-  for (let i = 0; i < completed.length; i++) classOf[i] = classOfRow(completed[i] as number);
+  rows.set(crashed, completed.length);
+  yield* inSlices(size, (from, to) => {
+    for (let i = from; i < to; i++) classOf[i] = classOfRow(rows[i] as number);
+  });
   const sorted = crashed
-    .map((row) => ({ row, itsClass: classOfRow(row) }))
+    .map((row, i) => ({ row, itsClass: classOf[completed.length + i] as number }))
     .toSorted((a, b) => a.itsClass - b.itsClass);
   const crashedRuns: { first: number; end: number }[] = [];
   for (const [i, { row, itsClass }] of sorted.entries()) {

@@ -84,9 +84,10 @@ function conflictOf(
   { statements, unexplained }: Breach,
   all: readonly Recorded[],
 ): readonly Recorded[] {
-  const named = all.filter((one) => statements.some(([who]) => who === one));
+  const speakers = new Set(statements.map(([who]) => who));
+  const named = all.filter((one) => speakers.has(one));
   if (unexplained === undefined) return named;
-  const end = Math.max(...named.map(({ call }) => call.return));
+  const end = named.reduce((latest, { call }) => Math.max(latest, call.return), 0);
   const related = all.filter(
     ({ call: { f, input, outcome, invoke } }) =>
       outcome === 'ok' &&

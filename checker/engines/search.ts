@@ -1,23 +1,25 @@
 import { LooseSearch } from './loosely.ts';
-import { compile, rowsOf, type Problem } from './problem.ts';
-import type { Slice } from './run.ts';
+import { compileInSlices, rowsOf, type Problem } from './problem.ts';
+import { within, type Slice } from './run.ts';
 import { Search, type SearchResult } from './wgl.ts';
+import type { Model } from '../models/model.ts';
+import type { Table } from '../table.ts';
 import type { Budget, UnknownReason } from '../verdict.ts';
 import type { Decision, Engine } from './decision.ts';
 
 /** The general search. It decides every history if it has enough time. */
 export const wgl: Engine = {
   name: 'wgl',
-  prepare: (table, model) => (budget) => decideBySearch(compile(table, model), budget),
+  prepare: (table, model) => (budget) => decideBySearch(table, model, budget),
 };
 
 /**
- * The number of slices in which the search decides most legal histories, however long they are,
+ * The number of steps in which the search decides most legal histories, however long they are,
  * because it seldom has to backtrack. This counts steps and not time, so that the way to a verdict
  * does not depend on the machine.
  */
-function luckySlices(operations: number): number {
-  return Math.ceil((LUCKY_STEPS + LUCKY_STEPS_PER_OPERATION * operations) / STEPS_PER_SLICE);
+function luckySteps(operations: number): number {
+  return LUCKY_STEPS + LUCKY_STEPS_PER_OPERATION * operations;
 }
 
 const LUCKY_STEPS = 10_000;
@@ -33,17 +35,19 @@ const STEPS_PER_SLICE_OF_STATES = 1_000;
  * second search takes turns with it. The first one counts crashed operations exactly and is good at
  * finding legal orders. The second one counts them loosely and is good at showing that none exists.
  */
-function* decideBySearch(problem: Problem, budget: Budget): Generator<Slice, Decision> {
+function* decideBySearch(table: Table, model: Model, budget: Budget): Generator<Slice, Decision> {
+  const problem = (yield* within(budget, compileInSlices(table, model)))?.result;
+  if (problem === undefined) return { type: 'unknown', reason: 'time', provenRank: 0 };
   const isCounting = problem.values !== undefined && problem.crashedRuns.length > 0;
   const share = isCounting ? budget.memoryBytesMax / 2 : budget.memoryBytesMax;
   const search = new Search(problem, { memoryBytesMax: share });
   const steps = problem.space === undefined ? STEPS_PER_SLICE : STEPS_PER_SLICE_OF_STATES;
-  const lucky = luckySlices(problem.size);
+  const lucky = luckySteps(problem.size);
   let loose: LooseSearch | undefined;
-  for (let slice = 1; ; slice++) {
+  for (;;) {
     const result = search.advance(steps) ?? loose?.advance(steps);
     if (result !== undefined) return decisionOf(problem, search, result);
-    if (isCounting && slice === lucky) loose = new LooseSearch(problem, share);
+    if (isCounting && search.steps >= lucky) loose ??= new LooseSearch(problem, share);
     const bytes = search.bytes + (loose?.bytes ?? 0);
     if (bytes > budget.memoryBytesMax) return gaveUp(problem, search, 'memory');
     if (budget.now() >= budget.deadlineNs) return gaveUp(problem, search, 'time');
@@ -55,6 +59,7 @@ function decisionOf(problem: Problem, search: Search, result: SearchResult): Dec
   if (result.type === 'linearizable') {
     return { type: 'linearizable', order: rowsOf(problem, result.order) };
   }
+  if (result.type === 'unknown') return gaveUp(problem, search, result.reason);
   const refuted = { type: 'not-linearizable' } as const;
   if (search.orphan !== undefined) {
     // No operation produces the state that this one requires. So it refutes the history by itself.
@@ -74,6 +79,6 @@ function gaveUp(problem: Problem, search: Search, reason: UnknownReason): Decisi
 
 /** The history is proven legal up to the return of the operation that no branch could place. */
 function provenBy(problem: Problem, search: Search): number {
-  const blocked = search.deepest?.blocked;
+  const { blocked } = search;
   return blocked === undefined ? 0 : (problem.return[blocked] as number);
 }

@@ -15,7 +15,8 @@ import { NONE } from './numbering.ts';
 import { pairValues, Refutation, type Pairs } from './pairs.ts';
 import { peel, type Peeled } from './peeling.ts';
 import { PointSet } from './point-set.ts';
-import type { Slice } from './run.ts';
+import { within, type Slice } from './run.ts';
+import { gaveUp } from './slots.ts';
 
 /*
  * Decides stacks of unique values in O(n log n) if no pop crashed:
@@ -40,7 +41,10 @@ import type { Slice } from './run.ts';
 /** Memory per row, in bytes: `Pairs`, and the trees and lists of this engine. */
 const BYTES_PER_ROW = 320;
 
-/** Decides stacks of unique values; with crashed pops only most of them, see `prepareCrashed`. */
+/** From this size on, one pass over the history is a slice of its own. */
+const ROWS_LONG = 50_000;
+
+/** Decides stacks of unique values; with crashed pops only most of them, see `decideCrashed`. */
 export const stack: Engine = {
   name: 'stack',
   prepare(table: Table, model: Model) {
@@ -48,7 +52,7 @@ export const stack: Engine = {
     const pairs = pairValues(table, 'push', 'pop');
     if (pairs === undefined) return undefined;
     if ('type' in pairs) return () => known(pairs);
-    if (pairs.crashedTakes.length > 0) return prepareCrashed(pairs);
+    if (pairs.crashedTakes.length > 0) return (budget) => decideCrashed(pairs, budget);
     return (budget) => decide(pairs, budget);
   },
 };
@@ -65,18 +69,10 @@ function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
   const empty = settleEmpties(pairs, new Refutation());
   if ('type' in empty) return empty;
   yield 'running';
-  const peeling = peel(pairs, criticalValues(pairs));
-  for (;;) {
-    const step = peeling.next();
-    if (step.done === true) {
-      if (step.value.stuck.length > 0) return yield* refute(pairs, step.value.stuck, budget);
-      return { type: 'linearizable', order: orderOf(pairs, empty, step.value) };
-    }
-    if (budget.now() >= budget.deadlineNs) {
-      return { type: 'unknown', reason: 'time', provenRank: 0 };
-    }
-    yield 'running';
-  }
+  const peeled = (yield* within(budget, peel(pairs, criticalValues(pairs))))?.result;
+  if (peeled === undefined) return gaveUp('time');
+  if (peeled.stuck.length > 0) return yield* refute(pairs, peeled.stuck, budget);
+  return { type: 'linearizable', order: orderOf(pairs, empty, peeled) };
 }
 
 /** How many ways to assign values to crashed pops are tried. */
@@ -95,36 +91,36 @@ const ROUNDS = 16;
  *   the values that have to be gone. If some values are then stuck, more of those without a pop are
  *   added.
  *
- * Both are tried here already, because only the result shows whether this engine can decide the
- * history.
- *
- * @returns undefined when neither succeeds
+ * @returns `unknown` for the reason `engine` when neither succeeds
  */
-function prepareCrashed(
-  pairs: Pairs,
-): ((budget: Budget) => Generator<Slice, Decision>) | undefined {
+function* decideCrashed(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
   const { takeRow } = pairs;
   const taken = criticalValues(pairs).filter((value) => takeRow[value] !== NONE);
-  const { stuck } = drain(peel(pairs, taken));
-  if (stuck.length > 0) return (budget) => refute(pairs, stuck, budget);
+  const stuck = (yield* within(budget, stuckOf(pairs, taken)))?.result;
+  if (stuck === undefined) return gaveUp('time');
+  if (stuck.length > 0) return yield* refute(pairs, stuck, budget);
+  return (yield* within(budget, assignPops(pairs)))?.result ?? gaveUp('time');
+}
+
+/** Decides a history whose completed pops have a legal order by themselves. */
+function* assignPops(pairs: Pairs): Generator<Slice, Decision> {
   const need = needsOf(pairs);
-  const refuted = { type: 'not-linearizable' } as const;
   if (firstShortage(pairs, need) !== NONE) {
-    return () => known({ ...refuted, byRank: undefined, conflict: undefined });
+    return { type: 'not-linearizable', byRank: undefined, conflict: undefined };
   }
   const empty = settleEmpties(pairs, new Refutation());
-  if ('type' in empty) return () => known(empty);
+  if ('type' in empty) return empty;
   for (let round = 0; round < ROUNDS; round++) {
     const deadlines = need.slice();
-    if (!assignCrashedTakes(pairs, deadlines, empty.rowAt)) return undefined;
-    const peeled = drain(peel(pairs, criticalValues(pairs)));
+    if (!assignCrashedTakes(pairs, deadlines, empty.rowAt)) break;
+    const peeled = yield* peel(pairs, criticalValues(pairs));
     if (peeled.stuck.length === 0) {
-      return () => known({ type: 'linearizable', order: orderOf(pairs, empty, peeled) });
+      return { type: 'linearizable', order: orderOf(pairs, empty, peeled) };
     }
-    if (!findNeeds(pairs, peeled.stuck, need)) return undefined;
+    if (!(yield* findNeeds(pairs, peeled.stuck, need))) break;
     withdrawCrashedTakes(pairs);
   }
-  return undefined;
+  return gaveUp('engine');
 }
 
 /**
@@ -133,10 +129,10 @@ function prepareCrashed(
  *
  * @returns false when there is no such value
  */
-function findNeeds(pairs: Pairs, stuck: Int32Array, need: Int32Array): boolean {
+function* findNeeds(pairs: Pairs, stuck: Int32Array, need: Int32Array): Generator<Slice, boolean> {
   const { takeRow, takeReturn, putReturn } = pairs;
   const others = stuck.filter((value) => takeRow[value] !== NONE);
-  const { values, takePoint } = drain(peel(pairs, others));
+  const { values, takePoint } = yield* peel(pairs, others);
   const next = values.find((value) => takeReturn[value] !== NEVER);
   if (next === undefined) return false;
   let hasFound = false;
@@ -151,13 +147,6 @@ function findNeeds(pairs: Pairs, stuck: Int32Array, need: Int32Array): boolean {
 
 function at(numbers: Int32Array, index: number): number {
   return numbers[index] as number;
-}
-
-function drain<T>(steps: Generator<Slice, T>): T {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
 }
 
 /** For each value that nobody popped: the first return of a pop of a value certainly below it. */
@@ -293,6 +282,10 @@ function* refute(pairs: Pairs, stuck: Int32Array, budget: Budget): Generator<Sli
       const tried = yield* stuckOf(pairs, join(needed, rest.subarray(0, middle)));
       if (tried.length > 0) high = middle;
       else low = middle;
+      // In a long history each attempt takes long, however few values it has.
+      if (table.size < ROWS_LONG) continue;
+      if (budget.now() >= budget.deadlineNs) break;
+      yield 'running';
     }
     assert(high > 0, 'what is stuck with the rest, and not without, needs one of it');
     needed = join(needed, rest.subarray(high - 1, high));
@@ -309,7 +302,9 @@ function* refute(pairs: Pairs, stuck: Int32Array, budget: Budget): Generator<Sli
     latest = Math.max(latest, takeReturn[value] as number);
   }
   // A value that nobody took also conflicts with all takes that could have taken it instead.
-  if (values.some((value) => takeRow[value] === NONE)) rows.push(...takersBefore(pairs, latest));
+  if (values.some((value) => takeRow[value] === NONE)) {
+    for (const row of takersBefore(pairs, latest)) rows.push(row);
+  }
   let byRank = 0;
   for (const row of rows) byRank = Math.max(byRank, table.return[row] as number);
   const conflict = [...new Set(rows)].toSorted((a, b) => a - b);

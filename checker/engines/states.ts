@@ -11,6 +11,7 @@ import { isArray, sameJson } from '../json.ts';
 export class States {
   readonly #strings = new Map<string, number>();
   readonly #values: Json[] = [];
+  readonly #sizes: number[] = [];
   #hashes = new Int32Array(64);
   /** Hash table: for each slot the number of a state + 1; 0 for a free slot. */
   #table = new Int32Array(128);
@@ -27,6 +28,11 @@ export class States {
 
   value(number: number): Json {
     return this.#values[number] as Json;
+  }
+
+  /** The size of one state, in bytes; an estimate. */
+  bytesOf(number: number): number {
+    return this.#sizes[number] as number;
   }
 
   number(value: Json): number {
@@ -58,7 +64,9 @@ export class States {
       this.#hashes = larger;
     }
     this.#hashes[number] = hash;
-    this.#bytes += bytesOf(value);
+    const bytes = bytesOf(value);
+    this.#sizes.push(bytes);
+    this.#bytes += bytes;
     return number;
   }
 

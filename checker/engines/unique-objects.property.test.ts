@@ -14,6 +14,7 @@ import { compile } from './problem.ts';
 import { Search } from './wgl.ts';
 import { lock } from './lock.ts';
 import { queue } from './queue.ts';
+import { finish } from './run.ts';
 import { stack } from './stack.ts';
 
 const UNLIMITED: Budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
@@ -34,10 +35,8 @@ const CASES: readonly (readonly [ObjectKind, string, Engine])[] = [
 function decide(engine: Engine, table: Table, model: Model): Decision | undefined {
   const decision = engine.prepare(table, model)?.(UNLIMITED);
   if (decision === undefined) return undefined;
-  for (;;) {
-    const step = decision.next();
-    if (step.done === true) return step.value;
-  }
+  const decided = finish(decision);
+  return decided.type === 'unknown' && decided.reason === 'engine' ? undefined : decided;
 }
 
 /** Decides by trying all orders. This shares no code with engines or models. */

@@ -135,11 +135,20 @@ export class Search {
   readonly #bestOfClass: Int32Array;
   readonly #stampOfClass: Int32Array;
   readonly #stampOfNeed: Int32Array;
+  /** Room for the states whose producers `#findNeeds` has yet to examine. */
+  readonly #needsFound: Int32Array;
   #stamp = 0;
 
   #result: SearchResult | undefined;
   #orphan: number | undefined;
   #steps = 0;
+  /**
+   * A step takes longer the more operations are pending or crashed. `#work` counts those that were
+   * examined, so that a slice of slow steps ends early.
+   */
+  #work = 0;
+  #workEnd = WORK_AT_FIRST;
+  readonly #workPerStep: number;
   readonly #ends = new Map<number, readonly number[]>();
 
   // The furthest point that any branch has reached, and the order that led there. This order shares
@@ -167,6 +176,7 @@ export class Search {
     this.#fresh = new Int32Array(words);
     this.#occupant = new Int32Array(32 * words);
     this.#crashed = new Crashed(problem, options.pools);
+    this.#workPerStep = laidOut.slots + this.#crashed.runs;
     this.#trail = new Int32Array(size);
     this.#deepest = new Int32Array(size);
     this.#left = completed;
@@ -176,6 +186,7 @@ export class Search {
     this.#supply = new Int32Array(states);
     for (let i = 0; i < size; i++) this.#count(i, 1);
     this.#stampOfNeed = new Int32Array(states);
+    this.#needsFound = new Int32Array(states);
     this.#bestOfClass = new Int32Array(problem.classes);
     this.#stampOfClass = new Int32Array(problem.classes);
     this.#stride = FRAME + 2 * words;
@@ -231,16 +242,31 @@ export class Search {
     return { blocked: this.#blocked, order: [...order] };
   }
 
+  /** The operation of `deepest`, without the cost of its order. */
+  get blocked(): number | undefined {
+    return this.#blocked === NONE ? undefined : this.#blocked;
+  }
+
   /** An operation that requires a state which nothing produces: it refutes before any search. */
   get orphan(): number | undefined {
     return this.#orphan;
   }
 
-  /** Continues for about this many steps. Undefined while there is no result yet. */
+  /**
+   * Continues for about this many steps, or for fewer if they are slow. Undefined while there is no
+   * result yet.
+   */
   advance(steps: number): SearchResult | undefined {
+    const { space } = this.#problem;
     const until = this.#steps + steps;
-    while (this.#result === undefined && this.#steps < until) {
-      if ((this.#steps & 0xff) === 0 && this.#problem.space !== undefined) this.#forgetStates();
+    const bytesEnd = (space?.bytesVisited ?? 0) + steps * STATE_BYTES_PER_STEP;
+    this.#work = 0;
+    this.#workEnd = steps * WORK_PER_STEP;
+    while (this.#result === undefined && this.#steps < until && this.#work < this.#workEnd) {
+      if (space !== undefined) {
+        if (space.bytesVisited > bytesEnd) break;
+        if ((this.#steps & 0xff) === 0) this.#forgetStates();
+      }
       if (this.#depth === 0) {
         this.#result = { type: 'not-linearizable' };
         break;
@@ -275,6 +301,7 @@ export class Search {
    */
   #enter(state: number, isSameState = false): void {
     this.#steps++;
+    this.#work += this.#workPerStep;
     if (!isSameState) this.#greet(state);
     const blocked = this.#goOn(state);
     if (blocked === NONE) {
@@ -285,7 +312,9 @@ export class Search {
       return;
     }
     this.#weigh();
-    if (!this.#memo.add(this.#position, this.#indistinguishable(state))) return;
+    const isNew = this.#memo.add(this.#position, this.#indistinguishable(state));
+    this.#work += this.#memo.takeWork();
+    if (!isNew) return;
     if (this.#left === 1) this.#recordEnd(state);
     this.#recordProgress(blocked);
     const begin = this.#candidatesLength;
@@ -387,12 +416,16 @@ export class Search {
   #returnsUnseen(state: number, operation: number, word: number, bit: number): boolean {
     if (!this.#isPlain(operation) || ((this.#fresh[word] as number) & bit) !== 0) return false;
     if (this.#isVisible[operation] !== 0) return false;
+    // Many writes may return in one step, and each examines all open operations.
+    this.#work += this.#open.length;
+    if (this.#work > this.#workEnd) return false;
     const { requires, forbids, produces } = this.#values as Demands;
     for (let w = 0; w < this.#open.length; w++) {
       let bits = this.#open[w] as number;
       while (bits !== 0) {
         const lowest = bits & -bits;
         bits ^= lowest;
+        this.#work++;
         const other = this.#occupant[32 * w + 31 - Math.clz32(lowest)] as number;
         if (requires[other] === produces[operation] || forbids[other] !== NONE) return false;
       }
@@ -425,6 +458,7 @@ export class Search {
     const stamp = ++this.#stamp;
     const begin = this.#candidatesLength;
     for (let word = 0; word < this.#open.length; word++) {
+      if (word > 0 && this.#runsOutOfMemory()) return;
       let bits = this.#open[word] as number;
       while (bits !== 0) {
         const bit = bits & -bits;
@@ -447,7 +481,16 @@ export class Search {
       if (operation === NONE || this.#stampOfClass[classOf[operation] as number] === stamp)
         continue;
       if (this.#fits(state, operation) && this.#isUseful(state, operation)) this.#push(operation);
+      if (run >= 32 && this.#runsOutOfMemory()) return;
     }
+  }
+
+  /** Gives up if the states need far too much memory. One step may compute thousands of them. */
+  #runsOutOfMemory(): boolean {
+    const bytes = this.#problem.space?.bytes ?? 0;
+    if (bytes <= Math.max(this.#memoryBytesMax, STATE_BYTES_ALWAYS)) return false;
+    this.#result = { type: 'unknown', reason: 'memory' };
+    return true;
   }
 
   /**
@@ -520,8 +563,10 @@ export class Search {
    * @returns whether an open operation forbids the present state
    */
   #findNeeds(state: number, firstReturn: number, stamp: number): boolean {
-    const { requires, forbids, produces } = this.#values as Demands;
+    const { requires, forbids } = this.#values as Demands;
     const needs = this.#stampOfNeed;
+    const found = this.#needsFound;
+    let count = 0;
     let isLeaving = false;
     for (let word = 0; word < this.#open.length; word++) {
       let bits = this.#open[word] as number;
@@ -530,20 +575,22 @@ export class Search {
         bits ^= bit;
         const operation = this.#occupant[32 * word + 31 - Math.clz32(bit)] as number;
         const required = requires[operation] as number;
-        if (required !== NONE) needs[required] = stamp;
+        if (required !== NONE && needs[required] !== stamp) {
+          needs[required] = stamp;
+          found[count++] = required;
+        }
         if (forbids[operation] === state) isLeaving = true;
       }
     }
-    for (let isChanged = this.#crashed.runs > 0; isChanged;) {
-      isChanged = false;
-      for (let run = 0; run < this.#crashed.runs; run++) {
-        const operation = this.#crashed.next(run, firstReturn);
-        if (operation === NONE) continue;
-        const required = requires[operation] as number;
+    const crashed = this.#crashed;
+    while (count > 0 && crashed.runs > 0) {
+      const needed = found[--count] as number;
+      for (let run = crashed.firstProducer(needed); run !== NONE; run = crashed.nextProducer(run)) {
+        const operation = crashed.next(run, firstReturn);
+        const required = operation === NONE ? NONE : (requires[operation] as number);
         if (required === NONE || needs[required] === stamp) continue;
-        if (needs[produces[operation] as number] !== stamp) continue;
         needs[required] = stamp;
-        isChanged = true;
+        found[count++] = required;
       }
     }
     return isLeaving;
@@ -684,10 +731,16 @@ export class Search {
     this.#candidates[this.#candidatesLength++] = operation;
   }
 
-  /** Insertion sort, because there are few candidates. */
+  /** Mostly an insertion sort, because there are few candidates. */
   #sortByReturn(begin: number): void {
     const { return: returns } = this.#problem;
     const items = this.#candidates;
+    if (this.#candidatesLength - begin > INSERTION_SORT_MAX) {
+      const many = items.subarray(begin, this.#candidatesLength);
+      many.sort((a, b) => (returns[a] as number) - (returns[b] as number));
+      this.#work += 16 * many.length;
+      return;
+    }
     for (let i = begin + 1; i < this.#candidatesLength; i++) {
       const item = items[i] as number;
       let j = i - 1;
@@ -848,6 +901,15 @@ function enlarged(array: Int32Array): Int32Array {
   larger.set(array);
   return larger;
 }
+
+/** A slice ends early if its steps take more work, or visit larger states, than this on average. */
+const WORK_PER_STEP = 500;
+const STATE_BYTES_PER_STEP = 32_000;
+/** The work allowed for the first step, which the constructor takes. */
+const WORK_AT_FIRST = 1_000_000;
+/** States of this size never end a step, whatever the memory limit is. */
+const STATE_BYTES_ALWAYS = 2 ** 24;
+const INSERTION_SORT_MAX = 256;
 
 /** The most orders with different last states that are kept as evidence. */
 export const ENDS_MAX = 8;

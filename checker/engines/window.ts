@@ -81,7 +81,7 @@ export function visibleLater(problem: Problem, { events }: Layout): Uint8Array {
  * because otherwise the search would not have let `w` return.
  */
 export function arrange(problem: Problem, trail: ArrayLike<number>): Int32Array {
-  const { values, initial, invoke } = problem;
+  const { values, initial } = problem;
   const { length } = trail;
   const order = new Int32Array(length);
   if (values === undefined) {
@@ -89,36 +89,24 @@ export function arrange(problem: Problem, trail: ArrayLike<number>): Int32Array 
     return order;
   }
   const { requires, produces } = values;
-  // Before each entry of the trail: the state, and the first return of all that follow.
-  const states = new Int32Array(length + 1);
-  const least = new Int32Array(length + 1);
-  states[0] = initial;
-  for (let i = 0; i < length; i++) {
-    const entry = trail[i] as number;
-    const made = entry < 0 ? NONE : (produces[entry] as number);
-    states[i + 1] = made === NONE ? (states[i] as number) : made;
-  }
-  least[length] = 0x7fff_ffff;
-  for (let i = length - 1; i >= 0; i--) {
-    const entry = trail[i] as number;
-    const returns = problem.return[entry < 0 ? ~entry : entry] as number;
-    least[i] = Math.min(least[i + 1] as number, returns);
-  }
   /** The writes to insert before each entry of the trail, as linked lists. */
   const first = new Int32Array(length + 1).fill(NONE);
   const following = new Int32Array(problem.size).fill(NONE);
+  /** The latest place so far with each state, and the latest before a plain write. */
+  const lastWithState = new Int32Array(values.states);
+  let lastPlain = 0;
+  let state = initial;
   for (let i = 0; i < length; i++) {
     const entry = trail[i] as number;
-    if (entry >= 0) continue;
-    const write = ~entry;
-    let at = i;
-    for (; (least[at] as number) > (invoke[write] as number); at--) {
-      if (states[at] === produces[write]) break;
-      const next = trail[at] as number;
-      if (next >= 0 && produces[next] !== NONE && requires[next] === NONE) break;
+    lastWithState[state] = i;
+    if (entry < 0) {
+      const at = Math.max(lastPlain, lastWithState[produces[~entry] as number] as number);
+      following[~entry] = first[at] as number;
+      first[at] = ~entry;
+    } else if (produces[entry] !== NONE) {
+      state = produces[entry] as number;
+      if (requires[entry] === NONE) lastPlain = i;
     }
-    following[write] = first[at] as number;
-    first[at] = write;
   }
   let length2 = 0;
   for (let i = 0; i < length; i++) {

@@ -25,6 +25,7 @@ export function* collectEvidence(
   refuted: Refuted,
 ): Generator<Slice, Evidence> {
   const staleReads = findStaleReads(table, model);
+  yield 'running';
   const first = staleReads[0]?.read;
   const proof = refuted.byRank ?? (first === undefined ? undefined : rankOf(table, first.id));
   const stuck = yield* explainStuck(table, model, budget, { ...refuted, byRank: proof });
@@ -35,6 +36,7 @@ export function* collectEvidence(
   const wanted = model.overwrite?.(stuck.operation)?.requires;
   const known = { ...refuted, byRank, stale, wanted };
   const found = yield* findCounterexample(table, model, known, effort);
+  yield 'running';
   const sentence = sentenceOf(found?.whole, stuck, model, table);
   return { stuck, counterexample: found?.counterexample, staleReads, sentence };
 }

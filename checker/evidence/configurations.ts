@@ -101,6 +101,7 @@ export class Configurations {
 
   /** A pending operation returns. @returns false when too many situations are possible, or none */
   complete(row: number): boolean {
+    if (this.#supply.size > CONFIGURATIONS_MAX) return false;
     const slot = this.#slots.indexOf(row);
     const bit = 1 << slot;
     const found = new Antichain(this.#reads);

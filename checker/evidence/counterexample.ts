@@ -2,7 +2,7 @@ import type { Slice } from '../engines/run.ts';
 import type { Model } from '../models/model.ts';
 import type { Table } from '../table.ts';
 import type { Effort } from './effort.ts';
-import { Minimization, SIZE_GOOD, type Found } from './minimization.ts';
+import { Minimization, SIZE_GOOD, type Attempt, type Found } from './minimization.ts';
 import { stagesOf, type Known } from './starts.ts';
 
 /**
@@ -31,7 +31,7 @@ export function* findCounterexample(
   known: Known,
   effort: Effort,
 ): Generator<Slice, Found | undefined> {
-  let best: Found | undefined;
+  let best: Attempt | undefined;
   const stages = stagesOf(table, model, known);
   for (const [i, stage] of stages.entries()) {
     if (effort.isSpent || (best !== undefined && isGood(best, model))) break;
@@ -48,24 +48,22 @@ export function* findCounterexample(
         break;
     }
   }
-  if (best === undefined) return undefined;
-  const { isMinimal, operations } = best.counterexample;
-  return operations.length <= (isMinimal ? SIZE_MAX : SIZE_MAX_UNPROVED) ? best : undefined;
+  if (best === undefined || best.size > (best.isMinimal ? SIZE_MAX : SIZE_MAX_UNPROVED))
+    return undefined;
+  return yield* effort.complete(best.build());
 }
 
-function isGood({ counterexample: { isMinimal, operations } }: Found, model: Model): boolean {
+function isGood({ isMinimal, size, strong }: Attempt, model: Model): boolean {
   if (!isMinimal) return false;
-  if (operations.length <= SIZE_GOOD) return true;
+  if (size <= SIZE_GOOD) return true;
   // Some objects have no write that could sum up what happened before. A later starting point then
   // leaves out little: the elements that a read of a large set returned were all added, whenever
   // the history begins.
-  const strong = operations.filter(({ isWeak }) => !isWeak).length;
   return model.assign === undefined && strong <= STRONG_GOOD;
 }
 
-function better(a: Found | undefined, b: Found): Found {
+function better(a: Attempt | undefined, b: Attempt): Attempt {
   if (a === undefined) return b;
-  const [first, second] = [a.counterexample, b.counterexample];
-  if (first.isMinimal !== second.isMinimal) return first.isMinimal ? a : b;
-  return second.operations.length < first.operations.length ? b : a;
+  if (a.isMinimal !== b.isMinimal) return a.isMinimal ? a : b;
+  return b.size < a.size ? b : a;
 }

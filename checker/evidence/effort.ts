@@ -1,6 +1,7 @@
 import { decideTable } from '../engines/auto.ts';
 import type { Decision } from '../engines/decision.ts';
-import type { Slice } from '../engines/run.ts';
+import { GRACE_NS, withGrace, within, type Slice } from '../engines/run.ts';
+import { gaveUp } from '../engines/slots.ts';
 import type { Model } from '../models/model.ts';
 import type { Table } from '../table.ts';
 import type { Budget } from '../verdict.ts';
@@ -68,7 +69,21 @@ export class Effort {
 
   /** True when the effort or the time is used up. */
   get isSpent(): boolean {
-    return this.#left <= 0 || this.#budget.now() >= this.#budget.deadlineNs;
+    return this.#left <= 0 || this.#isLate;
+  }
+
+  get #isLate(): boolean {
+    return this.#budget.now() >= this.#budget.deadlineNs;
+  }
+
+  /** True when even the grace period after the deadline is over. */
+  get isOverdue(): boolean {
+    return this.#budget.now() >= this.#budget.deadlineNs + GRACE_NS;
+  }
+
+  /** Runs work that only completes a result. @returns undefined if it becomes overdue */
+  *complete<T>(work: Generator<Slice, T>): Generator<Slice, T | undefined> {
+    return (yield* within(withGrace(this.#budget), work))?.result;
   }
 
   spend(work: number): void {
@@ -91,6 +106,9 @@ export class Effort {
     engine: (budget: Budget) => Generator<Slice, Decision>,
   ): Generator<Slice, Decision> {
     this.spend(DECISION_WORK + ROW_WORK * rows);
+    // A linear engine may never yield or check its clock.
+    yield 'running';
+    if (rows >= LARGE && this.#isLate) return gaveUp('time');
     let elapsedNs = 0;
     const now = (): number => {
       if (this.isSpent) return Infinity;

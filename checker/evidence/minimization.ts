@@ -1,5 +1,5 @@
-import type { Slice } from '../engines/run.ts';
-import type { Counterexample } from '../verdict.ts';
+import { inSlices, type Slice } from '../engines/run.ts';
+import type { Counterexample, CounterexampleOperation } from '../verdict.ts';
 import type { Effort } from './effort.ts';
 import type { Start } from './starts.ts';
 import { asOpen, type Weakening } from './weakening.ts';
@@ -12,6 +12,15 @@ export interface Found {
    * read. A sentence that nobody else did so relies on them.
    */
   readonly whole: Counterexample;
+}
+
+/** A counterexample by its size. Most are discarded, and a large one takes long to build. */
+export interface Attempt {
+  readonly isMinimal: boolean;
+  /** How many operations it has, and how many of them are strong. */
+  readonly size: number;
+  readonly strong: number;
+  readonly build: () => Generator<Slice, Found>;
 }
 
 /** With more operations of unknown outcome than this, no attempt is made to leave some out. */
@@ -56,7 +65,7 @@ export class Minimization {
     this.#effort = effort;
   }
 
-  *run(): Generator<Slice, Found | undefined> {
+  *run(): Generator<Slice, Attempt | undefined> {
     if (!this.#isKnown && !(yield* this.#refutes(this.#pool))) return undefined;
     const isMinimal = (yield* this.#reduce()) && (yield* this.#verify()) && this.#isCertain;
     return this.#found(isMinimal);
@@ -124,6 +133,7 @@ export class Minimization {
     const orders = new Map<number, readonly number[]>();
     const kept = this.#kept;
     for (const row of kept) {
+      if (this.#effort.isOverdue) return false;
       const others = this.#kept.filter((each) => each !== row);
       const decided = yield* this.#decide(others);
       if (decided === undefined) return false;
@@ -148,6 +158,10 @@ export class Minimization {
    */
   *#spare(orders: ReadonlyMap<number, readonly number[]>): Generator<Slice, void> {
     for (const row of this.#kept) {
+      if (this.#effort.isOverdue) {
+        this.#isCertain = false;
+        return;
+      }
       const others = this.#kept.filter((each) => each !== row);
       const own = this.#weakening.mattering(others).filter((each) => each === row);
       const isEnough = function* (
@@ -203,40 +217,60 @@ export class Minimization {
    * Makes the result. It shows all operations with unknown outcome that can matter if everything
    * fits on a screen, else only those that some order needed.
    */
-  #found(isMinimal: boolean): Found {
+  #found(isMinimal: boolean): Attempt {
     const strong = [...this.#kept, ...this.#pool].sort((a, b) => a - b);
     const matter = this.#weakening.mattering(strong);
     const needed = [...this.#needed];
     const isScreenful = strong.length + matter.length <= SIZE_GOOD;
     const told = isScreenful || !isMinimal ? [...matter, ...needed] : needed;
+    const size = strong.length + new Set(told).difference(new Set(this.#kept)).size;
+    const build = (): Generator<Slice, Found> => this.#build(isMinimal, strong, told, matter);
+    return { isMinimal, size, strong: strong.length, build };
+  }
+
+  *#build(
+    isMinimal: boolean,
+    strong: readonly number[],
+    told: readonly number[],
+    matter: readonly number[],
+  ): Generator<Slice, Found> {
     const direct = this.#weakening.direct(strong, matter);
-    const counterexample = this.#operations(isMinimal, strong, told);
-    const whole = this.#operations(isMinimal, strong, [...told, ...direct]);
+    const counterexample = yield* this.#operations(isMinimal, strong, told);
+    const whole = yield* this.#operations(isMinimal, strong, [...told, ...direct]);
     return { counterexample, whole };
   }
 
-  #operations(
+  *#operations(
     isMinimal: boolean,
     strong: readonly number[],
     weak: readonly number[],
-  ): Counterexample {
+  ): Generator<Slice, Counterexample> {
     const { table } = this.#weakening;
     const isStrong = new Set(strong);
     const before = this.#before;
-    const rows = [...new Set([...strong, ...weak])];
+    const rows = Int32Array.from([...strong, ...weak]).sort();
+    const operations: CounterexampleOperation[] = [];
+    yield* inSlices(rows.length, (from, to) => {
+      for (let i = from; i < to; i++) {
+        const row = rows[i] as number;
+        if (row === rows[i - 1]) continue;
+        const isWeak = !isStrong.has(row);
+        const recorded = table.operation(row);
+        const isOwn = before?.ownIds.has(recorded.id) === true;
+        operations.push({
+          operation: isWeak ? asOpen(recorded) : recorded,
+          recorded,
+          isWeak,
+          isOwn,
+        });
+      }
+    });
     return {
       isMinimal,
       ...(before === undefined
         ? undefined
         : { before: { state: before.state, position: before.position } }),
-      operations: rows
-        .sort((a, b) => a - b)
-        .map((row) => {
-          const isWeak = !isStrong.has(row);
-          const recorded = table.operation(row);
-          const isOwn = before?.ownIds.has(recorded.id) === true;
-          return { operation: isWeak ? asOpen(recorded) : recorded, recorded, isWeak, isOwn };
-        }),
+      operations,
     };
   }
 }

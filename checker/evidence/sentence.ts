@@ -123,9 +123,8 @@ function stuckSentence(stuck: Stuck, model: Model, say: Phrases): string {
     return `${what}: the history is not linearizable by then, and no order was found that gets beyond it`;
   }
   const note = stuck.note === undefined ? '' : `: ${stuck.note}`;
-  const left = say.ofModel(model.describeState(stuck.state), model);
-  return (
-    `${what}${note}; no order of the operations allows that, while all that completed before it is ` +
-    `linearizable (one such order ends with ${left})`
-  );
+  const claim = `${what}${note}; no order of the operations allows that, while all that completed before it is linearizable`;
+  // The budget may have ended before such an order was found.
+  if (stuck.placed === 0 && stuck.rejection === undefined) return claim;
+  return `${claim} (one such order ends with ${say.ofModel(model.describeState(stuck.state), model)})`;
 }

@@ -1,5 +1,6 @@
 import type { Json, Operation } from '../history.ts';
-import { isArray, sameJson } from '../json.ts';
+import { canonicalJson, isArray, sameJson } from '../json.ts';
+import { Tally } from '../models/elements.ts';
 import { leaseLock } from '../models/lease-lock.ts';
 import { multiRegister } from '../models/multi-register.ts';
 import { show } from '../models/register.ts';
@@ -45,8 +46,11 @@ function containerSentence(
   { put, take }: { readonly put: string; readonly take: string },
 ): string | undefined {
   const { strong, all, model, say } = scene;
-  const putsOf = (value: Json): readonly Operation[] =>
-    all.filter(({ f, input }) => f === put && sameJson(input, value));
+  const byValue = Map.groupBy(
+    all.filter(({ f }) => f === put),
+    ({ input }) => canonicalJson(input),
+  );
+  const putsOf = (value: Json): readonly Operation[] => byValue.get(canonicalJson(value)) ?? [];
   const takes = strong.filter(({ f }) => f === take);
   for (const one of takes) {
     const value = one.output;
@@ -75,6 +79,12 @@ function containerSentence(
   return outOfOrder(takes, putsOf, { put, take, say }) ?? leftBehind(scene, takes, putsOf, put);
 }
 
+function countElements(elements: readonly Json[]): Tally {
+  const counts = new Tally();
+  for (const element of elements) counts.set(element, counts.get(element) + 1);
+  return counts;
+}
+
 function refusedPuts(
   { whole }: Scene,
   put: string,
@@ -97,9 +107,9 @@ function notEmpty(
     if (outcome === 'info') return undefined;
     taken.push(output);
   }
+  const timesTaken = countElements(taken);
   const inside = strong.find(
-    ({ f, input, return: end }) =>
-      f === put && end < empty.invoke && !taken.some((output) => sameJson(output, input)),
+    ({ f, input, return: end }) => f === put && end < empty.invoke && timesTaken.get(input) === 0,
   );
   if (inside === undefined) return undefined;
   const refused = whole.refused(({ f }) => f === take, {
@@ -128,13 +138,13 @@ function outOfOrder(
   putsOf: (value: Json) => readonly Operation[],
   { put, take, say }: { readonly put: string; readonly take: string; readonly say: Phrases },
 ): string | undefined {
-  for (const late of takes) {
-    for (const soon of takes) {
-      if (soon.return >= late.invoke) continue;
-      const [older, ...others] = putsOf(late.output);
-      const [newer, ...more] = putsOf(soon.output);
-      if (older === undefined || newer === undefined || others.length + more.length > 0) continue;
-      if (older.return >= newer.invoke) continue;
+  const pairs = takes.flatMap((one) => {
+    const puts = putsOf(one.output);
+    return puts.length === 1 ? puts.map((only) => [one, only] as const) : [];
+  });
+  for (const [late, older] of pairs) {
+    for (const [soon, newer] of pairs) {
+      if (soon.return >= late.invoke || older.return >= newer.invoke) continue;
       return (
         `${say.named(soon)} returned ${show(soon.output)}, but ${put} of ${show(late.output)} had been ` +
         `acknowledged ${say.completedBy(older)}, before ${put} of ${show(soon.output)} began, and ${take} returned it only ` +
@@ -181,24 +191,26 @@ function collectionSentence(
 ): string | undefined {
   const { strong, all, say } = scene;
   const reads = strong.filter(({ f }) => f === read);
+  const timesPut = countElements(all.filter(({ f }) => f === put).map(({ input }) => input));
   for (const one of reads) {
     const elements = isArray(one.output) ? one.output : [];
-    for (const [i, element] of elements.entries()) {
-      const puts = all.filter(({ f, input }) => f === put && sameJson(input, element));
+    const seen = new Tally();
+    for (const element of elements) {
+      const puts = timesPut.get(element);
+      const isAgain = seen.get(element) > 0;
+      seen.set(element, 1);
+      if (puts > (isAgain ? 1 : 0)) continue;
       const holds = `${say.named(one)} holds ${show(element)}`;
       const refused = refusedPuts(scene, put, element, one.return);
-      if (puts.length === 0) {
+      if (puts === 0) {
         return refused.length > 0
           ? `${holds}, which ${onlyRefused(refused, say)}`
           : `${holds}, but nobody had begun to ${put} it by then`;
       }
-      const isAgain = elements.slice(0, i).some((each) => sameJson(each, element));
-      if (isAgain && puts.length === 1) {
-        const beside = besideRefused(refused, say);
-        return `${holds} twice, but ${put} of it had been asked for once only${beside}`;
-      }
+      const beside = besideRefused(refused, say);
+      return `${holds} twice, but ${put} of it had been asked for once only${beside}`;
     }
-    const lost = lostBefore(one, { strong, put, reads: read, say });
+    const lost = lostBefore(one, { strong, put, reads: read, seen, say });
     if (lost !== undefined) return lost;
   }
   return undefined;
@@ -211,23 +223,23 @@ function lostBefore(
     readonly strong: readonly Operation[];
     readonly put: string;
     readonly reads: string;
+    /** The elements that the read returned. */
+    readonly seen: Tally;
     readonly say: Phrases;
   },
 ): string | undefined {
-  const { strong, put, reads, say } = parts;
-  const holds = (elements: Json, element: Json): boolean =>
-    isArray(elements) && elements.some((each) => sameJson(each, element));
+  const { strong, put, reads, seen, say } = parts;
   for (const before of strong) {
     if (before.return >= read.invoke) continue;
     const gap = say.earlier(before, read);
-    if (before.f === put && !holds(read.output, before.input)) {
+    if (before.f === put && seen.get(before.input) === 0) {
       return (
         `${say.named(read)} does not hold ${show(before.input)}, but ${put} of it had been acknowledged ` +
         `${say.completedBy(before)}${gap}`
       );
     }
     if (before.f !== reads || !isArray(before.output)) continue;
-    const missing = before.output.find((element) => !holds(read.output, element));
+    const missing = before.output.find((element) => seen.get(element) === 0);
     if (missing !== undefined) {
       return (
         `${say.named(read)} does not hold ${show(missing)}, but it had been read ` +

@@ -1,10 +1,11 @@
 import { defined } from '../assert.ts';
 import type { Decision, Refuted } from '../engines/decision.ts';
 import { compile, rowsOf } from '../engines/problem.ts';
-import type { Slice } from '../engines/run.ts';
+import { GRACE_NS, withGrace, within, type Slice } from '../engines/run.ts';
+import { gaveUp } from '../engines/slots.ts';
 import { Search } from '../engines/wgl.ts';
 import type { Json, Operation } from '../history.ts';
-import { canonicalJson, sameJson } from '../json.ts';
+import { sameJson } from '../json.ts';
 import { REJECTED, type Model } from '../models/model.ts';
 import { show } from '../models/register.ts';
 import { replayOf } from '../models/replay.ts';
@@ -13,6 +14,7 @@ import { ORDER_MAX, type Budget, type Candidate, type Stuck } from '../verdict.t
 import { Effort } from './effort.ts';
 import { Phrases } from './phrases.ts';
 import { onlyRefused } from './refused.ts';
+import { REPLAYED_PER_SLICE } from './verify-witness.ts';
 import { asOpen, prefixOf } from './weakening.ts';
 import { WholeHistory } from './whole-history.ts';
 
@@ -39,14 +41,19 @@ export function* explainStuck(
   budget: Budget,
   { byRank: provedBy, orderBefore, provenRank = 0 }: Place,
 ): Generator<Slice, Stuck> {
+  const effort = Effort.ofPlace(budget, table.size);
   if (provedBy !== undefined && orderBefore !== undefined) {
     const states = yield* lastStates(table, provedBy + 1, model, budget);
     const order = { table, rows: orderBefore() };
     const row = (table.events[provedBy] as number) >>> 1;
-    return describe({ table, row, order, states, isExact: true, model });
+    return yield* describe({ table, row, order, states, isExact: true, model, effort });
   }
-  const effort = Effort.ofPlace(budget, table.size);
   const completions = completionRanks(table);
+  function* decidePrefix(count: number): Generator<Slice, { prefix: Table; decided: Decision }> {
+    if (effort.isOverdue) return { prefix: table, decided: gaveUp('time') };
+    const prefix = prefixOf(table, endOf(completions, count), model);
+    return { prefix, decided: yield* effort.decide(prefix, model) };
+  }
   // Invariant: the history is linearizable after `low` completions, see `order`, not after `high`.
   let high = provedBy === undefined ? completions.length : completions.indexOf(provedBy) + 1;
   const proven = completions.findLastIndex((rank) => rank < provenRank) + 1;
@@ -56,11 +63,10 @@ export function* explainStuck(
   // it. Otherwise double the prefix each time, because longer prefixes cost more.
   let middle = provedBy === undefined ? low + 1 : high - 1;
   while (high - low > 1) {
-    const prefix = prefixOf(table, endOf(completions, middle), model);
-    const decided: Decision = yield* effort.decide(prefix, model);
+    const { prefix, decided } = yield* decidePrefix(middle);
     if (decided.type === 'unknown') {
       const row = rowOf(table, completions, high);
-      return describe({ table, row, order, states: [], isExact: false, model });
+      return yield* describe({ table, row, order, states: [], isExact: false, model, effort });
     }
     if (decided.type === 'linearizable') {
       low = middle;
@@ -73,13 +79,12 @@ export function* explainStuck(
   }
   if (order === undefined && low > 0) {
     // These operations are known to be linearizable, but their order is still missing.
-    const prefix = prefixOf(table, endOf(completions, low), model);
-    const decided: Decision = yield* effort.decide(prefix, model);
+    const { prefix, decided } = yield* decidePrefix(low);
     if (decided.type === 'linearizable') order = { table: prefix, rows: decided.order };
   }
   const states = yield* lastStates(table, endOf(completions, high), model, budget);
   const row = rowOf(table, completions, high);
-  return describe({ table, row, order, states, isExact: true, model });
+  return yield* describe({ table, row, order, states, isExact: true, model, effort });
 }
 
 /** What an engine knows about where the history stops being linearizable. */
@@ -116,7 +121,7 @@ function* lastStates(
   model: Model,
   budget: Budget,
 ): Generator<Slice, readonly Json[]> {
-  if (end > ENDS_EVENTS_MAX) return [];
+  if (end > ENDS_EVENTS_MAX || budget.now() >= budget.deadlineNs + GRACE_NS) return [];
   const prefix = prefixOf(table, end, model);
   const problem = compile(prefix, model);
   const search = new Search(problem, { isLookingAhead: false });
@@ -127,12 +132,16 @@ function* lastStates(
     if (search.bytes > budget.memoryBytesMax) break;
     yield 'running';
   }
-  return [...search.ends].map((order) =>
-    replay({ table: prefix, rows: rowsOf(problem, order) }, model),
-  );
+  const states: Json[] = [];
+  for (const order of search.ends) {
+    const replaying = replay({ table: prefix, rows: rowsOf(problem, order) }, model);
+    const replayed = yield* within(withGrace(budget), replaying);
+    if (replayed !== undefined) states.push(replayed.result);
+  }
+  return states;
 }
 
-function describe(parts: {
+function* describe(parts: {
   readonly table: Table;
   /** The row of the operation without a place. Operations that complete later count as pending. */
   readonly row: number;
@@ -140,36 +149,49 @@ function describe(parts: {
   readonly states: readonly Json[];
   readonly isExact: boolean;
   readonly model: Model;
-}): Stuck {
-  const { table, row, order, isExact, model } = parts;
+  readonly effort: Effort;
+}): Generator<Slice, Stuck> {
+  const { table, row, isExact, model, effort } = parts;
   const operation = table.operation(row);
   const say = new Phrases(table.columns);
-  const state = order === undefined ? model.initial : replay(order, model);
+  const reached = parts.order && (yield* effort.complete(replay(parts.order, model)));
+  const order = reached === undefined ? undefined : parts.order;
+  const state = reached === undefined ? model.initial : reached;
+  // Without an order, the state is only known if nothing had completed before.
+  const isKnown = order !== undefined || isFirstCompletion(table, row);
+  const reject = (each: Operation): string | undefined =>
+    isKnown && !effort.isOverdue ? rejection(state, each, model, say) : undefined;
   const rows = order?.rows ?? new Int32Array(0);
-  const states = new Map([state, ...parts.states].map((each) => [canonicalJson(each), each]));
+  const states = [state, ...parts.states].filter(
+    (each, i, all) => all.findIndex((other) => sameJson(each, other)) === i,
+  );
+  yield 'running';
   return {
     operation,
     isExact,
     placed: rows.length,
     order: Array.from(rows.subarray(-ORDER_MAX), (each) => defined(order, 'it').table.id(each)),
     state,
-    rejection: rejection(state, operation, model, say),
-    states: [...states.values()],
-    candidates: candidates({ table, row, order, state, model, say }),
+    rejection: reject(operation),
+    states,
+    candidates: yield* candidates({ table, row, order, model, reject }),
     note: noteOn(table, row, model, say),
   };
 }
 
+function isFirstCompletion(table: Table, row: number): boolean {
+  return table.events.findIndex((event) => (event & 1) === 1) === table.return[row];
+}
+
 /** Operations that overlapped the one without a place. Later completions count as pending. */
-function candidates(parts: {
+function* candidates(parts: {
   readonly table: Table;
   readonly row: number;
   readonly order: Order | undefined;
-  readonly state: Json;
   readonly model: Model;
-  readonly say: Phrases;
-}): readonly Candidate[] {
-  const { table, row, order, state, model, say } = parts;
+  readonly reject: (operation: Operation) => string | undefined;
+}): Generator<Slice, readonly Candidate[]> {
+  const { table, row, order, model, reject } = parts;
   const { invoke, return: returns } = table;
   const end = returns[row] as number;
   const concurrent: Operation[] = [];
@@ -183,13 +205,14 @@ function candidates(parts: {
   }
   const isPlaced = new Uint8Array(order?.table.size ?? 0);
   for (const each of order?.rows ?? []) isPlaced[each] = 1;
-  return concurrent.toReversed().map((operation): Candidate => {
+  const found: Candidate[] = [];
+  for (const operation of concurrent.toReversed()) {
     const at = order?.table.rowOf(operation.id);
-    if (at !== undefined && isPlaced[at] === 1) {
-      return { operation, isPlaced: true, rejection: undefined };
-    }
-    return { operation, isPlaced: false, rejection: rejection(state, operation, model, say) };
-  });
+    const isIn = at !== undefined && isPlaced[at] === 1;
+    found.push({ operation, isPlaced: isIn, rejection: isIn ? undefined : reject(operation) });
+    yield 'running';
+  }
+  return found;
 }
 
 /** A reason that needs no search: the value was never written, or only after it was seen. */
@@ -227,7 +250,7 @@ function rejection(
 }
 
 /** The state after a legal order. */
-function replay({ table, rows }: Order, model: Model): Json {
+function* replay({ table, rows }: Order, model: Model): Generator<Slice, Json> {
   const cursor = new Cursor(table.columns);
   if (model.overwrite !== undefined) {
     // If the effect of every operation is independent of the state, the last write determines it.
@@ -239,7 +262,10 @@ function replay({ table, rows }: Order, model: Model): Json {
     }
   }
   const object = replayOf(model);
-  for (const row of rows) object.apply(cursor.at(row));
+  for (let i = 0; i < rows.length; i++) {
+    if ((i + 1) % REPLAYED_PER_SLICE === 0) yield 'running';
+    object.apply(cursor.at(rows[i] as number));
+  }
   return object.state();
 }
 

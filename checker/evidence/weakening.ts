@@ -1,3 +1,4 @@
+import { NONE, Numbering } from '../engines/numbering.ts';
 import { NO_VALUE, overwritesOf, type Overwrites } from '../engines/problem.ts';
 import type { Operation } from '../history.ts';
 import type { Model } from '../models/model.ts';
@@ -18,6 +19,7 @@ export class Weakening {
   readonly #isReadOnly: Uint8Array;
   /** Marks the rows found so far; only used within one call. */
   readonly #isTaken: Uint8Array;
+  #producers: Producers | undefined;
 
   constructor(table: Table, model: Model) {
     this.table = table;
@@ -113,20 +115,27 @@ export class Weakening {
     required.delete(NO_VALUE);
     forbidden.delete(NO_VALUE);
     const found: number[] = [];
-    for (let hasGrown = true; hasGrown;) {
-      hasGrown = false;
-      // Go backwards, because operations that a chain of CAS needs were mostly invoked before it.
-      for (let row = size - 1; row >= 0; row--) {
-        if ((invoke[row] as number) > end) continue;
-        if (isReadOnly[row] === 1 || this.#isTaken[row] === 1) continue;
-        const from = requires[row] as number;
-        const leaves = from === NO_VALUE ? forbidden.size > 0 : forbidden.has(from);
-        if (!leaves && !required.has(produces[row] as number)) continue;
-        this.#isTaken[row] = 1;
-        found.push(row);
-        if (from === NO_VALUE || required.has(from)) continue;
-        required.add(from);
-        hasGrown = true;
+    const open: number[] = [];
+    const take = (row: number): void => {
+      this.#isTaken[row] = 1;
+      found.push(row);
+      const from = requires[row] as number;
+      if (from === NO_VALUE || required.has(from)) return;
+      required.add(from);
+      open.push(from);
+    };
+    const isLeft = (row: number): boolean =>
+      (invoke[row] as number) <= end && isReadOnly[row] === 0 && this.#isTaken[row] === 0;
+    for (let row = 0; row < size; row++) {
+      if (!isLeft(row)) continue;
+      const from = requires[row] as number;
+      const leaves = from === NO_VALUE ? forbidden.size > 0 : forbidden.has(from);
+      if (leaves || required.has(produces[row] as number)) take(row);
+    }
+    for (let value = open.pop(); value !== undefined; value = open.pop()) {
+      const { numbers, first, next } = (this.#producers ??= producersOf(produces));
+      for (let row = first[numbers.get(value)] ?? NONE; row !== NONE; row = next[row] as number) {
+        if (isLeft(row)) take(row);
       }
     }
     return found;
@@ -140,6 +149,26 @@ export class Weakening {
     }
     return mattersInside(this.table, this.model, strong, weak);
   }
+}
+
+/** The rows that produce each value, as linked lists. */
+interface Producers {
+  readonly numbers: Numbering;
+  readonly first: Int32Array;
+  readonly next: Int32Array;
+}
+
+function producersOf(produces: Int32Array): Producers {
+  const numbers = new Numbering([produces], NO_VALUE);
+  const first = new Int32Array(produces.length).fill(NONE);
+  const next = new Int32Array(produces.length);
+  for (let row = 0; row < produces.length; row++) {
+    if (produces[row] === NO_VALUE) continue;
+    const number = numbers.add(produces[row] as number);
+    next[row] = first[number] as number;
+    first[number] = row;
+  }
+  return { numbers, first, next };
 }
 
 function readOnlyRows(table: Table, model: Model): Uint8Array {

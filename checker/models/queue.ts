@@ -177,12 +177,15 @@ class Line implements Replay {
   }
 }
 
-/** An unordered queue in place. What a crashed dequeue takes is looked for: those are few. */
+/** An unordered queue in place. */
 class Bag implements Replay {
   readonly #counts = new Tally();
   #size = 0;
+  /** The elements, greatest first. Crashed dequeues come in runs, and each run sorts them once. */
+  #descending: Json[] | undefined;
 
   apply({ f, input, output, outcome }: Operation): boolean {
+    if (f === 'enqueue' || outcome === 'ok') this.#descending = undefined;
     if (f === 'enqueue') {
       this.#counts.set(input, this.#counts.get(input) + 1);
       this.#size++;
@@ -206,14 +209,7 @@ class Bag implements Replay {
   }
 
   #least(): Json {
-    let least: Json = null;
-    let leastText: string | undefined;
-    for (const [element] of this.#counts.entries()) {
-      const text = canonicalJson(element);
-      if (leastText !== undefined && text >= leastText) continue;
-      least = element;
-      leastText = text;
-    }
-    return least;
+    this.#descending ??= inside(this.state()).toReversed();
+    return this.#descending.pop() ?? null;
   }
 }

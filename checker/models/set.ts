@@ -69,9 +69,8 @@ function explain(elements: readonly Json[], seen: readonly Json[]): string {
   const twice = seen.find((element) => times.get(element) > 1);
   if (twice !== undefined) return `it returned ${show(twice)} more than once`;
   const missing = elements.filter((element) => times.get(element) === 0);
-  const extra = seen.filter(
-    (element) => !sameJson(elements[placeOf(elements, element)] ?? null, element),
-  );
+  for (const element of elements) times.set(element, 0);
+  const extra = seen.filter((element) => times.get(element) > 0);
   const parts = [
     extra.length === 0 ? [] : `it returned ${list(extra)}, which had not been added`,
     missing.length === 0 ? [] : `it did not return ${list(missing)}, which had been added`,

@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { defined } from '../assert.ts';
 import { decideTable, ENGINES, type Decided } from '../engines/auto.ts';
 import type { Decision } from '../engines/decision.ts';
+import { finish } from '../engines/run.ts';
 import { verifyWitness } from '../evidence/verify-witness.ts';
 import type { Operation } from '../history.ts';
 import { MODELS } from '../models/index.ts';
@@ -123,9 +124,11 @@ function* decisions(
 ): Generator<readonly [EngineName | 'auto', Decision | Decided]> {
   for (const engine of new Set(ENGINES.values())) {
     const decide = engine.prepare(table, model);
-    if (decide !== undefined) yield [engine.name, drain(decide(budget(isUnlimited)))];
+    if (decide === undefined) continue;
+    const decision = finish(decide(budget(isUnlimited)));
+    if (decision.type !== 'unknown' || decision.reason !== 'engine') yield [engine.name, decision];
   }
-  yield ['auto', drain(decideTable(table, model, budget(isUnlimited)))];
+  yield ['auto', finish(decideTable(table, model, budget(isUnlimited)))];
 }
 
 /** Looks at the clock are the clock: what runs out of time does so on every machine. */
@@ -136,13 +139,6 @@ function budget(isUnlimited: boolean): Budget {
 }
 
 const LOOKS_MAX = 8;
-
-function drain<Result>(decision: Generator<unknown, Result>): Result {
-  for (;;) {
-    const step = decision.next();
-    if (step.done === true) return step.value;
-  }
-}
 
 function wrongRefutation(
   table: Table,

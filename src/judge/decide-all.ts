@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import type { GroupedColumns, Model } from '../../checker/index.ts';
+import { GRACE_NS, type GroupedColumns, type Model } from '../../checker/index.ts';
 import { defined } from '../lib/assert.ts';
 import { MILLISECOND } from '../lib/duration.ts';
 import { untouched, type Part } from './part.ts';
@@ -64,6 +64,8 @@ const RETRY_GAIN = 1.5;
  * 2. Undecided keys share the remaining time equally, small keys first. Time that a key does not
  *    need goes to others.
  * 3. Keys that ran out of memory while others were searched at the same time are tried alone.
+ *
+ * Keys that are still waiting shortly after the deadline become `unknown`.
  *
  * The event loop keeps running. The number of threads changes the verdict only for keys that run
  * out of time or memory.
@@ -134,6 +136,7 @@ class Rounds implements Disposable {
       isCrowded && isShortOfMemory(defined(this.#proved[key], 'it was decided'));
     for (;;) {
       const left = deadlineNs - now();
+      if (this.#isOver() || left <= 0) break;
       const unsettled = bySize.filter((key) => isUnsettled(this.#result(key))).toReversed();
       // Keys that need more time and keys that need more memory get about the same share.
       const crowded = bySize.filter(crowdedOut).length;
@@ -142,7 +145,7 @@ class Rounds implements Disposable {
       const worthwhile = unsettled.filter(
         (key) => share > RETRY_GAIN * (this.#shares[key] as number),
       );
-      if (this.#isOver() || left <= 0 || worthwhile.length === 0) break;
+      if (worthwhile.length === 0) break;
       await this.#round(worthwhile, { deadlineNs: now() + forThese, memory, isBySize: false });
     }
     const alone = bySize.filter(crowdedOut).toReversed();
@@ -165,20 +168,21 @@ class Rounds implements Disposable {
     this.#lendToPool(limits);
     await this.#work(this.#queue, limits);
     await this.#pool?.through();
+    for (const [key, reason] of this.#pool?.unbearable ?? []) {
+      this.#record(key, unproved(untouched(this.#part(key), reason)));
+    }
     // A thread that ended or threw has left its key undecided: this thread decides it.
-    const lost = [...this.#open];
-    const own: number[] = [];
-    for (const key of lost) {
-      const reason = this.#pool?.unbearable.get(key);
-      if (reason === undefined) own.push(key);
-      else this.#record(key, unproved(untouched(this.#part(key), reason)));
+    if (this.#open.size > 0 && !this.#isOver() && !this.#isOverdue()) {
+      this.#queue = workQueue(
+        [...this.#open],
+        (key) => this.#part(key).operations,
+        limits.isBySize,
+      );
+      await this.#work(this.#queue, limits);
     }
-    if (own.length === 0) return;
-    this.#queue = workQueue(own, (key) => this.#part(key).operations, limits.isBySize);
-    await this.#work(this.#queue, limits);
-    for (const key of this.#open) {
-      this.#record(key, unproved(untouched(this.#part(key), 'interrupted')));
-    }
+    const reason = this.#isOver() ? 'interrupted' : 'time';
+    for (const key of this.#open)
+      this.#proved[key] ??= unproved(untouched(this.#part(key), reason));
   }
 
   /** Decides keys in this thread until the queue is empty. */
@@ -187,9 +191,15 @@ class Rounds implements Disposable {
     if (this.#isOver()) interrupt(queue);
     for (let at = take(queue); at !== undefined; at = take(queue)) {
       const key = queue.order[at] as number;
-      const share = shareNs(queue, at, limits.deadlineNs - now(), this.#lanes());
+      // A small key never checks the clock, but there may be millions of them.
+      if (this.#isOverdue()) {
+        while (take(queue) !== undefined) continue;
+        return;
+      }
+      const begin = now();
+      const share = shareNs(queue, at, limits.deadlineNs - begin, this.#lanes());
       this.#shares[key] = share;
-      const budget = { now, memoryBytesMax: limits.memory, deadlineNs: now() + share };
+      const budget = { now, memoryBytesMax: limits.memory, deadlineNs: begin + share };
       const proving = prove(this.#part(key).table(), this.#model, budget, this.#options);
       let step = proving.next();
       while (step.done !== true) {
@@ -262,6 +272,10 @@ class Rounds implements Disposable {
 
   #isOver(): boolean {
     return this.#options.signal?.aborted === true;
+  }
+
+  #isOverdue(): boolean {
+    return this.#options.now() >= this.#options.deadlineNs + GRACE_NS;
   }
 
   /** How many keys are decided at once. */

@@ -1,3 +1,5 @@
+import type { KeyVerdict, StaleRead } from '../../checker/index.ts';
+import { overlapping } from './faults.ts';
 import type {
   FaultWindow,
   JudgeVerdict,
@@ -42,15 +44,28 @@ export class FailureSelection {
     return this.#keys;
   }
 
-  /** @param failure - must contain all stale reads of its key */
+  /**
+   * Counts a failed key without describing it, if the verdict would leave it out anyway.
+   *
+   * @returns false if the key has to be added
+   */
+  countIfLeftOut({ stuck, staleReads }: Extract<KeyVerdict, { readonly valid: false }>): boolean {
+    const last = this.#first[FAILURES_MAX - 1]?.couldNotPlace.id ?? Infinity;
+    if (stuck.operation.id < last || staleReads.length > 0) return false;
+    this.#keys++;
+    return true;
+  }
+
+  /** @param failure - must contain the `reportableStaleReads` of its key */
   add(failure: ReportedFailure): void {
     this.#keys++;
-    this.#staleReads += failure.staleReads.length;
+    this.#staleReads += failure.staleReadsTotal;
     const bounded = { ...failure, staleReads: failure.staleReads.slice(0, STALE_READS_MAX) };
     for (const stale of failure.staleReads) {
       const headline = { failure: bounded, stale };
       this.#mostStale = worse(this.#mostStale, headline);
-      if (isAcrossTheCut(stale)) this.#acrossTheCut = worse(this.#acrossTheCut, headline);
+      if (isAcrossTheCut(stale, stale.duringFaults))
+        this.#acrossTheCut = worse(this.#acrossTheCut, headline);
     }
     const { id } = failure.couldNotPlace;
     const after = this.#first.findIndex((each) => each.couldNotPlace.id > id);
@@ -76,6 +91,21 @@ export class FailureSelection {
   }
 }
 
+/**
+ * The stale reads of a key that a verdict may hold, most stale first: the `STALE_READS_MAX` most stale
+ * ones, and the most stale one across a partition. A key may have millions of others.
+ */
+export function reportableStaleReads(
+  staleReads: readonly StaleRead[],
+  windows: readonly FaultWindow[],
+): readonly StaleRead[] {
+  const sorted = staleReads.toSorted((a, b) => b.staleByNs - a.staleByNs || a.read.id - b.read.id);
+  const across = sorted.findIndex((stale) =>
+    isAcrossTheCut(stale, overlapping(windows, { from: stale.read.invoke, to: stale.read.return })),
+  );
+  return sorted.filter((_, rank) => rank < STALE_READS_MAX || rank === across);
+}
+
 /** Equally stale reads are ranked by their position, so that the order of `add` does not matter. */
 function worse(a: Headline | undefined, b: Headline): Headline {
   if (a === undefined) return b;
@@ -87,9 +117,12 @@ function worse(a: Headline | undefined, b: Headline): Headline {
  * Uses only the start of each fault, because a fault may still be in force while the history is
  * judged live.
  */
-function isAcrossTheCut({ read, overwrittenBy, duringFaults }: ReportedStaleRead): boolean {
-  const server = read.servedBy ?? read.node;
-  const other = overwrittenBy.servedBy ?? overwrittenBy.node;
+function isAcrossTheCut(
+  { read, overwrittenBy }: StaleRead | ReportedStaleRead,
+  duringFaults: readonly FaultWindow[],
+): boolean {
+  const server = read.servedBy ?? read.node ?? null;
+  const other = overwrittenBy.servedBy ?? overwrittenBy.node ?? null;
   if (server === null || other === null) return false;
   return duringFaults.some(
     ({ victims, startTime }) =>

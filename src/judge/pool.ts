@@ -10,7 +10,7 @@ const PROGRAM = new URL('./pool-thread.ts', import.meta.url);
 const HEAP_MEBIBYTES_MAX = 512;
 /** A thread counts as stuck so long after the end of its time, or after an interruption. */
 const PATIENCE_NS = 30 * SECOND;
-const PATIENCE_INTERRUPTED_NS = 5 * SECOND;
+const PATIENCE_INTERRUPTED_NS = SECOND;
 
 export interface PoolOptions {
   readonly history: SharedHistory;
@@ -27,7 +27,7 @@ export interface PoolOptions {
   /** Limit for the heap of each thread. Default 512. */
   readonly heapMebibytesMax?: number | undefined;
   /**
-   * A thread counts as stuck so long after the end of its time (default 30 s) or an interruption (5
+   * A thread counts as stuck so long after the end of its time (default 30 s) or an interruption (1
    * s).
    */
   readonly patienceNs?: number | undefined;

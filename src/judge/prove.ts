@@ -1,6 +1,8 @@
 import {
   decideKey,
-  verifyWitness,
+  verifyInSlices,
+  withGrace,
+  within,
   type Budget,
   type EngineName,
   type KeyVerdict,
@@ -68,15 +70,24 @@ export function* prove(
     yield step.value;
     step = decision.next();
   }
-  const verdict = step.value;
+  let verdict = step.value;
   const told = budget.now();
   const decided = refuted ?? told;
   const isReplayed = verdict.valid === true && isVerified;
-  const wrong = isReplayed ? verifyWitness(table, model, verdict.witness) : undefined;
+  let replayed: { readonly result: string | undefined } | undefined;
+  if (verdict.valid === true && isVerified) {
+    replayed = yield* within(withGrace(budget), verifyInSlices(table, model, verdict.witness));
+    if (replayed === undefined) {
+      // An order that was not replayed proves nothing.
+      const { key, operations, engine: decidedBy } = verdict;
+      const progress = { completionsProven: 0, completions: table.completed };
+      verdict = { valid: 'unknown', reason: 'time', key, operations, engine: decidedBy, progress };
+    }
+  }
   return {
     verdict,
-    isVerified: isReplayed && wrong === undefined,
-    wrong,
+    isVerified: replayed !== undefined && replayed.result === undefined,
+    wrong: replayed?.result,
     decideNs: decided - begin,
     evidenceNs: told - decided,
     verifyNs: isReplayed ? budget.now() - told : 0,
@@ -86,8 +97,15 @@ export function* prove(
 
 /** Wraps a verdict that was reached without a search. */
 export function unproved(verdict: KeyVerdict): Proved {
-  const took = { decideNs: 0, evidenceNs: 0, verifyNs: 0 };
-  return { verdict, isVerified: false, wrong: undefined, ...took, isCutShort: false };
+  return {
+    verdict,
+    isVerified: false,
+    wrong: undefined,
+    decideNs: 0,
+    evidenceNs: 0,
+    verifyNs: 0,
+    isCutShort: false,
+  };
 }
 
 /** Whether more time could change the verdict or improve its evidence. */

@@ -70,6 +70,7 @@ export class Tally {
     const { engine } = verdict;
     if (engine !== undefined) this.#engines.set(engine, (this.#engines.get(engine) ?? 0) + 1);
     if (verdict.valid === false) {
+      if (this.#failures.countIfLeftOut(verdict)) return false;
       this.#failures.add(reportFailure(verdict, part.table(), this.#telling, windows));
     } else if (verdict.valid === 'unknown') {
       this.#undecided(part, verdict, verdict.reason);
@@ -94,7 +95,15 @@ export class Tally {
     reason: UndecidedReason,
   ): void {
     const { key = null, operations, firstId } = part;
-    const told = { key, reason, operations, engine: engine ?? null, ...progress };
+    const { completionsProven, completions } = progress;
+    const told = {
+      key,
+      reason,
+      operations,
+      engine: engine ?? null,
+      completionsProven,
+      completions,
+    };
     this.#unknown.push({ told, firstId });
   }
 

@@ -15,6 +15,7 @@ import {
 } from '../../checker/index.ts';
 import { defined } from '../lib/assert.ts';
 
+import { reportableStaleReads } from './failure-selection.ts';
 import { overlapping } from './faults.ts';
 import type {
   FaultWindow,
@@ -77,9 +78,9 @@ export function reportFailure(
     couldNotPlace: report(stuck.operation),
     counterexample:
       counterexample === undefined ? null : reportCounterexample(counterexample, telling, columns),
-    staleReads: staleReads
-      .toSorted((a, b) => b.staleByNs - a.staleByNs)
-      .map((stale) => reportStale(stale, { report, faultsDuring, columns })),
+    staleReads: reportableStaleReads(staleReads, windows).map((stale) =>
+      reportStale(stale, { report, faultsDuring, columns }),
+    ),
     staleReadsTotal: staleReads.length,
     stuck: {
       isExact: stuck.isExact,

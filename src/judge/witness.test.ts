@@ -16,10 +16,10 @@ vi.mock(import('../../checker/index.ts'), async (original) => {
   const checker = await original();
   return {
     ...checker,
-    verifyWitness: (history, model, witness) =>
-      (history instanceof checker.Table ? history.key : history[0]?.key) === 'bad'
-        ? 'the order is wrong'
-        : checker.verifyWitness(history, model, witness),
+    *verifyInSlices(table, model, witness) {
+      if (table.key === 'bad') return 'the order is wrong';
+      return yield* checker.verifyInSlices(table, model, witness);
+    },
   };
 });
 

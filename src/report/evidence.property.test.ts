@@ -35,7 +35,7 @@ import { RecordedFacts } from './testing/recorded-facts.ts';
 import { timelineText } from './text/timeline.ts';
 import { explain, explainFailure } from './text/verdict.ts';
 
-const HISTORIES = process.env['GONG_RUNS'] === 'all' ? 3_000 : 16;
+const HISTORIES = process.env['GONG_RUNS'] === 'all' ? 1_000 : 16;
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-evidence-'));
 const paths = runPaths(directory);
@@ -299,9 +299,17 @@ async function checkPage(verdict: JudgeVerdict, facts: RecordedFacts): Promise<v
 
 function checkSummaries(verdict: JudgeVerdict, facts: RecordedFacts): void {
   const record: RunRecord = {
-    ...{ paths, verdict, faults: [], gateFailures: [], exits: [], missing: [] },
-    ...{ manifest: undefined, historyBytes: 0, statistics: undefined },
-    ...{ load: undefined, outcome: undefined },
+    paths,
+    verdict,
+    faults: [],
+    gateFailures: [],
+    exits: [],
+    missing: [],
+    manifest: undefined,
+    historyBytes: 0,
+    statistics: undefined,
+    load: undefined,
+    outcome: undefined,
   };
   const summary = /on node (\w+), (.+):\n\n.+\n.+\n(.+), line (\d+) of history/g;
   const junit = /operation: (.+), line (\d+) of history.jsonl\nnode: (\w+)\nfault: ([^<\n]+)/g;

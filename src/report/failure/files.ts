@@ -21,7 +21,7 @@ const KEYS_MAX = 5;
  * How much of a file is read again for the original events of its counterexamples. Later
  * counterexamples are written from the verdict, so that the time does not grow with the file.
  */
-const CHUNKS_MAX = 3;
+const CHUNKS_MAX = 2;
 
 /**
  * `failure/`: the explanation with its pictures, the minimal counterexample of each key that failed, and the

@@ -54,8 +54,16 @@ export class RecordedFacts {
     const spelled = (each: Json): Json => this.#spellings.get(canonicalJson(each)) ?? each;
     const ok = this.ok(operation);
     return this.recording.model.describe({
-      ...{ id: 0, invoke: 0, return: 0, invokeTime: 0, returnTime: 0 },
-      ...{ process: Number(process), f, key, node: undefined, servedBy: undefined },
+      id: 0,
+      invoke: 0,
+      return: 0,
+      invokeTime: 0,
+      returnTime: 0,
+      process: Number(process),
+      f,
+      key,
+      node: undefined,
+      servedBy: undefined,
       input: spelled(value),
       outcome: ok === undefined ? 'info' : 'ok',
       output: spelled(ok?.value ?? null),
