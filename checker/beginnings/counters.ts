@@ -49,12 +49,12 @@ function firstSums(
   const own = told.f === 'incr' ? Number(told.input) : 0;
   let certain = Number(told.output) - own;
   /** Sums of the additions that may or may not have been counted. */
-  const open = new Set([0]);
+  let open = new Set([0]);
   for (const { id, invoke, return: end, input } of adds) {
     if (invoke > told.return) break;
     if (id === told.id) continue;
     if (end < told.invoke) certain -= Number(input);
-    else for (const sum of [...open]) open.add(sum + Number(input));
+    else open = open.union(new Set(open.values().map((sum) => sum + Number(input))));
     if (open.size > most) return undefined;
   }
   return new Set(open.values().map((sum) => certain - sum));

@@ -22,6 +22,7 @@ import { explainFile } from './failure/files.ts';
 import { MinimalHistory } from './failure/minimal-history.ts';
 import { timelineOf } from './failure/timeline.ts';
 import { junitXml } from './junit.ts';
+import { shortened } from './markdown.ts';
 import { readForPage } from './page/history-pass.ts';
 import type { RunRecord } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
@@ -263,6 +264,7 @@ function checkRow(row: string, facts: RecordedFacts): void {
 async function checkPage(verdict: JudgeVerdict, facts: RecordedFacts): Promise<void> {
   const { violations, fateOfMissedWrite } = await readForPage(paths.history, verdict);
   for (const violation of violations) {
+    const lastShown = Math.max(...violation.operations.map(({ begin, end }) => end ?? begin));
     for (const { operation, below } of layoutTimeline(violation, 1).bars) {
       if (operation.line < 0) continue;
       const recorded = facts.at(operation.line);
@@ -276,7 +278,8 @@ async function checkPage(verdict: JudgeVerdict, facts: RecordedFacts): Promise<v
         endNs: end?.time ?? null,
       });
       if (end?.type === 'ok') expect(operation.text).not.toContain('outcome unknown');
-      const faults = facts.faultsDuring(recorded).map(({ begin: { f, value } }) => {
+      const during = facts.faultsDuring(recorded).filter((fault) => fault.begin.index <= lastShown);
+      const faults = during.map(({ begin: { f, value } }) => {
         const { fault } = value as { readonly fault?: number };
         return fault === undefined ? f : `fault ${fault + 1}`;
       });
@@ -323,12 +326,14 @@ function checkSummaries(verdict: JudgeVerdict, facts: RecordedFacts): void {
       .map(([, description, line, node, faults]) => ({ node, faults, description, line })),
   ];
   expect(stated).toHaveLength(2 * verdict.failures.length);
-  for (const { line, ...claims } of stated) {
+  for (const { line, faults: statedFaults, ...claims } of stated) {
     const recorded = facts.at(line);
     const faults = facts.faultTexts(recorded);
+    const during = faults.length === 0 ? 'no fault was in force' : `during ${faults.join(' and ')}`;
+    // The summary shortens a long list.
+    expect([during, shortened(during)]).toContain(statedFaults);
     expect(claims).toEqual({
       node: recorded.end?.servedBy ?? recorded.begin.node,
-      faults: faults.length === 0 ? 'no fault was in force' : `during ${faults.join(' and ')}`,
       description: facts.description(recorded),
     });
   }
