@@ -58,7 +58,7 @@ export interface Stuck {
   readonly order: readonly number[];
   /** The state after that order. */
   readonly state: Json;
-  /** Why the model rejects `operation` in that state; undefined when it would fit there. */
+  /** Why the model rejects `operation` in that state; undefined when it fits, or time ran out. */
   readonly rejection: string | undefined;
   /**
    * Different states in which orders of everything else that had completed ended, `state` first; at
@@ -75,6 +75,8 @@ export interface Stuck {
 export interface CounterexampleOperation {
   /** As it counts: a weak one has no outcome and never returns, though it may have one in the history. */
   readonly operation: Operation;
+  /** The same operation with its recorded outcome. Reports describe this one. */
+  readonly recorded: Operation;
   /** Weakened: it may take effect once, at any time after its invocation, or never. */
   readonly isWeak: boolean;
   /**

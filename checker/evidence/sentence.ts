@@ -93,13 +93,11 @@ function generalSentence({ model, strong, all, own, before, say }: Scene): strin
   const key = all[0] === undefined ? '' : ofTheKey(all[0]);
   const isTold = new Set([...strong, ...own].map(({ id }) => id));
   const weak = all.filter(({ id }) => !isTold.has(id)).length;
-  const told = strong
-    .slice(0, NAMED_MAX)
-    .map(
-      (each) =>
-        `${model.describe({ ...each, key: undefined })} by ${say.process(each.process)} ` +
-        `(${say.span(each)})`,
-    );
+  const told = strong.slice(0, NAMED_MAX).map((each) => {
+    // An operation that sets the initial state belongs to no process.
+    const by = each.id < 0 ? '' : ` by ${say.process(each.process)}`;
+    return `${model.describe({ ...each, key: undefined })}${by} (${say.span(each)})`;
+  });
   const more = strong.length - told.length;
   const rest = more > 0 ? `, and ${more} more` : '';
   const from =
@@ -125,9 +123,8 @@ function stuckSentence(stuck: Stuck, model: Model, say: Phrases): string {
     return `${what}: the history is not linearizable by then, and no order was found that gets beyond it`;
   }
   const note = stuck.note === undefined ? '' : `: ${stuck.note}`;
-  const left = say.ofModel(model.describeState(stuck.state), model);
-  return (
-    `${what}${note}; no order of the operations allows that, while all that completed before it is ` +
-    `linearizable (one such order ends with ${left})`
-  );
+  const claim = `${what}${note}; no order of the operations allows that, while all that completed before it is linearizable`;
+  // The budget may have ended before such an order was found.
+  if (stuck.placed === 0 && stuck.rejection === undefined) return claim;
+  return `${claim} (one such order ends with ${say.ofModel(model.describeState(stuck.state), model)})`;
 }
