@@ -1,16 +1,19 @@
 import {
   completionWithoutInvoke,
   indexMismatch,
+  lineByPosition,
   nemesisType,
   processBusy,
   processRetired,
   wrongFunction,
   wrongKey,
   type HistoryError,
+  type LineOfEvent,
 } from './history-error.ts';
 import { assertNever, defined } from './assert.ts';
 import type { HistoryEvent, Json } from './history.ts';
 import { withRefusedApart } from './refused.ts';
+import { requestedSteps } from './steps.ts';
 import { ABSENT, Names, NEVER, type Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
@@ -77,6 +80,8 @@ export class ColumnPairing {
   readonly #keyOf = new TextNumbers(this.#keys);
   readonly #nodeOf = new TextNumbers(this.#nodes);
   readonly #nemesis: HistoryEvent[] = [];
+  /** The position of each `info`, by the position of its invocation. The columns do not have it. */
+  readonly infoPositions: Map<number, number> = new Map();
   #position = 0;
   #failed = 0;
   #dense = new Int32Array(256);
@@ -186,6 +191,7 @@ export class ColumnPairing {
     const row = this.#state(process) - 1;
     this.#output[row] = output;
     this.#applied[row] = applied;
+    this.#adoptSteps(row, output, true);
     if (this.#settling !== undefined && applied === 1) this.#settle(row, this.#settling);
     this.#return[row] = this.#position++;
     this.#returnTime[row] = time;
@@ -194,10 +200,11 @@ export class ColumnPairing {
     return FOLLOWS;
   }
 
-  /** The next event, a `fail`. */
-  fail(process: number, f: number, key: number): Step {
+  /** The next event, a `fail`. @param value - the id of its value */
+  fail(process: number, f: number, key: number, value: number): Step {
     const step = this.#completes(process, f, key);
     if (step !== FOLLOWS) return step;
+    this.#adoptSteps(this.#state(process) - 1, value, false);
     this.#position++;
     this.#failed++;
     this.#return[this.#state(process) - 1] = FAILED;
@@ -206,16 +213,18 @@ export class ColumnPairing {
   }
 
   /** The next event, an `info`: the operation stays as it is, and the process is retired. */
-  info(process: number, f: number, key: number): Step {
+  info(process: number, f: number, key: number, value: number): Step {
     const step = this.#completes(process, f, key);
     if (step !== FOLLOWS) return step;
-    this.#position++;
+    const row = this.#state(process) - 1;
+    this.#adoptSteps(row, value, false);
+    this.infoPositions.set(this.#invoke[row] as number, this.#position++);
     this.#setState(process, IS_RETIRED);
     return FOLLOWS;
   }
 
   /** The next event, any. @returns the error, after which nothing more may be added */
-  add(event: HistoryEvent): HistoryError | undefined {
+  add(event: HistoryEvent, lineOf: LineOfEvent = lineByPosition): HistoryError | undefined {
     const position = this.#position;
     if (event.index !== position) return indexMismatch(position, event);
     if (event.process === 'nemesis') {
@@ -225,7 +234,7 @@ export class ColumnPairing {
       return undefined;
     }
     const step = this.#addOperation(event, event.process);
-    return step === FOLLOWS ? undefined : this.#error(step, event, event.process);
+    return step === FOLLOWS ? undefined : this.#error(step, event, event.process, lineOf);
   }
 
   /** What has no completion yet is `info`: it may have happened. Nothing may be added afterwards. */
@@ -280,12 +289,28 @@ export class ColumnPairing {
         );
       }
       case 'fail':
-        return this.fail(process, f, key);
+        return this.fail(process, f, key, this.#stepsOf(event));
       case 'info':
-        return this.info(process, f, key);
+        return this.info(process, f, key, this.#stepsOf(event));
       default:
         return assertNever(type);
     }
+  }
+
+  /** Only a transaction needs the value of a `fail` or an `info`. */
+  #stepsOf({ f, value }: HistoryEvent): number {
+    return f === 'txn' ? this.values.id(value) : NULL;
+  }
+
+  /** See `requestedSteps`. @param value - the id of the value of the completion */
+  #adoptSteps(row: number, value: number, isCommitted: boolean): void {
+    if (value >= NULL || this.#functions.texts[this.#f[row] as number] !== 'txn') return;
+    const { values } = this;
+    const input = this.#input[row] as number;
+    if (value === input || (isCommitted && (values.elements(input)?.length ?? 0) > 0)) return;
+    this.#input[row] = values.id(
+      requestedSteps(values.value(input), values.value(value), isCommitted),
+    );
   }
 
   #settle(row: number, settling: Settling): void {
@@ -308,14 +333,14 @@ export class ColumnPairing {
     return key === ABSENT || this.#key[state - 1] === key ? FOLLOWS : OTHER_KEY;
   }
 
-  #error(step: Step, event: HistoryEvent, process: number): HistoryError {
+  #error(step: Step, event: HistoryEvent, process: number, lineOf: LineOfEvent): HistoryError {
     const position = this.#position;
     if (step === RETIRED) return processRetired(position, event);
     if (step === NOTHING_PENDING) return completionWithoutInvoke(position, event);
     const row = this.#state(process) - 1;
     const key = this.#keys.texts[this.#key[row] as number];
     const pending = {
-      index: this.#invoke[row] as number,
+      line: lineOf(this.#invoke[row] as number),
       f: defined(this.#functions.texts[this.#f[row] as number], 'a function'),
       ...(key === undefined ? undefined : { key }),
     };

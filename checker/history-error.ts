@@ -20,7 +20,15 @@ export interface HistoryError {
 }
 
 /** What of an invocation that is pending the messages tell. */
-export type PendingInvoke = Pick<HistoryEvent, 'index' | 'f' | 'key'>;
+export interface PendingInvoke extends Pick<HistoryEvent, 'f' | 'key'> {
+  readonly line: number;
+}
+
+/** The line of the event at a position, from 1. */
+export type LineOfEvent = (position: number) => number;
+
+/** For files with one event in each line. */
+export const lineByPosition: LineOfEvent = (position) => position + 1;
 
 export function indexMismatch(position: number, event: HistoryEvent): HistoryError {
   const message = `index is ${event.index}, expected ${position}`;
@@ -39,7 +47,7 @@ export function processBusy(
 ): HistoryError {
   const message =
     `process ${event.process} invokes ${event.f} while its ${pending.f} of line ` +
-    `${pending.index + 1} is pending`;
+    `${pending.line} is pending`;
   return { code: 'process-busy', line: position + 1, message };
 }
 
@@ -58,7 +66,7 @@ export function wrongFunction(
   event: HistoryEvent,
   pending: PendingInvoke,
 ): HistoryError {
-  const message = `${event.f} completes the ${pending.f} of line ${pending.index + 1}`;
+  const message = `${event.f} completes the ${pending.f} of line ${pending.line}`;
   return { code: 'wrong-function', line: position + 1, message };
 }
 
@@ -67,8 +75,6 @@ export function wrongKey(
   event: HistoryEvent,
   pending: PendingInvoke,
 ): HistoryError {
-  const message =
-    `key ${event.key} completes line ${pending.index + 1}, ` +
-    `whose key is ${pending.key ?? 'absent'}`;
+  const message = `key ${event.key} completes line ${pending.line}, whose key is ${pending.key ?? 'absent'}`;
   return { code: 'wrong-key', line: position + 1, message };
 }

@@ -2,15 +2,19 @@ import { assertNever } from './assert.ts';
 import {
   completionWithoutInvoke,
   indexMismatch,
+  lineByPosition,
   nemesisType,
   processBusy,
   processRetired,
   wrongFunction,
   wrongKey,
   type HistoryError,
+  type LineOfEvent,
+  type PendingInvoke,
 } from './history-error.ts';
 import { isKeptWhenRefused } from './refused.ts';
 import { ProcessSet } from './process-set.ts';
+import { requestedSteps } from './steps.ts';
 
 /** Any JSON value: what operations carry. */
 export type Json =
@@ -157,8 +161,11 @@ export class Matching<Handle> {
     }
   }
 
-  /** @returns the error, after which nothing more may be added; undefined when all is well */
-  add(event: HistoryEvent): HistoryError | undefined {
+  /**
+   * @param lineOf - for messages that refer to an earlier event
+   * @returns the error, after which nothing more may be added; undefined when all is well
+   */
+  add(event: HistoryEvent, lineOf: LineOfEvent = lineByPosition): HistoryError | undefined {
     const position = this.#position++;
     if (event.index !== position) return indexMismatch(position, event);
     const { process } = event;
@@ -169,7 +176,8 @@ export class Matching<Handle> {
     }
     const pending = this.#pending.get(process);
     if (event.type === 'invoke') {
-      if (pending !== undefined) return processBusy(position, event, pending.event);
+      if (pending !== undefined)
+        return processBusy(position, event, located(pending.event, lineOf));
       // A process whose operation ended `info` may still be at work on it: the same id again would
       // say that the old operation is over.
       if (this.#retired.has(process)) return processRetired(position, event);
@@ -177,11 +185,18 @@ export class Matching<Handle> {
       return undefined;
     }
     if (pending === undefined) return completionWithoutInvoke(position, event);
-    const invoke = pending.event;
-    if (invoke.f !== event.f) return wrongFunction(position, event, invoke);
-    if (event.key !== undefined && event.key !== invoke.key) {
-      return wrongKey(position, event, invoke);
+    const { f, key } = pending.event;
+    if (f !== event.f) return wrongFunction(position, event, located(pending.event, lineOf));
+    if (event.key !== undefined && event.key !== key) {
+      return wrongKey(position, event, located(pending.event, lineOf));
     }
+    const invoke =
+      f === 'txn'
+        ? {
+            ...pending.event,
+            value: requestedSteps(pending.event.value, event.value, event.type === 'ok'),
+          }
+        : pending.event;
     this.#pending.delete(process);
     const { handle } = pending;
     switch (event.type) {
@@ -241,6 +256,10 @@ export class Pairing {
       events: this.#matching.events,
     };
   }
+}
+
+function located(invoke: HistoryEvent, lineOf: LineOfEvent): PendingInvoke {
+  return { ...invoke, line: lineOf(invoke.index) };
 }
 
 function operation(process: number, invoke: HistoryEvent, ok: HistoryEvent | undefined): Operation {

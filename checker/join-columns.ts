@@ -1,4 +1,4 @@
-import { processNameOf } from './process-names.ts';
+import { ANONYMOUS, processNameOf } from './process-names.ts';
 import { ABSENT, Names, NEVER, type Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
@@ -28,7 +28,10 @@ export function joinColumns(logs: readonly JoinedLog[]): Columns {
     processNames: new Map<number, string>(),
     isShared,
   };
-  const joined = join(logs, names);
+  // `Sessions` must know that operations of one process may overlap, as they may in a table.
+  const mayOverlap = logs.some(({ columns }) => columns.furtherProcesses !== undefined);
+  const further = mayOverlap ? { furtherProcesses: { from: 0, of: new Float64Array(0) } } : {};
+  const joined = { ...join(logs, names), ...further };
   const refused = logs.flatMap((log) => {
     const its = log.columns.refused;
     return its === undefined ? [] : [{ ...log, columns: its, from: eventsBefore(logs, log) }];
@@ -89,9 +92,9 @@ function join(logs: readonly (JoinedLog & { readonly from?: number })[], common:
     const nameOf = (names: Names, texts: readonly string[], number: number): number =>
       number === ABSENT ? ABSENT : names.number(texts[number] as string);
     const processOf = (process: number): number => {
-      const label = `${processNameOf(columns, process) ?? `process ${process}`} of ${name}`;
-      const its = common.processes.number(label);
-      common.processNames.set(its, label);
+      const client = processNameOf(columns, process) ?? `process ${process}`;
+      const its = common.processes.number(`${client} of ${name}`);
+      common.processNames.set(its, client === ANONYMOUS ? ANONYMOUS : `${client} of ${name}`);
       return its;
     };
     const returns = columns.return;

@@ -184,6 +184,14 @@ export type TimesRunBack =
   /** Anything else. */
   | { readonly type: 'mixed'; readonly times: number; readonly position: number };
 
+/** What a reader knows about a log beyond its columns. */
+export interface LogEvidence {
+  /** Every event has an `index` above that of the previous event, so one recorder wrote them all. */
+  readonly isNumbered?: boolean;
+  /** The position of each `info`, by the position of its invocation. */
+  readonly infoPositions?: ReadonlyMap<number, number>;
+}
+
 /**
  * Whether a history of single events was joined out of several logs: in the order of its lines it has parts
  * within which time never runs back, and no process is in two of them.
@@ -191,14 +199,17 @@ export type TimesRunBack =
  * @returns how many logs, or how often time runs back otherwise, and the first position at which it does;
  *   undefined where it never does
  */
-export function joinedLogs(columns: Columns): TimesRunBack | undefined {
+export function joinedLogs(
+  columns: Columns,
+  { isNumbered = false, infoPositions }: LogEvidence = {},
+): TimesRunBack | undefined {
   if (isSurelyInOrder(columns)) return undefined;
   const times = timesByPosition(columns);
   const position = nextRunBack(times, 0);
   if (position === times.length) return undefined;
   let count = 0;
   for (let at = position; at < times.length; at = nextRunBack(times, at)) count++;
-  return isJoined(columns, times, position)
+  return !isNumbered && isJoined(columns, times, position, infoPositions)
     ? { type: 'joined', logs: count + 1, position }
     : { type: 'mixed', times: count, position };
 }
@@ -267,7 +278,12 @@ function nextRunBack(times: Float64Array, from: number): number {
 }
 
 /** @param first - at which time runs back */
-function isJoined(columns: Columns, times: Float64Array, first: number): boolean {
+function isJoined(
+  columns: Columns,
+  times: Float64Array,
+  first: number,
+  infoPositions: LogEvidence['infoPositions'],
+): boolean {
   const { size, invoke, return: returns, process: processes } = columns;
   const logOf = new Map<number, number>();
   let log = 0;
@@ -275,8 +291,11 @@ function isJoined(columns: Columns, times: Float64Array, first: number): boolean
   for (let row = 0; row < size; row++) {
     for (; (invoke[row] as number) >= end; log++) end = nextRunBack(times, end);
     const process = processes[row] as number;
-    const position = returns[row] as number;
-    const isWithin = position < end || position === NEVER;
+    const begin = invoke[row] as number;
+    const position =
+      returns[row] === NEVER ? (infoPositions?.get(begin) ?? begin) : (returns[row] as number);
+    // `times` ends with the last invocation or `ok`: an `info` after that belongs to the last log.
+    const isWithin = position < end || end === times.length;
     if (!isWithin || (logOf.get(process) ?? log) !== log) return false;
     logOf.set(process, log);
   }

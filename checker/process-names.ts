@@ -1,5 +1,8 @@
 import type { Columns } from './table.ts';
 
+/** The name of the process of events that name none. */
+export const ANONYMOUS = '';
+
 /**
  * Where operations of one process overlap, each at a time is by a process of its own. Such a one has another's
  * name. A history may have as many of them as operations, so no text is kept for each.

@@ -4,7 +4,8 @@ const NEAR = 32;
 /**
  * The events of operations, in order of time. At one instant all that begins comes before all that ends: clocks
  * that show the same for two moments do not tell which was first, and taking them for concurrent accuses
- * nobody. What else is at one instant stays in the order of its operations.
+ * nobody. Operations without duration begin first, because one client may have run such an operation and then
+ * started the next. What else is at one instant stays in the order of its operations.
  *
  * Most histories are nearly in order, or consist of parts that are: a merge sort of such parts takes little more
  * time than reading them.
@@ -14,6 +15,8 @@ const NEAR = 32;
  * @returns 2·i for a beginning, 2·i+1 for an end
  */
 export function eventsByTime(times: Float64Array, fractions?: Float64Array): Int32Array {
+  const isInstant = (begin: number): boolean =>
+    times[begin] === times[begin + 1] && fractions?.[begin] === fractions?.[begin + 1];
   const isAfter = (one: number, other: number): boolean => {
     const difference = (times[one] as number) - (times[other] as number);
     if (difference !== 0) return difference > 0;
@@ -21,7 +24,8 @@ export function eventsByTime(times: Float64Array, fractions?: Float64Array): Int
       const rest = (fractions[one] as number) - (fractions[other] as number);
       if (rest !== 0) return rest > 0;
     }
-    return (one & 1) > (other & 1);
+    if (((one | other) & 1) === 1) return (one & 1) > (other & 1);
+    return isInstant(other) && !isInstant(one);
   };
   let events: Int32Array = beginningsThenEnds(times);
   let starts = sortedParts(events, isAfter);

@@ -32,6 +32,12 @@ export interface Beginnings {
    * @returns at least one; undefined where there are too many to try
    */
   any(operations: readonly Operation[]): readonly Beginning[] | undefined;
+  /**
+   * For an object with several cells: the beginning in which each cell has its own state.
+   *
+   * @param stateOf - the value of a cell, null if it is absent, undefined if it may hold anything
+   */
+  ofCells?(stateOf: (cell: Json) => Json | undefined, operations: readonly Operation[]): Beginning;
   /** Those of `any` that something in the history speaks for, where that is not all of them. */
   likely?(operations: readonly Operation[]): readonly Beginning[];
 }

@@ -25,7 +25,21 @@ export function cellBeginnings(
     const demands = Map.groupBy(operations.flatMap(demandsOf), ({ cell }) => canonicalJson(cell));
     return [...demands.values()].map((its) => [its[0]?.cell ?? null, its]);
   };
+  const ofCells: NonNullable<Beginnings['ofCells']> = (stateOf, operations) => {
+    const known: (readonly [Json, Json])[] = [];
+    const open: FirstOperation[] = [];
+    for (const [cell, demands] of byCell(operations)) {
+      const state = stateOf(cell);
+      const values = state === undefined ? heldAtFirst(demands) : [state];
+      // Where nothing can be written, something else does as well: what found nothing alone is known.
+      const able = values.filter((value) => hasDelete || value !== null);
+      if (able.length > 1) for (const value of able) open.push(txn([[cell, value]]));
+      else if (able[0] !== undefined && able[0] !== null) known.push([cell, able[0]]);
+    }
+    return [...(known.length === 0 ? [] : [[txn(known)]]), ...(open.length === 0 ? [] : [open])];
+  };
   return {
+    ofCells,
     at(state, operations) {
       const all = (value: Json): readonly (readonly [Json, Json])[] =>
         byCell(operations()).map(([cell]) => [cell, value]);
@@ -33,20 +47,7 @@ export function cellBeginnings(
       const held = cells.filter(([, value]) => value !== null);
       return held.length === 0 ? [] : [[txn(held)]];
     },
-    any(operations) {
-      const known: (readonly [Json, Json])[] = [];
-      const open: FirstOperation[] = [];
-      for (const [cell, demands] of byCell(operations)) {
-        const values = heldAtFirst(demands);
-        // Where nothing can be written, something else does as well: what found nothing alone is known.
-        const able = values.filter((value) => hasDelete || value !== null);
-        if (able.length > 1) for (const value of able) open.push(txn([[cell, value]]));
-        else if (able[0] !== undefined && able[0] !== null) known.push([cell, able[0]]);
-      }
-      return [
-        [...(known.length === 0 ? [] : [[txn(known)]]), ...(open.length === 0 ? [] : [open])],
-      ];
-    },
+    any: (operations) => [ofCells(() => undefined, operations)],
   };
 }
 

@@ -50,7 +50,7 @@ export interface Sessions {
 /**
  * Divides the history of a lock into sessions.
  *
- * @returns undefined if a process goes on after a crash, or is not named by a small integer
+ * @returns undefined if a process goes on after a crash, has overlapping operations, or is not named by a small integer
  */
 export function findSessions(table: Table, isFenced: boolean): Sessions | undefined {
   const { columns, size, invoke, return: returns } = table;
@@ -58,7 +58,7 @@ export function findSessions(table: Table, isFenced: boolean): Sessions | undefi
   if (processes === undefined) return undefined;
   const release = columns.functions.indexOf('release');
   const depth = new Int32Array(processes.size);
-  const isGone = new Uint8Array(processes.size);
+  const busyUntil = new Int32Array(processes.size);
   const firstOf = new Int32Array(processes.size);
   const lastOf = new Int32Array(processes.size);
   const mayEnd = new Int32Array(size).fill(NEVER);
@@ -68,9 +68,9 @@ export function findSessions(table: Table, isFenced: boolean): Sessions | undefi
   let count = 0;
   for (let row = 0; row < size; row++) {
     const process = processes.get(columns.process[row] as number);
-    if (isGone[process] === 1) return undefined;
+    if ((busyUntil[process] as number) > (invoke[row] as number)) return undefined;
+    busyUntil[process] = returns[row] as number;
     const isCompleted = table.isCompleted(row);
-    if (!isCompleted) isGone[process] = 1;
     const before = depth[process] as number;
     const isRelease = columns.f[row] === release;
     if (!isCompleted && (!isRelease || before !== 1)) continue;

@@ -11,6 +11,7 @@ import {
 import { LINE_BYTES_MAX } from './jsonl.ts';
 
 const NEWLINE = 10;
+const BEHIND_THE_END = 'text behind the end of the history';
 /** Within brackets all others are passed over: what they mean is for the parser. */
 const MEANS_SOMETHING = flagsOf('\n;"\\()[]{}#');
 const IS_BLANK = flagsOf(' ,\t\n\v\f\r');
@@ -70,6 +71,10 @@ export class BracketReader implements EntryReader {
   #close: string | undefined;
   #hasBegun = false;
   #isOver = false;
+  /** Where a second vector or list of entries begins. */
+  #second: Position | undefined;
+  /** The line in which the previous entry ended. */
+  #previousLine = 0;
   /** That of the next character, and where in the piece it begins: it may have begun before. */
   #line = 1;
   #lineBegin = 0;
@@ -118,11 +123,20 @@ export class BracketReader implements EntryReader {
     if (this.#opening !== undefined) this.#open(this.#opening);
     const isOpen =
       this.#begin !== undefined || this.#place !== 'value' || this.#close !== undefined;
+    if (!isOpen && this.#second !== undefined) {
+      return { ...last, error: new Misplaced(BEHIND_THE_END, this.#second).error, flaw: 'joined' };
+    }
     if (!isOpen) return last;
     const what =
       this.#begin === undefined ? `the closing "${this.#close}"` : 'the end of this entry';
     const message = `the input ends before ${what}`;
-    return { ...last, error: new Misplaced(message, this.#begin ?? end).error };
+    const { error } = new Misplaced(message, this.#begin ?? end);
+    // An entry that began in an earlier line, or after another entry, may have swallowed whole entries.
+    const isTorn =
+      this.#begin === undefined ||
+      this.#held.lastIndexOf('{') === 0 ||
+      (this.#begin.line === end.line && this.#previousLine < end.line);
+    return isTorn ? { ...last, error, flaw: 'torn' } : { ...last, error };
   }
 
   #read(entries: Entry[]): void {
@@ -194,6 +208,10 @@ export class BracketReader implements EntryReader {
       return;
     }
     const isFirst = this.#begin === undefined;
+    if (this.#isOver && character === '[') {
+      this.#second ??= this.#position();
+      [this.#isOver, this.#hasBegun] = [false, false];
+    }
     if (isFirst) this.#beginEntry();
     switch (character) {
       case '"':
@@ -260,7 +278,7 @@ export class BracketReader implements EntryReader {
 
   #beginEntry(): void {
     const position = this.#position();
-    if (this.#isOver) throw new Misplaced('text behind the end of the history', position);
+    if (this.#isOver) throw new Misplaced(BEHIND_THE_END, position);
     this.#begin = position;
     this.#from = this.#at;
     this.#missing = 1;
@@ -299,6 +317,7 @@ export class BracketReader implements EntryReader {
     const text = this.#held + this.#text.slice(this.#from, end);
     this.#begin = undefined;
     this.#held = '';
+    this.#previousLine = this.#line;
     try {
       const value = this.#parse(text);
       if (value === undefined) return;

@@ -22,18 +22,21 @@ export function openColumns(
   reading: ReadOptions,
   options: ScanOptions = {},
 ): ColumnReader {
-  const { isAnswerApart: _, ...others } = reading;
-  const isPlain = Object.values(others).every((value) => value === undefined);
-  if (format === 'jsonl' && isPlain) return new OwnColumns(options);
-  const isPlainJson = reading.mapping === undefined && reading.isIndependent !== true;
-  if (isPlainJson && (format === 'json' || format === 'jsonl')) {
+  if (format === 'jsonl' && isStrict(reading)) return new OwnColumns(options);
+  if (reading.mapping === undefined && (format === 'json' || format === 'jsonl')) {
     return new JsonColumns(format, reading, options);
   }
   if (format === 'edn' && reading.mapping === undefined) return new EdnColumns(reading, options);
-  const isOfObjects = (reading.initial ?? null) === null && reading.isIndependent !== true;
+  const isOfObjects = (reading.initial ?? null) === null;
   if (format === 'csv' && isOfObjects && completionsOf(format, reading) === undefined)
     return new TableColumns(reading, options);
   return new ForeignColumns(format, reading, options);
+}
+
+/** Whether the options leave Gong's format as it is defined, so that its strict reader applies. */
+export function isStrict(reading: ReadOptions): boolean {
+  const { isAnswerApart: _, ...others } = reading;
+  return Object.values(others).every((value) => value === undefined || value === false);
 }
 
 /** Runs count nanoseconds from their beginning. */
@@ -43,7 +46,7 @@ class OwnColumns implements ColumnReader {
   readonly #scanner: HistoryScanner;
 
   constructor(options: ScanOptions) {
-    this.#scanner = new HistoryScanner(options);
+    this.#scanner = new HistoryScanner({ ...options, refusesAliases: true });
   }
 
   push(chunk: Uint8Array): ColumnError | undefined {
@@ -53,8 +56,8 @@ class OwnColumns implements ColumnReader {
   finish(): ColumnResult {
     const scanned = this.#scanner.finish();
     if (!scanned.ok) return scanned;
-    const more = { lines: undefined, remarks: [], clock: OWN_CLOCK };
-    return { ok: true, history: inOrder({ ...scanned.history, ...more }) };
+    const history = { lines: undefined, ...scanned.history, remarks: [], clock: OWN_CLOCK };
+    return { ok: true, history: inOrder(history, { infoPositions: this.#scanner.infoPositions }) };
   }
 }
 

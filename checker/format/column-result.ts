@@ -4,6 +4,7 @@ import { inOrder, type EventOrder } from './event-order.ts';
 import type { ColumnPairing } from '../column-pairing.ts';
 import type { HistoryReader, ReadError } from './history-reader.ts';
 import type { ScanError, ScannedHistory } from './scan.ts';
+import type { Shape } from './shape.ts';
 
 /** Where and why an input is no history; the column where its format has more than one entry a line. */
 export interface ColumnError {
@@ -24,6 +25,8 @@ export interface ReadColumns extends ScannedHistory {
   readonly clock?: Clock | undefined;
   /** Present: events were put in another order than that of the file. */
   readonly isRearranged?: true;
+  /** Absent if the format fixes what its values are. */
+  readonly shape?: Shape | undefined;
 }
 
 export type ColumnResult =
@@ -73,6 +76,37 @@ export function finished(
     ...(processNames.size > 0 ? { processNames } : {}),
     ...(hasTimes ? {} : { linesForTimes: reader.allLines }),
   };
-  const whole = { ...read, columns, torn: false, remarks, clock: reader.clock };
-  return { ok: true, history: hasTimes && !isOrdered ? inOrder(whole, order) : whole };
+  const { isTorn: torn, clock, shape, isNumbered } = reader;
+  const whole = { ...read, columns, torn, remarks, clock, shape };
+  const evidence = { order, isNumbered, infoPositions: pairing.infoPositions };
+  return {
+    ok: true,
+    history: hasTimes && !isOrdered ? inOrder(fromEarliest(whole), evidence) : whole,
+  };
+}
+
+/**
+ * Times count from the first line, and a later line may have an earlier time, as in joined logs.
+ * This moves the origin to the earliest event. It changes the columns in place.
+ */
+function fromEarliest(history: ReadColumns): ReadColumns {
+  const { columns, clock, nemesis } = history;
+  const all = columns.refused === undefined ? [columns] : [columns, columns.refused];
+  const times = all.flatMap(({ invokeTime, returnTime }) => [invokeTime, returnTime]);
+  let least = nemesis.reduce((min, { time }) => Math.min(min, time), 0);
+  for (const column of times) {
+    for (let row = 0; row < column.length; row++) {
+      if ((column[row] as number) < least) least = column[row] as number;
+    }
+  }
+  if (least === 0 || !Number.isFinite(least)) return history;
+  const shift = Math.floor(least);
+  for (const column of times) {
+    for (let row = 0; row < column.length; row++) column[row] = (column[row] as number) - shift;
+  }
+  return {
+    ...history,
+    nemesis: nemesis.map((event) => ({ ...event, time: event.time - shift })),
+    clock: clock && { ...clock, zeroNs: clock.zeroNs + BigInt(shift) },
+  };
 }

@@ -1,9 +1,8 @@
 import type { Json } from '../history.ts';
 import { fieldsOf, isArray, sameJson } from '../json.ts';
 import { FORMATS, type FormatName, type ReadOptions } from './formats.ts';
+import { WRITES } from './functions.ts';
 
-/** Functions that put in what they are given. */
-const WRITES = ['write', 'put', 'add', 'push', 'append', 'enqueue', 'cas'];
 /** Within transactions, where these have short names as well. */
 const PART_WRITES = ['write', 'w', 'append'];
 const PART_READS = ['read', 'r'];

@@ -48,7 +48,7 @@ const TYPES = ['invoke', 'ok', 'fail', 'info'].map(bytesOf);
 const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
 const READS = ['read', 'get'].map(bytesOf);
 const FIELDS = ['type', 'process', 'f', 'value', 'key', 'time', 'index'].map(bytesOf);
-const [TYPE, PROCESS, F, VALUE, KEY, TIME] = [0, 1, 2, 3, 4, 5];
+const [TYPE, PROCESS, F, VALUE, KEY, TIME, INDEX] = [0, 1, 2, 3, 4, 5, 6];
 
 /**
  * Reads Jepsen's `history.edn` straight into columns: most lines hold one operation in a map of plain values,
@@ -61,7 +61,6 @@ export class EdnColumns implements ColumnReader {
   readonly #reader: HistoryReader;
   readonly #operations: Operations;
   readonly #isNilKnown: boolean;
-  readonly #isIndependent: boolean;
   /** Whether what an object held at first must be said before its first operation. */
   readonly #hasInitial: boolean;
   readonly #known = new Set<number>();
@@ -87,7 +86,6 @@ export class EdnColumns implements ColumnReader {
     );
     this.#isNilKnown = options.nil === 'absent';
     this.#order = options.order;
-    this.#isIndependent = options.isIndependent === true;
     this.#hasInitial = (options.initial ?? null) !== null;
   }
 
@@ -108,13 +106,15 @@ export class EdnColumns implements ColumnReader {
   /** One line, if it is as expected; it ends with a newline. @returns false: nothing has changed */
   #line(bytes: Uint8Array, start: number): boolean {
     const pairing = this.#pairing;
+    const { processes, shape } = this.#operations;
     let at = afterBlanks(bytes, start);
-    if (bytes[at] !== OPEN_BRACE || this.#operations.processes.hasNames) return false;
+    if (bytes[at] !== OPEN_BRACE || processes.hasNames || shape.isTransactional) return false;
     at = afterBlanks(bytes, at + 1);
     let seen = 0;
     let type = UNKNOWN;
     let process = 0;
     let time = pairing.position;
+    let index = Number.NaN;
     let f = NULL;
     let isRead = false;
     let key = NULL;
@@ -136,7 +136,7 @@ export class EdnColumns implements ColumnReader {
           isRead = wordAt(READS, bytes, begin + 1, at) !== UNKNOWN;
           f = pairing.values.ascii(bytes, begin + 1, at);
         }
-      } else if (field === VALUE && this.#isIndependent) {
+      } else if (field === VALUE && shape.isIndependent) {
         // A pair: its key may be a number, a keyword or a text.
         if (bytes[at] !== OPEN_BRACKET) return false;
         const first = afterBlanks(bytes, at + 1);
@@ -147,6 +147,7 @@ export class EdnColumns implements ColumnReader {
         at = afterBlanks(bytes, this.#end);
         if (value === NO_VALUE || bytes[at++] !== CLOSE_BRACKET) return false;
       } else if (field === KEY) {
+        if (shape.isIndependent) return false;
         key = this.#name(bytes, at);
         if (key === NO_VALUE) return false;
         isNumberKey = isNumberAt(bytes, at);
@@ -158,6 +159,7 @@ export class EdnColumns implements ColumnReader {
         if (field === VALUE) value = its;
         else if (field === PROCESS) process = its;
         else if (field === TIME) time = its;
+        else if (field === INDEX) index = its;
       }
       if (KIND[bytes[at] as number] === 2) return false;
       at = afterBlanks(bytes, at);
@@ -181,7 +183,9 @@ export class EdnColumns implements ColumnReader {
       return false;
     }
     if ((seen & (1 << TIME)) !== 0) this.#operations.hasTimes = true;
-    return this.#take({ type, process, f, isRead, keyNumber, value, time });
+    if (!this.#take({ type, process, f, isRead, keyNumber, value, time })) return false;
+    this.#operations.number(index);
+    return true;
   }
 
   /** Whether an object is called as its key is written: 7 and "7" are two, of which one has another name. */
@@ -215,13 +219,13 @@ export class EdnColumns implements ColumnReader {
       if (isRead && value !== NULL) return false;
       step = pairing.invoke(process, f, keyNumber, value, ABSENT, time);
     } else if (type === FAIL || isUnknown) {
-      step = pairing.fail(process, f, keyNumber);
+      step = pairing.fail(process, f, keyNumber, value);
     } else if (type === OK) {
       step = pairing.ok(process, f, keyNumber, value, 1, ABSENT, time);
     } else if (type === UNKNOWN) {
       return false;
     } else {
-      step = pairing.info(process, f, keyNumber);
+      step = pairing.info(process, f, keyNumber, value);
     }
     if (step !== FOLLOWS) return false;
     if (type === INVOKE) this.#operations.count(keyNumber !== ABSENT);

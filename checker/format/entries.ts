@@ -23,6 +23,11 @@ export interface Entries {
   readonly entries: readonly Entry[];
   /** The first one; nothing may be pushed after it. */
   readonly error?: InputError;
+  /**
+   * Only at the end of the input: `error` leaves the entries intact. `torn`: the writer stopped
+   * within the last line, or before the closing bracket. `joined`: several arrays follow each other.
+   */
+  readonly flaw?: 'torn' | 'joined';
 }
 
 /** Finds the entries of a text that comes in pieces, which may end anywhere. */

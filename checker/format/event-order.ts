@@ -1,4 +1,4 @@
-import { joinedLogs, orderByTime } from '../order-by-time.ts';
+import { joinedLogs, orderByTime, type LogEvidence } from '../order-by-time.ts';
 import type { ReadColumns } from './column-result.ts';
 
 /** What tells in which order events happened: the lines of a file, or the times that they have. */
@@ -12,9 +12,12 @@ export const EVENT_ORDERS: readonly EventOrder[] = ['lines', 'time'];
  *
  * @param order - present: somebody has said which one counts
  */
-export function inOrder(history: ReadColumns, order?: EventOrder): ReadColumns {
+export function inOrder(
+  history: ReadColumns,
+  { order, ...evidence }: LogEvidence & { readonly order?: EventOrder | undefined },
+): ReadColumns {
   if (order === 'time') return { ...orderByTime(history, { slackNs: 0 }), isRearranged: true };
-  const found = order === undefined ? joinedLogs(history.columns) : undefined;
+  const found = order === undefined ? joinedLogs(history.columns, evidence) : undefined;
   if (found === undefined) return history;
   const { position } = found;
   const line = history.lines?.[position] ?? position + 1;
@@ -26,7 +29,7 @@ export function inOrder(history: ReadColumns, order?: EventOrder): ReadColumns {
     return { ...ordered, isRearranged: true, remarks: [...history.remarks, remark] };
   }
   const remark =
-    `times run back (${found.times} times, first in line ${line}): the order of the lines counts; ` +
+    `times run back (${found.times === 1 ? '' : `${found.times} times, first `}in line ${line}): the order of the lines counts; ` +
     '--order time takes that of the times';
   return { ...history, remarks: [...history.remarks, remark] };
 }

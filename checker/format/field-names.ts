@@ -2,6 +2,7 @@ import type { Json } from '../history.ts';
 import { TIME_UNITS, type TimeUnit } from './instants.ts';
 import type { Mapping } from './mapping.ts';
 import { plainName } from './plain-name.ts';
+import { truthOf } from './truth.ts';
 import { eventTypeOf } from './type-words.ts';
 
 /** What an entry of a history may have. */
@@ -17,6 +18,9 @@ export type FieldName =
   | 'input'
   | 'output'
   | 'applied'
+  | 'success'
+  | 'failed'
+  | 'timedOut'
   | 'error'
   | 'node'
   | 'servedBy'
@@ -45,6 +49,9 @@ const ALIASES: Readonly<Record<FieldName, string>> = {
   input: 'in inputvalue written',
   output: 'out outputvalue response reply answer result',
   applied: 'succeeded swapped',
+  success: 'ok isok issuccess successful committed acked acknowledged',
+  failed: 'aborted iserror',
+  timedOut: 'timeout unknown',
   error: 'err errormessage exception',
   node: 'host server replica endpoint',
   servedBy: '',
@@ -61,6 +68,13 @@ const OUTCOMES = ['status', 'outcome', 'statuscode', 'httpstatus'];
 /** Names of fields that say of what an operation is, though nobody calls them a key. */
 const LIKE_A_KEY = /key|object|register|account|item|resource|entity|record|row|path|topic|^id$/;
 
+/** Boolean fields, each with the value that denies the success of an operation. */
+export const SUCCESS_FLAGS: readonly (readonly [field: FieldName, denial: boolean])[] = [
+  ['success', false],
+  ['failed', true],
+  ['timedOut', true],
+];
+
 /** Without these an operation would be another one, on another object, or at another time. */
 const NEEDED: readonly FieldName[] = ['process', 'type', 'f', 'key', 'value', 'start', 'end'];
 
@@ -76,6 +90,8 @@ export interface Column {
  */
 export class FieldNames {
   readonly #mapped: ReadonlyMap<string, FieldName>;
+  /** Fields that contain a mapped field. Their own names suggest nothing. */
+  readonly #containers = new Set<string>();
   readonly #mapping: NonNullable<Mapping['fields']>;
   readonly #known = new Map<string, FieldName | undefined>();
   readonly #taken = new Set<FieldName>();
@@ -87,6 +103,7 @@ export class FieldNames {
     for (const [ours, theirs] of Object.entries(fields)) {
       mapped.set(plainName(theirs), ours as FieldName);
       this.#taken.add(ours as FieldName);
+      if (theirs.includes('.')) this.#containers.add(plainName(theirs.split('.', 1).join()));
     }
     this.#mapped = mapped;
     this.#mapping = fields;
@@ -143,6 +160,10 @@ export class FieldNames {
   #learnOwn(name: string): void {
     if (this.#known.has(name)) return;
     const mapped = this.#mapped.get(plainName(name));
+    if (mapped === undefined && this.#containers.has(plainName(name))) {
+      this.#known.set(name, undefined);
+      return;
+    }
     const { plain } = withoutUnit(name);
     const ours = mapped ?? PLAIN.get(plainName(name)) ?? PLAIN.get(plain);
     if (ours !== undefined && (mapped !== undefined || !this.#taken.has(ours))) {
@@ -154,7 +175,8 @@ export class FieldNames {
   #freeFunctions(columns: readonly Column[]): void {
     if (this.#taken.has('f')) return;
     const type = columns.find(({ name }) => this.#known.get(name) === 'type');
-    if (type === undefined || this.#mapped.has(plainName(type.name)) || fits('type', type)) return;
+    if (type === undefined || this.#mapped.has(plainName(type.name))) return;
+    if (type.samples.length === 0 || fits('type', type)) return;
     this.#taken.delete('type');
     this.#take(type.name, 'f');
   }
@@ -167,6 +189,22 @@ export class FieldNames {
   }
 }
 
+/** Fields that say what an operation did. The others only describe it. */
+const DECISIVE: readonly (FieldName | undefined)[] = [
+  ...NEEDED,
+  'time',
+  'input',
+  'output',
+  'applied',
+  ...SUCCESS_FLAGS.map(([field]) => field),
+];
+
+/** The field of an operation that a name may stand for; undefined if it cannot change the operation. */
+export function decisiveMeaningOf(name: string): FieldName | undefined {
+  const meaning = new FieldNames().of(name);
+  return DECISIVE.includes(meaning) ? meaning : undefined;
+}
+
 function isCalled(name: string, alias: string): boolean {
   return plainName(name) === alias || withoutUnit(name).plain === alias;
 }
@@ -176,9 +214,15 @@ function isTold(sample: Json): boolean {
 }
 
 /** Whether a column can be what its name may stand for: how operations ended is told by few words. */
-function fits(ours: FieldName, { samples }: Column): boolean {
-  if (ours !== 'type') return true;
+function fits(ours: FieldName, { name, samples }: Column): boolean {
   const told = samples.filter(isTold);
+  if (SUCCESS_FLAGS.some(([field]) => field === ours)) {
+    // A timeout of 1 is a duration.
+    const isDuration =
+      isCalled(name, 'timeout') && told.some((sample) => /\d/.test(JSON.stringify(sample)));
+    return !isDuration && told.every((sample) => truthOf(sample) !== undefined);
+  }
+  if (ours !== 'type') return true;
   return (
     told.length > 0 &&
     told.every((sample) => typeof sample === 'string' && eventTypeOf(sample) !== undefined)

@@ -105,7 +105,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
 
 /** An object with all that an event of ours has, on the first line; the rest may be damaged. */
 function isOwn(head: string): boolean {
-  const [first = ''] = head.split('\n');
+  const [first = ''] = head.trimStart().split('\n', 1);
   // Others may number their events as well, but have no times, or names for processes.
   const isOfOthers =
     /"process"\s*:\s*"(?!nemesis")/.test(first) ||
@@ -161,9 +161,9 @@ export function openHistory(
   }
   if (name === 'csv') return openTable(options, sink, isShared).reader;
   const meaning = { nil: format.nil, ...options };
-  const fields = name === 'json' ? 'fields' : 'exact';
+  const fields = name === 'json' ? 'fields' : name === 'jsonl' ? 'own' : 'exact';
   const operations = new Operations(meaning, { fields, isShared });
-  return new HistoryReader(format.entries(mapping), operations, sink);
+  return new HistoryReader(format.entries(mapping), operations, sink, name === 'jsonl');
 }
 
 /** The parts that read a table. */

@@ -1,14 +1,15 @@
-import type { HistoryError, HistoryErrorCode } from '../history-error.ts';
+import type { HistoryError, HistoryErrorCode, LineOfEvent } from '../history-error.ts';
 import type { HistoryEvent } from '../history.ts';
 import type { Entries, Entry, EntryReader, InputError, Position } from './entries.ts';
 import type { Clock } from './instants.ts';
 import type { Emit, Interpreter } from './interpreter.ts';
 import type { IntervalHistory } from './intervals.ts';
+import type { Shape } from './shape.ts';
 
 /** Takes events one after the other. */
 export interface EventSink {
   /** @returns why it cannot follow those before it; undefined when it can */
-  add(event: HistoryEvent): HistoryError | undefined;
+  add(event: HistoryEvent, lineOf?: LineOfEvent): HistoryError | undefined;
 }
 
 /** Where and why an input is no history. */
@@ -21,6 +22,8 @@ export interface ReadError extends InputError {
 const QUIET_MAX = 16 * 1024 * 1024;
 /** So many characters of entries show what the fields of a file mean. */
 const LEARNT_FROM = 1 << 15;
+/** Long entries are sampled beyond `LEARNT_FROM`, up to this number. */
+const SAMPLES_MIN = 8;
 const NEWLINE = 10;
 
 /**
@@ -41,8 +44,17 @@ export class HistoryReader {
   /** The first entries, until there are enough to learn from; undefined afterwards. */
   #first: Entry[] | undefined;
   #characters = 0;
+  /** The number of entries within the first `LEARNT_FROM` characters. */
+  #samples = 0;
+  /** The entries that wait for the decision on the shape; undefined afterwards. */
+  #probed: Entry[] | undefined;
+  readonly #isOwn: boolean;
+  #isTorn = false;
 
-  constructor(entries: EntryReader, interpreter: Interpreter, sink: EventSink) {
+  /** @param isOwn - true for Gong's format, in which the last line may be torn */
+  constructor(entries: EntryReader, interpreter: Interpreter, sink: EventSink, isOwn = false) {
+    this.#isOwn = isOwn;
+    if (interpreter.probe !== undefined) this.#probed = [];
     this.#entries = entries;
     this.#interpreter = interpreter;
     this.#sink = sink;
@@ -61,7 +73,28 @@ export class HistoryReader {
 
   /** Whether the next line may begin an entry, and nothing is held back. */
   get isBetween(): boolean {
-    return this.#rest.length === 0 && this.#first === undefined && this.#entries.isBetween;
+    const isHolding = this.#first !== undefined || this.#probed !== undefined;
+    return this.#rest.length === 0 && !isHolding && this.#entries.isBetween;
+  }
+
+  /** Final after the end of the input. */
+  get shape(): Shape | undefined {
+    return this.#interpreter.shape;
+  }
+
+  /** Whether the last line was incomplete, and was left out. */
+  get isTorn(): boolean {
+    return this.#isTorn;
+  }
+
+  /** Whether every event has an `index` above that of the previous event. */
+  get isNumbered(): boolean {
+    return this.#interpreter.isNumbered ?? false;
+  }
+
+  /** Whether the events of one client have more than one process number. */
+  get hasSplitClients(): boolean {
+    return this.#interpreter.hasSplitClients ?? false;
   }
 
   /** The line that comes next, from 1. */
@@ -114,7 +147,7 @@ export class HistoryReader {
     } catch {
       // What is wrong before that comes first.
       const before = textLines(bytes);
-      return this.#read(before) ?? this.#notText();
+      return this.#read(before) ?? this.#release() ?? this.#notText();
     }
     this.#rest = new Uint8Array(bytes.subarray(end));
     return this.#read(text);
@@ -146,17 +179,31 @@ export class HistoryReader {
   }
 
   #endEntries(isWhole: boolean = true): ReadError | undefined {
-    if (isWhole && this.#rest.length > 0) return this.#notText();
-    const error = (isWhole ? this.#take(this.#entries.end()) : undefined) ?? this.#learn();
+    const last: Entries = isWhole ? this.#entries.end() : { entries: [] };
+    const error =
+      this.#take({ entries: last.entries }) ??
+      (isWhole ? this.#release() : this.#learn()) ??
+      (this.#tolerates(last)
+        ? undefined
+        : isWhole && this.#rest.length > 0
+          ? this.#notText()
+          : last.error);
     if (error !== undefined) return error;
     const message = this.#interpreter.check?.();
     return message === undefined ? undefined : { line: 1, column: 1, message };
   }
 
+  /** Logs of transactions may be torn or joined. Gong's own logs may be torn. */
+  #tolerates({ flaw }: Entries): boolean {
+    const isOfTransactions = this.shape?.isTransactional === true && this.#lines.length > 0;
+    this.#isTorn = flaw === 'torn' && (isOfTransactions || this.#isOwn);
+    return this.#isTorn || (flaw === 'joined' && isOfTransactions);
+  }
+
   /** What is learnt must not depend on the pieces that a file comes in. */
   #read(text: string): ReadError | undefined {
     const room = LEARNT_FROM - this.#characters;
-    if (this.#first === undefined || text.length <= room) return this.#readPiece(text);
+    if (this.#first === undefined || room <= 0 || text.length <= room) return this.#readPiece(text);
     const isWithinCharacter = /^[\ud800-\udbff]/.test(text.charAt(room - 1));
     const end = isWithinCharacter ? room + 1 : room;
     return this.#readPiece(text.slice(0, end)) ?? this.#readPiece(text.slice(end));
@@ -165,7 +212,10 @@ export class HistoryReader {
   #readPiece(text: string): ReadError | undefined {
     const read = this.#entries.push(text);
     for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) this.#line++;
-    if (this.#first !== undefined) this.#characters += text.length;
+    if (this.#first !== undefined) {
+      if (this.#characters < LEARNT_FROM) this.#samples += read.entries.length;
+      this.#characters += text.length;
+    }
     const error = this.#take(read);
     this.#quiet = read.entries.length === 0 ? this.#quiet + text.length : 0;
     if (error !== undefined || this.#quiet <= QUIET_MAX) return error;
@@ -178,10 +228,14 @@ export class HistoryReader {
   }
 
   #take({ entries, error }: Entries): ReadError | undefined {
-    if (this.#first === undefined) return this.#interpret(entries) ?? error;
+    if (this.#first === undefined) {
+      const wrong = this.#probe(entries);
+      return wrong ?? (error && (this.#release() ?? error));
+    }
     for (const entry of entries) this.#first.push(entry);
-    if (error === undefined && this.#characters < LEARNT_FROM) return undefined;
-    return this.#learn() ?? error;
+    if (error !== undefined) return this.#release() ?? error;
+    const isEnough = this.#characters >= LEARNT_FROM && this.#first.length >= SAMPLES_MIN;
+    return isEnough ? this.#learn() : undefined;
   }
 
   /** Ends the time of learning. */
@@ -189,8 +243,28 @@ export class HistoryReader {
     const first = this.#first;
     if (first === undefined) return undefined;
     this.#first = undefined;
-    this.#interpreter.learn?.(first);
-    return this.#interpret(first);
+    const isShort = this.#characters < LEARNT_FROM;
+    this.#interpreter.learn?.(
+      isShort ? first : first.slice(0, Math.max(this.#samples, SAMPLES_MIN)),
+    );
+    return this.#probe(first);
+  }
+
+  /** Holds entries back until the shape is decided, and interprets them then. */
+  #probe(entries: readonly Entry[]): ReadError | undefined {
+    const probed = this.#probed;
+    if (probed === undefined) return this.#interpret(entries);
+    const isSettled = entries.some((entry) => this.#interpreter.probe?.(entry));
+    for (const entry of entries) probed.push(entry);
+    return isSettled ? this.#release() : undefined;
+  }
+
+  /** Interprets all entries that are held back, with what is known about the file so far. */
+  #release(): ReadError | undefined {
+    const error = this.#learn();
+    const probed = this.#probed ?? [];
+    this.#probed = undefined;
+    return error ?? this.#interpret(probed);
   }
 
   #interpret(entries: readonly Entry[]): ReadError | undefined {
@@ -203,18 +277,15 @@ export class HistoryReader {
     return undefined;
   }
 
+  readonly #lineOf: LineOfEvent = (position) => this.#lines.at(position);
+
   readonly #emit: Emit = (event, { line, column }: Position) => {
     if (this.#error !== undefined) return;
     const index = this.#lines.length;
-    const error = this.#sink.add({ ...event, index, time: event.time ?? index });
+    const error = this.#sink.add({ ...event, index, time: event.time ?? index }, this.#lineOf);
     this.#lines.push(line);
     if (error === undefined) return;
-    // Messages count events, as in a file with one event a line; this one has its own lines.
-    const message = error.message.replace(
-      /\bline (\d+)/,
-      (_, position) => `line ${this.#lines.at(Number(position) - 1)}`,
-    );
-    this.#error = { line, column, message, code: error.code };
+    this.#error = { line, column, message: error.message, code: error.code };
   };
 }
 

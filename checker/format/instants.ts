@@ -271,12 +271,21 @@ const EXACT_MAX = 10n ** 15n;
  * Whether an end is one that never came: programs write zero, minus one, the largest integer, the beginning of
  * their calendar.
  */
-export function isNever(value: Json | undefined): boolean {
+function isNever(value: Json | undefined): boolean {
   if (value === undefined || value === null) return true;
   const text = (typeof value === 'number' ? String(value) : textOf(value)).trim();
-  return /^(?:0|-1|inf(?:inity)?|2147483647|4294967295|9223372036854775807|18446744073709551615|0001-01-01.*)$/i.test(
+  return /^(?:0(?:\.0+)?|-1(?:\.0+)?|inf(?:inity)?|2147483647|4294967295|9223372036854775807|18446744073709551615|0001-01-01.*)$/i.test(
     text,
   );
+}
+
+/** Whether an operation has no end. An end of 0 or -1 is a real time unless the start is later. */
+export function isUnended(start: Json | undefined, end: Json | undefined): boolean {
+  if (!isNever(end)) return false;
+  const [from, to] = [start, end].map((time) =>
+    typeof time === 'number' ? time : Number(textOf(time).trim() || Number.NaN),
+  );
+  return !(from !== undefined && to !== undefined && from <= to && to <= 0);
 }
 
 function isNumberText(text: string): boolean {

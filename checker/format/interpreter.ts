@@ -2,6 +2,7 @@ import type { HistoryEvent } from '../history.ts';
 import type { Entry, Position } from './entries.ts';
 import type { Clock } from './instants.ts';
 import type { IntervalHistory } from './intervals.ts';
+import type { Shape } from './shape.ts';
 
 /** An event as a file tells it; its time is undefined where the file has none. */
 export type ToldEvent = Omit<HistoryEvent, 'index' | 'time'> & {
@@ -17,6 +18,17 @@ export interface Interpreter {
   take(entry: Entry, emit: Emit): string | undefined;
   /** Given once, before all others: the first entries of the file, to learn what its fields and times mean. */
   learn?(entries: readonly Entry[]): void;
+  /**
+   * Receives the first entries after `learn` and before `take`, to decide the shape of the history.
+   *
+   * @returns true when no further entry is needed
+   */
+  probe?(entry: Entry): boolean;
+  readonly shape?: Shape;
+  /** Whether every event has an `index` above that of the previous event. */
+  readonly isNumbered?: boolean;
+  /** Whether the events of one client have more than one process number. Final after `end`. */
+  readonly hasSplitClients?: boolean;
   /** There are no more. @returns what is wrong with all of them; undefined when nothing is */
   check?(): string | undefined;
   /** Emits events that depend on all entries, which were checked. */

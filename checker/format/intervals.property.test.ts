@@ -102,10 +102,11 @@ test('events have the order of their instants, exactly as they were written; wha
     fc.property(intervals, (all) => {
       const expected = all
         .flatMap(({ start, end, place: { line } }) => [
-          { at: start, isEnd: false, line },
-          ...(end === undefined ? [] : [{ at: end, isEnd: true, line }]),
+          // At one instant, operations without duration start first.
+          { at: start, isEnd: false, line, rank: end && compare(start, end) === 0 ? 0 : 1 },
+          ...(end === undefined ? [] : [{ at: end, isEnd: true, line, rank: 2 }]),
         ])
-        .toSorted((a, b) => compare(a.at, b.at) || Number(a.isEnd) - Number(b.isEnd));
+        .toSorted((a, b) => compare(a.at, b.at) || a.rank - b.rank);
       const events = emitted(all, 1000);
       expect(events.map(({ type, line }) => ({ isEnd: type !== 'invoke', line }))).toEqual(
         expected.map(({ isEnd, line }) => ({ isEnd, line })),

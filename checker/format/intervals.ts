@@ -81,6 +81,8 @@ export class Intervals {
   readonly #whole = new Doubles();
   readonly #rest = new Doubles();
   readonly #outcome = new Integers(OK);
+  /** Whether `emit` gave a client more than one process number. */
+  hasSplitClients = false;
   readonly #applied = new Integers(UNTOLD);
   // Ids of `values`.
   readonly #source = new Integers(NULL);
@@ -157,7 +159,8 @@ export class Intervals {
   emit(nsPerUnit: number, emit: Emit): void {
     const { values } = this;
     const events = this.#events();
-    const { processes } = this.#processes(events);
+    const { processes, furtherProcesses } = this.#processes(events);
+    this.hasSplitClients = furtherProcesses.of.some((its, i) => its !== furtherProcesses.from + i);
     const timeOf = this.#clock(events, nsPerUnit);
     const text = (id: number): string | undefined =>
       id === NULL ? undefined : (values.value(id) as string);

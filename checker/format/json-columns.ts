@@ -11,7 +11,7 @@ import {
 import { completionsOf, type Completions } from './completions.ts';
 import type { EventOrder } from './event-order.ts';
 import type { ReadOptions } from './formats.ts';
-import { HistoryReader } from './history-reader.ts';
+import { HistoryReader, type EventSink } from './history-reader.ts';
 import { UNKNOWN } from './json-bytes.ts';
 import {
   APPLIED,
@@ -28,7 +28,8 @@ import {
 } from './json-fields.ts';
 import { addLine, LineScanner } from './json-line.ts';
 import { isExact, parseJson } from './json-value.ts';
-import { Operations, READS } from './operations.ts';
+import { READS } from './functions.ts';
+import { Operations } from './operations.ts';
 import { bitOf, OtherNames } from './other-names.ts';
 import { PlainLines } from './plain-lines.ts';
 import { OPERATION_BYTES, type ScanOptions } from './scan.ts';
@@ -82,17 +83,17 @@ export class JsonColumns implements ColumnReader {
     this.#pairing = pairing;
     this.#operations = new Operations(
       { nil: 'absent', ...options },
-      { fields: format === 'json' ? 'fields' : 'exact', isShared },
+      { fields: format === 'json' ? 'fields' : 'own', isShared },
     );
-    this.#reader = new HistoryReader(new BracketReader(parseJson), this.#operations, {
-      add: (event) => {
-        this.#answer = event;
-        if (event.type === 'info' && event.process !== 'nemesis') this.#retire(event.process);
-        return pairing.add(event);
-      },
-    });
+    const add: EventSink['add'] = (event, lineOf) => {
+      this.#answer = event;
+      if (event.type === 'info' && event.process !== 'nemesis') this.#retire(event.process);
+      return pairing.add(event, lineOf);
+    };
+    const entries = new BracketReader(parseJson);
+    this.#reader = new HistoryReader(entries, this.#operations, { add }, format === 'jsonl');
     this.#lines = new PlainLines(this.#reader, (bytes, at) => this.#take(bytes, at));
-    this.#line = new LineScanner(pairing.values, this.#others);
+    this.#line = new LineScanner(pairing.values, this.#others, false);
     this.#booleans = [pairing.values.boolean(true), pairing.values.boolean(false)];
     this.#isNilUnknown = options.nil === 'unknown';
     this.#hasInitial = (options.initial ?? null) !== null;
@@ -113,6 +114,7 @@ export class JsonColumns implements ColumnReader {
   }
 
   #take(bytes: Uint8Array, start: number): number {
+    if (!this.#operations.hasPlainValues) return UNKNOWN;
     if (this.#isAsked) this.#learn();
     const line = this.#line;
     const next = line.scan(bytes, start);
@@ -154,7 +156,7 @@ export class JsonColumns implements ColumnReader {
       const { time, timeText } = line;
       const instant = instants.of(isExact(time, timeText) ? time : timeText);
       if (instant === undefined) return false;
-      line.time = Math.max(0, instants.ns(instant));
+      line.time = instants.ns(instant);
       return true;
     }
     const { high, low, whole } = this.#instant;
@@ -162,7 +164,7 @@ export class JsonColumns implements ColumnReader {
     const units = distance + whole;
     // Beyond that the sums may have been rounded.
     if (Math.abs(distance) > 2 ** 52 || Math.abs(units) > 2 ** 52) return false;
-    line.time = Math.max(0, (units + line.timeRest) * instants.nsPerUnit);
+    line.time = (units + line.timeRest) * instants.nsPerUnit;
     return true;
   }
 
@@ -183,11 +185,7 @@ export class JsonColumns implements ColumnReader {
         this.#met.add(line.key);
         return false;
       }
-      if (isRead && line.value !== NULL) {
-        // What a read asks for is nothing; but a pair may say something of the file.
-        if (this.#pairing.values.elements(line.value) !== undefined) return false;
-        line.value = NULL;
-      }
+      if (isRead) line.value = NULL;
     } else if (type === OK) {
       // Whether it had to be there is for the general reader.
       if (isRead && (seen & VALUE & 0xffff) === 0) return false;
@@ -197,6 +195,7 @@ export class JsonColumns implements ColumnReader {
       if (isUnknown) line.type = FAIL;
     } else if ((seen & APPLIED & 0xffff) !== 0) return false;
     if (addLine(this.#pairing, line, bytes) !== FOLLOWS) return false;
+    this.#operations.number(line.index);
     if (type === INVOKE) this.#operations.count(line.key !== NULL);
     if (isUnknown) this.#operations.unknownReads++;
     if (hasTime(line)) this.#operations.hasTimes = true;

@@ -38,6 +38,9 @@ export const FIELDS: ReadonlyMap<string, number> = new Map([
   ['appliedIndex', APPLIED_INDEX],
 ]);
 
+/** The bits of all our fields. */
+export const OWN_NAMES: number = 0x3fff;
+
 /** Types of events. */
 export const INVOKE = 0;
 export const OK = 1;
@@ -46,7 +49,7 @@ export const INFO = 3;
 
 /** Whether columns have no place for a field: it may hold anything. */
 export function isUnused(field: number): boolean {
-  return (field & (INDEX | INTENDED | ERROR | TERM | APPLIED_INDEX) & SEEN) !== 0;
+  return (field & (INTENDED | ERROR | TERM | APPLIED_INDEX) & SEEN) !== 0;
 }
 
 /** The field whose name begins here, quotes included: all of its bytes are compared. */

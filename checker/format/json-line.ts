@@ -77,13 +77,15 @@ const ARRAY = 4;
  */
 export class LineScanner {
   readonly #values: Values;
-  readonly #others: OtherNames | undefined;
+  readonly #others: OtherNames;
+  readonly #isOwn: boolean;
   /** A bit for each field that is there: that of its constant. */
   seen = 0;
   /** Those of them that are `null`, though they need not be there. */
   nulls = 0;
   /** Names that are there: the bits of our fields that have ours, and `bitOf` each that stands for none. */
   names = 0;
+  /** NaN if the line has none. */
   index = 0;
   time = 0;
   /** Of a time that no double holds: all but its last nine digits, and these; else both are 0. */
@@ -112,13 +114,14 @@ export class LineScanner {
   #end = 0;
 
   /**
-   * @param others - present: lines are those of others, where an optional field may be `null`, a process
-   *   may have a name, a comma may follow, and a field that we do not know may mean something. Absent: they
-   *   are Gong's own, and it means nothing
+   * @param others - numbers the names of unknown fields
+   * @param isOwn - false for the lines of other tools: an optional field may be `null`, a process may
+   *   have a name, and a comma may follow
    */
-  constructor(values: Values, others?: OtherNames) {
+  constructor(values: Values, others: OtherNames, isOwn: boolean) {
     this.#values = values;
     this.#others = others;
+    this.#isOwn = isOwn;
   }
 
   /**
@@ -130,13 +133,14 @@ export class LineScanner {
   scan(bytes: Uint8Array, start: number): number {
     const values = this.#values;
     const others = this.#others;
-    const isOwn = others === undefined;
+    const isOwn = this.#isOwn;
     let at = start;
     if (bytes[at] !== OPEN_BRACE) return UNKNOWN;
     at = afterSpaces(bytes, at + 1);
     let seen = 0;
     let names = 0;
     this.nulls = 0;
+    this.index = Number.NaN;
     this.timeHigh = 0;
     this.timeLow = 0;
     this.timeRest = 0;
@@ -157,16 +161,14 @@ export class LineScanner {
         do at++;
         while (IS_PLAIN[bytes[at] as number] === 1);
         if (bytes[at] !== QUOTE) return UNKNOWN;
-        if (others !== undefined) {
-          const number = others.number(bytes, begin, at);
-          if (number < 0) return UNKNOWN;
-          const its = others.fields[number] as number;
-          if (its === 0) names |= bitOf(number);
-          else {
-            if ((seen & its & SEEN) !== 0) return UNKNOWN;
-            seen |= its & SEEN;
-            field = its;
-          }
+        const number = others.number(bytes, begin, at);
+        if (number < 0) return UNKNOWN;
+        const its = others.fields[number] as number;
+        if (its === 0) names |= bitOf(number);
+        else {
+          if ((seen & its & SEEN) !== 0) return UNKNOWN;
+          seen |= its & SEEN;
+          field = its;
         }
         at++;
       } else {
@@ -418,7 +420,9 @@ export function addLine(pairing: ColumnPairing, line: LineScanner, bytes: Uint8A
     const by = servedBy === NULL ? ABSENT : pairing.nodeNumber(servedBy);
     return pairing.ok(process, f, key, value, line.applied, by, time);
   }
-  return type === FAIL ? pairing.fail(process, f, key) : pairing.info(process, f, key);
+  return type === FAIL
+    ? pairing.fail(process, f, key, value)
+    : pairing.info(process, f, key, value);
 }
 
 /** At most 15 digits. */

@@ -107,7 +107,6 @@ test.each([
 describe('a malformed line is an error with its number and what was expected', () => {
   test.each([
     ['{"index":0,', /no JSON value/],
-    ['', /no JSON value/],
     ['[1]', /expected an object/],
     ['null', /expected an object/],
     [

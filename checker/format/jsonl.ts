@@ -55,7 +55,7 @@ export class JsonlReader {
       const parsed = parseLine(this.#decoder, this.#complete(piece));
       if (typeof parsed === 'string')
         return { events, error: { line: this.#line, message: parsed } };
-      events.push(parsed);
+      if (parsed !== undefined) events.push(parsed);
       this.#line++;
       start = end + 1;
     }
@@ -68,7 +68,7 @@ export class JsonlReader {
   end(): Lines & { readonly torn: boolean } {
     if (this.#partialBytes === 0) return { events: [], torn: false };
     const parsed = parseLine(this.#decoder, this.#complete(new Uint8Array(0)));
-    return { events: typeof parsed === 'string' ? [] : [parsed], torn: true };
+    return { events: typeof parsed === 'object' ? [parsed] : [], torn: parsed !== undefined };
   }
 
   #complete(piece: Uint8Array): Uint8Array {
@@ -119,9 +119,14 @@ export function writeJsonlLine(event: HistoryEvent): string {
  * One line, without its newline.
  *
  * @param decoder - of UTF-8, `fatal`; it passes over a byte-order mark, which the first line may have
- * @returns what is wrong, when the line is no event
+ * @param objection - a further check of a well-formed event
+ * @returns what is wrong, when the line is no event; undefined for a blank line
  */
-export function parseLine(decoder: TextDecoder, bytes: Uint8Array): HistoryEvent | string {
+export function parseLine(
+  decoder: TextDecoder,
+  bytes: Uint8Array,
+  objection?: (fields: { readonly [name: string]: Json }) => string | undefined,
+): HistoryEvent | string | undefined {
   let text: string;
   try {
     text = decoder.decode(bytes);
@@ -132,6 +137,7 @@ export function parseLine(decoder: TextDecoder, bytes: Uint8Array): HistoryEvent
   try {
     value = JSON.parse(text);
   } catch (cause) {
+    if (text.trim() === '') return undefined;
     return `the line is no JSON value: ${cause instanceof Error ? cause.message : String(cause)}`;
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
@@ -150,7 +156,8 @@ export function parseLine(decoder: TextDecoder, bytes: Uint8Array): HistoryEvent
       'expected a string'
     );
   }
-  return toEvent(fields);
+  const event = toEvent(fields);
+  return typeof event === 'string' ? event : (objection?.(value as Record<string, Json>) ?? event);
 }
 
 /**
@@ -175,7 +182,7 @@ function findInexact(text: string): string | undefined {
 }
 
 /** Unknown fields are tolerated and left out. */
-function toEvent(fields: Readonly<Record<string, Json | undefined>>): HistoryEvent | string {
+export function toEvent(fields: Readonly<Record<string, Json | undefined>>): HistoryEvent | string {
   const { index, time, type, process, f, key, value, node } = fields as Fields;
   const { intended, applied, error, servedBy, term, appliedIndex } = fields as Fields;
   const wrong = (field: string, expected: string): string =>

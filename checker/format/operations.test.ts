@@ -76,7 +76,10 @@ test('independent objects are told apart by the keys of their tuples', () => {
     [undefined, 'timeout'],
   ]);
   const pairs = '{:process 0 :type :invoke :f :read :value [1 nil]}';
-  expect(read(pairs).remarks).toEqual([expect.stringContaining('--independent judges each')]);
+  expect(read(pairs, { isIndependent: 'auto' })).toMatchObject({
+    events: [{ key: '1', value: null }],
+    remarks: [expect.stringContaining('--no-independent')],
+  });
   expect(read(pairs, { isIndependent: true }).remarks).toEqual([]);
   expect(read(READ, { isIndependent: true }).error).toMatchObject({
     line: 1,
@@ -104,7 +107,11 @@ test('what every object held at first was written before anything else', () => {
 
 test.each([
   ['{:process 0 :type :done :f :read}', 1, 'type is "done", expected invoke, ok, fail or info'],
-  ['{:process 0 :type :ok}', 1, 'f is missing, expected a name'],
+  [
+    '{:process 0 :type :ok}',
+    1,
+    'f is missing, expected a name; --mapping FILE with {"fields":{"f":"NAME"}} names the field of the function',
+  ],
   ['{:process 1.5 :type :ok :f :read}', 1, 'process is 1.5, expected a number or a name'],
   ['\n:ok', 2, '"ok" is no operation, expected process, type, f and value'],
   [

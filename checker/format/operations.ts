@@ -1,28 +1,33 @@
 import type { EventType, HistoryEvent, Json } from '../history.ts';
-import { isArray, type Fields } from '../json.ts';
+import { canonicalJson, isArray, sameJson, type Fields } from '../json.ts';
+import { ANONYMOUS } from '../process-names.ts';
+import { isSteps, requestedSteps } from '../steps.ts';
 import type { DateOrder } from './dates.ts';
 import { described, nodeOf } from './described.ts';
 import { EntryError, shown, type Entry } from './entries.ts';
-import { FieldNames } from './field-names.ts';
-import { Instants, type Clock, isNever, type TimeUnit } from './instants.ts';
+import { FieldNames, SUCCESS_FLAGS } from './field-names.ts';
+import { ANSWERS, CONDITIONAL, READS } from './functions.ts';
+import { Instants, type Clock, isUnended, type TimeUnit } from './instants.ts';
 import type { Emit, Interpreter, ToldEvent } from './interpreter.ts';
 import { Intervals, type IntervalHistory } from './intervals.ts';
 import { KeyNames } from './key-names.ts';
 import type { Mapping } from './mapping.ts';
 import { ProcessNumbers } from './process-numbers.ts';
+import { ShapeProbe, tupleOf, type Shape, type ShapeOptions } from './shape.ts';
 import { Translation } from './translation.ts';
+import { truthOf } from './truth.ts';
 import { eventTypeOf } from './type-words.ts';
 
-export interface OperationOptions {
+export interface OperationOptions extends ShapeOptions {
   /**
    * What a read that got nil (or null) has seen: that there is no value; or nothing that is known, which is how
    * Knossos takes it.
    */
   readonly nil: 'absent' | 'unknown';
+  /** Whether a completed read without a value field found its key absent. Default: it is an error. */
+  readonly isMissingValueNil?: boolean;
   /** What every object held before the first operation; by default nothing. */
   readonly initial?: Json;
-  /** Whether values are pairs of a key and its value, as those of `jepsen.independent`. */
-  readonly isIndependent?: boolean;
   readonly mapping?: Mapping;
   /** What numbers of time count; found by the numbers when absent. */
   readonly timeUnit?: TimeUnit;
@@ -33,10 +38,12 @@ export interface OperationOptions {
 /** Where entries come from, and where their operations go. */
 export interface Source {
   /**
-   * `exact`: as ours are called; `fields`: they are to be recognised; a function: somebody else has given them our names
-   * by now, and tells what he knows of them.
+   * - `exact`: fields have Gong's names.
+   * - `own`: Gong's format, with additional fields that may have other names.
+   * - `fields`: the names of fields and functions must be recognized.
+   * - A function: the entry reader has renamed the fields, and returns what it recognized.
    */
-  readonly fields: 'exact' | 'fields' | (() => FieldNames);
+  readonly fields: 'exact' | 'own' | 'fields' | (() => FieldNames);
   /** Whether other threads are to see columns without a copy. Default false. */
   readonly isShared?: boolean;
 }
@@ -45,18 +52,6 @@ export interface Source {
 const FIRST_WRITER = -1;
 
 const TYPES: readonly EventType[] = ['invoke', 'ok', 'fail', 'info'];
-export const READS: readonly string[] = ['read', 'get'];
-/** Whose value comes with the answer: nobody gives it. */
-export const ANSWERS: readonly string[] = [
-  ...READS,
-  'dequeue',
-  'pop',
-  'acquire',
-  'generate',
-  'drain',
-];
-/** Conditions: where an answer is true or false, it says whether they held. */
-export const CONDITIONAL: readonly string[] = ['cas', 'delete', 'acquire'];
 /** Functions of key-value stores: there a value is put. */
 const OF_STORES = ['get', 'put', 'append', 'delete'];
 
@@ -85,8 +80,15 @@ export class Operations implements Interpreter {
   #isNewestFirst = false;
   /** Whether any operation tells when it happened. */
   hasTimes = false;
-  /** Reads that seem to be of one of several objects, though nobody said that there are any. */
-  #pairsAsked = 0;
+  readonly #probe: ShapeProbe;
+  #shape: Shape;
+  readonly #isOwn: boolean;
+  /** Functions that transactions were invoked with. */
+  readonly #invoked = new Set<Json | undefined>(['txn']);
+  /** The `index` of the last event. NaN once an event has no index, or none above the previous one. */
+  #index = -Infinity;
+  /** Completed reads without a value field. */
+  #valueless = 0;
   /** Operations with a key, and without. */
   #keyed = 0;
   #keyless = 0;
@@ -94,6 +96,8 @@ export class Operations implements Interpreter {
   #unanswered = 0;
   /** Operations that ended with an error, though nobody says whether they happened. */
   #erroneous = 0;
+  /** Operations whose success a boolean field denies. */
+  #denied = 0;
   /** Reads of nil that say nothing. */
   unknownReads = 0;
 
@@ -101,16 +105,18 @@ export class Operations implements Interpreter {
     this.#options = options;
     this.intervals = new Intervals(isShared);
     const { mapping, timeUnit = mapping?.timeUnit, dates } = options;
-    const names = fields === 'fields' ? new FieldNames(mapping) : undefined;
+    const names = fields === 'fields' || fields === 'own' ? new FieldNames(mapping) : undefined;
     this.#names = typeof fields === 'function' ? fields : () => names;
-    // Columns have our names by now.
-    const isNamed = typeof fields === 'function';
+    this.#isOwn = fields === 'own';
     this.#translation = new Translation(
-      isNamed ? { ...mapping, fields: {} } : mapping,
-      isNamed ? new FieldNames() : names,
+      mapping,
+      typeof fields === 'function' ? 'renamed' : fields,
+      names,
     );
+    this.#probe = new ShapeProbe(options);
+    this.#shape = this.#probe.shape;
     this.instants = new Instants({ unit: timeUnit, dates });
-    if (fields !== 'exact') this.learn = (entries) => this.#learn(entries);
+    if (fields !== 'exact' || mapping !== undefined) this.learn = (entries) => this.#learn(entries);
   }
 
   get remarks(): readonly string[] {
@@ -122,11 +128,19 @@ export class Operations implements Interpreter {
           'that there was no value: --nil absent',
       );
     }
-    if (this.#pairsAsked > 0) {
+    if (this.#shape.isIndependent && this.#options.isIndependent === 'auto') {
       remarks.push(
-        `reads ask for pairs of a key and nil (${this.#pairsAsked}), as those of independent objects do: ` +
-          '--independent judges each object by itself',
+        'values are [key value] pairs, so each key is checked as an independent object; ' +
+          '--no-independent treats the pairs as values of one object',
       );
+    }
+    if (this.#probe.hasUnexplainedPairs) {
+      remarks.push(
+        'all values are pairs, and they count as values of one object; if they are [key value] pairs: --independent',
+      );
+    }
+    if (this.#valueless > 0) {
+      remarks.push(`reads without a value (${this.#valueless}) count as reads of an absent key`);
     }
     if (this.#keyless > 0 && this.#keyed > 0) {
       remarks.push(
@@ -150,6 +164,12 @@ export class Operations implements Interpreter {
         `operations with an error (${this.#erroneous}) may have happened or not: nothing says which`,
       );
     }
+    if (this.#denied > 0) {
+      remarks.push(
+        `operations that a boolean field marks as unsuccessful (${this.#denied}) count as info, because they may ` +
+          'have taken effect; the type fail marks an operation that certainly had no effect',
+      );
+    }
     return remarks;
   }
 
@@ -166,13 +186,54 @@ export class Operations implements Interpreter {
     return this.processes.names;
   }
 
+  get hasSplitClients(): boolean {
+    return this.processes.hasSplitClients || this.intervals.hasSplitClients;
+  }
+
+  get shape(): Shape {
+    return this.#shape;
+  }
+
+  /** Whether a fast reader may take the value field of an entry as it is. */
+  get hasPlainValues(): boolean {
+    const { isIndependent, hasCompletionsOnly } = this.#shape;
+    return !isIndependent && !hasCompletionsOnly;
+  }
+
+  /** Whether the file has an `input` or `output` field that may not count. */
+  get mayIgnoreFields(): boolean {
+    return this.#translation.guessed.some((ours) => this.#names()?.has(ours));
+  }
+
+  /** Whether every event has an `index` above that of the previous event: then the file is one log. */
+  get isNumbered(): boolean {
+    // Gong's format requires the index, and `gong convert` of release 5246978a numbered joined logs too.
+    return !this.#isOwn && Number.isFinite(this.#index);
+  }
+
+  /** Registers the `index` of an event. @param index - NaN if the event has none */
+  number(index: number): void {
+    this.#index = index > this.#index ? index : Number.NaN;
+  }
+
+  probe({ value }: Entry): boolean {
+    if (!isObject(value)) return true;
+    this.#probe.add(this.#translation.of(value));
+    this.#shape = this.#probe.shape;
+    return this.#probe.isSettled;
+  }
+
   /**
-   * What was read must be told: a field whose name is damaged would else say that nothing was found. Where
-   * nil says nothing, no field says as much.
+   * A read without a result is an error, because a misspelled field name would otherwise turn every
+   * read into one of an absent key. The user can allow it with a flag, or by mapping the field.
    */
-  #isUntold({ f, value, output }: Named): boolean {
-    const isTold = value !== undefined || output !== undefined;
-    return !isTold && READS.includes(f) && this.#options.nil === 'absent';
+  #lacksResult({ f, value, output }: Named): boolean {
+    const { nil, isMissingValueNil = false } = this.#options;
+    if (value !== undefined || output !== undefined) return false;
+    if (!READS.includes(f) || nil !== 'absent') return false;
+    if (!isMissingValueNil && this.#translation.resultField === undefined) return true;
+    this.#valueless++;
+    return false;
   }
 
   /** What a field of the file means; undefined: nothing. */
@@ -196,14 +257,19 @@ export class Operations implements Interpreter {
     const objects = entries.flatMap(({ value }) => (isObject(value) ? [value] : []));
     this.#translation.learn(objects);
     const names = this.#names();
-    const units = names?.units;
+    if (names === undefined) return;
+    const { units } = names;
     const named = objects.map((each) => this.#translation.of(each));
     this.#isNewestFirst = this.#runsBack(named);
-    const fields = named.some(({ start }) => start !== undefined) ? ['start', 'end'] : ['time'];
+    const areWhole =
+      named.some(({ start }) => start !== undefined) &&
+      named.every(({ type }) => type !== 'invoke');
+    const fields = areWhole ? (['start', 'end'] as const) : (['time'] as const);
     const times = named.flatMap((each) => fields.flatMap((field) => each[field] ?? []));
-    const told = units?.get('start') ?? units?.get('end') ?? units?.get('time');
+    const told = [...fields, 'time' as const].map((field) => units.get(field)).find(Boolean);
     // Only Gong knows that field: its own times count nanoseconds.
-    this.instants.learn(times, told ?? (names?.has('appliedIndex') === true ? 'ns' : undefined));
+    const isOwn = this.#isOwn || names.has('appliedIndex');
+    this.instants.learn(times, told ?? (isOwn ? 'ns' : undefined));
   }
 
   /** Logs that were exported from a page begin with what happened last: an end, and times that only run back. */
@@ -229,12 +295,17 @@ export class Operations implements Interpreter {
     if (!isObject(value)) {
       return `${shown(value)} is no operation, expected process, type, f and value`;
     }
-    const fields = this.#translation.of(value);
+    const translated = this.#translation.of(value);
+    const fields = this.#shape.isTransactional ? this.#asTransaction(translated) : translated;
     const { f } = fields;
-    if (typeof f !== 'string') return `f is ${shown(f)}, expected a name`;
-    const isWhole = fields['start'] !== undefined;
+    if (typeof f !== 'string') return `f is ${shown(f)}, expected a name${hintOnFunction(f)}`;
+    // Gong's format and logs of transactions allow any additional fields in events.
+    const isEvent =
+      (this.#isOwn || this.#shape.isTransactional) &&
+      (this.hasEvents || fields['type'] === 'invoke');
+    const isWhole = !isEvent && fields['start'] !== undefined;
     // In a table of whole operations a cell may be empty.
-    if (!isWhole && fields['end'] !== undefined) {
+    if (!isEvent && !isWhole && fields['end'] !== undefined) {
       return `start is ${shown(fields['start'])}, expected a number or a date`;
     }
     if (isWhole ? this.hasEvents : this.intervals.size > 0) {
@@ -244,9 +315,16 @@ export class Operations implements Interpreter {
     if (applied !== null && typeof applied !== 'boolean') {
       return `applied is ${shown(applied)}, expected true or false`;
     }
-    const named = { ...fields, f };
+    // The type `ok` is Jepsen's own, and leaves no doubt.
+    const isDenied = value['type'] !== 'ok' && this.#isDenied(fields);
+    const named = isDenied ? { ...fields, f, type: 'info' } : { ...fields, f };
     try {
-      return isWhole ? this.#takeInterval(named, entry) : this.#takeEvent(named, entry, emit);
+      if (isWhole) return this.#takeInterval(named, entry);
+      if (fields['process'] === 'nemesis') return this.#takeEvent(named, entry, emit);
+      this.number(typeof value['index'] === 'number' ? value['index'] : Number.NaN);
+      return this.#shape.hasCompletionsOnly
+        ? this.#takeCompletion(named, entry, emit)
+        : this.#takeEvent(named, entry, emit);
     } catch (error) {
       // Times may be one of several.
       if (error instanceof EntryError) return error.message;
@@ -254,8 +332,49 @@ export class Operations implements Interpreter {
     }
   }
 
+  /** Whether a field such as `success` or `timed_out` denies the success of a completion. */
+  #isDenied(fields: Fields): boolean {
+    const isTypeFixed = this.#options.mapping?.fields?.['type'] !== undefined;
+    if (isTypeFixed || this.#names() === undefined || (fields['type'] ?? 'ok') !== 'ok')
+      return false;
+    if (fields['type'] === undefined && fields['start'] === undefined) return false;
+    const isDenied = SUCCESS_FLAGS.some(
+      ([field, denial]) => truthOf(fields[field] ?? null) === denial,
+    );
+    if (isDenied) this.#denied++;
+    return isDenied;
+  }
+
+  /**
+   * The steps say what a transaction does, so its function and its process may be missing. An `info`
+   * with a function that no client invoked is a fault, whatever its process is called.
+   */
+  #asTransaction(fields: Fields): Fields {
+    const { type, f, process = null, start } = fields;
+    if (type === 'invoke') this.#invoked.add(f);
+    const isOfClient =
+      type !== 'info' || start !== undefined || f === undefined || this.#invoked.has(f);
+    if (process === 'nemesis' || !(isOfClient || isSteps(valueAt('info', fields)))) {
+      return { ...fields, process: 'nemesis', f: typeof f === 'string' ? f : 'fault' };
+    }
+    const name = process !== null && typeof process === 'object' ? canonicalJson(process) : process;
+    return { ...fields, f: 'txn', process: name };
+  }
+
+  /** An entry of a history without invocations stands for both events. */
+  #takeCompletion(fields: Named, entry: Entry, emit: Emit): string | undefined {
+    if (fields['type'] === 'invoke') {
+      return 'an invocation follows completions that have none, expected an invocation for each transaction or for none';
+    }
+    const { output, ...request } = fields;
+    const invocation = { ...request, type: 'invoke', input: output ?? null };
+    return this.#takeEvent(invocation, entry, emit) ?? this.#takeEvent(fields, entry, emit);
+  }
+
   check(): string | undefined {
-    const missing = this.#keyed + this.#keyless === 0 ? undefined : this.#translation.missing;
+    const isGuarded = this.#valueless > 0 && this.#options.isMissingValueNil !== true;
+    const missing =
+      this.#keyed + this.#keyless === 0 ? undefined : this.#translation.missing(isGuarded);
     if (missing === undefined) return undefined;
     return `no operation has ${missing}, which the mapping names: its objects would be others, or its times`;
   }
@@ -296,18 +415,16 @@ export class Operations implements Interpreter {
     if (process === undefined) {
       return `process is ${shown(fields['process'])}, expected a number or a name`;
     }
-    if (type === 'ok' && this.#isUntold(fields)) return UNTOLD;
+    if (type === 'ok' && this.#lacksResult(fields)) return NO_RESULT;
     if (type === 'ok' && isUnclear(fields)) return unclear(fields);
-    const object = this.#objectOf(fields, value, type === 'fail' || type === 'info');
+    const needsPair = type === 'invoke' || (type === 'ok' && ANSWERS.includes(f));
+    const object = this.#objectOf(fields, value, needsPair);
     if (typeof object === 'string') return object;
-    if (type === 'invoke') {
-      this.count(object.key !== undefined);
-      if (READS.includes(f) && tupleOf(object.value, nameOf)?.value === null) this.#pairsAsked++;
-    }
+    if (type === 'invoke') this.count(object.key !== undefined);
     const event = {
       time,
       ...described(fields, type),
-      ...this.#ended(type, f, object.value),
+      ...this.#ended(type, f, object.value, (fields['output'] ?? null) !== null),
       process,
       f,
       ...(object.key === undefined ? {} : { key: object.key }),
@@ -320,7 +437,7 @@ export class Operations implements Interpreter {
 
   #takeInterval(fields: Named, { line, column }: Entry): string | undefined {
     const { f, start, end, process = null } = fields;
-    const isEndless = isNever(end);
+    const isEndless = isUnended(start, end);
     const isErroneous = isError(fields['error']);
     if (fields['type'] === undefined && isEndless) this.#unanswered++;
     else if (fields['type'] === undefined && isErroneous) this.#erroneous++;
@@ -338,14 +455,21 @@ export class Operations implements Interpreter {
     }
     if (to !== undefined && (to.whole - from.whole || to.rest - from.rest) < 0)
       return `end is ${shown(end)}, before start (${shown(start)})`;
-    if (outcome === 'ok' && this.#isUntold(fields)) return UNTOLD;
+    if (outcome === 'ok' && this.#lacksResult(fields)) return NO_RESULT;
     if (outcome === 'ok' && isUnclear(fields)) return unclear(fields);
-    const object = this.#objectOf(fields, fields['value'] ?? null, false);
+    const { value = null, input = null, output = null } = fields;
+    const isIdle = outcome !== 'ok' && READS.includes(f);
+    const object = this.#objectOf(fields, input ?? value ?? output, !isIdle);
     if (typeof object === 'string') return object;
     this.count(object.key !== undefined);
     this.hasTimes = true;
-    const asked = fields['input'] ?? (ANSWERS.includes(f) ? null : object.value);
-    const answer = this.#ended(outcome, f, fields['output'] ?? object.value);
+    const key = this.#shape.isIndependent ? tupleOf(input ?? value ?? output, f)?.key : undefined;
+    const withoutKey = (its: Json): Json => {
+      const pair = key === undefined ? undefined : tupleOf(its, f);
+      return pair !== undefined && sameJson(pair.key, key ?? null) ? pair.value : its;
+    };
+    const asked = withoutKey(input ?? (ANSWERS.includes(f) ? null : value));
+    const answer = this.#ended(outcome, f, withoutKey(output ?? value), output !== null);
     this.intervals.add({
       start: from,
       end: to,
@@ -354,7 +478,7 @@ export class Operations implements Interpreter {
         typeof process === 'string' && WHOLE_NUMBER.test(process)
           ? Number.parseInt(process, 10)
           : process,
-      input: asked,
+      input: f === 'txn' ? requestedSteps(asked, answer.value, outcome === 'ok') : asked,
       output: answer.value,
       common: { f, ...(object.key === undefined ? {} : { key: object.key }), ...nodeOf(fields) },
       more: {
@@ -378,10 +502,11 @@ export class Operations implements Interpreter {
     const instant = this.instants.of(time);
     if (instant === undefined) return undefined;
     this.hasTimes = true;
-    return Math.max(0, this.instants.ns(instant));
+    return this.instants.ns(instant);
   }
 
   #processOf(process: Json | undefined): number | undefined {
+    if (process === null && this.#shape.isTransactional) return this.processes.of(ANONYMOUS);
     if (typeof process === 'string' && process !== '') {
       const isNumber = WHOLE_NUMBER.test(process);
       return this.processes.of(isNumber ? Number.parseInt(process, 10) : process);
@@ -391,27 +516,36 @@ export class Operations implements Interpreter {
       : undefined;
   }
 
-  /** What was asked of which object, or why that cannot be told. */
-  #objectOf({ key }: Fields, value: Json, isAnyValue: boolean): Object_ | string {
-    const name = (its: Json): string => this.keys.of(its);
-    if (this.#options.isIndependent !== true) {
-      return { key: key === undefined || key === null ? undefined : name(key), value };
+  /**
+   * The key and the value of an entry, or the reason why it has none.
+   *
+   * @param needsPair - false for a completion that may hold an error or a status in the place of
+   *   the pair; its key is that of the invocation
+   */
+  #objectOf({ key = null, f }: Fields, value: Json, needsPair: boolean): Object_ | string {
+    if (!this.#shape.isIndependent) {
+      return { key: key === null ? undefined : this.keys.of(key), value };
     }
-    const tuple = tupleOf(value, name);
-    if (tuple !== undefined) return tuple;
-    // The end of an operation may tell an error in its place; its object is that of the beginning.
-    if (isAnyValue) return { key: undefined, value };
-    return `value is ${shown(value)}, expected a pair [key value] of an independent object`;
+    const tuple = tupleOf(value, f);
+    if (tuple !== undefined) return { key: this.keys.of(tuple.key), value: tuple.value };
+    if (!needsPair) return { key: undefined, value };
+    const expected = f === 'cas' ? '[key [from to]]' : '[key value]';
+    const choice =
+      this.#options.isIndependent === 'auto'
+        ? ', as in earlier operations; --no-independent treats pairs as values of one object'
+        : ' of an independent object';
+    return `value is ${shown(value)}, expected a pair ${expected}${choice}`;
   }
 
   #ended(
     type: EventType,
     f: string,
     value: Json,
+    isOutput: boolean,
   ): Pick<HistoryEvent, 'type' | 'value'> & { readonly applied?: boolean } {
     const isRead = READS.includes(f);
     if (type === 'invoke') return { type, value: isRead ? null : value };
-    if (type === 'ok' && typeof value === 'boolean' && this.#isCondition(f)) {
+    if (type === 'ok' && typeof value === 'boolean' && this.#isCondition(f, isOutput)) {
       // A lock that was not to be had was not acquired.
       if (f === 'acquire') return { type: value ? type : 'fail', value: null };
       return { type, value: null, applied: value };
@@ -423,8 +557,10 @@ export class Operations implements Interpreter {
   }
 
   /** Whether true or false as an answer says that it was done or not: other fields may say that better. */
-  #isCondition(f: string): boolean {
+  #isCondition(f: string, isOutput: boolean): boolean {
     const names = this.#names();
+    // In Gong's format, the field `value` never says whether a condition held.
+    if (this.#isOwn && !isOutput) return false;
     return names !== undefined && CONDITIONAL.includes(f) && !names.has('applied');
   }
 
@@ -448,7 +584,9 @@ export class Operations implements Interpreter {
   }
 }
 
-const UNTOLD = 'there is no value, expected what was read (null or nil for nothing)';
+const NO_RESULT =
+  'there is no value, expected what was read (null or nil for nothing); ' +
+  'if reads of an absent key have no value field: --nil absent';
 /** Spreadsheets and data frames make fractions of whole numbers: 1.0. */
 export const WHOLE_NUMBER: RegExp = /^-?\d{1,15}(?:\.0*)?$/;
 
@@ -477,19 +615,9 @@ function valueAt(type: EventType, { value = null, input, output }: Fields): Json
   return (type === 'invoke' ? input : type === 'ok' ? output : undefined) ?? value;
 }
 
-/** Jepsen prints a tuple as a pair, or as a record. */
-function tupleOf(value: Json, nameOf: (key: Json) => string): Object_ | undefined {
-  if (isArray(value)) {
-    const [key, inner] = value;
-    if (value.length !== 2 || key === undefined || inner === undefined) return undefined;
-    return { key: nameOf(key), value: inner };
-  }
-  if (value === null || typeof value !== 'object') return undefined;
-  const { key, value: inner } = value;
-  return key === undefined || inner === undefined ? undefined : { key: nameOf(key), value: inner };
-}
-
-/** Where only the shape counts. */
-function nameOf(): string {
-  return '';
+function hintOnFunction(f: Json | undefined): string {
+  if (f === undefined)
+    return '; --mapping FILE with {"fields":{"f":"NAME"}} names the field of the function';
+  if (typeof f !== 'number' && typeof f !== 'boolean') return '';
+  return `; --mapping FILE with ${JSON.stringify({ functions: { [String(f)]: 'read' } })} gives the code a name`;
 }

@@ -5,13 +5,15 @@ import { NULL, type Values } from '../values.ts';
 import { CellMeanings, UNKNOWN } from './cell-meanings.ts';
 import { nameOfCell, valueOfCell } from './cells.ts';
 import type { TableLayout } from './csv-reader.ts';
-import type { FieldName } from './field-names.ts';
+import { SUCCESS_FLAGS, type FieldName } from './field-names.ts';
 import type { OpenTable } from './formats.ts';
-import { isNever } from './instants.ts';
+import { ANSWERS, CONDITIONAL, READS } from './functions.ts';
+import { isUnended } from './instants.ts';
 import { UNKNOWN as NOT_TAKEN } from './json-bytes.ts';
-import { ANSWERS, CONDITIONAL, READS, WHOLE_NUMBER } from './operations.ts';
+import { WHOLE_NUMBER } from './operations.ts';
 import { PlainTimes, textAt } from './plain-times.ts';
 import { RowCells } from './row-cells.ts';
+import { truthOf } from './truth.ts';
 
 const MINUS = 0x2d;
 const ZERO = 0x30;
@@ -57,6 +59,8 @@ export class PlainRows {
   /** Numbers of processes by what they are called, until one of these calls another. */
   readonly #processes = new Map<number, number>();
   readonly #booleans: readonly number[];
+  /** Columns such as `success`. `isDenial` gives 1 for a cell that denies the success. */
+  readonly #flags: readonly { readonly column: number; readonly isDenial: CellMeanings }[];
 
   /** @param isNilKnown - whether a read of nothing has seen that there was nothing */
   constructor(
@@ -90,6 +94,10 @@ export class PlainRows {
     this.#process = named((name) =>
       values.id(WHOLE_NUMBER.test(name) ? Number.parseInt(name, 10) : name),
     );
+    this.#flags = SUCCESS_FLAGS.map(([field, denial]) => ({
+      column: columns.indexOf(field),
+      isDenial: named((name) => Number(truthOf(name) === denial)),
+    })).filter(({ column }) => column >= 0);
     this.#value = new CellMeanings(values, (text) => values.id(valueOfCell(text, decimal)));
   }
 
@@ -100,6 +108,9 @@ export class PlainRows {
   take(bytes: Uint8Array, start: number): number {
     const next = this.#cells.find(bytes, start);
     if (next === NOT_TAKEN || !this.#isEmpty(this.#columns.applied)) return NOT_TAKEN;
+    for (const { column, isDenial } of this.#flags) {
+      if (this.#meaning(isDenial, column, bytes) === 1) return NOT_TAKEN;
+    }
     const isTaken = this.#columns.start < 0 ? this.#takeEvent(bytes) : this.#takeWhole(bytes);
     return isTaken ? next : NOT_TAKEN;
   }
@@ -119,7 +130,7 @@ export class PlainRows {
       ({ whole: end, rest: endRest } = this.#times);
       if (end < start || (end === start && endRest < startRest)) return false;
       // An end that never came, or an error, says that nobody knows how it ended.
-      if (type === NULL && isNever(this.#text(columns.end, bytes))) return false;
+      if (type === NULL && isUnended(undefined, this.#text(columns.end, bytes))) return false;
       if (type === NULL && !this.#isEmpty(columns.error)) return false;
     }
     const key = this.#meaning(this.#key, columns.key, bytes);
@@ -159,7 +170,7 @@ export class PlainRows {
     if (its === undefined || type === UNKNOWN || type === NULL) return false;
     const hasTime = columns.time >= 0;
     if (hasTime && !this.#readTime(columns.time, bytes)) return false;
-    const time = hasTime ? Math.max(0, operations.instants.ns(this.#times)) : pairing.position;
+    const time = hasTime ? operations.instants.ns(this.#times) : pairing.position;
     const told = type === INVOKE ? columns.input : type === OK ? columns.output : -1;
     const own = this.#valueAt(told, bytes);
     const value = own === NULL ? this.#valueAt(columns.value, bytes) : own;
@@ -180,7 +191,8 @@ export class PlainRows {
       const servedBy = this.#nodeNumber(columns.servedBy, bytes);
       step = pairing.ok(process, f, key, value, 1, servedBy, time);
     } else {
-      step = type === FAIL ? pairing.fail(process, f, key) : pairing.info(process, f, key);
+      step =
+        type === FAIL ? pairing.fail(process, f, key, value) : pairing.info(process, f, key, value);
     }
     if (step !== FOLLOWS) return false;
     if (type === INVOKE) operations.count(key !== ABSENT);

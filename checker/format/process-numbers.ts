@@ -13,6 +13,8 @@ export class ProcessNumbers {
   readonly #retired = new Set<number>();
   readonly #names = new Map<number, string>();
   #next = 0;
+  /** Whether a client has continued under a new number. */
+  hasSplitClients = false;
 
   /** Whether any process is called something else than its number. */
   get hasNames(): boolean {
@@ -32,6 +34,8 @@ export class ProcessNumbers {
     const name = canonicalJson(process);
     const known = this.#numbers.get(name);
     if (known !== undefined && !this.#retired.has(known)) return known;
+    this.hasSplitClients ||=
+      known !== undefined || (typeof process === 'number' && !this.#given.has(process));
     const number = this.another();
     this.#numbers.set(name, number);
     this.#given.add(number);

@@ -1,9 +1,12 @@
 import { ColumnPairing, FOLLOWS, type ColumnHistory } from '../column-pairing.ts';
 import type { HistoryError } from '../history-error.ts';
+import type { Fields } from '../json.ts';
 import { UNKNOWN } from './json-bytes.ts';
-import { F, INDEX, PROCESS, TIME, TYPE, VALUE } from './json-fields.ts';
+import { F, FAIL, INDEX, OWN_NAMES, PROCESS, TIME, TYPE, VALUE } from './json-fields.ts';
 import { addLine, LineScanner } from './json-line.ts';
 import { LINE_BYTES_MAX, parseLine, type LineError } from './jsonl.ts';
+import { bitOf, OtherNames } from './other-names.ts';
+import { ignoredField, isOverriding } from './strict-jsonl.ts';
 
 /** Why bytes are no history: a line is no event, or an event cannot follow those before it. */
 export type ScanError =
@@ -17,12 +20,16 @@ export interface ScanOptions {
   readonly isShared?: boolean;
   /** Size of the input, about: what is known of it spares copies. Default 0. */
   readonly bytesExpected?: number;
+  /** Refuses an event with an unknown field that may change the operation. Default false. */
+  readonly refusesAliases?: boolean;
 }
 
 /** A history as it was scanned. */
 export interface ScannedHistory extends ColumnHistory {
   /** True when the last line had no newline: its writer was interrupted. */
   readonly torn: boolean;
+  /** The line of each event, from 1. Absent if no blank line precedes an event. */
+  readonly lines?: Int32Array | undefined;
 }
 
 export type ScanResult =
@@ -51,11 +58,20 @@ export class HistoryScanner {
   /** The line that has no newline yet. */
   #partial = new Uint8Array(1024);
   #partialBytes = 0;
+  readonly #others = new OtherNames();
+  readonly #objection: ((fields: Fields) => string | undefined) | undefined;
+  /** Whether the last line was a complete event with an alias. Such a line is not torn. */
+  #isRefused = false;
+  /** Bits of `LineScanner.names` for fields that need no check by `#objection`. */
+  #harmless = OWN_NAMES;
+  /** For each blank line, the position of the next event. */
+  readonly #blanks: number[] = [];
 
   constructor(options: ScanOptions = {}) {
-    const { isShared = false, bytesExpected = 0 } = options;
+    const { isShared = false, bytesExpected = 0, refusesAliases = false } = options;
     this.#pairing = new ColumnPairing(isShared, bytesExpected / OPERATION_BYTES);
-    this.#scanner = new LineScanner(this.#pairing.values);
+    this.#scanner = new LineScanner(this.#pairing.values, this.#others, true);
+    this.#objection = refusesAliases ? (fields) => this.#objectionToAlias(fields) : undefined;
   }
 
   /**
@@ -81,13 +97,33 @@ export class HistoryScanner {
    * when it is a whole event, and is never a malformed line.
    */
   finish(): ScanResult {
-    const torn = this.#partialBytes > 0;
-    if (torn) {
-      const error = this.#endPartial();
-      if (error?.type === 'history') return { ok: false, error };
-    }
-    return { ok: true, history: { ...this.#pairing.finish(), torn } };
+    const blanks = this.#blanks.length;
+    const hasRest = this.#partialBytes > 0;
+    const error = hasRest ? this.#endPartial() : undefined;
+    if (error?.type === 'history' || (error !== undefined && this.#isRefused))
+      return { ok: false, error };
+    const history = { ...this.#pairing.finish(), torn: hasRest && this.#blanks.length === blanks };
+    if ((this.#blanks[0] ?? Infinity) >= history.events) return { ok: true, history };
+    return { ok: true, history: { ...history, lines: this.#allLines(history.events) } };
   }
+
+  /** The position of each `info`, by the position of its invocation. */
+  get infoPositions(): ReadonlyMap<number, number> {
+    return this.#pairing.infoPositions;
+  }
+
+  #allLines(events: number): Int32Array {
+    const lines = new Int32Array(events);
+    let blanks = 0;
+    for (let position = 0; position < events; position++) {
+      while (this.#blanks[blanks] === position) blanks++;
+      lines[position] = position + blanks + 1;
+    }
+    return lines;
+  }
+
+  readonly #lineOf = (position: number): number =>
+    position + 1 + this.#blanks.findLastIndex((next) => next <= position) + 1;
 
   #hold(piece: Uint8Array): ScanError | undefined {
     const length = this.#partialBytes + piece.length;
@@ -131,17 +167,21 @@ export class HistoryScanner {
     // The fast path may have left in the middle of an array.
     this.#pairing.values.abandonArrays();
     if (line.length > LINE_BYTES_MAX) return this.#tooLong();
-    const event = parseLine(this.#decoder, line);
-    if (typeof event === 'string') {
-      return { type: 'line', line: this.#pairing.position + 1, message: event };
+    const { position } = this.#pairing;
+    const event = parseLine(this.#decoder, line, this.#objection);
+    if (event === undefined) {
+      this.#blanks.push(position);
+      return undefined;
     }
-    const error = this.#pairing.add(event);
-    return error === undefined ? undefined : { type: 'history', ...error };
+    if (typeof event === 'string')
+      return { type: 'line', line: this.#lineOf(position), message: event };
+    const error = this.#pairing.add(event, this.#lineOf);
+    return error && { type: 'history', ...error, line: this.#lineOf(position) };
   }
 
   #tooLong(): ScanError {
     const message = `the line is longer than ${LINE_BYTES_MAX} bytes, expected one event`;
-    return { type: 'line', line: this.#pairing.position + 1, message };
+    return { type: 'line', line: this.#lineOf(this.#pairing.position), message };
   }
 
   /** One line, if it is as expected. @returns where the next begins; UNKNOWN: nothing has changed */
@@ -151,6 +191,26 @@ export class HistoryScanner {
     const next = line.scan(bytes, start);
     if (next === UNKNOWN || (line.seen & REQUIRED) !== REQUIRED) return UNKNOWN;
     if (line.index !== pairing.position) return UNKNOWN;
+    if (this.#objection !== undefined && !this.#isHarmless(line)) return UNKNOWN;
     return addLine(pairing, line, bytes) === FOLLOWS ? next : UNKNOWN;
+  }
+
+  #objectionToAlias(fields: Fields): string | undefined {
+    const name = ignoredField(fields);
+    this.#isRefused = name !== undefined;
+    return (
+      name &&
+      `the field "${name}" may change this operation, but the first lines are in Gong's format, ` +
+        'which ignores it; --format json reads it'
+    );
+  }
+
+  #isHarmless({ names, type, applied }: LineScanner): boolean {
+    if ((names & ~this.#harmless) !== 0) {
+      for (const number of this.#others.fields.keys()) {
+        if (!isOverriding(this.#others.name(number))) this.#harmless |= bitOf(number);
+      }
+    }
+    return (names & ~this.#harmless) === 0 && (type !== FAIL || applied === 1);
   }
 }

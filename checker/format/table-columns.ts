@@ -25,8 +25,10 @@ export class TableColumns implements ColumnReader {
   readonly #lines: PlainLines;
   /** Present once the columns are known. */
   #rows: PlainRows | undefined;
+  /** False if all rows need the general reader. */
+  #isPlain: boolean | undefined;
 
-  /** @param options - none that says what objects held at first, or that they are told by pairs */
+  /** @param options - none that says what objects held at first */
   constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
     this.#options = options;
     this.#completions = completionsOf('csv', options);
@@ -52,6 +54,10 @@ export class TableColumns implements ColumnReader {
   #row(bytes: Uint8Array, at: number): number {
     const { layout } = this.#parts.table;
     if (layout === undefined) return UNKNOWN;
+    const { operations } = this.#parts;
+    this.#isPlain ??=
+      operations.hasPlainValues && !operations.mayIgnoreFields && !operations.shape.isTransactional;
+    if (!this.#isPlain) return UNKNOWN;
     this.#rows ??= new PlainRows(
       layout,
       this.#parts,

@@ -1,9 +1,12 @@
 import type { Json } from '../history.ts';
 import { isArray, type Fields } from '../json.ts';
 import { VOCABULARY } from '../models/vocabulary.ts';
-import type { FieldName, FieldNames } from './field-names.ts';
+import { isReadStep, isSteps } from '../steps.ts';
+import { FieldNames, type FieldName } from './field-names.ts';
+import { ANSWERS } from './functions.ts';
 import type { Mapping } from './mapping.ts';
 import { plainName } from './plain-name.ts';
+import { tupleOf } from './shape.ts';
 import { truthOf } from './truth.ts';
 import { eventTypeOf, outcomeOfHttp } from './type-words.ts';
 
@@ -27,22 +30,89 @@ export class Translation {
   readonly #found = new Set<string>();
   readonly #functions = new Map<string, string>();
 
-  constructor(mapping: Mapping = {}, names?: FieldNames) {
+  readonly #hasExactFunctions: boolean;
+  /** Whether the user or the format says which field is the value. */
+  readonly #isValueFixed: boolean;
+  #ignored: readonly FieldName[] = [];
+  /** The `output` that every successful operation has, such as `OK` or 200. */
+  #status: Json | undefined;
+
+  /**
+   * @param source - as `Source.fields`; `renamed` if the entries already have Gong's field names
+   * @param names - for `own` and `fields`
+   */
+  constructor(
+    mapping: Mapping = {},
+    source: 'exact' | 'own' | 'fields' | 'renamed',
+    names?: FieldNames,
+  ) {
     this.#mapping = mapping;
-    this.#names = names;
-    const fields = Object.entries(mapping.fields ?? {}) as [FieldName, string][];
-    this.#paths = fields.filter(([, path]) => names === undefined || path.includes('.'));
+    this.#names = source === 'renamed' ? new FieldNames() : names;
+    this.#hasExactFunctions = source === 'exact' || source === 'own';
+    this.#isValueFixed = source === 'own' || mapping.fields?.['value'] !== undefined;
+    const fields = Object.entries(source === 'renamed' ? {} : (mapping.fields ?? {}));
+    this.#paths = (fields as [FieldName, string][]).filter(
+      ([, path]) => source === 'exact' || path.includes('.'),
+    );
   }
 
-  /** A field that the mapping names, no operation can do without, and no entry had. */
-  get missing(): string | undefined {
-    const isPath = (theirs: string): boolean => this.#paths.some(([, path]) => path === theirs);
-    const path = this.#paths.find(([ours, theirs]) => isNeeded(ours) && !this.#found.has(theirs));
-    return path?.[1] ?? this.#names?.missing.find((theirs) => !isPath(theirs));
+  /** The field that the mapping names for the result of a read. */
+  get resultField(): string | undefined {
+    return this.#mapping.fields?.['output'] ?? this.#mapping.fields?.['value'];
+  }
+
+  /** Fields that Gong recognizes by name, and that must not hide a value field chosen by the user or the format. */
+  get guessed(): readonly FieldName[] {
+    const guessed = (['input', 'output'] as const).filter((ours) => !this.#isMapped(ours));
+    return this.#isValueFixed ? guessed : [];
+  }
+
+  /**
+   * A field that the mapping names, that operations need, and that no entry had.
+   *
+   * @param needsResult - whether `resultField` is needed as well
+   */
+  missing(needsResult: boolean): string | undefined {
+    const isFound = (ours: FieldName, theirs: string): boolean =>
+      this.#paths.some(([its]) => its === ours)
+        ? this.#found.has(theirs)
+        : this.#names?.has(ours) === true;
+    const fields = Object.entries(this.#mapping.fields ?? {}) as [FieldName, string][];
+    return fields.find(
+      ([ours, theirs]) =>
+        (NEEDED.includes(ours) || (needsResult && theirs === this.resultField)) &&
+        !isFound(ours, theirs),
+    )?.[1];
   }
 
   /** Looks at the first entries of a file, to tell its fields apart. */
   learn(entries: readonly Fields[]): void {
+    this.#learnNames(entries);
+    const named = entries.map((entry) => this.of(entry));
+    const hasSteps = named.some(({ value }) => isSteps(value));
+    if (!this.#isValueFixed && !hasSteps) return;
+    const isHiding = (ours: FieldName, isUsed: (fields: Fields) => boolean): boolean =>
+      !this.#isMapped(ours) && named.some(isUsed);
+    this.#ignored = [
+      ...(isHiding('input', hasArgumentInValue) ? (['input'] as const) : []),
+      ...(isHiding('output', hasResultInValue) ? (['output'] as const) : []),
+    ];
+    this.#status = statusOf(named);
+  }
+
+  #isMapped(ours: FieldName): boolean {
+    return this.#mapping.fields?.[ours] !== undefined;
+  }
+
+  /** Whether `output` holds something other than the result, which `value` holds. */
+  #isOutputHiding(fields: Fields): boolean {
+    const { value, output } = fields;
+    if (output === undefined || this.#isMapped('output')) return false;
+    if (isSteps(value)) return !isSteps(output) && (!isArray(output) || hasResultInValue(fields));
+    return this.#isValueFixed && (hasResultInValue(fields) || output === this.#status);
+  }
+
+  #learnNames(entries: readonly Fields[]): void {
     if (this.#names === undefined) return;
     const samples = new Map<string, Json[]>();
     for (const entry of entries) {
@@ -65,11 +135,17 @@ export class Translation {
       fields[ours] = value;
       this.#found.add(path);
     }
-    const { type, f, applied, output } = fields;
-    if (typeof type === 'string' || typeof type === 'number') {
+    for (const ours of this.#ignored) delete fields[ours];
+    const { type, f, applied } = fields;
+    if (typeof type === 'string' || typeof type === 'number' || typeof type === 'boolean') {
       fields['type'] = this.#typeOf(String(type));
     }
     if (typeof f === 'string') fields['f'] = this.#functionOf(f);
+    else if (typeof f === 'number' || typeof f === 'boolean') {
+      fields['f'] = mappedOf(this.#mapping.functions, String(f)) ?? f;
+    }
+    if (this.#isOutputHiding(fields)) delete fields['output'];
+    const { output } = fields;
     // Whoever writes `no` or 0 says as much as who writes false.
     if (applied !== undefined) fields['applied'] = truthOf(applied) ?? applied;
     if (typeof output === 'string' && fields['f'] === 'cas') {
@@ -105,7 +181,7 @@ export class Translation {
     if (known !== undefined) return known;
     const mapped = mappedOf(this.#mapping.functions, theirs);
     const ours =
-      mapped ?? (this.#names === undefined ? theirs : (FUNCTIONS.get(plainName(theirs)) ?? theirs));
+      mapped ?? (this.#hasExactFunctions ? theirs : (FUNCTIONS.get(plainName(theirs)) ?? theirs));
     // Names come from a file: it may have any number of them.
     if (this.#functions.size < FUNCTIONS_MAX) this.#functions.set(theirs, ours);
     return ours;
@@ -114,8 +190,37 @@ export class Translation {
 
 const FUNCTIONS_MAX = 1000;
 
-function isNeeded(ours: FieldName): boolean {
-  return ['process', 'type', 'f', 'key', 'value', 'start'].includes(ours);
+const NEEDED: readonly FieldName[] = ['process', 'type', 'f', 'key', 'value', 'start', 'end'];
+
+/** Recorders fill unused fields with null or with the zero value of the type. */
+function isFilled(value: Json = null): boolean {
+  return value !== null && value !== '' && value !== 0 && value !== false;
+}
+
+function hasArgumentInValue({ type, start, f, process, value }: Fields): boolean {
+  const isRequest = (type === 'invoke' || start !== undefined) && process !== 'nemesis';
+  return isRequest && !ANSWERS.some((name) => name === f) && isFilled(value);
+}
+
+function hasResultInValue({ type = 'ok', f, value }: Fields): boolean {
+  if (type !== 'ok') return false;
+  if (isSteps(value)) return value.some((step) => isReadStep(step) && isFilled(step[2]));
+  return ANSWERS.some((name) => name === f) && isFilled(value) && !isKeyAlone(value);
+}
+
+/** The output that all successful entries share, provided that it is not the value of a write. */
+function statusOf(entries: readonly Fields[]): Json | undefined {
+  const completions = entries.filter(({ type = 'ok' }) => type === 'ok');
+  const status = completions[0]?.['output'];
+  const isOfWrite = ({ f, value }: Fields): boolean =>
+    (f === 'write' || f === 'put') && value !== status;
+  const isShared = isFilled(status) && completions.every(({ output }) => output === status);
+  // A boolean may say whether a compare-and-set was applied.
+  return isShared && status !== true && completions.some(isOfWrite) ? status : undefined;
+}
+
+function isKeyAlone(value: Json | undefined): boolean {
+  return tupleOf(value ?? null)?.value === null;
 }
 
 /** As it is written, or in another letter case. */
@@ -125,8 +230,11 @@ function mappedOf(
 ): string | undefined {
   if (names === undefined) return undefined;
   if (Object.hasOwn(names, theirs)) return names[theirs];
-  const plain = plainName(theirs);
-  return Object.entries(names).find(([name]) => plainName(name) === plain)?.[1];
+  // Signs and decimal points distinguish numeric codes.
+  const plainOf = (name: string): string | number =>
+    /^-?\d+(?:\.\d*)?$/.test(name) ? Number(name) : plainName(name);
+  const plain = plainOf(theirs);
+  return Object.entries(names).find(([name]) => plainOf(name) === plain)?.[1];
 }
 
 /** A field by its name, or within others by its path; in another letter case where none has this one. */

@@ -2,6 +2,7 @@ import type { HistoryEvent, Json } from '../history.ts';
 import { writeEdn, writeEdnLine, keywordOf } from './edn-writer.ts';
 import { nameOfCell, valueOfCell } from './cells.ts';
 import { NIL_IS_ABSENT } from './formats.ts';
+import { READS, WRITES } from './functions.ts';
 import { writeJsonlLine } from './jsonl.ts';
 
 /** Writes a history in one format. */
@@ -80,6 +81,8 @@ class TxtWriter implements HistoryWriter {
   #observations = 0;
   #keys = 0;
   #absent = 0;
+  /** The value of the pending invocation of each process. */
+  readonly #arguments = new Map<HistoryEvent['process'], Json>();
 
   get losses(): readonly string[] {
     return [
@@ -100,7 +103,13 @@ class TxtWriter implements HistoryWriter {
     ];
   }
 
-  write({ process, type, f, key, value, applied, error }: HistoryEvent): string {
+  write({ process, type, f, key, applied, error, ...event }: HistoryEvent): string {
+    // In Jepsen's formats, the completion of a write repeats the value of its invocation.
+    const isEcho = type === 'ok' && WRITES.includes(f);
+    const recorded = type === 'invoke' && READS.includes(f) ? null : event.value;
+    const value = isEcho ? (this.#arguments.get(process) ?? recorded) : recorded;
+    if (type === 'invoke') this.#arguments.set(process, value);
+    else this.#arguments.delete(process);
     if (key !== undefined) this.#keys++;
     if (applied === false) this.#observations++;
     if (type === 'ok' && value === null && (f === 'read' || f === 'get')) this.#absent++;

@@ -23,60 +23,70 @@ export interface Micro {
  *
  * States are lists of [key, value] for the registers that were written, sorted by key.
  */
-export const multiRegister: Model = {
-  name: 'multi-register',
-  about: 'several registers, read and written by transactions',
-  functions: ['txn'],
-  words: [
-    word(
-      'txn',
-      [
-        ['write', 'x', 3],
-        ['read', 'y', null],
-      ],
-      [
-        ['write', 'x', 3],
-        ['read', 'y', 4],
-      ],
-      'done at once, in this order; keys stand inside',
-    ),
-  ],
-  initial: [],
-  begins: cellBeginnings(demandsOf, false),
-  malformed,
-  step(state, operation) {
-    const isCertain = operation.outcome === 'ok';
-    let registers = cellsOf(state);
-    for (const { isWrite, key, value } of microsOf(operation)) {
-      if (isWrite) registers = writeCell(registers, key, value);
-      else if (isCertain && !fits(readCell(registers, key), value)) return REJECTED;
-    }
-    return registers;
-  },
-  isReadOnly: (operation) => microsOf(operation).every(({ isWrite }) => !isWrite),
-  effectKey(operation) {
-    const micros = microsOf(operation).filter(
-      ({ isWrite }) => isWrite || operation.outcome === 'ok',
-    );
-    return canonicalJson(micros.map(({ isWrite, key, value }) => [isWrite, key, value]));
-  },
-  describe(operation) {
-    if (operation.outcome === 'info') return describeCall(operation);
-    return `txn${ofKey(operation)} ${show(operation.output)}`;
-  },
-  describeState: describeCells,
-  explainRejection(state, operation) {
-    let registers = cellsOf(state);
-    for (const { isWrite, key, value } of microsOf(operation)) {
-      const found = readCell(registers, key);
-      if (isWrite) registers = writeCell(registers, key, value);
-      else if (!fits(found, value)) {
-        return `it read ${show(value)} of ${show(key)}, but the state is ${showState(found)}`;
+export const multiRegister: Model = multiRegisterWith(true);
+
+/** `multiRegister` for a history which shows that an absent register reads as null, never as 0. */
+export const strictMultiRegister: Model = multiRegisterWith(false);
+
+function multiRegisterWith(isZeroAbsent: boolean): Model {
+  /** Whether a read may return the value where the register holds what was `found`; null: absent. */
+  const fits = (found: Json, value: Json): boolean =>
+    sameJson(found, value) || (isZeroAbsent && found === null && value === 0);
+  return {
+    name: 'multi-register',
+    about: 'several registers, read and written by transactions',
+    functions: ['txn'],
+    words: [
+      word(
+        'txn',
+        [
+          ['write', 'x', 3],
+          ['read', 'y', null],
+        ],
+        [
+          ['write', 'x', 3],
+          ['read', 'y', 4],
+        ],
+        'done at once, in this order; keys stand inside',
+      ),
+    ],
+    initial: [],
+    begins: cellBeginnings((operation) => demandsOf(operation, isZeroAbsent), false),
+    malformed,
+    step(state, operation) {
+      const isCertain = operation.outcome === 'ok';
+      let registers = cellsOf(state);
+      for (const { isWrite, key, value } of microsOf(operation)) {
+        if (isWrite) registers = writeCell(registers, key, value);
+        else if (isCertain && !fits(readCell(registers, key), value)) return REJECTED;
       }
-    }
-    return 'it fits';
-  },
-};
+      return registers;
+    },
+    isReadOnly: (operation) => microsOf(operation).every(({ isWrite }) => !isWrite),
+    effectKey(operation) {
+      const micros = microsOf(operation).filter(
+        ({ isWrite }) => isWrite || operation.outcome === 'ok',
+      );
+      return canonicalJson(micros.map(({ isWrite, key, value }) => [isWrite, key, value]));
+    },
+    describe(operation) {
+      if (operation.outcome === 'info') return describeCall(operation);
+      return `txn${ofKey(operation)} ${show(operation.output)}`;
+    },
+    describeState: describeCells,
+    explainRejection(state, operation) {
+      let registers = cellsOf(state);
+      for (const { isWrite, key, value } of microsOf(operation)) {
+        const found = readCell(registers, key);
+        if (isWrite) registers = writeCell(registers, key, value);
+        else if (!fits(found, value)) {
+          return `it read ${show(value)} of ${show(key)}, but the state is ${showState(found)}`;
+        }
+      }
+      return 'it fits';
+    },
+  };
+}
 
 function malformed(operation: Operation): string | undefined {
   if (operation.f !== 'txn') return unknownFunction('multi-register', ['txn'], operation);
@@ -121,16 +131,13 @@ function parse(value: Json): readonly Micro[] | undefined {
   return micros;
 }
 
-function demandsOf(operation: Operation): readonly CellDemand[] {
+function demandsOf(operation: Operation, isZeroAbsent: boolean): readonly CellDemand[] {
   const { invoke, return: end, outcome } = operation;
   return microsOf(operation).flatMap(({ isWrite, key, value }): readonly CellDemand[] => {
     const common = { cell: key, invoke, return: end };
     if (isWrite) return [{ ...common, produces: value }];
-    return outcome === 'info' ? [] : [{ ...common, wants: value === 0 ? [0, null] : [value] }];
+    return outcome === 'info'
+      ? []
+      : [{ ...common, wants: isZeroAbsent && value === 0 ? [0, null] : [value] }];
   });
-}
-
-/** Whether a read may return the value where the register holds what was `found`; null: absent. */
-function fits(found: Json, value: Json): boolean {
-  return sameJson(found, value) || (found === null && value === 0);
 }

@@ -1,6 +1,6 @@
 import { Edges, READ_WRITE, REAL_TIME, SESSION, WRITE_READ, WRITE_WRITE } from './edges.ts';
 import { componentsOf, graphOf } from './graph.ts';
-import { NEVER, type TransactionHistory } from './history.ts';
+import { NEVER, NO_PROCESS, type TransactionHistory } from './history.ts';
 import { type Meter, type Task } from './task.ts';
 
 /** The part of a graph that has cycles. Everything else allows every level. */
@@ -18,9 +18,8 @@ export function* coreOf(
   edges: Edges,
   meter: Meter,
 ): Task<Core | undefined> {
-  // The real-time order contains the order within each process.
-  const time = history.lacksRealTime === true ? SESSION : REAL_TIME;
-  const all = WRITE_WRITE | WRITE_READ | READ_WRITE | time;
+  const all =
+    WRITE_WRITE | WRITE_READ | READ_WRITE | REAL_TIME | (needsSessions(history) ? SESSION : 0);
   const component = yield* componentsOf(yield* graphOf(edges, all, meter), meter);
   const members = new Int32Array(component.length);
   for (let i = 0; i < edges.transactions; i++) {
@@ -46,6 +45,28 @@ export function* coreOf(
     core.add(numbers[a] as number, numbers[b] as number, kind[i] as number);
   });
   return { edges: core, rows, numbers };
+}
+
+/**
+ * The real-time order usually contains the order within each process. It does not if a transaction
+ * starts at the time at which the previous one of its process ends.
+ */
+function needsSessions({
+  size,
+  invoke,
+  complete,
+  process,
+  lacksRealTime,
+}: TransactionHistory): boolean {
+  if (lacksRealTime === true) return true;
+  const ends: number[] = [];
+  for (let i = 0; i < size; i++) {
+    const its = process[i] as number;
+    if (its === NO_PROCESS) continue;
+    if ((ends[its] ?? -1) > (invoke[i] as number)) return true;
+    if (complete[i] !== NEVER) ends[its] = complete[i] as number;
+  }
+  return false;
 }
 
 /**

@@ -1,64 +1,128 @@
 import type { ReadColumns } from '../format/column-result.ts';
-import type { Json, Operation } from '../history.ts';
-import { canonicalJson, isArray } from '../json.ts';
-import { processNameOf } from '../process-names.ts';
-import { type Columns, Cursor } from '../table.ts';
-import type { TransactionHistory } from './history.ts';
-import { type TransactionError, TransactionReader } from './reader.ts';
+import { NO_SESSION, Sessions } from '../sessions.ts';
+import { ABSENT, type Columns, NEVER } from '../table.ts';
+import { NULL } from '../values.ts';
+import { type RecordedTransactions, TransactionBuilder } from './builder.ts';
+import { ABORTED, COMMITTED, CRASHED, NO_PROCESS } from './history.ts';
+import type { TransactionError } from './reader.ts';
+import { APPEND_TO, isRead, StepBuffer } from './step-buffer.ts';
 
-interface Placed {
-  /** Its position in the order of events. */
-  readonly at: number;
-  readonly type: string;
-  readonly process: number;
-  readonly value: Json;
+/** An operation among the columns of those that may have happened, or of those that failed. */
+interface Source {
+  readonly columns: Columns;
+  readonly row: number;
 }
 
 /** The transactions of a history that `openColumns` has read, whatever its format was. */
-export function transactionsOf({
-  columns,
-  lines,
-}: Pick<ReadColumns, 'columns' | 'lines'>): TransactionHistory | TransactionError {
-  const refused = columns.refused === undefined ? [] : eventsOf(columns.refused, 'fail');
-  const events = [...eventsOf(columns, 'info'), ...refused].toSorted((a, b) => a.at - b.at);
-  // The reader gets one event per line. This turns its lines into those of the file.
-  const lineOf = (line: number): number => {
-    const at = events[line - 1]?.at ?? 0;
-    return lines?.[at] ?? at + 1;
-  };
-  const reader = new TransactionReader();
-  const encoder = new TextEncoder();
-  for (const { type, process, value } of events) {
-    const text = `{"type":"${type}","process":${process},"value":${canonicalJson(value)}}\n`;
-    const error = reader.push(encoder.encode(text));
-    if (error !== undefined) return { ...error, line: lineOf(error.line) };
+export function transactionsOf(
+  read: Pick<ReadColumns, 'columns' | 'lines' | 'shape'> & {
+    /** For merged logs: the file of the event at a position. */
+    readonly fileOf?: (position: number) => string;
+  },
+): RecordedTransactions | (TransactionError & { readonly hasLists: boolean }) {
+  const { columns: all, lines, fileOf } = read;
+  const { values } = all;
+  const sources = inOrder(all);
+  const builder = new TransactionBuilder(values);
+  const sessions = new Sessions(all);
+  const steps = new StepBuffer();
+  const lineOf = (position: number): number => lines?.[position] ?? position + 1;
+  builder.hasRegisters = writesRegisters(sources, steps);
+  let events = 0;
+  for (const source of sources) {
+    const { columns, row } = source;
+    const end = columns.return[row] as number;
+    const outcome = outcomeOf(source, all);
+    const session = sessions.next(
+      columns.process[row] as number,
+      columns.invokeTime[row] as number,
+      columns.returnTime[row] as number,
+    );
+    const line = lineOf(invokeOf(source));
+    const process = session === NO_SESSION ? NO_PROCESS : session;
+    const transaction = builder.invoke(invokeOf(source), process, line);
+    const message =
+      decode(source, outcome, steps, builder.hasRegisters === true) ??
+      builder.complete(transaction, outcome, end, steps);
+    if (message !== undefined) {
+      const file = fileOf && { file: fileOf(invokeOf(source)) };
+      const hasLists = builder.hasRegisters === false;
+      return { line: end === NEVER ? line : lineOf(end), message, hasLists, ...file };
+    }
+    events = Math.max(events, invokeOf(source) + 1, end === NEVER ? 0 : end + 1);
   }
-  const read = reader.finish();
-  if (!read.ok) return { ...read.error, line: lineOf(read.error.line) };
-  const { history } = read;
-  const nameOfProcess = (its: number): string => {
-    const number = history.nameOfProcess(its);
-    return processNameOf(columns, Number(number))?.replace(/^process /, '') ?? number;
-  };
-  return { ...history, line: history.line.map(lineOf), nameOfProcess };
-}
-
-/** @param otherwise - how the operations ended that did not complete */
-function* eventsOf(columns: Columns, otherwise: 'info' | 'fail'): Generator<Placed> {
-  const cursor = new Cursor(columns);
-  for (let row = 0; row < columns.size; row++) {
-    const { applied, input, invoke, key, outcome, output, process, return: end } = cursor.at(row);
-    yield { at: invoke, type: 'invoke', process, value: within(key, input) };
-    yield outcome === 'ok'
-      ? { at: end, type: applied ? 'ok' : 'fail', process, value: within(key, output) }
-      : { at: invoke, type: otherwise, process, value: null };
-  }
-}
-
-/** Events with different keys belong to different databases, each with keys of its own. */
-function within(key: Operation['key'], value: Json): Json {
-  if (key === undefined || !isArray(value)) return value;
-  return value.map((part) =>
-    isArray(part) && part.length > 1 ? part.with(1, [key, part[1] ?? null]) : part,
+  const history = builder.finish(events, (session) =>
+    (sessions.names[session] ?? '').replace(/^process /, ''),
   );
+  return {
+    ...history,
+    ...(read.shape?.hasCompletionsOnly === true && { lacksRealTime: true }),
+    ...(fileOf && { fileOf: filesOf(sources.map((source) => fileOf(invokeOf(source)))) }),
+  };
+}
+
+function filesOf(files: readonly string[]): (transaction: number) => string {
+  return (transaction) => files[transaction] ?? '';
+}
+
+function invokeOf({ columns, row }: Source): number {
+  return columns.invoke[row] as number;
+}
+
+function outcomeOf({ columns, row }: Source, all: Columns): number {
+  // A transaction whose condition did not hold has changed nothing.
+  if (columns !== all || columns.applied[row] === 0) return ABORTED;
+  return columns.return[row] === NEVER ? CRASHED : COMMITTED;
+}
+
+/** All operations by invocation. */
+function inOrder(all: Columns): readonly Source[] {
+  const sources: Source[] = [];
+  for (const columns of all.refused === undefined ? [all] : [all, all.refused]) {
+    for (let row = 0; row < columns.size; row++) sources.push({ columns, row });
+  }
+  return sources.sort((a, b) => invokeOf(a) - invokeOf(b));
+}
+
+/** What the first write shows. A register may hold a list, so reads cannot decide it. */
+function writesRegisters(sources: readonly Source[], steps: StepBuffer): boolean | undefined {
+  for (const { columns, row } of sources) {
+    for (const id of [columns.output[row], columns.input[row]]) {
+      steps.decode(columns.values, id as number, true);
+      for (let i = 0; i < steps.used; i += 4) {
+        const verb = steps.numbers[i] as number;
+        if (!isRead(verb)) return verb !== APPEND_TO;
+      }
+    }
+  }
+  return undefined;
+}
+
+/** Fills the buffer with the steps that count. @returns why the operation is no transaction */
+function decode(
+  { columns, row }: Source,
+  outcome: number,
+  steps: StepBuffer,
+  hasRegisters: boolean,
+): string | undefined {
+  const { values } = columns;
+  const output = columns.output[row] as number;
+  const hasResults = outcome === COMMITTED && (values.elements(output)?.length ?? 0) > 0;
+  const input = columns.input[row] as number;
+  const message = steps.decode(values, hasResults ? output : input, hasRegisters);
+  if (message !== undefined) return message;
+  if (outcome === COMMITTED && !hasResults && input === NULL) {
+    return 'a committed transaction has no list of operations';
+  }
+  const name = columns.key[row] === ABSENT ? undefined : columns.keys[columns.key[row] as number];
+  for (let i = 0; i < steps.used; i += 4) {
+    if (outcome === COMMITTED && !hasResults && isRead(steps.numbers[i] as number)) {
+      return 'a committed transaction does not say what its reads returned';
+    }
+    // Events with different keys belong to different databases, each with keys of its own.
+    if (name !== undefined) {
+      steps.numbers[i + 1] = values.id([name, values.value(steps.numbers[i + 1] as number)]);
+    }
+  }
+  return undefined;
 }

@@ -50,7 +50,7 @@ export interface TransactionHistory {
   readonly complete: Int32Array;
   /** COMMITTED, CRASHED or ABORTED. */
   readonly outcome: Int32Array;
-  /** Numbers of processes; NO_PROCESS where the history names none. */
+  /** Numbers of sessions, whose transactions ran in the order of their rows; NO_PROCESS for none. */
   readonly process: Int32Array;
   /** The line of the invocation, from 1. */
   readonly line: Int32Array;

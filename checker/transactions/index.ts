@@ -1,9 +1,10 @@
-// The part of `../index.ts` that a file of transactions needs. Loading the whole checker takes longer
-// than judging ten thousand transactions.
-export { PlainText } from '../format/text-encoding.ts';
+// What Gong's commands need for a file of transactions. Loading the whole checker takes longer than
+// checking ten thousand transactions.
+export type { RecordedTransactions } from './builder.ts';
+export { FastTransactionReader } from './fast-reader.ts';
 export type { UnknownReason } from './findings.ts';
-export { LEVELS as ISOLATION_LEVELS } from './levels.ts';
-export { TransactionReader } from './reader.ts';
-export { hasListTransactions } from './recognize.ts';
-export { decideIsolation, judgeIsolation } from './result.ts';
+export { APPEND, COMMITTED, CRASHED, valueAt } from './history.ts';
+export { decideIsolation } from './result.ts';
+export { unwrittenValues } from './unwritten.ts';
+export { withoutNilReads } from './without-nil-reads.ts';
 export { findRepeatedWrite, type RepeatedValueError } from './writes.ts';

@@ -47,7 +47,10 @@ test('a last line that was cut off is left out, and its transaction may have hap
 });
 
 test.each([
-  ['{"type":"ok","process":1,"value":[]}\n', '1: a transaction ends that has not begun'],
+  [
+    `${JSON_LINES}{"type":"ok","process":1,"value":[]}\n`,
+    '3: ok of txn by process 1, which has nothing pending',
+  ],
   [
     '{"type":"invoke","process":1,"value":[["w","x",1],["append","y",1]]}\n',
     '1: the history mixes lists and registers',
@@ -59,21 +62,21 @@ test.each([
     'does not say what its reads returned',
   ],
   ['{"type":"invoke","process":1,"value":[["cas","x",1]]}\n', '1: a transaction does "cas"'],
-  ['{"type":"invoke","process":1}\n', '1: a transaction has no list of operations'],
-  ['\n{"type":"invoke","process":1,\n', '2: the event that begins here does not end'],
+  ['{"type":"invoke"}\n{"type":"ok"}\n', '2: a committed transaction has no list of operations'],
+  ['\n{"type":"invoke","process":1,\n', '2: the input ends before the end of this entry'],
   [
-    '{"type":"invoke","process":1,"value":[["append","x",5],["r","x",5]]}\n',
-    '1: a read returned 5, expected a list',
+    '{"type":"invoke"}\n{"type":"ok","value":[["append","x",5],["r","x",5]]}\n',
+    '2: a read returned 5, expected a list',
   ],
   [
     '{"type":"invoke","process":1,"value":[["append","x",1]]}\n'.repeat(2),
-    '2: a process begins a transaction before its last one has ended',
+    '2: process 1 invokes txn while its txn of line 1 is pending',
   ],
   [
     '{"type":"invoke","process":1,"value":[["append","x",1],["append","x",1]]}\n',
     '1: 1 is appended to x again, as in line 1',
   ],
-  ['process,type\n', '1: expected an event'],
+  ['process,type\n1,ok\n', '1: '],
 ])('%j is refused', (text, message) => {
   expect(() => checkText(text)).toThrow(message);
 });

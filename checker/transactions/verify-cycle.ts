@@ -107,7 +107,8 @@ export class CycleVerifier {
     const isBefore = (complete[from] as number) < (invoke[to] as number);
     if (step.type === 'real-time') return isBefore && this.#history.lacksRealTime !== true;
     if (step.type === 'session') {
-      return isBefore && process[from] === process[to] && process[to] !== NO_PROCESS;
+      const isEarlier = from < to && outcome[from] === COMMITTED;
+      return isEarlier && process[from] === process[to] && process[to] !== NO_PROCESS;
     }
     if (step.type !== 'read-write' && this.#findWrite(from, step.key, step.before) < 0)
       return false;

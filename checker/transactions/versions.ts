@@ -30,12 +30,12 @@ export class VersionStore {
       return number;
     }
     known.push(this.all.length);
-    return this.add(key, elements, begin, length);
+    return this.add(key, elements.slice(begin, begin + length));
   }
 
   /** Like `place`, but shares nothing: for the value of a register. */
-  add(key: number, elements: readonly number[], begin: number, length: number): number {
-    this.all.push({ key, values: elements.slice(begin, begin + length) });
+  add(key: number, values: number[]): number {
+    this.all.push({ key, values });
     return this.all.length - 1;
   }
 }

@@ -8,6 +8,8 @@ import { badInputs } from './scenarios/bad-inputs.ts';
 import { bench } from './scenarios/bench.ts';
 import { brokenTargets } from './scenarios/broken-targets.ts';
 import { broughtHistories } from './scenarios/brought-histories.ts';
+import { budgets } from './scenarios/budgets.ts';
+import { readers } from './scenarios/readers.ts';
 import { checkerAlone } from './scenarios/checker-alone.ts';
 import { checkerLadder } from './scenarios/checker-ladder.ts';
 import { compare } from './scenarios/compare.ts';
@@ -97,6 +99,8 @@ const SCENARIOS: readonly Scenario[] = [
   thresholds,
   histories,
   broughtHistories,
+  readers,
+  budgets,
   raftSimulator,
   badInputs,
   simulator,

@@ -64,12 +64,14 @@ async function wordsOf(root: string): Promise<Surface['words']> {
 function exportsOf(file: string): readonly string[] {
   const code = readFileSync(file, 'utf8').replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
   const lists = [...code.matchAll(/export\s+(?:type\s+)?\{([^}]*)\}/g)];
-  if (lists.length !== code.match(/\bexport\b/g)?.length)
+  const modules = [...code.matchAll(/export \* from '([^']+)'/g)];
+  if (lists.length + modules.length !== code.match(/\bexport\b/g)?.length)
     throw new Error(`${file} has other exports`);
   return lists
     .flatMap(([, names = '']) => names.split(','))
     .map((name) => /(\w+)\s*$/.exec(name)?.[1])
     .filter((name) => name !== undefined)
+    .concat(modules.flatMap(([, from = '']) => exportsOf(path.resolve(path.dirname(file), from))))
     .toSorted();
 }
 

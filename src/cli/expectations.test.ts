@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { describeExpectations } from '../report/index.ts';
 import type { Expectation } from '../rundir/expectations.ts';
-import { exitOfVerdict } from './check/check.ts';
+import { exitOfVerdict } from './verdict-exit.ts';
 import { EXIT } from './exit-codes.ts';
 import { applyExpectations, expectationsOf, readExpectations } from './expectations.ts';
 import type { JudgeVerdict } from '../rundir/verdict.ts';

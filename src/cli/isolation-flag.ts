@@ -1,10 +1,10 @@
 import { includesIsolation, ISOLATION_LEVELS, type IsolationLevel } from '../../checker/index.ts';
+import { levelCalled, plainName } from '../../checker/startup.ts';
 import type { ConsistencyPromise, Target } from '../contracts/target.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { workloads } from '../../workloads/index.ts';
+import { interpretRun, STRICT } from '../judge/interpretation.ts';
 import { usageError } from './failure-message.ts';
-
-const STRICT = 'strict-serializable';
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -17,11 +17,14 @@ type Settings = Readonly<Record<string, string>>;
 export function withIsolation(
   { name, isolation }: Target,
   settings: Settings,
-  asked: string | undefined,
+  spelled: string | undefined,
 ): Settings {
-  if (asked === undefined || isolation === undefined) return settings;
+  if (spelled === undefined || isolation === undefined) return settings;
   const { setting, levels } = isolation;
-  if (!levels.includes(asked)) throw noSuchLevel(asked, `${name} offers`, levels);
+  const asked =
+    levels.find((its) => its === spelled) ??
+    levels.find((its) => canonical(its) === canonical(spelled));
+  if (asked === undefined) throw noSuchLevel(spelled, `${name} offers`, levels);
   if ((settings[setting] ?? asked) === asked) return { ...settings, [setting]: asked };
   throw usageError({
     code: 'GONG-E501',
@@ -62,14 +65,18 @@ export function judgingLevel(
     return undefined;
   }
   const levels = ISOLATION_LEVELS.filter((its) => includesIsolation(promised, its));
-  const level = levels.find((its) => its === (lowered ?? promised));
+  const level = levels.find((its) => its === canonical(lowered ?? promised));
   if (level === undefined) throw noSuchLevel(asked ?? '', `${target.name} promises`, levels);
-  return isJudgedByModel(workload, level) ? undefined : level;
+  const { type } = interpretRun({
+    model: workload.model,
+    isolation: level,
+    isolationBy: workload.isolationBy,
+  });
+  return type === 'isolation' ? level : undefined;
 }
 
-/** A bank is strictly serializable exactly when it is linearizable, and its model decides that in full. */
-export function isJudgedByModel({ isolationBy }: Workload, level: IsolationLevel): boolean {
-  return isolationBy === 'balances' && level === STRICT;
+function canonical(name: string): string {
+  return levelCalled(name) ?? plainName(name);
 }
 
 /** What the target promises of that which judges this workload. */

@@ -82,6 +82,6 @@ test("a model of one's own knows what a write was answered, which is no other va
     };\n`,
   );
   const file = fileOf('lengths.edn', edn(['push', '5', '1'], ['push', '5', '2']));
-  const { verdict, remarks } = await judgeByOwnModel(file, model, { reading: {} });
+  const { verdict, remarks } = await judgeByOwnModel(model, { name: file, paths: [file] });
   expect([verdict.valid, remarks]).toEqual([true, []]);
 });

@@ -2,6 +2,7 @@ import path from 'node:path';
 import { styleText } from 'node:util';
 import { formatDuration } from '../lib/duration.ts';
 import { type ListedRun, listRuns } from '../report/index.ts';
+import { published } from '../rundir/nothing-proved.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { integerFlag } from './flag-values.ts';
 import { coloured, type OutputStream } from './coloured.ts';
@@ -23,7 +24,7 @@ export async function listVerb(flags: ListFlags): Promise<ExitCode> {
   const limit = integerFlag('--limit', flags.limit, { min: 1, max: 1_000_000 });
   const list = await listRuns(flags.resultsDir, limit);
   if (flags.json === true) {
-    process.stdout.write(`${JSON.stringify(list)}\n`);
+    process.stdout.write(`${JSON.stringify({ ...list, runs: list.runs.map(published) })}\n`);
     return EXIT.pass;
   }
   process.stdout.write(listText(list.runs, process.stdout, flags.resultsDir));

@@ -1,8 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { judgeByOwnModel } from '../judge/own-judge.ts';
+import { judgeByOwnModel, type OwnJudgeOptions } from '../judge/own-judge.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-own-model-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -34,19 +35,23 @@ const LIMITER = fileOf(
   `f,output,start,end\n${Array.from({ length: 7 }, (_, i) => `allow,${i < 5 || i === 6},${2 * i},${2 * i + 1}`).join('\n')}\n`,
 );
 
+function judgeBy(file: string, model: string, options: Partial<OwnJudgeOptions>) {
+  return judgeByOwnModel(model, { name: file, paths: [file], ...options });
+}
+
 test.each([
   [ACCOUNT, 'bank-account', true],
   [QUEUE, 'bounded-queue', false],
   [LIMITER, 'rate-limiter', true],
 ])('%s is judged by the example %s: %s', async (file, model, valid) => {
-  const { verdict } = await judgeByOwnModel(file, `${EXAMPLES}/${model}.ts`, LIMITS);
+  const { verdict } = await judgeBy(file, `${EXAMPLES}/${model}.ts`, LIMITS);
   expect(verdict).toMatchObject({ valid, model });
 });
 
 test('how much of the file was read is told while it is judged', async () => {
   const read: number[] = [];
   const onRead = ({ position }: { readonly position: number }): void => void read.push(position);
-  await judgeByOwnModel(ACCOUNT, `${EXAMPLES}/bank-account.ts`, { ...LIMITS, onRead });
+  await judgeBy(ACCOUNT, `${EXAMPLES}/bank-account.ts`, { ...LIMITS, onRead });
   expect(read[0]).toBeGreaterThan(0);
 });
 
@@ -79,7 +84,7 @@ test.each([
   async (name, code, what, why) => {
     // The others answer, however long the machine does something else meanwhile.
     const limits = name === 'loops' ? { ...LIMITS, answerLimitNs: 300_000_000 } : LIMITS;
-    await expect(judgeByOwnModel(ACCOUNT, withBalance(name, code), limits)).rejects.toMatchObject({
+    await expect(judgeBy(ACCOUNT, withBalance(name, code), limits)).rejects.toMatchObject({
       code: 'GONG-E109',
       message: expect.stringMatching(what),
       why: expect.stringMatching(why),
@@ -103,7 +108,7 @@ test.each([
   ],
   ['broken.mjs', 'export const model = {', 'GONG-E265', /Unexpected/],
 ])('%s is no model, and why', async (name, text, code, why) => {
-  const judged = judgeByOwnModel(ACCOUNT, fileOf(name, text), LIMITS);
+  const judged = judgeBy(ACCOUNT, fileOf(name, text), LIMITS);
   await expect(judged).rejects.toMatchObject({ code, why: expect.stringMatching(why) });
 });
 
@@ -128,6 +133,22 @@ export const model: OwnModel<number> = {
       .map((each) => JSON.stringify(each))
       .join('\n'),
   );
-  const { verdict } = await judgeByOwnModel(history, model, LIMITS);
+  const { verdict } = await judgeBy(history, model, LIMITS);
   expect(verdict).toMatchObject({ valid: true, keys: { total: 2 } });
+});
+
+test('a custom model checks a history on standard input', () => {
+  const args = [
+    'src/cli/gong.mjs',
+    'check',
+    '-',
+    '--json',
+    '--model',
+    `${EXAMPLES}/bank-account.ts`,
+  ];
+  const { stdout } = spawnSync(process.execPath, args, {
+    input: readFileSync(ACCOUNT),
+    encoding: 'utf8',
+  });
+  expect(JSON.parse(stdout)).toMatchObject({ valid: true, completed: 4 });
 });

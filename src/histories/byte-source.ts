@@ -1,6 +1,7 @@
-import { createReadStream } from 'node:fs';
+import { createReadStream, open as openDescriptor, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { pipeline, type Readable } from 'node:stream';
+import { promisify } from 'node:util';
 import { UserError } from '../lib/user-error.ts';
 import { MAGIC_BYTES, unpackerOf } from './packed.ts';
 
@@ -33,6 +34,7 @@ export interface Source extends AsyncDisposable {
  * @throws an error of the system
  */
 export async function openFile(path: string): Promise<Source> {
+  if (statSync(path).isFIFO()) return openFifo(path);
   const file = await open(path);
   let size: number | undefined;
   try {
@@ -47,8 +49,15 @@ export async function openFile(path: string): Promise<Source> {
     await file.close();
     throw error;
   }
-  // Continue with the same handle: a named pipe cannot be opened a second time.
+  // Continue with the same handle: a device cannot be opened a second time.
   return streamSource(file.createReadStream({ start: size === undefined ? undefined : 0 }), size);
+}
+
+/** A socket waits in the event loop. A file read would wait in a thread, and keep the process from ending. */
+async function openFifo(path: string): Promise<Source> {
+  const { Socket } = await import('node:net');
+  const fd = await promisify(openDescriptor)(path, 'r');
+  return streamSource(new Socket({ fd, readable: true, writable: false }), undefined);
 }
 
 /** Like `openFile`, but later calls do not overwrite the memory of earlier pieces. */

@@ -38,7 +38,9 @@ function areJoined(events: readonly HistoryEvent[]): boolean {
 function byTime(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const moments = Map.groupBy(events, ({ time }) => time);
   const ordered = [...moments].toSorted(([a], [b]) => a - b).flatMap(([, its]) => atOnce(its));
-  return ordered.map((event, index) => ({ ...event, index }));
+  // A later line may have a time before that of the first line, from which times count.
+  const origin = Math.min(0, ordered[0]?.time ?? 0);
+  return ordered.map((event, index) => ({ ...event, index, time: event.time - origin }));
 }
 
 function atOnce(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
@@ -49,7 +51,7 @@ function atOnce(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
     const next = left.filter(({ process }) => !seen.has(process) && seen.add(process));
     const begins = next.filter(({ type }) => type === 'invoke');
     const taken = new Set(begins.length > 0 ? begins : next);
-    ordered.push(...taken);
+    for (const event of taken) ordered.push(event);
     left = left.filter((event) => !taken.has(event));
   }
   return ordered;

@@ -10,8 +10,10 @@ import {
   type HistoryEvent,
   type ReadError,
 } from '../../checker/index.ts';
+import { isStrict } from '../../checker/internal.ts';
+import { hasElleWrites } from '../../checker/startup.ts';
 import { HEAD_BYTES, headOf } from './byte-source.ts';
-import { notHistory, resolved, type Reading } from './read.ts';
+import { nilOf, notHistory, resolved, textOf, type Reading } from './read.ts';
 import { openSource, unreadable } from './source.ts';
 
 /** What is known only after the whole history was read. */
@@ -41,8 +43,12 @@ export async function* historyEvents(
   try {
     await using source = await openSource(path);
     const head = await headOf(source, HEAD_BYTES);
-    const { format, options, afterwards } = resolved(path, head, reading);
-    const isOwn = format === 'jsonl' && Object.keys(options).length === 0;
+    const text = textOf(head);
+    // For Elle a read of nil found its key absent.
+    const isOfElle = hasElleWrites(text) && nilOf(path, text, reading) === 'unknown';
+    const chosen: Reading = isOfElle ? { nil: 'absent', ...reading } : reading;
+    const { format, options, afterwards } = resolved(path, text, chosen);
+    const isOwn = format === 'jsonl' && isStrict(options);
     const decoder = isOwn ? new OwnEvents(path) : new ForeignEvents(path, { format, ...options });
     const told = (events: readonly HistoryEvent[]): readonly HistoryEvent[] =>
       afterwards.values === 'text'
@@ -98,6 +104,10 @@ class OwnEvents implements Decoder {
   }
 }
 
+const SPLIT_CLIENTS =
+  'a client gets a new process number after an info, and where its operations overlap or touch in time; ' +
+  'check session guarantees on the original file';
+
 class ForeignEvents implements Decoder {
   readonly #path: string;
   readonly #reader: ReturnType<typeof openHistory>;
@@ -109,8 +119,8 @@ class ForeignEvents implements Decoder {
     this.#completions = completionsOf(format, options);
     this.#events = new SettledEvents(this.#completions);
     const its = matching();
-    const add = (event: HistoryEvent): ReturnType<typeof its.add> => {
-      const error = its.add(event);
+    const add: typeof its.add = (event, lineOf) => {
+      const error = its.add(event, lineOf);
       if (error === undefined) this.#events.add(event);
       return error;
     };
@@ -118,8 +128,12 @@ class ForeignEvents implements Decoder {
   }
 
   get remarks(): readonly string[] {
-    const { remarks, lines } = this.#reader;
-    return [...remarks, ...(this.#completions?.remarks(lines) ?? [])];
+    const { remarks, lines, hasSplitClients } = this.#reader;
+    return [
+      ...remarks,
+      ...(this.#completions?.remarks(lines) ?? []),
+      ...(hasSplitClients ? [SPLIT_CLIENTS] : []),
+    ];
   }
 
   push(chunk: Uint8Array): readonly HistoryEvent[] {

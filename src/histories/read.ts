@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import {
   detectFormat,
+  FORMATS,
   openColumns,
   toldNil,
   withPlainTexts,
@@ -11,10 +12,12 @@ import {
   type Json,
   type ReadColumns,
   type ReadOptions,
-} from '../../checker/index.ts';
+} from '../../checker/linearizability.ts';
+import { isStrict, isStrictJsonl } from '../../checker/internal.ts';
 import { UserError } from '../lib/user-error.ts';
 import { HEAD_BYTES, headOf } from './byte-source.ts';
 import { clientFiles, oneClientAlone } from './find-history.ts';
+import type { HistoryInput } from './input.ts';
 import { openSource, unreadable, type Source } from './source.ts';
 
 /**
@@ -56,8 +59,8 @@ export interface ReadHistoryOptions {
   /** Present: the bytes come from here, and the path only names them. */
   readonly source?: Source | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Gets each piece, the whole head first. Its memory may be used again after the call. */
-  readonly onBytes?: ((piece: Uint8Array) => void) | undefined;
+  /** Runs the work after the last piece, which does not yield. Default: calls it. */
+  readonly guard?: (<T>(work: () => T) => T) | undefined;
   /** Called after each piece. @param position - of `size` bytes, which some sources do not know */
   readonly onRead?:
     ((read: { readonly position: number; readonly size: number | undefined }) => void) | undefined;
@@ -77,13 +80,14 @@ export async function readHistory(
   path: string,
   options: ReadHistoryOptions = {},
 ): Promise<ReadHistory> {
+  const { guard = (work) => work() } = options;
   let isWhole: boolean;
   let result: ColumnResult;
   try {
     await using source = options.source ?? (await openSource(path));
     const { reader, head } = await begin(path, source, options.reading);
     isWhole = await readAll(path, { source, reader, head }, options);
-    result = reader.finish(isWhole);
+    result = guard(() => reader.finish(isWhole));
   } catch (cause) {
     throw unreadable(path, cause) ?? cause;
   }
@@ -91,7 +95,38 @@ export async function readHistory(
   const { torn, ...history } = result.history;
   const read = { ...history, isTorn: torn && isWhole, isWhole };
   if (options.reading?.values !== 'text') return read;
-  return { ...read, columns: withPlainTexts(read.columns) };
+  return { ...read, columns: guard(() => withPlainTexts(read.columns)) };
+}
+
+/** A history, with the options that give the same operations again. */
+export interface RepeatableHistory extends ReadHistory {
+  readonly reading: Reading;
+}
+
+/**
+ * Like `readHistory`. If the strict reader of Gong's format refuses a line, the general reader gets
+ * the file: other tools use Gong's fields too, but less strictly. Missing lines stay an error.
+ */
+export async function readInput(
+  input: Pick<HistoryInput, 'path' | 'head' | 'source'>,
+  options: Omit<ReadHistoryOptions, 'source'>,
+): Promise<RepeatableHistory> {
+  const { path, head } = input;
+  const read = async (reading: Reading): Promise<RepeatableHistory> => ({
+    ...(await readHistory(path, { ...options, reading, source: await input.source() })),
+    reading,
+  });
+  const { reading = {} } = options;
+  try {
+    return await read(reading);
+  } catch (error) {
+    if (!(error instanceof NoHistory) || error.problem === 'index-mismatch') throw error;
+    const { format, options: chosen } = resolved(path, head, reading);
+    if (format !== 'jsonl' || reading.format !== undefined || !isStrict(chosen)) throw error;
+    return read({ ...reading, nil: 'absent' }).catch((second: unknown) => {
+      throw second instanceof UserError ? error : second;
+    });
+  }
 }
 
 /** Reads the beginning of a file and opens a reader for its format. */
@@ -101,7 +136,7 @@ async function begin(
   reading: Reading = {},
 ): Promise<{ readonly reader: ColumnReader; readonly head: Uint8Array }> {
   const head = await headOf(source, HEAD_BYTES);
-  const { format, options } = resolved(path, head, reading);
+  const { format, options } = resolved(path, textOf(head), reading);
   const bytesExpected = source.isCompressed ? 0 : (source.size ?? 0);
   return { reader: openColumns(format, options, { isShared: true, bytesExpected }), head };
 }
@@ -113,7 +148,7 @@ async function begin(
  */
 export function resolved(
   path: string,
-  head: Uint8Array,
+  head: string,
   reading: Reading,
 ): {
   readonly format: FormatName;
@@ -121,16 +156,27 @@ export function resolved(
   /** Options that apply after reading. */
   readonly afterwards: Pick<Reading, 'firstStates' | 'values'>;
 } {
-  const { format = formatOf(path, head), nil, firstStates, values, ...more } = reading;
+  const { format = formatOf(path, head, reading), nil, firstStates, values, ...more } = reading;
   if (format === 'etcd') requireAllClients(path);
-  const toldByGong = toldNil(textOf(head));
+  const toldByGong = toldNil(head);
   const told = nil ?? toldByGong;
   const options = {
     ...more,
     ...(told === undefined ? {} : { nil: told }),
     ...(toldByGong === undefined ? {} : { isAnswerApart: true }),
   };
-  return { format, options, afterwards: { firstStates, values } };
+  const afterwards = { firstStates, values };
+  if (format !== 'jsonl') return { format, options, afterwards };
+  const { isIndependent, isTransactional, ...others } = options;
+  const isStated = isIndependent === true || isTransactional === true;
+  const isOwn = !isStated && isStrict(others) && isStrictJsonl(head, options);
+  return { format, options: isOwn ? others : { nil: 'absent', ...options }, afterwards };
+}
+
+/** What a read of nil means in a file. @throws UserError GONG-E108 */
+export function nilOf(path: string, head: string, reading: Reading): Reading['nil'] {
+  const { format, options } = resolved(path, head, reading);
+  return options.nil ?? FORMATS.get(format)?.nil;
 }
 
 /**
@@ -143,15 +189,16 @@ function requireAllClients(path: string): void {
   throw oneClientAlone(path, report);
 }
 
-function textOf(head: Uint8Array): string {
+export function textOf(head: Uint8Array): string {
   return new TextDecoder().decode(head.subarray(0, HEAD_BYTES));
 }
 
 /** @throws UserError GONG-E108 */
-function formatOf(path: string, head: Uint8Array): FormatName {
-  const text = textOf(head);
+function formatOf(path: string, text: string, { mapping }: Reading): FormatName {
   // A damaged or empty `.jsonl` file is still read as JSONL, which gives a better error.
   const format = detectFormat(text) ?? (/\.jsonl(?:\.\w+)?$/i.test(path) ? 'jsonl' : undefined);
+  // Other tests with Porcupine have the fields of etcd's, and a mapping says that this file is one.
+  if (format === 'etcd' && mapping !== undefined) return 'json';
   if (format !== undefined && !text.startsWith(JEPSEN)) return format;
   if (text.trim() === '') return 'jsonl';
   const isJepsen = text.startsWith(JEPSEN);
@@ -175,13 +222,12 @@ function formatOf(path: string, head: Uint8Array): FormatName {
 async function readAll(
   path: string,
   parts: { readonly source: Source; readonly reader: ColumnReader; readonly head: Uint8Array },
-  { signal, onRead, onBytes }: ReadHistoryOptions,
+  { signal, onRead }: ReadHistoryOptions,
 ): Promise<boolean> {
   const { source, reader } = parts;
   let chunk = parts.head;
   while (chunk.length > 0) {
     if (signal?.aborted === true) return false;
-    onBytes?.(chunk);
     const error = reader.push(chunk);
     if (error !== undefined) throw notHistory(path, error);
     onRead?.({ position: source.position, size: source.size });
@@ -190,19 +236,21 @@ async function readAll(
   return true;
 }
 
+/** A line is no event, or an event cannot follow those before it. */
+class NoHistory extends UserError {
+  problem: ColumnError['code'];
+}
+
 export function notHistory(path: string, error: ColumnError): UserError {
   const column = error.column === undefined ? '' : `:${error.column}`;
   const what = `${path}:${error.line}${column}: ${error.message}`;
   if (error.code !== undefined) {
-    return new UserError({
-      kind: 'usage',
-      code: 'GONG-E103',
-      what,
-      why: WHY[error.code],
-      fix: 'correct the history, or the recorder that wrote it',
-    });
+    const fix =
+      'correct the history, or the recorder that wrote it; for the logs of several clients: --merge';
+    const parts = { kind: 'usage', code: 'GONG-E103', what, why: WHY[error.code], fix } as const;
+    return Object.assign(new NoHistory(parts), { problem: error.code });
   }
-  return new UserError({
+  return new NoHistory({
     kind: 'usage',
     code: 'GONG-E102',
     what,

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
-import { PlainText } from '../../checker/transactions/index.ts';
+import { PlainText } from '../../checker/startup.ts';
 import { UserError } from '../lib/user-error.ts';
 import { headOf, openFile, streamSource, unreadable, type Source } from './byte-source.ts';
 import { archivedPath, clientFiles, findHistory, STANDARD_INPUT } from './find-history.ts';

@@ -1,6 +1,7 @@
 import { assertNever } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
-import { BUDGET_NS, judgeFile, MEMORY_BYTES_MAX } from './judge.ts';
+import { BUDGET_NS, MEMORY_BYTES_MAX } from './allowance.ts';
+import { judgeFile } from './judge.ts';
 import type { LiveCounts, Violation } from './live-judge.ts';
 import type { LiveThread } from './live-messages.ts';
 import { withSeen } from './seen-violation.ts';

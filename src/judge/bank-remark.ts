@@ -1,4 +1,4 @@
-import { Cursor, NEVER, type Columns, type Model } from '../../checker/index.ts';
+import { Cursor, NEVER, type Columns, type Model } from '../../checker/linearizability.ts';
 
 /**
  * Without `--total`, the first read of a bank sets what its accounts must hold together. Only the

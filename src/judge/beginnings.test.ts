@@ -43,8 +43,7 @@ test('each key begins with its own initial state, and all others with the common
     ['z', UNKNOWN],
   ]);
   const { verdict } = await judged(calls, { all: known(0), byKey });
-  // Every key counts one more operation: the write of its initial value.
-  expect(verdict).toMatchObject({ valid: true, completed: 6, keys: { total: 3 } });
+  expect(verdict).toMatchObject({ valid: true, completed: 3, keys: { total: 3 } });
   expect((await judged(calls, { all: known(0) })).verdict.keys).toMatchObject({ invalid: 2 });
   const { remarks } = await judged(calls, { byKey: new Map([['w', known(1)]]) });
   expect(remarks[0]).toBe('--initial names keys that no operation has: w');

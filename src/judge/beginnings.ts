@@ -5,12 +5,18 @@ import {
   type BegunPart,
   type GroupedColumns,
   type Model,
-} from '../../checker/index.ts';
+  type Operation,
+} from '../../checker/linearizability.ts';
 import { defined } from '../lib/assert.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { FirstState, FirstStates } from '../histories/read.ts';
+import { MEMORY_BYTES_MAX } from './allowance.ts';
+import { CellStates, listed, remarksOnUnusedKeys } from './cell-states.ts';
 import { partsOf, tableOf, untouched, type Part } from './part.ts';
 import { unproved, type Proved } from './prove.ts';
+
+/** The size of one operation in columns. */
+const ROW_BYTES = 56;
 
 /**
  * A history with operations put before it that create the first states. When the first state of an
@@ -37,20 +43,19 @@ export interface Chosen {
   readonly proved: Proved;
 }
 
-/** A remark names at most so many keys. */
-const KEYS_MAX = 5;
-
 /**
  * Puts operations before the history of each object that lead a new object to its first state. When
  * the first state is unknown, the object gets one version for each beginning that could change the
  * verdict. It is linearizable when one version is.
  *
+ * @param memoryBytesMax - half of it may hold additional versions
  * @throws UserError GONG-E276 when the model has no such first state
  */
 export function beginHistory(
   grouped: GroupedColumns,
   model: Model,
   states: FirstStates = {},
+  memoryBytesMax: number = MEMORY_BYTES_MAX,
 ): BegunHistory {
   const objects = partsOf(grouped);
   if (states.all === undefined && (states.byKey?.size ?? 0) === 0) {
@@ -63,9 +68,19 @@ export function beginHistory(
   /** Where the versions of each object end. */
   const ends: number[] = [];
   const tooMany = new Set<number>();
-  for (const [part, { key, firstTime }] of objects.entries()) {
+  const cells = new CellStates(states);
+  let rowsLeft = memoryBytesMax / 2 / ROW_BYTES;
+  for (const [part, { key, firstTime, operations: rows }] of objects.entries()) {
     const state = (key === undefined ? undefined : states.byKey?.get(key)) ?? states.all;
-    const beginnings = beginningsOf(model, state, () => tableOf(grouped, part).operations());
+    const operations = (): readonly Operation[] => tableOf(grouped, part).operations();
+    const ofCells = model.begins?.ofCells?.((cell) => {
+      const its = cells.of(cell, state) ?? { type: 'known', state: null };
+      return its.type === 'known' ? its.state : undefined;
+    }, operations());
+    const all = ofCells === undefined ? beginningsOf(model, state, operations) : [ofCells];
+    const copiedRows = ((all?.length ?? 1) - 1) * rows;
+    const beginnings = copiedRows <= rowsLeft ? all : undefined;
+    if (beginnings !== undefined) rowsLeft -= copiedRows;
     if (beginnings === undefined) tooMany.add(part);
     for (const beginning of beginnings ?? [[]]) {
       versions.push({ part, first: operationsOf(beginning, { key, invokeTime: firstTime }) });
@@ -79,7 +94,10 @@ export function beginHistory(
     parts,
     objects: objects.length,
     versions: (object) => parts.slice(object === 0 ? 0 : ends[object - 1], ends[object]),
-    remarks: [...remarksOnKeys(states, objects), ...remarksOnMany(objects, tooMany)],
+    remarks: [
+      ...remarksOnUnusedKeys(states, new Set([...objects.map(({ key }) => key), ...cells.used])),
+      ...remarksOnMany(objects, tooMany),
+    ],
     choose: (proved) =>
       objects.map((_, object) => {
         const from = object === 0 ? 0 : (ends[object - 1] ?? 0);
@@ -109,7 +127,7 @@ export function canBegin(model: Model, { all, byKey }: FirstStates = {}): boolea
 function beginningsOf(
   model: Model,
   state: FirstState | undefined,
-  operations: () => ReturnType<ReturnType<typeof tableOf>['operations']>,
+  operations: () => readonly Operation[],
 ): readonly Beginning[] | undefined {
   if (state === undefined) return [[]];
   const { begins, name } = model;
@@ -147,21 +165,10 @@ function saysMore({ proved: a }: Chosen, { proved: b }: Chosen): boolean {
   return a.verdict.stuck.operation.return > b.verdict.stuck.operation.return;
 }
 
-function remarksOnKeys({ byKey }: FirstStates, objects: readonly Part[]): readonly string[] {
-  const there = new Set(objects.map(({ key }) => key));
-  const missing = [...(byKey?.keys() ?? [])].filter((key) => !there.has(key));
-  if (missing.length === 0) return [];
-  return [`--initial names keys that no operation has: ${listed(missing)}`];
-}
-
 function remarksOnMany(objects: readonly Part[], tooMany: ReadonlySet<number>): readonly string[] {
   if (tooMany.size === 0) return [];
   const keys = [...tooMany].map((object) => objects[object]?.key ?? '(no key)');
   return [
     `there are more beginnings than are tried: --initial can say what was there at first (${listed(keys)})`,
   ];
-}
-
-function listed(keys: readonly string[]): string {
-  return `${keys.slice(0, KEYS_MAX).join(', ')}${keys.length > KEYS_MAX ? ', …' : ''}`;
 }

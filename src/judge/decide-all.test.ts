@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { GenerateOptions } from '../../checker/testing/generate.ts';
 import { SECOND } from '../lib/duration.ts';
 import { decideAll, type DecideOptions } from './decide-all.ts';
-import { monotonicNs } from './judge.ts';
+import { monotonicNs } from './allowance.ts';
 import type { Proved } from './prove.ts';
 import { keyedHistory, type KeyedHistory } from './testing/keyed-histories.ts';
 

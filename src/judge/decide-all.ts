@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { GRACE_NS, type GroupedColumns, type Model } from '../../checker/index.ts';
+import { GRACE_NS, type GroupedColumns, type Model } from '../../checker/linearizability.ts';
 import { defined } from '../lib/assert.ts';
 import { MILLISECOND } from '../lib/duration.ts';
 import { untouched, type Part } from './part.ts';

@@ -21,18 +21,18 @@ async function judged(lines: readonly string[], options: JudgeOptions = {}): Pro
 const PUT = ['0 invoke enqueue 1', '0 ok enqueue 1', '0 invoke enqueue 2', '0 ok enqueue 2'];
 const drained = (value: string): readonly string[] => ['1 invoke drain nil', `1 ok drain ${value}`];
 
-test('a queue that is drained in order is judged as a FIFO queue', async () => {
+test('a drained queue is checked without order, and a remark names the model with order', async () => {
   const { verdict, remarks } = await judged([...PUT, ...drained('[1 2]')]);
-  expect(verdict).toMatchObject({ valid: true, model: 'queue', isRearranged: true });
+  expect(verdict).toMatchObject({ valid: true, model: 'unordered-queue', isRearranged: true });
   // The counts are those of the file: a drain is one operation.
   expect(verdict).toMatchObject({ operations: 3, completed: 3, crashed: 0 });
-  expect(remarks).toEqual([]);
+  expect(remarks).toEqual([expect.stringMatching(/--model queue$/)]);
 });
 
-test('a queue that is drained in another order is judged without order, and a remark says so', async () => {
+test('a drain in another order violates only the model queue', async () => {
   const { verdict, remarks } = await judged([...PUT, ...drained('[2 1]')]);
   expect(verdict).toMatchObject({ valid: true, model: 'unordered-queue' });
-  expect(remarks).toEqual([expect.stringMatching(/FIFO .* --model queue$/)]);
+  expect(remarks).toEqual([expect.anything(), expect.stringMatching(/ queue .* does not/)]);
   const named = await judged([...PUT, ...drained('[2 1]')], { model: 'queue' });
   expect(named).toMatchObject({ verdict: { valid: false, model: 'queue' } });
   expect(named.remarks).toEqual([expect.stringContaining('--model unordered-queue')]);
@@ -50,9 +50,9 @@ test('a violation by a drain is reported with the line of the drain', async () =
 test('a remark says if others were at work during a drain, but only where order counts', async () => {
   const [begun = '', ended = ''] = drained('[2 1]');
   const crowded = ['2 invoke drain nil', begun, '2 ok drain []', ended];
-  const { verdict, remarks } = await judged([...PUT, ...crowded]);
+  const { verdict, remarks } = await judged([...PUT, ...crowded], { model: 'queue' });
   expect(verdict).toMatchObject({ valid: true, model: 'queue' });
-  expect(remarks).toEqual([expect.stringMatching(/^others were at work .*\(2\)/)]);
+  expect(remarks).toEqual([expect.stringMatching(/overlap a drain \(2\)/)]);
   const unordered = await judged([...PUT, ...crowded], { model: 'unordered-queue' });
   expect(unordered).toMatchObject({ verdict: { valid: true }, remarks: [] });
 });

@@ -4,7 +4,7 @@ import {
   type HistoryEvent,
   type MalformedDrain,
   type Model,
-} from '../../checker/index.ts';
+} from '../../checker/linearizability.ts';
 import type { ReadHistory } from '../histories/read.ts';
 
 /** A history in which each drain was replaced by single dequeues. */

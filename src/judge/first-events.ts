@@ -11,7 +11,8 @@ import {
 import { beginHistory } from './beginnings.ts';
 import { decideAll } from './decide-all.ts';
 import { historyEvents, type EventsRead } from '../histories/events.ts';
-import { BUDGET_NS, guessModel, MEMORY_BYTES_MAX, monotonicNs } from './judge.ts';
+import { BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './allowance.ts';
+import { guessModel } from './choose-model.ts';
 import { readHistory, type ReadHistory, type Reading } from '../histories/read.ts';
 import { STANDARD_INPUT } from '../histories/source.ts';
 

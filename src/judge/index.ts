@@ -5,6 +5,7 @@ export {
 } from './background-judge.ts';
 export type { JudgeProgress } from './decide-all.ts';
 export { faultWindows, overlapping } from './faults.ts';
-export { IsolationJudge } from './isolation/running-judge.ts';
-export { judgeFile, modelNamed, type Judgement, type JudgeOptions } from './judge.ts';
+export { modelNamed } from './choose-model.ts';
+export { type RunJudge, startRunJudge } from './run-judge.ts';
+export { judgeFile, type Judgement, type JudgeOptions } from './judge.ts';
 export type { LiveCounts, Violation } from './live-judge.ts';

@@ -1,42 +1,39 @@
 import { availableParallelism } from 'node:os';
 import {
-  findMalformed,
   groupByKey,
-  inferModel,
-  ModelFault,
   MODELS,
   queueElements,
   setElements,
-  unlikeOperations,
-  withKeys,
   type Columns,
   type EngineName,
   type GroupedColumns,
   type Model,
-  type Operation,
   type QueueElements,
   type SetElements,
-} from '../../checker/index.ts';
-import { defined } from '../lib/assert.ts';
-import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { UserError } from '../lib/user-error.ts';
-import { remarkOnTotal } from './bank-remark.ts';
-import { beginHistory, canBegin } from './beginnings.ts';
+} from '../../checker/linearizability.ts';
 import {
   type FirstStates,
   readHistory,
-  type ReadHistory,
   type ReadHistoryOptions,
   type Reading,
 } from '../histories/read.ts';
+import type { JudgeVerdict } from '../rundir/verdict.ts';
+import { BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './allowance.ts';
+import { remarkOnTotal } from './bank-remark.ts';
+import { beginHistory, type BegunHistory } from './beginnings.ts';
+import {
+  blamed,
+  guessModel,
+  lineOf,
+  type ModelledHistory,
+  modelOf,
+  withModel,
+} from './choose-model.ts';
 import { decideAll, type JudgeProgress, type Sharing } from './decide-all.ts';
-import { withDrainsApart, type DrainedHistory } from './drains.ts';
 import { faultWindows } from './faults.ts';
 import { completionsOf } from './part.ts';
-import { secondLook, type Judged } from './second-look.ts';
+import { secondLook } from './second-look.ts';
 import { Tally } from './tally.ts';
-import { ownLine, type LineOf } from './verdict.ts';
-import type { JudgeVerdict } from '../rundir/verdict.ts';
 
 export interface JudgeOptions {
   /** A model or its name. Absent: guessed from the functions in the history. */
@@ -88,15 +85,10 @@ export interface Judgement {
   readonly witnesses: ReadonlyMap<string | undefined, Int32Array>;
 }
 
-const queue = MODELS.get('queue');
-const unorderedQueue = defined(MODELS.get('unordered-queue'), 'there is one');
-
-export const BUDGET_NS: number = 60 * SECOND;
-export const MEMORY_BYTES_MAX: number = 2 * 1024 ** 3;
-
 /**
  * Decides whether the history in a file is linearizable. It decides key by key under one budget and
- * replays the witness of every valid key. The event loop keeps running.
+ * replays the witness of every valid key. The event loop keeps running. It infers nothing but the
+ * model: histories of unknown origin go through `analyze`.
  *
  * @param path - path of a history, which may still be growing or may have been cut short
  * @throws UserError (`usage`) `GONG-E101` … `GONG-E106`: unreadable, malformed, unknown model
@@ -105,195 +97,80 @@ export const MEMORY_BYTES_MAX: number = 2 * 1024 ** 3;
 export async function judgeFile(path: string, options: JudgeOptions = {}): Promise<Judgement> {
   const now = options.now ?? monotonicNs;
   const begin = now();
-  const known = modelOfOptions(options);
-  const whole = await readHistory(path, { ...options, reading: readingFor(options, known) });
-  return judgeRead(path, whole, { ...options, model: known, now, readNs: now() - begin });
+  const model = options.model === undefined ? undefined : modelOf(options.model);
+  const history = await readHistory(path, options);
+  const modelled = withModel(path, history, { model, firstStates: options.reading?.firstStates });
+  return judgeModelled(modelled, { ...options, now, readNs: now() - begin });
 }
 
-/**
- * The model that the options name. Undefined when it must be guessed.
- *
- * @throws UserError GONG-E105
- */
-export function modelOfOptions({ model }: JudgeOptions): Model | undefined {
-  return typeof model === 'string' ? modelNamed(model) : model;
-}
+type ModelledOptions = Omit<JudgeOptions, 'model' | 'onRead'> &
+  Pick<ReadHistoryOptions, 'guard'> & { readonly readNs: number };
 
-/**
- * Models of users may check the answer to a write. Built-in models do not, so only the former get
- * it.
- */
-export function readingFor(
-  { reading }: JudgeOptions,
-  model: Model | undefined,
-): Reading | undefined {
-  const isOwn = model !== undefined && MODELS.get(model.name) !== model;
-  return isOwn ? { ...reading, isAnswerApart: true } : reading;
-}
+/** The initial states of a smaller history are prepared within a fraction of a second. */
+const GUARDED_OPERATIONS_MIN = 20_000;
 
 /**
  * Like `judgeFile`, for a history that was already read.
  *
- * @param path - the name of the history in messages
- * @throws UserError and InvariantError like `judgeFile`
+ * @throws UserError GONG-E109 and GONG-E276; InvariantError like `judgeFile`
  */
-export async function judgeRead(
-  path: string,
-  whole: ReadHistory,
-  options: JudgeOptions & { readonly readNs: number },
+export async function judgeModelled(
+  modelled: ModelledHistory,
+  options: ModelledOptions,
 ): Promise<Judgement> {
-  const now = options.now ?? monotonicNs;
-  const known = modelOfOptions(options);
-  const place = (read: ReadHistory, index: number): string =>
-    `${read.fileOf?.(index) ?? path}:${lineOf(read)(index)}`;
-  const drained = withDrainsApart(whole, known);
-  if (drained?.type === 'malformed') {
-    const { position, message } = drained;
-    throw malformedOperation({ where: place(whole, position), message });
-  }
-  const read = drained?.history ?? whole;
-  const model = known ?? guessModel(path, read, options.reading?.firstStates);
-  const { columns } = read;
-  const malformed = findMalformed(columns, model);
-  if (malformed !== undefined) {
-    const where = place(read, malformed.line - 1);
-    throw malformedOperation({ where, message: malformed.message, model: model.name });
-  }
-  try {
-    const keyed =
-      model.keyOf === undefined
-        ? columns
-        : withKeys(columns, (operation) => model.keyOf?.(operation) ?? '');
-    const history = { ...read, columns: keyed };
-    const guess = (its: Columns, states: FirstStates | undefined): Model =>
-      guessModel(path, { columns: its }, states);
-    const parts = {
-      ...options,
-      now,
-      guess: known === undefined ? guess : undefined,
-    };
-    return drained === undefined
-      ? await judgeHistory(history, model, parts)
-      : await judgeDrained(history, model, { ...parts, whole, drained });
-  } catch (cause) {
-    if (!(cause instanceof ModelFault)) throw cause;
-    const { operation } = cause;
-    throw modelFault({
-      where: operation === undefined ? path : place(read, operation),
-      model: model.name,
-      why: cause.message,
-      cause,
-    });
-  }
-}
-
-/**
- * Judges a history in which a queue was drained. When the user named no model and the queue is not
- * FIFO, it is judged as an unordered queue, because most tests that drain a queue expect no order.
- */
-async function judgeDrained(
-  history: ReadHistory,
-  model: Model,
-  options: HistoryOptions & {
-    readonly whole: ReadHistory;
-    readonly drained: DrainedHistory;
-  },
-): Promise<Judgement> {
-  const { now, whole, drained, guess, budgetNs = BUDGET_NS } = options;
-  const isGuessed = guess !== undefined;
-  const { columns } = whole;
-  const counted = { operations: columns.size, completed: completionsOf(columns.return) };
-  const told = (judgement: Judgement, remark?: string): Judgement => {
-    const { operations, completed } = counted;
-    const crashed = operations - completed;
-    const verdict = { ...judgement.verdict, ...counted, crashed, isRearranged: true };
-    const remarks = remark === undefined ? [] : [remark];
-    return { ...judgement, verdict, remarks: [...judgement.remarks, ...remarks] };
-  };
-  const deadlineNs = now() + budgetNs;
-  const mayBeUnordered = isGuessed && model === queue;
-  const judgement = await judgeHistory(history, model, {
-    ...options,
-    isHinting: options.isHinting !== false && !mayBeUnordered,
+  const judgement = await judgeHistory(modelled, options).catch((cause: unknown) => {
+    throw blamed(cause, modelled);
   });
-  if (mayBeUnordered && judgement.verdict.valid === false) {
-    // The remark below names the model that is used instead, so nothing is left to guess.
-    const left = { ...options, guess: undefined, budgetNs: Math.max(0, deadlineNs - now()) };
-    const unordered = await judgeHistory(history, unorderedQueue, left);
-    return told(
-      unordered,
-      'the order of what was taken out is not that of a FIFO queue, so that it is judged as one without ' +
-        'order; where it promises one: --model queue',
-    );
-  }
-  const isUnseen = model === queue && drained.crowded > 0;
-  return told(
-    judgement,
-    isUnseen
-      ? `others were at work while the queue was drained (${drained.crowded}): in which order such a drain ` +
-          'took its elements is not looked at'
-      : undefined,
-  );
+  if (modelled.recorded === undefined) return judgement;
+  const { size: operations, return: returns } = modelled.recorded.columns;
+  const completed = completionsOf(returns);
+  const counts = { operations, completed, crashed: operations - completed };
+  return { ...judgement, verdict: { ...judgement.verdict, ...counts, isRearranged: true } };
 }
-
-function malformedOperation(parts: {
-  readonly where: string;
-  readonly message: string;
-  readonly model?: string;
-}): UserError {
-  const { where, message, model = 'of a queue' } = parts;
-  return new UserError({
-    kind: 'usage',
-    code: 'GONG-E104',
-    what: `${where}: ${message}`,
-    why: `the model ${model} cannot judge that operation`,
-    fix: `correct it, or choose another model with --model (${[...MODELS.keys()].join(', ')})`,
-  });
-}
-
-function lineOf({ lines }: ReadHistory): LineOf {
-  return lines === undefined ? ownLine : (index) => lines[index] ?? ownLine(index);
-}
-
-type HistoryOptions = JudgeOptions & Pick<Judged, 'now' | 'guess'> & { readonly readNs: number };
 
 async function judgeHistory(
-  history: ReadHistory,
-  model: Model,
-  options: HistoryOptions,
+  { name, history, model, isGuessed, recorded }: ModelledHistory,
+  options: ModelledOptions,
 ): Promise<Judgement> {
-  const { now, readNs } = options;
+  const { now = monotonicNs, readNs } = options;
   const { columns } = history;
+  // Other threads find their model by its name.
+  const isBuiltIn = MODELS.get(model.name) === model;
+  const threads = isBuiltIn
+    ? { threads: availableParallelism() - 1, ...options.threads }
+    : { threads: 0 };
+  const isGuessRepeatable = isGuessed && isBuiltIn && recorded === undefined;
+  const guess = (its: Columns, states: FirstStates | undefined): Model =>
+    guessModel(name, { columns: its }, states);
   const begin = now();
   const grouped = groupByKey(columns);
-  const begun = beginHistory(grouped, model, options.reading?.firstStates);
+  const { memoryBytesMax = MEMORY_BYTES_MAX, reading: { firstStates } = {} } = options;
+  const prepare = (): BegunHistory => beginHistory(grouped, model, firstStates, memoryBytesMax);
+  const isSlow = firstStates !== undefined && columns.size > GUARDED_OPERATIONS_MIN;
+  const begun = isSlow && options.guard !== undefined ? options.guard(prepare) : prepare();
   const proved = await decideAll(begun.parts, model, {
     now,
     deadlineNs: begin + (options.budgetNs ?? BUDGET_NS),
-    memoryBytesMax: options.memoryBytesMax ?? MEMORY_BYTES_MAX,
+    memoryBytesMax,
     signal: options.signal,
     onProgress: options.onProgress,
     engine: options.engine,
     isVerified: options.isVerified,
     explainNs: options.explainNs,
-    sharing: { threads: availableParallelism() - 1, ...options.threads, history: begun.grouped },
+    sharing: { ...threads, history: begun.grouped },
   });
   const witnesses = new Map<string | undefined, Int32Array>();
   const windows = faultWindows(history.nemesis);
   const tally = new Tally(model, lineOf(history));
-  let operations = 0;
-  let completed = 0;
   const failed = new Set<string | undefined>();
   for (const { part, proved: its } of begun.choose(proved)) {
     if (its.verdict.valid === false) failed.add(part.key);
-    operations += part.operations;
-    completed += part.completions();
     const isProved = tally.add(its, part, windows);
     if (isProved && its.verdict.valid === true) witnesses.set(part.key, its.verdict.witness);
   }
   const counts = {
-    operations,
-    completed,
+    operations: columns.size,
+    completed: completionsOf(columns.return),
     failed: history.failed,
     torn: history.isTorn,
     isWhole: history.isWhole,
@@ -312,17 +189,16 @@ async function judgeHistory(
       : await secondLook({
           columns,
           model,
-          guess: options.guess,
+          guess: isGuessed ? (isGuessRepeatable ? guess : () => model) : undefined,
           reading: options.reading,
           valid: verdict.valid === true,
           failed,
           budgetNs: options.budgetNs ?? BUDGET_NS,
-          memoryBytesMax: options.memoryBytesMax ?? MEMORY_BYTES_MAX,
+          memoryBytesMax,
           now,
           signal: options.signal,
         });
-  const hasBeginning = options.reading?.firstStates !== undefined;
-  const ofTotal = hasBeginning ? undefined : remarkOnTotal(columns, model);
+  const ofTotal = firstStates === undefined ? remarkOnTotal(columns, model) : undefined;
   const told = ofTotal === undefined ? [] : [ofTotal];
   const remarks = [...history.remarks, ...begun.remarks, ...told, ...hints];
   // With several possible beginnings it is not known which elements an object held at first.
@@ -334,83 +210,4 @@ async function judgeHistory(
 function elementsOf(grouped: GroupedColumns, { structure }: Model): Pick<Judgement, 'elements'> {
   if (structure === 'queue' || structure === 'bag') return { elements: queueElements(grouped) };
   return structure === 'set' ? { elements: setElements(grouped) } : {};
-}
-
-/**
- * The error for a model of the user's own that throws, loops or answers nonsense. It is not a
- * verdict.
- */
-export function modelFault(parts: {
-  /** The operation that the model was asked about, as `file:line`. */
-  readonly where: string;
-  readonly model: string;
-  readonly why: string;
-  readonly cause?: unknown;
-}): UserError {
-  return new UserError({
-    kind: 'usage',
-    code: 'GONG-E109',
-    what: `${parts.where}: the model ${parts.model} cannot judge that operation`,
-    why: parts.why,
-    fix: 'correct the model; checkModel (in checker/README.md) finds more of this kind',
-    cause: parts.cause,
-  });
-}
-
-/** @throws UserError `GONG-E105` when there is no such model; it names all that there are */
-export function modelNamed(name: string): Model {
-  const model = MODELS.get(name);
-  if (model !== undefined) return model;
-  throw new UserError({
-    kind: 'usage',
-    code: 'GONG-E105',
-    what: `there is no model "${name}"`,
-    why: `known models: ${[...MODELS.keys()].join(', ')}`,
-    fix: 'pass one of them with --model',
-  });
-}
-
-/**
- * Guesses the model from the functions in the history. Failed operations did not happen, but they
- * show which functions the object has, so they count as long as some model has them all.
- */
-export function guessModel(
-  path: string,
-  { columns }: Pick<ReadHistory, 'columns'>,
-  states?: FirstStates,
-): Model {
-  const functions = new Set(columns.functions);
-  const { refused } = columns;
-  const asked = functions.union(new Set(refused?.functions));
-  const all = function* (): Generator<Operation> {
-    yield* unlikeOperations(columns);
-    if (refused !== undefined) yield* unlikeOperations(refused);
-  };
-  const model =
-    inferModel(asked, all(), (model) => canBegin(model, states)) ??
-    inferModel(asked, all()) ??
-    (functions.size === 0
-      ? MODELS.get('register')
-      : inferModel(functions, unlikeOperations(columns)));
-  if (model !== undefined) return model;
-  const models = [...MODELS.values()];
-  const found = [...functions].join(', ');
-  const foreign = [...functions].filter((f) => !models.some((each) => each.functions.includes(f)));
-  const isForeign = foreign.length > 0;
-  throw new UserError({
-    kind: 'usage',
-    code: 'GONG-E106',
-    what: `${path}: no model knows ${isForeign ? foreign.join(', ') : `all of ${found}`}`,
-    why:
-      `functions found: ${found}; ` +
-      models.map((each) => `${each.name} knows ${each.functions.join(', ')}`).join('; '),
-    fix: isForeign
-      ? 'write them as functions of one model that do the same; another kind of object has no model'
-      : 'write all of them as functions of one model, or judge each kind of object by itself',
-  });
-}
-
-/** The machine's monotonic clock. */
-export function monotonicNs(): number {
-  return performance.now() * MILLISECOND;
 }

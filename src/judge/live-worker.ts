@@ -6,7 +6,8 @@ import { assertNever, defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { Host } from '../threads/host.ts';
 import type { JudgeVerdict } from '../rundir/verdict.ts';
-import { modelNamed, monotonicNs as now } from './judge.ts';
+import { monotonicNs as now } from './allowance.ts';
+import { modelNamed } from './choose-model.ts';
 import { LiveJudge } from './live-judge.ts';
 import type { LiveThread } from './live-messages.ts';
 

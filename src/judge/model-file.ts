@@ -2,17 +2,12 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import { ModelFault, modelOf, type Model, type ModelWatch } from '../../checker/index.ts';
 import { UserError } from '../lib/user-error.ts';
-import { isModulePath, type LoadedModule, loadModule } from '../user-files/load-module.ts';
+import { type LoadedModule, loadModule } from '../user-files/load-module.ts';
 
 /** Model files can import `gong/checker` from any directory, and get the one of this Gong. */
 const PROVIDED: ReadonlyMap<string, string> = new Map([
   ['gong/checker', new URL('../../checker/index.ts', import.meta.url).href],
 ]);
-
-/** Whether a value of `--model` is the path of a file. Otherwise it is the name of a built-in model. */
-export function isModelFile(word: string): boolean {
-  return isModulePath(word);
-}
 
 /**
  * Loads a model from a file, as for `--model ./my-model.ts`. The file exports it as `model` or as

@@ -1,32 +1,23 @@
 import type { Conversation } from '../threads/thread.ts';
+import type { AnalysisRequest, ModelAnalysis } from './analysis.ts';
 import type { JudgeProgress } from './decide-all.ts';
-import type { Judgement } from './judge.ts';
-import type { MergeOptions } from './judge-merged.ts';
 
 /** The thread that judges a history by a model of the user's own. */
 export interface OwnJudgeThread extends Conversation {
   readonly question: {
-    readonly path: string;
     /** Path of the file with the model. */
     readonly model: string;
-    readonly options: Pick<
-      MergeOptions,
-      | 'merging'
-      | 'budgetNs'
-      | 'memoryBytesMax'
-      | 'engine'
-      | 'isVerified'
-      | 'explainNs'
-      | 'reading'
-      | 'isHinting'
-    >;
+    readonly request: Omit<AnalysisRequest, 'signal' | 'now' | 'onRead' | 'onProgress'>;
     /** See `WATCHED`. */
     readonly watch: Int32Array;
   };
-  readonly answer: Omit<Judgement, 'witnesses'>;
-  /** Arguments for the callbacks in `MergeOptions`, a few times per second. */
+  readonly answer: ModelAnalysis;
+  /** Arguments for the callbacks in `AnalysisRequest`, a few times per second. */
   readonly progress:
-    | { readonly type: 'read'; readonly read: Parameters<NonNullable<MergeOptions['onRead']>>[0] }
+    | {
+        readonly type: 'read';
+        readonly read: Parameters<NonNullable<AnalysisRequest['onRead']>>[0];
+      }
     | { readonly type: 'decided'; readonly progress: JudgeProgress };
   readonly notice: 'interrupt';
 }

@@ -1,7 +1,8 @@
 // Judges a history by a model of the user's own. It is a thread of its own so that such code can
 // end no more than that.
+import { assert } from '../lib/assert.ts';
 import { Host } from '../threads/host.ts';
-import { judgeLogs } from './judge-merged.ts';
+import { analyzeAs } from './analyze.ts';
 import { loadModelFile } from './model-file.ts';
 import { WATCHED, type OwnJudgeThread } from './own-judge-messages.ts';
 
@@ -18,9 +19,8 @@ function report(progress: OwnJudgeThread['progress']): void {
 }
 
 async function judge({
-  path,
   model,
-  options,
+  request,
   watch,
 }: OwnJudgeThread['question']): Promise<OwnJudgeThread['answer']> {
   const own = await loadModelFile(model, {
@@ -32,16 +32,17 @@ async function judge({
       Atomics.store(watch, WATCHED.operation, 0);
     },
   });
-  const { verdict, isWhole, remarks } = await judgeLogs(path, {
-    ...options,
-    model: own,
-    signal: interruption.signal,
-    // Further threads would also have to load the model and be watched.
-    threads: { threads: 0 },
-    onRead: (read) => report({ type: 'read', read }),
-    onProgress: (progress) => report({ type: 'decided', progress }),
-  });
-  return { verdict, isWhole, remarks };
+  const analysis = await analyzeAs(
+    { model: own },
+    {
+      ...request,
+      signal: interruption.signal,
+      onRead: (read) => report({ type: 'read', read }),
+      onProgress: (progress) => report({ type: 'decided', progress }),
+    },
+  );
+  assert(analysis.type === 'model', 'a history with a model is checked by that model');
+  return analysis;
 }
 
 host.serve(judge, () => interruption.abort());

@@ -5,7 +5,7 @@ import {
   type GroupedColumns,
   type KeyVerdict,
   type Operation,
-} from '../../checker/index.ts';
+} from '../../checker/linearizability.ts';
 
 /** The operations on one key. The table is built on request, because most keys need it only once. */
 export interface Part {

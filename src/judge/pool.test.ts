@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { SECOND } from '../lib/duration.ts';
-import { monotonicNs as now } from './judge.ts';
+import { monotonicNs as now } from './allowance.ts';
 import { Pool, type PoolOptions } from './pool.ts';
 import { prove, type Proved } from './prove.ts';
 import { share } from './shared-history.ts';

@@ -9,7 +9,7 @@ import {
   type Model,
   type Step,
   type Table,
-} from '../../checker/index.ts';
+} from '../../checker/linearizability.ts';
 import { SECOND } from '../lib/duration.ts';
 
 /** How a key is decided. */

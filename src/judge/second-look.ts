@@ -16,7 +16,7 @@ import {
   type Json,
   type Model,
   type Operation,
-} from '../../checker/index.ts';
+} from '../../checker/linearizability.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { beginHistory, canBegin } from './beginnings.ts';
 import type { FirstState, FirstStates, Reading } from '../histories/read.ts';

@@ -12,7 +12,7 @@ import {
   type Operation,
   type StaleRead,
   type Table,
-} from '../../checker/index.ts';
+} from '../../checker/linearizability.ts';
 import { defined } from '../lib/assert.ts';
 
 import { reportableStaleReads } from './failure-selection.ts';

@@ -12,7 +12,7 @@ vi.hoisted(() => vi.resetModules());
 afterAll(() => void vi.resetModules());
 
 /** Rejects every order that the search finds for the key "bad", as if the search had a bug. */
-vi.mock(import('../../checker/index.ts'), async (original) => {
+vi.mock(import('../../checker/linearizability.ts'), async (original) => {
   const checker = await original();
   return {
     ...checker,

@@ -225,6 +225,8 @@ export interface Violation {
   /** Faults that were in force around it; `begin` and `end` are positions like those of operations. */
   readonly faults: readonly {
     readonly name: string;
+    /** For labels, such as `fault 3`. */
+    readonly shortName: string;
     readonly victims: readonly string[];
     readonly begin: number;
     readonly end: number | null;

@@ -69,9 +69,7 @@ class Sight {
   below({ node, begin, end }: PageOperation): string {
     const inForce = this.#faults
       .filter((fault) => fault.begin < (end ?? Infinity) && (fault.end ?? Infinity) > begin)
-      .map(
-        ({ name, victims }) => `${name.split(',')[0]}${victims.includes(node) ? ' hit it' : ''}`,
-      );
+      .map(({ shortName, victims }) => `${shortName}${victims.includes(node) ? ' hit it' : ''}`);
     return [node, ...inForce.slice(0, 2)].join(' · ');
   }
 

@@ -354,7 +354,7 @@ async function checkReports(name: string, seed: number): Promise<readonly Report
   if (judged?.verdict.valid !== false) return [];
   const verdict: JudgeVerdict = JSON.parse(JSON.stringify(judged.verdict));
   // The counts include the operations that produce an initial state.
-  if (reading.firstStates === undefined) checkCounts(verdict, facts);
+  checkCounts(verdict, facts);
   for (const failure of verdict.failures) {
     checkFailure(failure, facts);
     checkTimeline(failure, facts);

@@ -6,6 +6,7 @@ import type { RunStatisticsSnapshot, ThresholdResult } from '../statistics/snaps
 import { meaningOfExit } from './text/exit.ts';
 import type { RunFacts, RunRecord } from './record.ts';
 import { thresholdsOf } from './thresholds.ts';
+import { published } from '../rundir/nothing-proved.ts';
 import type { JudgeVerdict } from '../rundir/verdict.ts';
 
 /**
@@ -32,7 +33,7 @@ export interface RunJson {
   readonly nodes: number | null;
   /** Of `--defect`: what is wrong with every node, on purpose. */
   readonly plantedBug: string | null;
-  /** The whole of `verdict.json`. */
+  /** The whole of `verdict.json`, but `valid` is `unknown` if no operation completed. */
   readonly verdict: JudgeVerdict | null;
   /** The whole of `stats.json`. */
   readonly statistics: RunStatisticsSnapshot | null;
@@ -74,7 +75,7 @@ export interface ListedRun {
   readonly valid: boolean | 'unknown' | null;
   /** The level that `valid` is about; absent where it is about linearizability. */
   readonly isolation?: string;
-  /** Operations that ended with an answer: without any, `valid` says nothing. */
+  /** Operations that ended with an answer: without any, `--json` prints `valid` as `unknown`. */
   readonly completed: number | null;
   readonly exit: number | null;
   /** `pass`, `violation`, …; `known` for an excused violation; `no end` where there is no outcome. */
@@ -113,7 +114,7 @@ export function runJson(facts: RunFacts, identity: RunIdentity): RunJson {
     interrupted: outcome?.interrupted ?? false,
     endedEarly: outcome?.endedEarly ?? null,
     ...identity,
-    verdict: verdict ?? null,
+    verdict: verdict === undefined ? null : published(verdict),
     statistics: statistics ?? null,
     load: load ?? null,
     thresholds: thresholdsOf(statistics),

@@ -1,5 +1,6 @@
 import type { QueueElements, SetElements } from '../../checker/index.ts';
 import type { AppliedExpectations } from './expectations.ts';
+import type { Interpretation } from './interpretation.ts';
 import type { JudgeVerdict } from './verdict.ts';
 
 /** It changes when a field goes or changes its meaning, not when one is added. */
@@ -9,9 +10,11 @@ export const CHECK_SCHEMA = 1;
 export interface CheckJson extends Partial<Omit<JudgeVerdict, 'valid'>> {
   readonly schema: typeof CHECK_SCHEMA;
   readonly file: string;
-  /** Null: it could not be judged, and `error` says why. */
+  /** Null: it could not be judged, and `error` says why. `unknown` also if no operation completed. */
   readonly valid: boolean | 'unknown' | null;
   readonly error?: string;
+  /** What Gong took the history to be. Absent if it was not read to its end. */
+  readonly interpretation?: Interpretation;
   /** How the file was read where it could be read in several ways, and what would change the verdict. */
   readonly remarks?: readonly string[];
   /**

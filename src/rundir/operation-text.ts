@@ -1,4 +1,4 @@
-import { processName, type InstantForm } from '../../checker/index.ts';
+import { processName, type InstantForm } from '../../checker/linearizability.ts';
 import { formatInstant } from '../lib/duration.ts';
 import type { ReportedOperation } from './verdict.ts';
 

@@ -1,4 +1,4 @@
-import { MODELS } from '../../checker/index.ts';
+import { MODELS } from '../../checker/linearizability.ts';
 import type { RunIsolation } from './run-isolation.ts';
 import type { JudgeVerdict } from './verdict.ts';
 

@@ -9,7 +9,7 @@ import {
   type GuaranteeResult,
   type Undecided,
 } from './guarantees.ts';
-import type { Register } from './register.ts';
+import { hasTies, type Register } from './register.ts';
 
 /** How consistent a history is as a whole. Its worst register decides each figure. */
 export interface Consistency {
@@ -87,7 +87,7 @@ class Totals {
 
   resolve(register: Register): void {
     const isAtomic = this.#decider.isAtomic(register, this.#k.value > 1);
-    if (isAtomic === true) return;
+    if (isAtomic === true && !hasTies(register)) return;
     if (isAtomic === false) {
       this.#delta.value = Math.max(this.#delta.value, 1);
       this.#hasDelta &&= register.times !== undefined;
@@ -97,7 +97,9 @@ class Totals {
       (guarantee) => this.#guarantees[guarantee].broken === 0 && register.tested[guarantee] > 0,
     ).map((guarantee) => ({ guarantee, holds: this.#decider.satisfies(register, guarantee) }));
     const hasOrder =
-      results.some(({ holds }) => holds === true) || this.#decider.hasOrder(register);
+      isAtomic === true ||
+      results.some(({ holds }) => holds === true) ||
+      this.#decider.hasOrder(register);
     if (hasOrder === false) {
       this.#hasOrder = false;
       for (const guarantee of GUARANTEES) this.#leaveUndecided(guarantee, 'no-version-order');
@@ -113,7 +115,7 @@ class Totals {
     if (register.needsRepeatedInitial) {
       this.#leaveUndecided('monotonicReads', 'unknown-initial-value');
     }
-    if (!this.#hasOrder) return;
+    if (!this.#hasOrder || isAtomic === true) return;
     if (!register.isExact) this.#resolveDelta(register, hasOrder);
     this.#resolveK(register);
   }

@@ -55,7 +55,8 @@ export function findEffects(table: Table, model: Model, initial: Json | undefine
   const kind = new Uint8Array(size);
   const expected = new Int32Array(size).fill(NONE);
   const written = new Int32Array(size).fill(NONE);
-  let dependsOnState = false;
+  /** Rows that the model does not describe by an expected and a written value. */
+  const open: number[] = [];
   for (let row = 0; row < size; row++) {
     const effect = model.overwrite?.(cursor.at(row));
     const isReadOnly =
@@ -63,7 +64,7 @@ export function findEffects(table: Table, model: Model, initial: Json | undefine
     if (isReadOnly && !table.isCompleted(row)) continue;
     kind[row] = isReadOnly ? READ : WRITE;
     if (effect === undefined) {
-      dependsOnState = true;
+      open.push(row);
     } else if (effect.forbids === undefined) {
       expected[row] = numberOf(effect.requires);
       written[row] = numberOf(effect.produces);
@@ -72,17 +73,34 @@ export function findEffects(table: Table, model: Model, initial: Json | undefine
       expected[row] = numberOf(effect.forbids);
     }
   }
+  const initialValue = numberOf(initial);
+  const step = (value: number, row: number): Json | typeof REJECTED =>
+    model.step(columns.values.value(valueIds[value] as number), cursor.at(row));
+  // A get of "" accepts both null and "". It is an ordinary read if only one of them can occur.
+  const onlyAccepted = (row: number): number => {
+    numberOf(null);
+    const accepted = [...valueIds.keys()].filter((value) => step(value, row) !== REJECTED);
+    return accepted.length === 1 ? (accepted[0] as number) : NONE;
+  };
+  const byOutput = new Map<number, number>();
+  if (open.every((row) => kind[row] === READ)) {
+    for (const row of open) {
+      const output = columns.output[row] as number;
+      expected[row] = byOutput.get(output) ?? onlyAccepted(row);
+      byOutput.set(output, expected[row]);
+    }
+  }
   return {
     table,
     kind,
     expected,
     written,
-    initial: numberOf(initial),
+    initial: initialValue,
     valueCount: valueIds.length,
     valueIds,
-    dependsOnState,
+    dependsOnState: open.some((row) => expected[row] === NONE),
     step(value, row) {
-      const next = model.step(columns.values.value(valueIds[value] as number), cursor.at(row));
+      const next = step(value, row);
       return next === REJECTED ? NONE : numberOf(next);
     },
   };

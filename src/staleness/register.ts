@@ -81,12 +81,17 @@ export function analyzeRegister(
   const overwriters = overwritersOf(versions);
   const isExact = isAllSaid(versions, overwriters);
   const register = { ...common, chains, isExact, mayBeLinearizable, mayBeAtomic, mayHaveOrder };
-  if (mayBeAtomic) return register;
+  if (mayBeAtomic && !hasTies(register)) return register;
   return {
     ...register,
     late: findLateReads(versions, overwriters, times),
     ...findViolations(register, versions, sessions),
   };
+}
+
+/** Whether a session orders operations that real time does not, so that atomicity proves no guarantee. */
+export function hasTies({ predecessors }: Pick<Register, 'predecessors'>): boolean {
+  return predecessors.readYourWrites.hasTies || predecessors.monotonicReads.hasTies;
 }
 
 /** Counts the compare-and-set operations that certainly took effect. */

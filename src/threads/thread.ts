@@ -36,6 +36,8 @@ export interface ThreadOptions<C extends Conversation> {
   readonly name: string;
   readonly heapMebibytesMax: number;
   readonly data?: C['data'];
+  /** Gives the standard input of the process to the thread. Default: its input is empty. */
+  readonly hasStdin?: boolean;
   readonly onProgress?: (progress: C['progress']) => void;
 }
 
@@ -67,7 +69,8 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
   #timer: NodeJS.Timeout | undefined;
   #lost: ThreadLostError | undefined;
 
-  constructor(program: URL, { name, heapMebibytesMax, data, onProgress }: ThreadOptions<C>) {
+  constructor(program: URL, options: ThreadOptions<C>) {
+    const { name, heapMebibytesMax, data, onProgress, hasStdin = false } = options;
     // Threads start faster when they find the modules that this one has compiled.
     const compiled = getCompileCacheDir();
     const cache = compiled === undefined ? {} : { NODE_COMPILE_CACHE: dirname(compiled) };
@@ -76,8 +79,10 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
       execArgv: [],
       env: { ...process.env, ...cache },
       workerData: data,
+      stdin: hasStdin,
       resourceLimits: { maxOldGenerationSizeMb: heapMebibytesMax },
     });
+    if (this.#worker.stdin !== null) process.stdin.pipe(this.#worker.stdin);
     this.#worker.on('message', (message: FromThread<C>) => {
       switch (message.type) {
         case 'progress':

@@ -377,7 +377,8 @@ export function breach(edge: ImportOf): string | undefined {
   const isAllowed = wall.imports.includes(target.room) || wall.imports.includes(to);
   if (!isAllowed) return `${from} (${wall.room}) imports ${to} (${target.room})`;
   const isOfTests = usesTests && to.startsWith('checker/testing/');
-  const isDoor = to === 'checker/index.ts' || to === 'checker/transactions/index.ts';
+  const isDoor =
+    /^checker\/(?:index|internal|linearizability|startup|transactions\/index)\.ts$/.test(to);
   if (target.room === 'checker' && !isDoor && !isOfTests) {
     return `${from} goes round the door of checker: ${to}`;
   }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { isModulePath } from './load-module.ts';
+import { isModulePath } from '../lib/module-path.ts';
 
 // In a Node of its own, since the runner of tests has another loader.
 const PROGRAM = `

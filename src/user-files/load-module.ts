@@ -6,11 +6,6 @@ import { hasUpperCaseExtension, registerUpperCaseFile } from './upper-case-exten
 
 export type LoadedModule = Readonly<Record<string, unknown>>;
 
-/** Whether the value of a flag such as `--target` is the path of a module, and not a built-in name. */
-export function isModulePath(word: string): boolean {
-  return /[/\\]|\.m?[jt]s$/i.test(word);
-}
-
 /**
  * Loads a file of JavaScript or TypeScript that a user wrote: a target, a model. Node's own loader reads most
  * of them at once. What it leaves to compilers goes through tsx: enums, decorators, imports without an ending,

@@ -1,4 +1,4 @@
-import type { HistoryError } from '../../history-error.ts';
+import type { HistoryError, LineOfEvent } from '../../history-error.ts';
 import { Matching, type HistoryEvent } from '../../history.ts';
 import { openHistory, type FormatName, type ReadOptions } from '../formats.ts';
 import type { ReadError } from '../history-reader.ts';
@@ -20,8 +20,8 @@ export function readAs(
   const bytes = typeof text === 'string' ? new TextEncoder().encode(text) : text;
   const events: HistoryEvent[] = [];
   const matching = new Matching({ began: () => 0, ended: () => {}, nemesis: () => {} });
-  const add = (event: HistoryEvent): HistoryError | undefined => {
-    const error = matching.add(event);
+  const add = (event: HistoryEvent, lineOf?: LineOfEvent): HistoryError | undefined => {
+    const error = matching.add(event, lineOf);
     if (error === undefined) events.push(event);
     return error;
   };

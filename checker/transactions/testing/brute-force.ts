@@ -96,12 +96,12 @@ function levelsFrom(
     if (!isSerial(order, objects)) continue;
     found.add('serializable').add('repeatable-read');
     if (isOrdered(sameProcess)) found.add('strong-session-serializable');
-    if (isOrdered(endedBefore)) found.add('strict-serializable');
+    if (isOrdered(inRealTime)) found.add('strict-serializable');
   }
   const snapshots = [
     ['snapshot-isolation', () => false],
     ['strong-session-snapshot-isolation', sameProcess],
-    ['strong-snapshot-isolation', endedBefore],
+    ['strong-snapshot-isolation', inRealTime],
   ] as const;
   for (const [level, isBefore] of snapshots)
     if (hasSchedule(happened, isBefore, objects)) found.add(level);
@@ -157,12 +157,13 @@ function readsCommittedValues(order: readonly SmallTransaction[]): boolean {
   );
 }
 
-function endedBefore(a: SmallTransaction, b: SmallTransaction): boolean {
-  return a.outcome === 'ok' && a.complete < b.invoke;
+function inRealTime(a: SmallTransaction, b: SmallTransaction): boolean {
+  return (a.outcome === 'ok' && a.complete < b.invoke) || sameProcess(a, b);
 }
 
+/** In a table, a transaction may start at the time at which the previous one of its process ends. */
 function sameProcess(a: SmallTransaction, b: SmallTransaction): boolean {
-  return a.process === b.process && endedBefore(a, b);
+  return a.process === b.process && a.outcome === 'ok' && a.complete <= b.invoke;
 }
 
 function* permutations<T>(all: readonly T[]): Generator<readonly T[]> {

@@ -2,8 +2,12 @@ import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { BROUGHT_FOLDER, readBrought, type Brought } from '../../cli/testing/brought.ts';
+import { BalanceCheck } from '../../judge/isolation/balances.ts';
 import { CASES, isPresent } from '../../testing/needs.ts';
-import { gong } from '../gong.ts';
+import { gong, temporary } from '../gong.ts';
+import { largeCases } from '../large-cases.ts';
+import { RECORDED_CASES } from '../recorded-cases.ts';
+import { isAsRecorded, runsOf } from '../run-case.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { sideBySide } from '../side-by-side.ts';
 
@@ -122,8 +126,40 @@ export const broughtHistories: Scenario = {
       wrong.length === 0,
       `${wrong.length} of ${all.length} are wrong: ${wrong.map(({ file }) => file).join(', ')}`,
     );
+    await recordedCases(context);
+    bankOpenedTwice(context);
   },
 };
+
+/** Each case with the project's own input, and with that of the shared collection. */
+async function recordedCases({ id, say }: ScenarioContext): Promise<void> {
+  await using directory = await temporary();
+  const cases = [...RECORDED_CASES, ...largeCases()];
+  const runs = runsOf(cases, directory.path, await isPresent('cases', say));
+  const wrong: string[] = [];
+  await sideBySide(runs, availableParallelism(), async (run) => {
+    const { code, stdout, stderr } = await gong(run.args, { id, cwd: directory.path });
+    const line = `${run.label}: exit ${code}, since ${run.recorded.claim}`;
+    if (isAsRecorded(run, code, stdout + stderr)) say(line);
+    else wrong.push(`${line}\n${(stdout + stderr).slice(0, 1500)}`);
+  });
+  must(wrong.length === 0, `${wrong.length} of ${runs.length} are wrong:\n${wrong.join('\n')}`);
+}
+
+/** No file shows this case: only the workload `bank` records conditions on absent accounts. */
+function bankOpenedTwice({ say }: ScenarioContext): void {
+  const value = [
+    ['if', 'a', null],
+    ['write', 'a', 9],
+  ];
+  const check = new BalanceCheck();
+  for (const [index, type] of (['invoke', 'ok', 'invoke', 'ok'] as const).entries()) {
+    check.add({ index, time: index, type, process: 0, f: 'txn', key: 'bank', value });
+  }
+  const names = check.finish('serializable').anomalies.map(({ name }) => name);
+  must(names.includes('lost-update'), `a bank that was opened twice shows ${names.join()}`);
+  say('a bank that two transactions opened has lost an update');
+}
 
 async function casesOfOthers({ say }: ScenarioContext): Promise<readonly Case[]> {
   if (!(await isPresent('cases', say))) return [];

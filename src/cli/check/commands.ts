@@ -64,10 +64,10 @@ function addCheck(
     )
     .option(
       '--model <name>',
-      `what a correct object does: ${names?.models ?? ''}, or ./your-own.ts`,
+      `what a correct object does: ${names?.models ?? ''}, list-append, rw-register, or ./your-own.ts`,
     )
     .option('--expect <file>', 'known failures: violations that do not count, of run directories')
-    .option('--budget <time,size>', 'what the checker may use for each file', '60s,2GiB')
+    .option('--budget <time,size>', 'what reading and checking may use for each file', '60s,2GiB')
     .option('--engine <name>', `how it is decided: ${names?.engines ?? ''}`, 'auto')
     .option(
       '--explain-budget <time>',
@@ -157,8 +157,9 @@ export function addReading(command: Command, names: HistoryNames | undefined): C
     )
     .option(
       '--independent',
-      'values are pairs of a key and its value, as those of jepsen.independent',
+      'values are [key value] pairs, as in jepsen.independent (default: if reads are invoked with [key nil])',
     )
+    .option('--no-independent', 'pairs are values of one object')
     .option('--mapping <file>', 'how the file calls what a history has')
     .addOption(
       new Option(

@@ -25,7 +25,10 @@ async function eventsOf(file: string, mapping: string): Promise<readonly History
 test.each(MAPPINGS)('$what is read with the mapping that is shown for it', async (shown) => {
   const mapping = fileOf('mapping.json', JSON.stringify(shown.mapping));
   const [first] = await eventsOf(fileOf('history', `${shown.entry}\n`), mapping);
-  expect(first).toMatchObject({ type: 'invoke', f: expect.stringMatching(/^(?:get|write|cas)$/) });
+  expect(first).toMatchObject({
+    type: 'invoke',
+    f: expect.stringMatching(/^(?:get|put|write|cas)$/),
+  });
 });
 
 test('a mapping may be saved with a byte-order mark', async () => {

@@ -34,6 +34,16 @@ export const MAPPINGS: readonly {
     },
   },
   {
+    what: 'Operations of Porcupine, with numeric function codes and separate arguments and results',
+    entry:
+      '{"ClientId": 0, "Input": {"Op": 1, "Key": "x", "Value": "a"}, "Call": 10, "Output": {}, "Return": 12}',
+    format: 'json',
+    mapping: {
+      fields: { f: 'Input.Op', key: 'Input.Key', input: 'Input.Value', output: 'Output.Value' },
+      functions: { '0': 'get', '1': 'put' },
+    },
+  },
+  {
     what: 'A table of messages under other headings',
     entry: 'client,phase,command,argument\n7,request,write,5',
     format: 'csv',

@@ -23,24 +23,27 @@ export async function explainCheck(
     directory,
     stem,
     reading,
+    signal,
   }: {
     /** Where it was found in a directory or an archive. */
     readonly history?: string;
     readonly directory: string | undefined;
     readonly stem: string;
     readonly reading?: Reading | undefined;
+    readonly signal?: AbortSignal | undefined;
   },
 ): Promise<string> {
   const paths = runPaths(file);
   const isRun = existsSync(paths.manifest);
   if (isRun && directory === undefined) {
-    await writeFailure(paths, verdict);
+    await writeFailure(paths, verdict, signal);
     return path.join(paths.failureDir, 'explain.md');
   }
   return explainFile(isRun ? paths.history : history, verdict, {
     directory: directory ?? '.',
     stem,
     reading,
+    signal,
   });
 }
 

@@ -24,7 +24,7 @@ test('gong check --json: one line per file, with schema, file and verdict', asyn
   const verdict = readCheckLine(judged ?? '');
   expect(verdict).toMatchObject({ schema: 1, file: run.paths.root, valid: false });
   const fields =
-    'completed crashed decideNs elapsedNs engines evidenceNs failed failures file keys model operations ' +
+    'completed crashed decideNs elapsedNs engines evidenceNs failed failures file interpretation keys model operations ' +
     'readNs remarks schema stale torn unknown valid verifyNs witnessesVerified';
   expect(Object.keys(verdict).toSorted()).toEqual(fields.split(' '));
   expect(readCheckLine(unreadable ?? '')).toEqual({

@@ -1,21 +1,39 @@
+import type { Exhaustion } from '../../judge/allowance.ts';
 import { usageError } from '../failure-message.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 
-/** What an interruption leaves: counts that look like those of the whole file, and are not. */
-export function readInPart(file: string, { operations }: Pick<JudgeVerdict, 'operations'>): string {
+const STOPPED: Readonly<Record<Exhaustion, readonly [why: string, fix: string]>> = {
+  interrupted: ['the check was interrupted', 'let it run longer'],
+  time: ['the time of --budget ended', 'pass more time, such as --budget 10m,2GiB'],
+  memory: [
+    'the memory of --budget does not hold it',
+    'pass more memory, such as --budget 60s,8GiB',
+  ],
+};
+
+export function readInPart(file: string, reason: Exhaustion): string {
+  const [why, fix] = STOPPED[reason];
+  return `GONG-E111  ${file} was not read to its end\n  why   ${why}\n  fix   ${fix}\n`;
+}
+
+export function provedNothing(
+  file: string,
+  { operations, failed }: Pick<JudgeVerdict, 'operations' | 'failed'>,
+): string {
   return (
-    `GONG-E111  ${file} was not read to its end\n` +
-    `  why   the interruption came after ${operations} operations\n` +
-    '  fix   let it run longer: what is said holds for those operations alone\n'
+    `GONG-E107  ${file} proves nothing\n` +
+    `  why   none of its ${operations + failed} operations succeeded\n` +
+    '  fix   pass a history in which clients got answers\n'
   );
 }
 
-export function provedNothing(file: string, verdict: Pick<JudgeVerdict, 'operations'>): string {
-  return (
-    `GONG-E107  ${file} proves nothing\n` +
-    `  why   none of its ${verdict.operations} operations completed\n` +
-    '  fix   pass a history in which clients got answers\n'
-  );
+export function noTotal(): Error {
+  return usageError({
+    code: 'GONG-E392',
+    what: '--total does not apply to --isolation',
+    why: 'the total is the initial state of a bank, which a model checks for linearizability',
+    fix: 'leave --total out',
+  });
 }
 
 export function nilDecides(file: string): string {

@@ -25,12 +25,15 @@ export async function readingOf(flags: ReadFlags): Promise<Reading> {
   const { format, nil, initial = [], total, values, independent, mapping } = flags;
   const { timeUnit, dates, decimal, order } = flags;
   const beginnings = [initial, total === undefined ? [] : totalFlag(total)].flat();
+  // The initial state must be comparable with the values of the history.
+  const spelled =
+    values === 'text' ? (await import('../../../checker/index.ts')).plainTexts : undefined;
   return {
     ...(format === undefined ? {} : { format: await formatFlag(format) }),
-    ...(nil === undefined ? {} : { nil }),
-    ...(beginnings.length === 0 ? {} : { firstStates: initialFlags(beginnings) }),
+    ...(nil === undefined ? {} : { nil, isMissingValueNil: nil === 'absent' }),
+    ...(beginnings.length === 0 ? {} : { firstStates: initialFlags(beginnings, spelled) }),
     ...(values === undefined ? {} : { values }),
-    ...(independent === true ? { isIndependent: true } : {}),
+    ...(independent === undefined ? {} : { isIndependent: independent }),
     ...(timeUnit === undefined ? {} : { timeUnit }),
     ...(dates === undefined ? {} : { dates }),
     ...(decimal === undefined ? {} : { decimal: decimal === 'comma' ? ',' : '.' }),
@@ -59,13 +62,21 @@ function totalFlag(text: string): string {
 }
 
 /** What parses as JSON is for all keys, as is `unknown`; else it begins with a key. */
-function initialFlags(texts: readonly string[]): FirstStates {
+function initialFlags(
+  texts: readonly string[],
+  spelled = (state: Json): Json => state,
+): FirstStates {
+  const respelled = (first: FirstState): FirstState =>
+    first.type === 'known' ? { ...first, state: spelled(first.state) } : first;
   let all: FirstState | undefined;
   const byKey = new Map<string, FirstState>();
   for (const text of texts) {
     const state = stateOf(text);
-    if (state !== undefined) all = state;
-    else byKey.set(...keyAndState(text));
+    if (state !== undefined) all = respelled(state);
+    else {
+      const [key, its] = keyAndState(text);
+      byKey.set(key, respelled(its));
+    }
   }
   return { all, byKey };
 }

@@ -182,3 +182,39 @@ test('extensions of inputs and outputs may be in any letter case', async () => {
   await convertVerb([packed], { output: `${directory}/case/out/`, nil: 'absent' });
   expect(readdirSync(join(directory, 'case/out'))).toEqual(['RUN.jsonl']);
 });
+
+function converted(text: string, ...args: readonly string[]) {
+  const gong = join(import.meta.dirname, '../gong.mjs');
+  return spawnSync(process.execPath, [gong, 'convert', '-', ...args], {
+    input: text,
+    encoding: 'utf8',
+  });
+}
+
+test('a read of nil in a transaction means after conversion what it means to gong check', async () => {
+  const serial = (...values: readonly string[]) =>
+    values
+      .flatMap((value) =>
+        ['invoke', 'ok'].map((type) => `{:process 0 :type :${type} :f :txn :value ${value}}\n`),
+      )
+      .join('');
+  const ofElle = serial('[[:w :k 1]]', '[[:r :k nil]]');
+  expect(converted(ofElle).stdout).toContain('["r","k",null]');
+  const ofKnossos = fileOf('twice.edn', serial('[[:w :k 1]]', '[[:w :k 1]]', '[[:r :k nil]]'));
+  expect(await convertVerb([ofKnossos], { output })).toBe(0);
+  expect((await judgeFile(output)).verdict.valid).toBe(true);
+});
+
+test('convert says when one client becomes several processes', () => {
+  const table = (start: number) =>
+    `process,f,value,start,end\na,write,1,1,2\na,read,1,${start},9\n`;
+  expect(converted(table(2)).stderr).toContain('check session guarantees on the original file');
+  expect(converted(table(3)).stderr).not.toContain('session');
+});
+
+test('history.txt repeats the argument of a write, and invokes a read with nil', () => {
+  const table = 'process,f,input,output,start,end\n0,put,a,old,1,2\n0,get,none,a,3,4\n';
+  expect(converted(table, '--to', 'txt').stdout).toBe(
+    '0\t:invoke\t:put\t"a"\n0\t:ok\t:put\t"a"\n0\t:invoke\t:get\tnil\n0\t:ok\t:get\t"a"\n',
+  );
+});

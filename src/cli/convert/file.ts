@@ -2,6 +2,7 @@ import type { HistoryWriter } from '../../../checker/index.ts';
 import { eventsByTime } from '../../histories/events-by-time.ts';
 import { historyEvents } from '../../histories/events.ts';
 import { eventsFromBeginning } from '../../judge/first-events.ts';
+import { settledReading } from '../../judge/settled-reading.ts';
 import type { Reading } from '../../histories/read.ts';
 import { writeWholeFrom } from '../../rundir/whole-file.ts';
 import { usageError } from '../failure-message.ts';
@@ -58,6 +59,11 @@ export async function convertFile(
 export const OTHER_OUTPUT =
   'pass with --output what can be written, in a directory that is there and has space left';
 
+const JOINED =
+  'the file consists of several logs, whose events are written in the order of their times; --order lines keeps their order';
+const RUNS_BACK =
+  'times run back, and a pipe is converted in the order of its lines; for joined logs: --order time';
+
 async function* written(
   file: string,
   parts: Omit<Conversion, 'makeWriter'> & {
@@ -66,21 +72,30 @@ async function* written(
     readonly remarks: string[];
   },
 ): AsyncGenerator<string, void, void> {
-  const { reading, writer, remarks, signal } = parts;
+  const { writer, remarks, signal } = parts;
+  const { reading, order } = await settledReading(file, parts.reading, signal);
   const isNew = reading.firstStates === undefined;
   const read = isNew ? historyEvents(file, reading) : eventsFromBeginning(file, reading);
-  const isOrdered = writer.hasTimes !== false && reading.order !== 'time';
-  const events = isOrdered ? read : eventsByTime(read, reading.order);
+  const isOpen = order === undefined;
+  const isSorted = order === 'time' || (isOpen && writer.hasTimes === false);
+  const events = isSorted ? eventsByTime(read, order) : read;
+  if (order === 'time' && reading.order === undefined) remarks.push(JOINED);
   let count = 0;
+  let lastTime = -Infinity;
+  let runsBack = false;
   for (;;) {
     const step = await events.next();
     // A pipe may have ended for the same reason: what came of it is no whole history.
     signal?.throwIfAborted();
     if (step.done === true) {
-      remarks.push(...step.value.remarks);
+      remarks.push(...step.value.remarks, ...(runsBack && isOpen ? [RUNS_BACK] : []));
       break;
     }
     if (step.value.length === 0) continue;
+    for (const { time } of step.value) {
+      runsBack ||= time < lastTime;
+      lastTime = time;
+    }
     const text = step.value.map((event) => writer.write(event)).join('');
     yield count === 0 ? writer.head + text : text;
     count += step.value.length;

@@ -12,6 +12,7 @@ import type { Load, RunLimits } from '../../harness/run-options.ts';
 import type { Threshold } from '../../harness/threshold.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { nemeses } from '../../../nemesis/index.ts';
+import { plainName } from '../../../checker/startup.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { isMeasurable } from '../../staleness/files/run-staleness.ts';
 import { usageError } from '../failure-message.ts';
@@ -98,7 +99,9 @@ export interface RunConfig extends System {
  * @throws UserError (`usage`)
  */
 export async function readRunConfig(flags: RunFlags): Promise<RunConfig> {
-  const named = flags.workload ?? (flags.isolation === undefined ? undefined : 'list-append');
+  const spelled = flags.workload ?? (flags.isolation === undefined ? undefined : 'list-append');
+  const named =
+    spelled && (workloads.keys().find((its) => plainName(its) === plainName(spelled)) ?? spelled);
   if (named !== undefined) oneOf('--workload', named, workloads.keys());
   checkSuite(flags.suite);
   const set = flags.set.filter((pair) => !isOfWorkload(pair));

@@ -8,7 +8,7 @@ import type { Cluster } from '../../contracts/cluster.ts';
 import { run } from '../../harness/run.ts';
 import type { HarnessStage, RunResult } from '../../harness/run-options.ts';
 import { systemClock } from '../../harness/system-clock.ts';
-import { BackgroundJudge, IsolationJudge } from '../../judge/index.ts';
+import { type RunJudge, startRunJudge } from '../../judge/index.ts';
 import { explain, describeExit, hasCrashed, meaningOfExit, runJson } from '../../report/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
@@ -24,7 +24,7 @@ import { RunLog } from '../../rundir/run-log.ts';
 import { withVersions } from '../../rundir/served-versions.ts';
 import { writeJson } from '../../rundir/whole-file.ts';
 import { coloured } from '../coloured.ts';
-import { exitOfVerdict } from '../check/check.ts';
+import { exitOfVerdict } from '../verdict-exit.ts';
 import { bringUp, notBack } from './bring-up.ts';
 import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
 import { exitCodeOf, stackOf } from '../failure-message.ts';
@@ -191,23 +191,18 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
   return { result, verdict, exits, errors, notes };
 }
 
-type Judge = BackgroundJudge | IsolationJudge;
-
-function startJudge({ config, paths, clock }: Parts, note: (text: string) => void): Judge {
-  const { model, isolation, stopOnViolation: isWatching, budget } = config;
-  const by = config.workload.isolationBy;
-  if (isolation === undefined || by === undefined) {
-    return new BackgroundJudge({ path: paths.history, model, isWatching, note });
-  }
-  return new IsolationJudge(
-    { path: paths.history, model, isolation, by },
+function startJudge({ config, paths, clock }: Parts, note: (text: string) => void): RunJudge {
+  const { model, isolation, workload, stopOnViolation: isWatching, budget } = config;
+  return startRunJudge(
+    paths.history,
+    { model, isolation, isolationBy: workload.isolationBy },
     { isWatching, note, memoryBytesMax: budget.memoryBytes, now: () => clock.now() },
   );
 }
 
 async function runOnce(
   { config, paths, signals, hooks, view, clock }: Parts,
-  judge: Judge,
+  judge: RunJudge,
   onNodeExit: (exit: NodeExit) => void,
 ): Promise<RunResult> {
   const { maxDiskBytes } = config;
@@ -271,7 +266,7 @@ async function makeDataDir(): Promise<string> {
   }
 }
 
-async function judge({ config, signals }: Parts, background: Judge): Promise<JudgeVerdict> {
+async function judge({ config, signals }: Parts, background: RunJudge): Promise<JudgeVerdict> {
   const { budget } = config;
   const isInterrupted = signals.exit !== undefined;
   const { timeNs } = budget;

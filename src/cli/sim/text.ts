@@ -1,3 +1,4 @@
+import { published } from '../../rundir/nothing-proved.ts';
 import type {
   DefectHunt,
   HuntResult,
@@ -322,6 +323,7 @@ function namesOf(name: Name): Pick<OneJson, 'seed' | 'schedule'> {
 
 export function oneJson(name: Name, run: ScenarioResult, told: ToldFailure | undefined): OneJson {
   const { seed, schedule } = namesOf(name);
+  const completed = run.history.filter(({ type }) => type === 'ok').length;
   return {
     schema: 1,
     seed,
@@ -329,7 +331,7 @@ export function oneJson(name: Name, run: ScenarioResult, told: ToldFailure | und
     simulatedNs: run.simulatedNs,
     events: run.events,
     operations: run.history.filter(({ type }) => type === 'invoke').length,
-    valid: run.verdict?.valid ?? null,
+    valid: published({ valid: run.verdict?.valid ?? null, completed }).valid,
     coverage: run.coverage,
     interrupted: false,
     failure: failureJson(told, seed),

@@ -1,16 +1,13 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { findMalformed, type Model } from '../../../checker/index.ts';
-import { findHistory } from '../../histories/find-history.ts';
-import { readHistory, type Reading } from '../../histories/read.ts';
-import { textAt } from '../../histories/source.ts';
-import { guessModel, modelOfOptions } from '../../judge/judge.ts';
-import { isModelFile } from '../../judge/model-file.ts';
+import type { Reading } from '../../histories/read.ts';
+import { loadOperations } from '../../judge/analyze.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import { type Manifest, parseManifest } from '../../rundir/manifest.ts';
+import type { Manifest } from '../../rundir/manifest.ts';
 import { NodeStates } from '../../staleness/files/node-states.ts';
 import { registerModelOf, reportStaleness } from '../../staleness/files/report-staleness.ts';
 import type { StalenessReport } from '../../staleness/report.ts';
+import { locate } from '../check/locate.ts';
 import { usageError } from '../failure-message.ts';
 
 /** A history that was named on the command line, and how stale its reads were. */
@@ -32,47 +29,24 @@ export async function measureNamed(
   file: string,
   options: { readonly model: string | undefined; readonly reading: Reading },
 ): Promise<MeasuredHistory> {
-  const { path, manifest: manifestPath } = await findHistory(file);
-  const manifest =
-    manifestPath === undefined
-      ? undefined
-      : parseManifest(manifestPath, await textAt(manifestPath));
+  const { path, manifestPath, manifest, run } = await locate(file, options);
   const directory =
     manifestPath !== undefined && existsSync(manifestPath) ? dirname(manifestPath) : undefined;
-  const { reading } = options;
-  const name = options.model ?? manifest?.model;
-  if (name !== undefined && isModelFile(name)) throw notMeasurable(file, name);
-  if (manifest?.isolation !== undefined) throw notMeasurable(file, manifest.model);
-  const known = modelOfOptions({ model: name });
-  // What cannot be measured need not be read.
-  if (known !== undefined) requireRegisters(file, known);
-  const history = await readHistory(path, { reading });
-  const asked = known ?? guessModel(path, history, reading.firstStates);
-  const model = requireRegisters(file, asked);
-  const malformed = findMalformed(history.columns, asked);
-  if (malformed !== undefined) {
-    const line = history.lines?.[malformed.line - 1] ?? malformed.line;
-    throw usageError({
-      code: 'GONG-E104',
-      what: `${path}:${line}: ${malformed.message}`,
-      why: `the model ${asked.name} has no such operation`,
-      fix: 'correct it, or choose another model with --model',
-    });
-  }
+  // This command has no --budget.
+  const limits = { budgetNs: Infinity, memoryBytesMax: Infinity };
+  const loaded = await loadOperations({ ...options, ...limits, name: path, paths: [path], run });
+  if (typeof loaded === 'string') throw notMeasurable(file, loaded);
+  const { history, model: checked } = loaded.modelled;
+  const model = registerModelOf(checked);
+  if (model === undefined) throw notMeasurable(file, checked.name);
   const readMode = manifest?.config['readMode'];
   const staleness = reportStaleness(history, model, {
     readMode: typeof readMode === 'string' ? readMode : null,
     nodes:
       directory === undefined ? undefined : await NodeStates.read(join(directory, 'cluster.jsonl')),
-    firstStates: reading.firstStates,
+    firstStates: options.reading.firstStates,
   });
   return { staleness, manifest, directory, remarks: history.remarks };
-}
-
-function requireRegisters(file: string, model: Model): Model {
-  const register = registerModelOf(model);
-  if (register === undefined) throw notMeasurable(file, model.name);
-  return register;
 }
 
 function notMeasurable(file: string, model: string): UserError {

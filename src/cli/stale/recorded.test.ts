@@ -137,3 +137,15 @@ test('a threshold in time is broken without times, even if no read is stale', ()
   expect(stdout).toContain('the history has no times; set a limit on versions(max) instead');
   expect(status).toBe(3);
 });
+
+test('a get of the empty text does not hide stale reads of its key', () => {
+  const history = events(
+    ...completed(0, 'get', ''),
+    ...completed(0, 'put', 'a'),
+    ...completed(0, 'put', 'b'),
+    ...completed(1, 'get', ''),
+  );
+  const { status, stdout } = stale('empty.jsonl', history, '--threshold', 'versions(max) < 1');
+  expect(stdout).toContain('line 7: read by process 1');
+  expect(status).not.toBe(0);
+});

@@ -12,8 +12,9 @@ const HEAP_MEBIBYTES_MIN = 128;
 const GRACE_NS = 10 * SECOND;
 
 export interface IsolationBudget {
-  /** Counts from when the history has been read. */
   readonly budgetNs: number;
+  /** How long reading may take without using the budget. Default: as for any history. */
+  readonly freeReadNs?: number;
   readonly memoryBytesMax: number;
   /** When it aborts, the verdict is `unknown`. */
   readonly signal?: AbortSignal | undefined;

@@ -11,7 +11,8 @@ import { type Found, type IsolationTask, partialVerdict } from './verdict.ts';
 /** After a look at the growing history, the judge rests so many times as long as the look took. */
 const REST_FACTOR = 3;
 const REST_NS_MIN = 2 * SECOND;
-/** What one look may search for orders of writes. */
+/** The time for one look, plus so many times the time for reading: both grow with the history. */
+const LOOK_READ_FACTOR = 3;
 const LOOK_BUDGET_NS = SECOND;
 
 export interface IsolationJudgeOptions {
@@ -66,12 +67,14 @@ export class IsolationJudge implements AsyncDisposable {
 
   async #watch({ now, memoryBytesMax }: IsolationJudgeOptions): Promise<void> {
     const { signal } = this.#ended;
-    const budget = { budgetNs: LOOK_BUDGET_NS, memoryBytesMax, signal };
+    const limits = { freeReadNs: Infinity, memoryBytesMax, signal };
+    let budgetNs = LOOK_BUDGET_NS;
     for (let restNs = REST_NS_MIN; this.violation === undefined;) {
       await setTimeout(restNs / MILLISECOND, undefined, { signal });
       if (!existsSync(this.#task.path)) continue;
       const time = now();
-      const verdict = await judgeRun(this.#task, budget);
+      const verdict = await judgeRun(this.#task, { ...limits, budgetNs });
+      budgetNs = LOOK_BUDGET_NS + LOOK_READ_FACTOR * verdict.readNs;
       restNs = Math.max(REST_NS_MIN, REST_FACTOR * (verdict.readNs + verdict.elapsedNs));
       const sentence = worstAnomalySentence(verdict.transactions);
       if (sentence === undefined) continue;

@@ -1,11 +1,13 @@
 // The program of the thread that judges the transactions of a run.
-import { judgeIsolation } from '../../../checker/index.ts';
 import { historyEvents } from '../../histories/events.ts';
-import { noTransactions, readTransactions } from '../../histories/transactions.ts';
+import { HistoryInput } from '../../histories/input.ts';
+import { readTransactions } from '../../histories/transactions.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 import { Host } from '../../threads/host.ts';
+import { Allowance, type Exhaustion } from '../allowance.ts';
 import { BalanceCheck } from './balances.ts';
+import { decideLevels } from './decide.ts';
 import type { IsolationThread } from './judge.ts';
 import { isolationVerdict, partialVerdict } from './verdict.ts';
 
@@ -22,7 +24,13 @@ host.serve((task) => (task.by === 'balances' ? judgeBalances(task) : judgeDepend
 async function judgeBalances(task: Question): Promise<JudgeVerdict> {
   const begin = now();
   const check = new BalanceCheck();
-  for await (const events of historyEvents(task.path)) for (const event of events) check.add(event);
+  const allowance = new Allowance({ ...task, isMemoryShared: true });
+  for await (const events of historyEvents(task.path)) {
+    for (const event of events) check.add(event);
+    const reason = allowance.exhaustion();
+    if (reason === undefined) continue;
+    return partialVerdict(task, check.finish(task.isolation), { elapsedNs: now() - begin, reason });
+  }
   return isolationVerdict(task, check.finish(task.isolation), { elapsedNs: now() - begin });
 }
 
@@ -31,23 +39,24 @@ async function judgeDependencies(task: Question): Promise<JudgeVerdict> {
   const begin = now();
   const perByte = MEMORY_PER_BYTE[task.model === 'list-append' ? 'lists' : 'registers'];
   const full = new AbortController();
-  const { history, isTorn, isWhole } = await readTransactions(task.path, {
+  const allowance = new Allowance({ ...task, isMemoryShared: true });
+  await using input = await HistoryInput.open(task.path);
+  const { history, isTorn, isWhole } = await readTransactions(input, {
     signal: full.signal,
     onRead({ position }) {
-      if (position * perByte > task.memoryBytesMax) full.abort();
+      const reason = position * perByte > task.memoryBytesMax ? 'memory' : allowance.exhaustion();
+      if (reason !== undefined) full.abort(reason);
     },
   });
+  allowance.endReading();
   const read = now();
   const outcomes = [0, 0, 0];
   for (const outcome of history.outcome) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
   const [completed = 0, crashed = 0, failed = 0] = outcomes;
   host.report({ completed, crashed, failed });
-  const result = judgeIsolation(history, task.isolation, {
-    isOver: () => now() > read + task.budgetNs,
-  });
-  if ('message' in result) throw noTransactions(task.path, result);
+  const { result } = await decideLevels(task.path, history, task.isolation, allowance);
   const times = { readNs: read - begin, elapsedNs: now() - read };
   return isWhole
     ? isolationVerdict(task, result, { ...times, torn: isTorn })
-    : partialVerdict(task, result, { ...times, reason: 'memory' });
+    : partialVerdict(task, result, { ...times, reason: full.signal.reason as Exhaustion });
 }

@@ -1,10 +1,6 @@
-import {
-  includesIsolation,
-  ISOLATION_LEVELS,
-  type IsolationLevel,
-  type IsolationResult,
-  type ReportedAnomaly,
-} from '../../../checker/index.ts';
+import type { IsolationLevel, IsolationResult, ReportedAnomaly } from '../../../checker/index.ts';
+import { includesIsolation, ISOLATION_LEVELS } from '../../../checker/startup.ts';
+import type { IsolationInterpretation } from '../../rundir/interpretation.ts';
 import type { RunIsolation } from '../../rundir/run-isolation.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 
@@ -13,6 +9,14 @@ export interface IsolationTask extends Pick<RunIsolation, 'isolation' | 'by'> {
   /** Path of the `history.jsonl`. */
   readonly path: string;
   readonly model: string;
+}
+
+export function taskOf(
+  path: string,
+  model: string,
+  { isolation, objects }: IsolationInterpretation,
+): IsolationTask {
+  return { path, model, isolation, by: objects === 'balances' ? 'balances' : 'dependencies' };
 }
 
 export type Counts = Pick<IsolationResult, 'completed' | 'crashed' | 'failed'>;

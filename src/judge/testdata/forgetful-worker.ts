@@ -1,7 +1,8 @@
 // A judge's thread that finds a violation, reports it, and fails when it is asked for the verdict.
 import { readFileSync } from 'node:fs';
 import { Host } from '../../threads/host.ts';
-import { modelNamed, monotonicNs as now } from '../judge.ts';
+import { monotonicNs as now } from '../allowance.ts';
+import { modelNamed } from '../choose-model.ts';
 import { LiveJudge } from '../live-judge.ts';
 import type { LiveThread } from '../live-messages.ts';
 

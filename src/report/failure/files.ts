@@ -64,10 +64,12 @@ export async function explainFile(
     directory,
     stem,
     reading,
+    signal,
   }: {
     readonly directory: string;
     readonly stem: string;
     readonly reading?: Reading | undefined;
+    readonly signal?: AbortSignal | undefined;
   },
 ): Promise<string> {
   await makeDirectory(directory);
@@ -83,6 +85,7 @@ export async function explainFile(
     let chunks = 0;
     for await (const events of chunksOf(history, reading)) {
       for (const event of events) for (const each of minimal) each.add(event);
+      if (signal?.aborted === true) break;
       if (++chunks === CHUNKS_MAX || minimal.every(({ isWhole }) => isWhole)) break;
     }
   }

@@ -1,5 +1,6 @@
 import type { IsolationResult, ReportedAnomaly, ReportedEdge } from '../../../checker/index.ts';
-import { ISOLATION_LEVELS, type UnknownReason } from '../../../checker/transactions/index.ts';
+import { ISOLATION_LEVELS } from '../../../checker/startup.ts';
+import type { UnknownReason } from '../../../checker/transactions/index.ts';
 
 /** Longer lists of sentences or transactions are cut in the middle. */
 const LINES_MAX = 12;

@@ -11,7 +11,7 @@ import {
 } from '../../rundir/verdict.ts';
 import { commandOf, withoutFaults } from '../command-line.ts';
 import type { RunRecord } from '../record.ts';
-import { describeFaultsInForce } from '../text/faults.ts';
+import { describeFaultInForce } from '../text/faults.ts';
 import { told } from './texts.ts';
 
 const NODES_TOLD_MAX = 8;
@@ -108,7 +108,7 @@ function servers(first: Culprit, all: readonly Culprit[]): readonly string[] {
 function brokenThen({ faults, node }: Culprit): string {
   if (faults.length === 0) return 'Nothing that Gong knows of: no fault was in force.';
   const isVictim = faults.some(({ victims }) => node !== null && victims.includes(node));
-  const text = describeFaultsInForce(faults).replace('during ', '');
+  const text = faults.map((fault) => describeFaultInForce(fault)).join(' and ');
   return `${text}${isVictim ? `; ${node} was hit by it` : ''}.`;
 }
 

@@ -53,6 +53,7 @@ export class FaultSpans {
   named(): Violation['faults'] {
     return this.#spans.map(({ fault, kind, shape, victims, begin, end }) => ({
       name: told(`${fault === undefined ? '' : `fault ${fault + 1}, `}${nameOf(kind, shape)}`, 80),
+      shortName: fault === undefined ? told(kind, 80) : `fault ${fault + 1}`,
       victims,
       begin,
       end,

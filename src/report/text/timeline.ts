@@ -16,9 +16,17 @@ const DRAWN_MAX = 12;
  * completed. Where it would be wider than it may be, bars have numbers.
  */
 export function timelineText(timeline: Timeline, widthMax: number = WIDTH_MAX): readonly string[] {
-  const named = drawn(timeline, (bar) => shortened(printable(labelOf(bar)), LABEL_MAX));
-  const isWide = named.some((line) => line.length > widthMax);
-  return isWide ? drawn(timeline, ({ number }) => `#${number}`) : named;
+  return withLabels(timeline, widthMax) ?? withNumbers(timeline);
+}
+
+/** @returns undefined if the labels make the timeline too wide */
+function withLabels(timeline: Timeline, widthMax: number): readonly string[] | undefined {
+  const lines = drawn(timeline, (bar) => shortened(printable(labelOf(bar)), LABEL_MAX));
+  return lines.some((line) => line.length > widthMax) ? undefined : lines;
+}
+
+function withNumbers(timeline: Timeline): readonly string[] {
+  return drawn(timeline, ({ number }) => `#${number}`);
 }
 
 /**
@@ -33,9 +41,10 @@ export function drawnFailure(
   const operations = counterexample?.operations ?? [];
   if (operations.length < 2 || operations.length > DRAWN_MAX) return [];
   const timeline = timelineOf(operations, couldNotPlace.id);
-  const lines = timelineText(timeline, widthMax);
+  const labelled = withLabels(timeline, widthMax);
+  if (labelled !== undefined) return labelled;
+  const lines = withNumbers(timeline);
   if (lines.some((line) => line.length > widthMax)) return [];
-  if (!lines.some((line) => line.includes('#1'))) return lines;
   const bars = timeline.lanes.flatMap((lane) => lane.bars);
   const names = bars
     .toSorted((a, b) => a.number - b.number)

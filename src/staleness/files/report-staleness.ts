@@ -70,7 +70,8 @@ export function reportStaleness(
     return {
       line: lineOf(read.id),
       key: read.key ?? null,
-      process: processNameOf(columns, read.process) ?? String(read.process),
+      process:
+        processNameOf(columns, read.process)?.replace(/^process /, '') ?? String(read.process),
       atNs: hasTimes ? read.invokeTime : null,
       node,
       role: state?.role ?? null,

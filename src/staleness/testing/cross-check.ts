@@ -48,6 +48,7 @@ function compare(history: RandomHistory): readonly string[] {
   const columns = {
     ...columnsOf(paired.operations, paired.refused),
     processNames: new Map(calls.map(({ process, session }) => [process, `client ${session}`])),
+    ...(calls[0]?.interval && { furtherProcesses: { from: 0, of: new Float64Array(0) } }),
     ...(times === undefined ? { linesForTimes: new Int32Array(2 * calls.length) } : {}),
   };
   const measured = measureStaleness(columns, model, { initialOf: () => initial });

@@ -24,6 +24,14 @@ function precedes(a: Call, b: Call): boolean {
   return a.outcome !== 'info' && a.complete < b.invoke;
 }
 
+function isEarlierInSession(a: Call, b: Call): boolean {
+  if (a.session !== b.session) return false;
+  if (a.interval === undefined || b.interval === undefined || b.f !== 'read') return precedes(a, b);
+  const isTied =
+    a.invoke < b.invoke && a.interval[1] <= b.interval[0] && a.interval[0] < b.interval[1];
+  return precedes(a, b) || isTied;
+}
+
 function isMutation({ f, outcome }: Call): boolean {
   return f !== 'read' && outcome !== 'mismatch';
 }
@@ -128,7 +136,7 @@ export function satisfiableGuarantees(
     satisfied ??= new Set();
     for (const name of names) {
       const holdsFor = (a: Call, b: Call): boolean =>
-        a.session !== b.session || !precedes(a, b) || DEFINITIONS[name](a, b, run);
+        !isEarlierInSession(a, b) || DEFINITIONS[name](a, b, run);
       if (completed.every((a) => completed.every((b) => holdsFor(a, b)))) satisfied.add(name);
     }
     if (satisfied.size === names.length) break;

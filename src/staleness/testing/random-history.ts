@@ -17,6 +17,8 @@ export interface Call {
   /** Positions in the order of events. */
   readonly invoke: number;
   complete: number;
+  /** In a table: the times of its start and its end, which order the calls of one session. */
+  interval?: readonly [number, number];
 }
 
 export interface RandomHistory {
@@ -47,10 +49,14 @@ export function randomHistory(seed: number): RandomHistory {
     time += scale * (leastStep + Math.floor(random() * 3));
     return time;
   });
+  const hasTimes = random() >= 0.1;
+  for (const call of hasTimes && leastStep === 0 && random() < 0.7 ? calls : []) {
+    call.interval = [times[call.invoke] ?? 0, times[call.complete] ?? 0];
+  }
   return {
     model: isKv ? 'kv' : 'cas-register',
     calls,
-    times: random() < 0.1 ? undefined : times,
+    times: hasTimes ? times : undefined,
     initial: isInitialKnown ? first : undefined,
   };
 }

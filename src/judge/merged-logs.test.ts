@@ -6,8 +6,9 @@ import type { HistoryEvent } from '../../checker/index.ts';
 import { generateHistory } from '../../checker/testing/generate.ts';
 import { defined } from '../lib/assert.ts';
 import { MILLISECOND } from '../lib/duration.ts';
+import type { AnalysisRequest } from './analysis.ts';
+import { analyze } from './analyze.ts';
 import { judgeFile } from './judge.ts';
-import { judgeLogs } from './judge-merged.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-merged-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -18,6 +19,12 @@ function file(name: string, lines: readonly object[] | string): string {
     typeof lines === 'string' ? lines : lines.map((line) => `${JSON.stringify(line)}\n`).join('');
   writeFileSync(its, text);
   return its;
+}
+
+async function judgeLogs(paths: readonly string[], options: Partial<AnalysisRequest> = {}) {
+  const analysis = await analyze({ name: 'all', paths, isMerged: true, ...options });
+  if (analysis.type !== 'model') throw new Error('expected the verdict of a model');
+  return analysis;
 }
 
 /** The log that one client would write. Every client calls itself process 1. */
@@ -53,7 +60,7 @@ test('merged logs of three clients get the verdict of the single log, even if al
     const paths = processes.map((process) =>
       file(`client-${process}.jsonl`, logOf(events, process)),
     );
-    const merged = await judgeLogs('all', { model: 'cas-register', merging: { paths } });
+    const merged = await judgeLogs(paths, { model: 'cas-register' });
     expect(merged.verdict.valid, `seed ${seed}`).toBe(whole.verdict.valid);
     expect(merged.verdict.completed).toBe(whole.verdict.completed);
     expect(merged.remarks.join()).toContain('--clock-error');
@@ -71,7 +78,7 @@ test('a violation that clock errors could explain is unknown, and any other stay
   ];
   const timeUnit = 'ms' as const;
   const judged = async (clockErrorNs?: number) =>
-    judgeLogs('both', { reading: { timeUnit }, merging: { paths, clockErrorNs } });
+    judgeLogs(paths, { reading: { timeUnit }, clockErrorNs });
   expect((await judged()).verdict.valid).toBe(false);
   expect((await judged(MILLISECOND)).verdict.valid).toBe(false);
   const open = await judged(5 * MILLISECOND);
@@ -89,7 +96,7 @@ test('a merged verdict names processes with their log, and operations with their
     file('writer.csv', WRITER),
     file('reader.csv', '\nprocess,type,f,value,start,end\n1,ok,read,1,117,118\n'),
   ];
-  const { verdict } = await judgeLogs('both', { merging: { paths } });
+  const { verdict } = await judgeLogs(paths);
   const failure = defined(verdict.failures[0], 'it failed');
   expect(failure.sentence).toContain('read by process 1 of reader.csv');
   expect(failure.sentence).toContain('by process 1 of writer.csv');
@@ -101,7 +108,7 @@ test('logs with whole and with fractional seconds can be merged', async () => {
     file('writer.csv', 'process,type,f,value,start,end\na,ok,write,1,3,4\na,ok,write,2,5,6\n'),
     file('reader.csv', 'process,type,f,value,start,end\nb,ok,read,1,4.5,4.75\n'),
   ];
-  expect((await judgeLogs('both', { merging: { paths } })).verdict.valid).toBe(true);
+  expect((await judgeLogs(paths)).verdict.valid).toBe(true);
 });
 
 test('a log without times, or with another kind of time, cannot be merged', async () => {
@@ -109,7 +116,7 @@ test('a log without times, or with another kind of time, cannot be merged', asyn
     'process,type,f,value,start,end\n1,ok,read,1,2026-03-01T10:00:00Z,2026-03-01T10:00:01Z\n';
   const writer = file('writer.csv', WRITER);
   for (const other of [file('untimed.txt', '1\t:invoke\t:read\tnil\n'), file('dated.csv', dated)]) {
-    const judging = judgeLogs('both', { merging: { paths: [writer, other] } });
+    const judging = judgeLogs([writer, other]);
     await expect(judging).rejects.toMatchObject({ code: 'GONG-E275' });
   }
 });

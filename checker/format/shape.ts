@@ -1,0 +1,145 @@
+import type { Json } from '../history.ts';
+import { isArray, type Fields } from '../json.ts';
+import { isReadStep, isSteps, type RecordedStep } from '../steps.ts';
+import { ANSWERS, READS } from './functions.ts';
+
+/** What the values of a history are. */
+export interface Shape {
+  /** Each value is a pair of a key and the value for that key, as in `jepsen.independent`. */
+  readonly isIndependent: boolean;
+  /** Each value lists the steps of a transaction, whatever the function is called. */
+  readonly isTransactional: boolean;
+  /** The history records only the completions of its transactions, so it has no real-time order. */
+  readonly hasCompletionsOnly: boolean;
+}
+
+/** What the caller knows about the shape. `auto` leaves the decision to the entries. Default false. */
+export interface ShapeOptions {
+  readonly isIndependent?: boolean | 'auto';
+  readonly isTransactional?: boolean | 'auto';
+}
+
+/** Functions of collections and registers, whose arguments may resemble steps by chance. */
+const OF_OBJECTS: readonly (Json | undefined)[] = ['add', 'push', 'enqueue', 'cas'];
+/** A history is not transactional if this many entries show no steps. */
+const EMPTY_MAX = 1000;
+/** Steps under the name `read` or `write` count after this many entries without a contradiction. */
+const CONFIRMATIONS = 64;
+
+/**
+ * Decides the shape of a history from its first entries. The decision depends only on the form of
+ * the values, never on whether the history would be valid.
+ */
+export class ShapeProbe {
+  /** Undefined until an entry decides it. */
+  #isIndependent: boolean | undefined;
+  #isTransactional: boolean | undefined;
+  /** Undefined until the first event with steps, or the first invocation. */
+  #hasInvocations: boolean | undefined;
+  #entries = 0;
+  #entriesWithSteps = 0;
+  #pairs = 0;
+
+  constructor({ isIndependent = false, isTransactional = false }: ShapeOptions) {
+    if (isIndependent !== 'auto') this.#isIndependent = isIndependent;
+    if (isTransactional !== 'auto') this.#isTransactional = isTransactional;
+  }
+
+  /** Whether further entries can no longer change `shape`. */
+  get isSettled(): boolean {
+    if (this.#isIndependent === undefined || this.#isTransactional === undefined) return false;
+    return !this.#isTransactional || this.#hasInvocations !== undefined;
+  }
+
+  get shape(): Shape {
+    const isTransactional = this.#isTransactional ?? this.#entriesWithSteps > 0;
+    return {
+      isIndependent: this.#isIndependent === true,
+      isTransactional,
+      hasCompletionsOnly: isTransactional && this.#hasInvocations === false,
+    };
+  }
+
+  /** Whether all values were pairs, without any sign of what the pairs mean. */
+  get hasUnexplainedPairs(): boolean {
+    return this.#isIndependent === undefined && this.#pairs > 0;
+  }
+
+  /** @param fields - one entry, with Gong's field names */
+  add(fields: Fields): void {
+    const { type, f, process, start, key = null, input, output, value = null } = fields;
+    if (process === 'nemesis') return;
+    const isRequest = type === 'invoke' || start !== undefined;
+    if (isRequest) this.#hasInvocations ??= true;
+    const recorded = (type === 'invoke' ? input : (output ?? input)) ?? value;
+    const pair = isSteps(recorded) ? undefined : tupleOf(recorded, f);
+    if (key !== null || isSteps(recorded)) this.#isIndependent ??= false;
+    else if (isSteps(pair?.value)) this.#isIndependent ??= true;
+    else if (isRequest)
+      this.#addRequest(f, input ?? value, type === 'invoke' || input !== undefined);
+    const inner = this.#isIndependent === false || pair === undefined ? recorded : pair.value;
+    if (isSteps(inner)) {
+      this.#hasInvocations ??= false;
+      this.#addSteps(f, inner, type !== 'invoke');
+    } else if (isRequest || type === 'ok') {
+      const isEmpty = inner === null || (isArray(inner) && inner.length === 0);
+      const isOpen = isEmpty && this.#entries < EMPTY_MAX;
+      if (!isOpen && (isRequest || f !== 'txn')) this.#isTransactional ??= false;
+    }
+    this.#entries++;
+  }
+
+  /** @param isArgument - false for a row whose single value may be the result */
+  #addRequest(f: Json | undefined, value: Json, isArgument: boolean): void {
+    const pair = tupleOf(value, f);
+    const isCas = f === 'cas';
+    if (pair === undefined || pair.key === null || (isCas && !isPair(pair.value))) {
+      this.#isIndependent ??= false;
+      return;
+    }
+    this.#pairs++;
+    // A CAS between two pairs has a pair in the place of the key.
+    const isKeyedCas = isCas && !isArray(pair.key);
+    const isKeyedRead = isArgument && pair.value === null && ANSWERS.some((name) => name === f);
+    if (isKeyedCas || isKeyedRead) this.#isIndependent ??= true;
+  }
+
+  #addSteps(f: Json | undefined, steps: readonly RecordedStep[], isCompletion: boolean): void {
+    this.#entriesWithSteps++;
+    const isRead = READS.some((name) => name === f);
+    // A register may hold a list such as [["read", "docs"]], in which no read has a result.
+    const isData =
+      (f === 'write' || f === 'put') &&
+      isCompletion &&
+      steps.every((step) => isReadStep(step) && step.length < 3);
+    if (f === undefined || f === 'txn' || steps.some(([verb]) => verb === 'append')) {
+      this.#isTransactional ??= true;
+    } else if (OF_OBJECTS.includes(f) || isData || (isRead && !steps.every(isReadStep))) {
+      this.#isTransactional ??= false;
+    } else if (this.#entriesWithSteps === CONFIRMATIONS) {
+      this.#isTransactional ??= true;
+    }
+  }
+}
+
+/** A value of an independent object, with its key. */
+export interface Tuple {
+  readonly key: Json;
+  readonly value: Json;
+}
+
+/** Jepsen prints a tuple as a pair or as a record. A CAS may also be flat: `[key from to]`. */
+export function tupleOf(recorded: Json, f?: Json): Tuple | undefined {
+  if (isArray(recorded)) {
+    const [key = null, value = null] = recorded;
+    if (f === 'cas' && recorded.length === 3) return { key, value: recorded.slice(1) };
+    return recorded.length === 2 ? { key, value } : undefined;
+  }
+  if (recorded === null || typeof recorded !== 'object') return undefined;
+  const { key, value } = recorded;
+  return key === undefined || value === undefined ? undefined : { key, value };
+}
+
+function isPair(value: Json): boolean {
+  return isArray(value) && value.length === 2;
+}

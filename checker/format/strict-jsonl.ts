@@ -1,0 +1,70 @@
+import type { Json } from '../history.ts';
+import { fieldsOf, type Fields } from '../json.ts';
+import { decisiveMeaningOf, type FieldName } from './field-names.ts';
+import { FIELDS } from './json-fields.ts';
+import { toEvent } from './jsonl.ts';
+import { ShapeProbe, type ShapeOptions } from './shape.ts';
+
+/** Fields that change an operation although all of Gong's required fields are present. */
+const OVERRIDING: readonly (FieldName | undefined)[] = ['key', 'input', 'output', 'applied'];
+
+/** A head of this many characters may be only the start of its file. */
+const LONG_HEAD = 1 << 14;
+/** Names come from a file, which may have any number of them. */
+const NAMES_MAX = 1000;
+const overriding = new Map<string, boolean>();
+
+/** Whether the general reader may give a meaning to a field that Gong's format does not have. */
+export function isOverriding(name: string): boolean {
+  const known = overriding.get(name);
+  if (known !== undefined) return known;
+  const is = !FIELDS.has(name) && OVERRIDING.includes(decisiveMeaningOf(name));
+  if (overriding.size < NAMES_MAX) overriding.set(name, is);
+  return is;
+}
+
+/** The name of a field that the strict reader would ignore, although it may change the operation. */
+export function ignoredField(fields: Fields): string | undefined {
+  const { type, process, applied } = fields;
+  if (type === 'fail' && applied === false) return 'applied';
+  if (process === 'nemesis' || (type !== 'invoke' && type !== 'ok')) return undefined;
+  return Object.keys(fields).find((name) => fields[name] !== null && isOverriding(name));
+}
+
+/**
+ * Whether the strict reader of Gong's format understands the first lines of a file completely.
+ * Other tools number their events too, but may name fields differently or record pairs.
+ */
+export function isStrictJsonl(head: string, options: ShapeOptions): boolean {
+  const probe = new ShapeProbe(options);
+  let isFirst = true;
+  let hasClients = false;
+  for (const line of head.split('\n')) {
+    const fields = parsed(line);
+    if (fields === undefined) continue;
+    if (ignoredField(fields) !== undefined) return false;
+    if (isFirst && !isOwnEvent(fields)) return false;
+    isFirst = false;
+    hasClients ||= fields['process'] !== 'nemesis';
+    if (!probe.isSettled) probe.add(fields);
+  }
+  // The first operation lies beyond the head, which therefore does not show the shape.
+  if (!hasClients && !probe.isSettled && head.length >= LONG_HEAD) return false;
+  const { isIndependent, isTransactional } = probe.shape;
+  return !isIndependent && !isTransactional && !probe.hasUnexplainedPairs;
+}
+
+/** Gong counts from the start of a run. Nanoseconds since 1970 need the exact arithmetic of the general reader. */
+function isOwnEvent(fields: Fields): boolean {
+  const event = toEvent(fields);
+  return typeof event !== 'string' && event.time <= Number.MAX_SAFE_INTEGER;
+}
+
+/** The strict reader reports lines that are no JSON. */
+function parsed(line: string): Fields | undefined {
+  try {
+    return fieldsOf(JSON.parse(line) as Json);
+  } catch {
+    return undefined;
+  }
+}

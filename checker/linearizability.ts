@@ -1,0 +1,147 @@
+// The exports of `gong/checker` without the isolation checker, which a check of registers need not load.
+export { beginParts, operationsOf, type BegunPart } from './beginnings/begin-parts.ts';
+export type { Beginning, Beginnings, FirstOperation } from './beginnings/beginning.ts';
+export {
+  checkHistory,
+  checkKey,
+  decideKey,
+  findMalformed,
+  partition,
+  unlikeOperations,
+  type CheckOptions,
+  type DecideOptions,
+  type ModelError,
+} from './check.ts';
+export { groupByKey, rowsByKey, sliceColumns, withKeys, type GroupedColumns } from './by-key.ts';
+export { joinColumns } from './join-columns.ts';
+export type { ColumnHistory } from './column-pairing.ts';
+export { spread, withoutDrains, type MalformedDrain, type Undrained } from './drains.ts';
+export { queueElements, type QueueElements } from './elements/queue-elements.ts';
+export { setElements, type Latencies, type SetElements } from './elements/set-elements.ts';
+export type { SomeElements } from './elements/some.ts';
+export { ENGINES } from './engines/auto.ts';
+export type { Slice, Step } from './engines/run.ts';
+export {
+  instantForm,
+  Phrases,
+  processName,
+  type InstantForm,
+  type Source,
+} from './evidence/phrases.ts';
+export { sentenceOf, staleSentence } from './evidence/sentence.ts';
+export { findStaleReads, type StaleRead } from './evidence/stale-read.ts';
+export { GRACE_NS, within, withGrace } from './engines/run.ts';
+export { verifyInSlices, verifyWitness } from './evidence/verify-witness.ts';
+export { asOpen } from './evidence/weakening.ts';
+export { openColumns } from './format/column-reader.ts';
+export { completionsOf, type Completions } from './format/completions.ts';
+export type {
+  ColumnError,
+  ColumnReader,
+  ColumnResult,
+  ReadColumns,
+} from './format/column-result.ts';
+export type { EventOrder } from './format/event-order.ts';
+export type { InputError } from './format/entries.ts';
+export type { DateOrder } from './format/dates.ts';
+export { TIME_UNITS, type TimeUnit } from './format/instants.ts';
+export type { Mapping } from './format/mapping.ts';
+export {
+  detectFormat,
+  FORMATS,
+  openHistory,
+  toldNil,
+  type Format,
+  type FormatName,
+  type ReadOptions,
+} from './format/formats.ts';
+export { HistoryReader, type EventSink, type ReadError } from './format/history-reader.ts';
+export {
+  JsonlReader,
+  LINE_BYTES_MAX,
+  readJsonl,
+  writeJsonlLine,
+  type JsonlResult,
+  type LineError,
+  type Lines,
+} from './format/jsonl.ts';
+export {
+  HistoryScanner,
+  type ScanError,
+  type ScannedHistory,
+  type ScanOptions,
+  type ScanResult,
+} from './format/scan.ts';
+export { SettledEvents } from './format/settled-events.ts';
+export { encodingOf, PlainText, type TextEncoding } from './format/text-encoding.ts';
+export { WRITERS, type HistoryWriter, type WritableFormat } from './format/writers.ts';
+export type { HistoryError, HistoryErrorCode } from './history-error.ts';
+export {
+  Matching,
+  pair,
+  Pairing,
+  type EventType,
+  type HistoryEvent,
+  type Json,
+  type Operation,
+  type OperationSink,
+  type PairedHistory,
+  type PairResult,
+} from './history.ts';
+export {
+  joinedLogs,
+  orderByTime,
+  type OrderedHistory,
+  type TimeOptions,
+  type TimesRunBack,
+} from './order-by-time.ts';
+export {
+  checkModel,
+  type CheckModelOptions,
+  type ModelLaw,
+  type ModelProblem,
+} from './models/check-model.ts';
+export { inferModel, MODELS } from './models/index.ts';
+export { VOCABULARY, type Word } from './models/vocabulary.ts';
+export {
+  ModelFault,
+  modelOf,
+  type Call,
+  type ModelWatch,
+  type Outcome,
+  type OwnModel,
+} from './models/own-model.ts';
+export {
+  REJECTED,
+  type Model,
+  type Overwrite,
+  type Replay,
+  type Structure,
+} from './models/model.ts';
+export {
+  columnsFrom,
+  columnsOf,
+  Cursor,
+  NEVER,
+  pickColumns,
+  snapshotOf,
+  Table,
+  type Columns,
+  type ColumnsSnapshot,
+} from './table.ts';
+export { plainTexts, withPlainTexts } from './plain-texts.ts';
+export { processNameOf, type FurtherProcesses } from './process-names.ts';
+export { Values, type ValuesSnapshot } from './values.ts';
+export {
+  combine,
+  type Budget,
+  type Candidate,
+  type Counterexample,
+  type CounterexampleOperation,
+  type EngineName,
+  type KeyVerdict,
+  type Progress,
+  type Stuck,
+  type UnknownReason,
+  type Verdict,
+} from './verdict.ts';

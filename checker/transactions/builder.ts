@@ -1,0 +1,163 @@
+import type { Json } from '../history.ts';
+import { canonicalJson } from '../json.ts';
+import { NULL, type Values } from '../values.ts';
+import { Column } from './column.ts';
+import { APPEND, COMMITTED, CRASHED, NEVER, UNREAD, type TransactionHistory } from './history.ts';
+import { APPEND_TO, isRead, SINGLE, type StepBuffer, W } from './step-buffer.ts';
+import { VersionStore } from './versions.ts';
+
+/** A history of transactions, with the keys and values as they were recorded. */
+export interface RecordedTransactions extends TransactionHistory {
+  /** Decodes the values of the history, and encodes further ones. */
+  readonly values: Values;
+  readonly keyAt: (key: number) => Json;
+  /** Whether a write is spelled `w` or `append`, as Elle spells it. Knossos spells it `write`. */
+  readonly hasElleWrites: boolean;
+}
+
+/** Collects transactions as columns. Both readers use it, so they agree on what steps mean. */
+export class TransactionBuilder {
+  readonly #values: Values;
+  readonly #columns = {
+    invoke: new Column(),
+    complete: new Column(),
+    outcome: new Column(),
+    process: new Column(),
+    line: new Column(),
+    begin: new Column(),
+    end: new Column(),
+    version: new Column(),
+    detail: new Column(),
+    key: new Column(),
+  };
+  readonly appended: number[] = [];
+  readonly #versions = new VersionStore();
+  /** The numbers of keys, by their ids. */
+  readonly #keys = new Map<number, number>();
+  #hasElleWrites = false;
+  /** Undefined until a step shows what the keys are. */
+  hasRegisters: boolean | undefined;
+
+  constructor(values: Values) {
+    this.#values = values;
+  }
+
+  /** Adds a transaction, in the order of invocations. @returns its row, which `complete` takes */
+  invoke(position: number, process: number, line: number): number {
+    const columns = this.#columns;
+    columns.invoke.push(position);
+    columns.complete.push(NEVER);
+    columns.outcome.push(CRASHED);
+    columns.process.push(process);
+    columns.line.push(line);
+    columns.begin.push(0);
+    columns.end.push(0);
+    return columns.invoke.length - 1;
+  }
+
+  /**
+   * Sets the outcome and the steps of a transaction. The results of reads and the position count
+   * only for a committed transaction.
+   *
+   * @returns why the steps do not fit the history
+   */
+  complete(row: number, outcome: number, position: number, steps: StepBuffer): string | undefined {
+    const { begin, complete, detail, end, key, version } = this.#columns;
+    this.#columns.outcome.set(row, outcome);
+    if (outcome === COMMITTED) complete.set(row, position);
+    begin.set(row, key.length);
+    const { numbers, used } = steps;
+    for (let i = 0; i < used; i += 4) {
+      const verb = numbers[i] as number;
+      const value = numbers[i + 2] as number;
+      const number = this.#keyNumber(numbers[i + 1] as number);
+      key.push(number);
+      if (!isRead(verb)) {
+        const error = this.#write(verb, value);
+        if (error !== undefined) return error;
+      } else if (outcome === COMMITTED) {
+        const error = this.#read(number, value, numbers[i + 3] as number, steps.elements);
+        if (error !== undefined) return error;
+      } else {
+        version.push(UNREAD);
+        detail.push(-1);
+      }
+    }
+    end.set(row, key.length);
+    return undefined;
+  }
+
+  /** Call it once, after all transactions were completed. */
+  finish(events: number, nameOfProcess: (process: number) => string): RecordedTransactions {
+    const columns = this.#columns;
+    const values = this.#values;
+    const keys = [...this.#keys.keys()];
+    const keyAt = (key: number): Json => values.value(keys[key] ?? NULL);
+    return {
+      hasRegisters: this.hasRegisters === true,
+      size: columns.invoke.length,
+      events,
+      invoke: columns.invoke.view(),
+      complete: columns.complete.view(),
+      outcome: columns.outcome.view(),
+      process: columns.process.view(),
+      line: columns.line.view(),
+      begin: columns.begin.view(),
+      end: columns.end.view(),
+      version: columns.version.view(),
+      detail: columns.detail.view(),
+      key: columns.key.view(),
+      appended: this.appended,
+      versions: this.#versions.all,
+      keys: keys.length,
+      nameOfKey: (key) => nameOf(keyAt(key)),
+      nameOfValue: (value) => nameOf(values.value(value)),
+      nameOfProcess,
+      values,
+      keyAt,
+      hasElleWrites: this.#hasElleWrites,
+    };
+  }
+
+  #write(verb: number, value: number): string | undefined {
+    const isAppend = verb === APPEND_TO;
+    if ((this.hasRegisters ??= !isAppend) === isAppend) return MIXED;
+    if (!isAppend && value === NULL) return 'a write has no value; nil means that a key is absent';
+    this.#hasElleWrites ||= isAppend || verb === W;
+    this.#columns.version.push(APPEND);
+    this.#columns.detail.push(this.appended.push(value) - 1);
+    return undefined;
+  }
+
+  #read(key: number, value: number, length: number, elements: number[]): string | undefined {
+    const { detail, version } = this.#columns;
+    if (length !== SINGLE) {
+      if ((this.hasRegisters ??= false)) return MIXED;
+      version.push(this.#versions.place(key, elements, value, length));
+      detail.push(length);
+    } else if (value === NULL) {
+      version.push(this.#versions.place(key, elements, 0, 0));
+      detail.push(0);
+    } else if ((this.hasRegisters ??= true)) {
+      version.push(this.#versions.add(key, [value]));
+      detail.push(1);
+    } else return `a read returned ${nameOf(this.#values.value(value))}, expected a list`;
+    return undefined;
+  }
+
+  #keyNumber(id: number): number {
+    const known = this.#keys.get(id);
+    if (known !== undefined) return known;
+    this.#keys.set(id, this.#keys.size);
+    return this.#keys.size - 1;
+  }
+}
+
+const MIXED = 'the history mixes lists and registers';
+
+/** A string keeps its quotes only if it would look like another value without them. */
+function nameOf(value: Json): string {
+  if (value === null) return 'nil';
+  const isBare = typeof value === 'string' && !/^(?:-?\d|["[{]|(?:true|false|nil|)$)/.test(value);
+  return isBare ? value : canonicalJson(value);
+}

@@ -1,0 +1,212 @@
+import { NULL, type Values } from '../values.ts';
+
+/** The token is not one that the cursor reads. No id of `Values` is this large. */
+export const NO_VALUE = 0x7fff_ffff;
+
+const [RETURN, SPACE, QUOTE, COMMA, MINUS, ZERO] = [0x0d, 0x20, 0x22, 0x2c, 0x2d, 0x30];
+const [COLON, BACKSLASH, CLOSE_LIST] = [0x3a, 0x5c, 0x5d];
+/** A double holds every integer with this many digits. */
+const DIGITS_MAX = 15;
+const TIME_DIGITS_MAX = 19;
+
+function flagsOf(isSet: (character: string) => boolean): Uint8Array {
+  return Uint8Array.from({ length: 256 }, (_, byte) => Number(isSet(String.fromCharCode(byte))));
+}
+
+const IN_KEYWORD = flagsOf((character) => /[\w.*+!?<>=/-]/.test(character));
+/** The bytes that may follow a token. */
+const ENDS_TOKEN = flagsOf((character) => ' ,]}'.includes(character));
+
+/**
+ * Reads the simplest tokens of JSON or of EDN from bytes: integers, ASCII strings without escapes,
+ * keywords, booleans and null. A method that does not find its token leaves the cursor unchanged. No
+ * token contains a newline, so the cursor never leaves its line.
+ */
+export class ByteCursor {
+  bytes: Uint8Array = new Uint8Array(0);
+  at = 0;
+  /** The result of `digits`. */
+  billions = 0;
+  rest = 0;
+  readonly #values: Values;
+  readonly #isEdn: boolean;
+  readonly #literals: readonly Uint8Array[];
+  readonly #literalIds: readonly number[];
+
+  constructor(values: Values, isEdn: boolean) {
+    this.#values = values;
+    this.#isEdn = isEdn;
+    const encoder = new TextEncoder();
+    this.#literals = [isEdn ? 'nil' : 'null', 'true', 'false'].map((word) => encoder.encode(word));
+    this.#literalIds = [NULL, values.boolean(true), values.boolean(false)];
+  }
+
+  /** A name as a token: a keyword in EDN, a string in JSON. */
+  spell(name: string): Uint8Array {
+    return new TextEncoder().encode(this.#isEdn ? `:${name}` : `"${name}"`);
+  }
+
+  /** Skips these bytes if they come next. */
+  prefix(prefix: Uint8Array): void {
+    if (this.#startsWith(prefix)) this.at += prefix.length;
+  }
+
+  word(word: Uint8Array): boolean {
+    if (!this.#startsWith(word)) return false;
+    const end = this.at + word.length;
+    if (word[0] !== QUOTE && ENDS_TOKEN[this.bytes[end] as number] === 0) return false;
+    this.at = end;
+    return true;
+  }
+
+  /** @returns the index of the word that comes next, or -1 */
+  oneOf(words: readonly Uint8Array[]): number {
+    for (let i = 0; i < words.length; i++) if (this.word(words[i] as Uint8Array)) return i;
+    return -1;
+  }
+
+  open(bracket: number): boolean {
+    if (this.bytes[this.at] !== bracket) return false;
+    this.at = this.#afterSpaces(this.at + 1);
+    return true;
+  }
+
+  close(bracket: number): boolean {
+    const at = this.#afterSpaces(this.at);
+    if (this.bytes[at] !== bracket) return false;
+    this.at = at + 1;
+    return true;
+  }
+
+  /** Between a field and its value. */
+  colon(): boolean {
+    return this.#punctuation(COLON);
+  }
+
+  /** Between two elements or fields. */
+  separator(): boolean {
+    return this.#punctuation(COMMA);
+  }
+
+  skipLineEnd(): void {
+    this.at = this.#afterSpaces(this.at);
+    if (this.bytes[this.at] === RETURN) this.at++;
+  }
+
+  /** @returns the id of a value that is no collection, or NO_VALUE */
+  atom(): number {
+    const { bytes, at: start } = this;
+    const first = bytes[start] as number;
+    if ((first - ZERO) >>> 0 <= 9 || first === MINUS) return this.#integer();
+    let at = start + 1;
+    if (first === QUOTE) {
+      for (let byte = bytes[at] as number; byte !== QUOTE; byte = bytes[++at] as number) {
+        if (byte < SPACE || byte > 0x7e || byte === BACKSLASH) return NO_VALUE;
+      }
+      this.at = at + 1;
+      return this.#values.ascii(bytes, start + 1, at);
+    }
+    if (first !== COLON || !this.#isEdn) {
+      const literal = this.oneOf(this.#literals);
+      return literal < 0 ? NO_VALUE : (this.#literalIds[literal] as number);
+    }
+    while (IN_KEYWORD[bytes[at] as number] === 1) at++;
+    if (at === start + 1 || ENDS_TOKEN[bytes[at] as number] === 0) return NO_VALUE;
+    this.at = at;
+    return this.#values.ascii(bytes, start + 1, at);
+  }
+
+  /**
+   * Reads the atoms of a list that was opened, and its closing bracket.
+   *
+   * @returns the index after the last atom in `ids`, or -1
+   */
+  atomsInto(ids: number[], offset: number): number {
+    const { bytes } = this;
+    const separator = this.#isEdn ? SPACE : COMMA;
+    let count = offset;
+    if (this.close(CLOSE_LIST)) return count;
+    // Most bytes of a history are small integers in lists, and those are their own ids.
+    let begin = this.at;
+    for (let at = begin, number = 0; ; at++) {
+      const byte = bytes[at] as number;
+      if ((byte - ZERO) >>> 0 <= 9 && at - begin < 9) number = number * 10 + byte - ZERO;
+      else if (byte === separator && at > begin && (bytes[begin] !== ZERO || at === begin + 1)) {
+        ids[count++] = number;
+        number = 0;
+        if (bytes[at + 1] === SPACE) at++;
+        begin = at + 1;
+      } else break;
+    }
+    this.at = this.#afterSpaces(begin);
+    do {
+      const id = this.atom();
+      if (id === NO_VALUE) return -1;
+      ids[count++] = id;
+      if (this.close(CLOSE_LIST)) return count;
+    } while (this.separator());
+    return -1;
+  }
+
+  /** Reads an integer without a sign into `billions` and `rest`. */
+  digits(): boolean {
+    const { bytes, at: start } = this;
+    const end = this.#digitsEnd(start, TIME_DIGITS_MAX);
+    if (end < 0) return false;
+    let [billions, rest] = [0, 0];
+    let at = start;
+    for (; at < end - 9; at++) billions = billions * 10 + (bytes[at] as number) - ZERO;
+    for (; at < end; at++) rest = rest * 10 + (bytes[at] as number) - ZERO;
+    this.billions = billions;
+    this.rest = rest;
+    this.at = end;
+    return true;
+  }
+
+  #integer(): number {
+    const { bytes } = this;
+    const isNegative = bytes[this.at] === MINUS;
+    const start = isNegative ? this.at + 1 : this.at;
+    const end = this.#digitsEnd(start, DIGITS_MAX);
+    if (end < 0) return NO_VALUE;
+    let number = 0;
+    for (let at = start; at < end; at++) number = number * 10 + (bytes[at] as number) - ZERO;
+    this.at = end;
+    return this.#values.number(isNegative ? -number : number);
+  }
+
+  /** @returns -1 unless the token consists of at most `max` digits without a leading zero */
+  #digitsEnd(start: number, max: number): number {
+    const { bytes } = this;
+    let end = start;
+    while (((bytes[end] as number) - ZERO) >>> 0 <= 9) end++;
+    const count = end - start;
+    const isCanonical = count === 1 || (count > 1 && count <= max && bytes[start] !== ZERO);
+    return isCanonical && ENDS_TOKEN[bytes[end] as number] === 1 ? end : -1;
+  }
+
+  /** In JSON the character is required. In EDN spaces and commas separate tokens. */
+  #punctuation(character: number): boolean {
+    const { bytes } = this;
+    let at = this.#afterSpaces(this.at);
+    if (this.#isEdn) {
+      while (bytes[at] === COMMA || bytes[at] === SPACE) at++;
+      if (at === this.at) return false;
+    } else if (bytes[at] === character) at = this.#afterSpaces(at + 1);
+    else return false;
+    this.at = at;
+    return true;
+  }
+
+  #afterSpaces(start: number): number {
+    let at = start;
+    while (this.bytes[at] === SPACE) at++;
+    return at;
+  }
+
+  #startsWith(prefix: Uint8Array): boolean {
+    const { bytes, at } = this;
+    for (let i = 0; i < prefix.length; i++) if (bytes[at + i] !== prefix[i]) return false;
+    return true;
+  }
+}

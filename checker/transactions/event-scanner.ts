@@ -1,0 +1,189 @@
+import { decisiveMeaningOf } from '../format/field-names.ts';
+import type { Json } from '../history.ts';
+import { fieldsOf } from '../json.ts';
+import { NULL, type Values } from '../values.ts';
+import { ByteCursor, NO_VALUE } from './byte-cursor.ts';
+import { isRead, SINGLE, StepBuffer, VERBS } from './step-buffer.ts';
+
+/** Indexes of `TYPES`. */
+export const INVOKE = 0;
+export const OK = 1;
+export const INFO = 3;
+const TYPES = ['invoke', 'ok', 'fail', 'info'];
+
+/** The fields that the scanner reads. */
+const FIELDS = ['type', 'process', 'f', 'value', 'time', 'applied'];
+const [TYPE, PROCESS, F, VALUE, TIME, APPLIED] = [0, 1, 2, 3, 4, 5];
+/** EDN has no aliases, but the general reader also gives a meaning to these names. */
+const OTHER_EDN_FIELDS = ['key', 'input', 'output', 'start', 'end'];
+/** One bit for each field detects duplicates. */
+const FIELDS_MAX = 30;
+
+const [NEWLINE, OPEN_LIST, CLOSE_LIST, OPEN_MAP, CLOSE_MAP] = [0x0a, 0x5b, 0x5d, 0x7b, 0x7d];
+const JEPSEN_TAG = new TextEncoder().encode('#jepsen.history.Op');
+
+/**
+ * Reads one event of a transaction from one line of JSON or EDN. `scan` reads the common spelling
+ * straight from bytes, and `take` reads a line that was parsed. Both decline an event with a field
+ * or a value that could mean anything else to the general reader.
+ */
+export class EventScanner {
+  type: number = INVOKE;
+  /** An id of `Values`; NULL if the event names no process. */
+  process: number = NULL;
+  isApplied = true;
+  /** The time as billions and the rest, which is exact for nanoseconds since 1970. -1: no time. */
+  timeBillions = -1;
+  timeRest = 0;
+  steps: StepBuffer = new StepBuffer();
+  readonly #values: Values;
+  readonly #cursor: ByteCursor;
+  readonly #isEdn: boolean;
+  readonly #types: readonly Uint8Array[];
+  readonly #verbs: readonly Uint8Array[];
+  readonly #txn: Uint8Array;
+  readonly #false: number;
+  readonly #true: number;
+  /** `FIELDS`, followed by the fields without a meaning that were seen so far. */
+  readonly #names = [...FIELDS];
+  readonly #fields: Uint8Array[];
+  /** The fields of the previous line, in order: most lines repeat them. */
+  readonly #order = new Int32Array(FIELDS_MAX + 1);
+
+  constructor(values: Values, isEdn: boolean) {
+    const cursor = new ByteCursor(values, isEdn);
+    this.#values = values;
+    this.#cursor = cursor;
+    this.#isEdn = isEdn;
+    this.#types = TYPES.map((word) => cursor.spell(word));
+    this.#verbs = VERBS.map((word) => cursor.spell(word));
+    this.#fields = FIELDS.map((word) => cursor.spell(word));
+    this.#txn = cursor.spell('txn');
+    [this.#false, this.#true] = [values.boolean(false), values.boolean(true)];
+  }
+
+  /** @returns where the next line begins; -1 if the line needs a parser. It must end with a newline */
+  scan(bytes: Uint8Array, start: number): number {
+    const cursor = this.#cursor;
+    cursor.bytes = bytes;
+    cursor.at = start;
+    if (this.#isEdn) cursor.prefix(JEPSEN_TAG);
+    if (!cursor.open(OPEN_MAP)) return -1;
+    this.#reset();
+    let seen = 0;
+    for (let i = 0; ; i++) {
+      const expected = this.#order[i] as number;
+      const field = cursor.word(this.#fields[expected] as Uint8Array)
+        ? expected
+        : cursor.oneOf(this.#fields);
+      if (field < 0 || (seen & (1 << field)) !== 0 || !cursor.colon()) return -1;
+      this.#order[i] = field;
+      seen |= 1 << field;
+      if (!this.#scanField(field)) return -1;
+      if (cursor.close(CLOSE_MAP)) break;
+      if (!cursor.separator()) return -1;
+    }
+    cursor.skipLineEnd();
+    return this.type >= 0 && bytes[cursor.at] === NEWLINE ? cursor.at + 1 : -1;
+  }
+
+  /** @returns false if the event needs the general reader */
+  take(event: Json): boolean {
+    const fields = fieldsOf(event);
+    const { type, process = null, f = 'txn', value = null, time = null, applied = true } = fields;
+    if (!Object.keys(fields).every((name) => this.#learn(name))) return false;
+    this.#reset();
+    this.type = TYPES.findIndex((word) => word === type);
+    this.process = this.#values.id(process);
+    this.isApplied = applied === true;
+    if (this.type < 0 || typeof applied !== 'boolean' || !this.#takeTime(time)) return false;
+    if (process === 'nemesis') return true;
+    const { steps } = this;
+    return f === 'txn' && steps.decode(this.#values, this.#values.id(value), false) === undefined;
+  }
+
+  #reset(): void {
+    this.type = -1;
+    this.process = NULL;
+    this.isApplied = true;
+    this.timeBillions = -1;
+    this.timeRest = 0;
+    this.steps.clear();
+  }
+
+  /** @returns false for a field that may change the event */
+  #learn(name: string): boolean {
+    if (this.#names.includes(name)) return true;
+    if (this.#isEdn ? OTHER_EDN_FIELDS.includes(name) : decisiveMeaningOf(name) !== undefined) {
+      return false;
+    }
+    if (this.#names.length < FIELDS_MAX && /^[a-z][\w-]*$/i.test(name)) {
+      this.#names.push(name);
+      this.#fields.push(this.#cursor.spell(name));
+    }
+    return true;
+  }
+
+  /** The parsers return an integer above 2^53 as its digits. */
+  #takeTime(time: Json): boolean {
+    if (time === null) return true;
+    const digits = typeof time === 'number' || typeof time === 'string' ? String(time) : '';
+    if (!/^\d{1,19}$/.test(digits)) return false;
+    this.timeBillions = Number(digits.slice(0, -9));
+    this.timeRest = Number(digits.slice(-9));
+    return true;
+  }
+
+  #scanField(field: number): boolean {
+    const cursor = this.#cursor;
+    switch (field) {
+      case TYPE:
+        this.type = cursor.oneOf(this.#types);
+        return this.type >= 0;
+      case PROCESS:
+        this.process = cursor.atom();
+        return this.process !== NO_VALUE;
+      case F:
+        return cursor.word(this.#txn);
+      case VALUE:
+        return cursor.open(OPEN_LIST) ? this.#scanSteps() : cursor.atom() === NULL;
+      case TIME:
+        if (!cursor.digits()) return false;
+        this.timeBillions = cursor.billions;
+        this.timeRest = cursor.rest;
+        return true;
+      case APPLIED: {
+        const applied = cursor.atom();
+        this.isApplied = applied === this.#true;
+        return this.isApplied || applied === this.#false;
+      }
+      default:
+        return cursor.digits() || cursor.atom() !== NO_VALUE;
+    }
+  }
+
+  #scanSteps(): boolean {
+    const cursor = this.#cursor;
+    const { steps } = this;
+    if (cursor.close(CLOSE_LIST)) return true;
+    do {
+      const verb = cursor.open(OPEN_LIST) ? cursor.oneOf(this.#verbs) : -1;
+      if (verb < 0 || !cursor.separator()) return false;
+      const key = cursor.atom();
+      if (key === NO_VALUE || !cursor.separator()) return false;
+      if (isRead(verb) && cursor.open(OPEN_LIST)) {
+        const offset = steps.elementsUsed;
+        steps.elementsUsed = cursor.atomsInto(steps.elements, offset);
+        if (steps.elementsUsed < 0) return false;
+        steps.add(verb, key, offset, steps.elementsUsed - offset);
+      } else {
+        const value = cursor.atom();
+        if (value === NO_VALUE) return false;
+        steps.add(verb, key, value, SINGLE);
+      }
+      if (!cursor.close(CLOSE_LIST)) return false;
+      if (cursor.close(CLOSE_LIST)) return true;
+    } while (cursor.separator());
+    return false;
+  }
+}

@@ -1,0 +1,163 @@
+import { parseEdn } from '../format/edn-value.ts';
+import { EntryError } from '../format/entries.ts';
+import { parseJson } from '../format/json-value.ts';
+import { NULL, Values } from '../values.ts';
+import { type RecordedTransactions, TransactionBuilder } from './builder.ts';
+import { EventScanner, INFO, INVOKE, OK } from './event-scanner.ts';
+import { ABORTED, COMMITTED, CRASHED, NEVER, NO_PROCESS } from './history.ts';
+import { StepBuffer } from './step-buffer.ts';
+
+const LINE_BYTES_MAX = 64 << 20;
+const NEWLINE = 0x0a;
+
+interface Client {
+  readonly session: number;
+  /** The row of its pending transaction, or -1. */
+  row: number;
+  /** The steps of that invocation. */
+  steps: StepBuffer | undefined;
+}
+
+/**
+ * Reads the usual log of transactions several times faster than the general reader: one event in
+ * each line of JSON or EDN, with Elle's field names and times that never run backwards. It accepts
+ * only input that it understands completely, and reports no errors. The caller must give a file that
+ * it declines to the general reader, from the first byte.
+ */
+export class FastTransactionReader {
+  readonly #values = new Values();
+  readonly #builder = new TransactionBuilder(this.#values);
+  readonly #nemesis = this.#values.id('nemesis');
+  readonly #decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+  /** The first event shows whether the file is JSON or EDN. */
+  #scanner: EventScanner | undefined;
+  #isEdn = false;
+  /** The pieces of the line that has no newline yet. */
+  #partial: Uint8Array[] = [];
+  #partialBytes = 0;
+  #line = 1;
+  #events = 0;
+  #timeBillions: number | undefined;
+  #timeRest = 0;
+  /** By the id of the process. */
+  readonly #clients = new Map<number, Client>();
+  readonly #names: string[] = [];
+  readonly #spareSteps: StepBuffer[] = [];
+
+  /** The piece may be reused after the call. @returns false if the reader declines the input */
+  push(piece: Uint8Array): boolean {
+    const end = piece.lastIndexOf(NEWLINE) + 1;
+    const begin = end > 0 && this.#partialBytes > 0 ? piece.indexOf(NEWLINE) + 1 : 0;
+    if (begin > 0 && !this.#completePartial(piece.subarray(0, begin))) return false;
+    if (!this.#lines(piece, begin, end)) return false;
+    if (end < piece.length) this.#partial.push(new Uint8Array(piece.subarray(end)));
+    this.#partialBytes += piece.length - end;
+    return this.#partialBytes <= LINE_BYTES_MAX;
+  }
+
+  /** Call it once, after the last piece. @returns undefined if the reader declines the input */
+  finish(): RecordedTransactions | undefined {
+    return this.#completePartial(Uint8Array.of(NEWLINE)) ? this.prefix() : undefined;
+  }
+
+  /** Like `finish`, for the complete lines so far. Pending transactions have an unknown outcome. */
+  prefix(): RecordedTransactions | undefined {
+    for (const { row, steps } of this.#clients.values()) {
+      if (steps === undefined) continue;
+      if (this.#builder.complete(row, CRASHED, NEVER, steps) !== undefined) return undefined;
+    }
+    return this.#builder.finish(this.#events, (session) => this.#names[session] ?? '');
+  }
+
+  #completePartial(last: Uint8Array): boolean {
+    const line = new Uint8Array(this.#partialBytes + last.length);
+    let offset = 0;
+    for (const piece of [...this.#partial, last]) {
+      line.set(piece, offset);
+      offset += piece.length;
+    }
+    [this.#partial, this.#partialBytes] = [[], 0];
+    return this.#lines(line, 0, line.length);
+  }
+
+  #lines(bytes: Uint8Array, start: number, end: number): boolean {
+    for (let at = start; at < end; this.#line++) {
+      const scanner = this.#scanner;
+      const next = scanner === undefined ? -1 : scanner.scan(bytes, at);
+      if (scanner !== undefined && next >= 0) {
+        if (!this.#add(scanner)) return false;
+        at = next;
+      } else {
+        const newline = bytes.indexOf(NEWLINE, at);
+        if (!this.#parse(bytes.subarray(at, newline))) return false;
+        at = newline + 1;
+      }
+    }
+    return true;
+  }
+
+  /** Reads a line with the parser that the general reader uses. */
+  #parse(line: Uint8Array): boolean {
+    try {
+      const text = this.#decoder.decode(line);
+      if (/^[ \t\r]*$/.test(text)) return true;
+      if (this.#scanner === undefined) {
+        this.#isEdn = /^\s*(?:;|(?:#[\w./-]+\s*)?\{\s*:)/.test(text);
+        this.#scanner = new EventScanner(this.#values, this.#isEdn);
+      }
+      const event = this.#isEdn ? parseEdn(text) : parseJson(text);
+      if (event === undefined) return true;
+      return this.#scanner.take(event) && this.#add(this.#scanner);
+    } catch (error) {
+      // The decoder throws a TypeError for bytes that are not UTF-8.
+      if (error instanceof EntryError || error instanceof TypeError) return false;
+      throw error;
+    }
+  }
+
+  #add(event: EventScanner): boolean {
+    const position = this.#events++;
+    if (event.process === this.#nemesis) return true;
+    const client = this.#clients.get(event.process) ?? this.#addClient(event.process);
+    if (client === undefined || !this.#isInOrder(event)) return false;
+    const { type, steps } = event;
+    const invoked = client.steps;
+    if (type === INVOKE) {
+      client.row = this.#builder.invoke(position, client.session, this.#line);
+      client.steps = steps;
+      event.steps = this.#spareSteps.pop() ?? new StepBuffer();
+      return invoked === undefined;
+    }
+    if (invoked === undefined) return false;
+    client.steps = undefined;
+    this.#spareSteps.push(invoked);
+    const outcome = type === INFO ? CRASHED : type === OK && event.isApplied ? COMMITTED : ABORTED;
+    const isRepeated = steps.used > 0;
+    if (outcome === COMMITTED ? !isRepeated : isRepeated && !steps.hasRequestOf(invoked))
+      return false;
+    const recorded = isRepeated ? steps : invoked;
+    return this.#builder.complete(client.row, outcome, position, recorded) === undefined;
+  }
+
+  /** Either all events of clients have times that do not decrease, or none has a time. */
+  #isInOrder({ timeBillions: billions, timeRest: rest }: EventScanner): boolean {
+    const before = this.#timeBillions ?? billions;
+    const isLater = billions > before || (billions === before && rest >= this.#timeRest);
+    this.#timeBillions = billions;
+    this.#timeRest = rest;
+    return isLater && before < 0 === billions < 0;
+  }
+
+  /** Declines names that the general reader may take for numbers. */
+  #addClient(id: number): Client | undefined {
+    const name = this.#values.value(id);
+    const isPlain =
+      typeof name === 'string' ? /^[a-z][\w.-]*$/i.test(name) : id === NULL || id >= 0;
+    if (!isPlain) return undefined;
+    const text = typeof name === 'string' ? name : String(id);
+    const session = id === NULL ? NO_PROCESS : this.#names.push(text) - 1;
+    const client = { session, row: -1, steps: undefined };
+    this.#clients.set(id, client);
+    return client;
+  }
+}

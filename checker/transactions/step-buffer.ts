@@ -1,0 +1,87 @@
+import { canonicalJson } from '../json.ts';
+import { NULL, type Values } from '../values.ts';
+
+/** A verb is an index into this list. */
+export const VERBS: readonly string[] = ['r', 'append', 'w', 'read', 'write'];
+const R = 0;
+export const APPEND_TO = 1;
+export const W = 2;
+const READ = 3;
+
+/** In the place of the length of a list: the step has a single value. */
+export const SINGLE = -1;
+
+export function isRead(verb: number): boolean {
+  return verb === R || verb === READ;
+}
+
+/** The steps of one event. Keys and values are ids of `Values`. Readers reuse the buffer. */
+export class StepBuffer {
+  /**
+   * Four numbers for each step: the verb, the key, and either a value and SINGLE, or the offset and
+   * the length of a list in `elements`.
+   */
+  readonly numbers: number[] = [];
+  readonly elements: number[] = [];
+  /** How many entries of the two arrays are in use. */
+  used = 0;
+  elementsUsed = 0;
+
+  clear(): void {
+    this.used = 0;
+    this.elementsUsed = 0;
+  }
+
+  add(verb: number, key: number, value: number, length: number): void {
+    const { numbers, used } = this;
+    numbers[used] = verb;
+    numbers[used + 1] = key;
+    numbers[used + 2] = value;
+    numbers[used + 3] = length;
+    this.used = used + 4;
+  }
+
+  /**
+   * Replaces the content by the steps in a value.
+   *
+   * @param hasRegisters - true if a list that a read returned is the single value of a register
+   * @returns why the value is no list of steps
+   */
+  decode(values: Values, id: number, hasRegisters: boolean): string | undefined {
+    this.clear();
+    const steps = values.elements(id);
+    if (steps === undefined)
+      return id === NULL ? undefined : 'a transaction has no list of operations';
+    for (const step of steps) {
+      const parts = values.elements(step);
+      const word = values.value(parts?.[0] ?? step);
+      const verb = typeof word === 'string' && parts !== undefined ? VERBS.indexOf(word) : -1;
+      if (verb < 0 || parts === undefined) {
+        return `a transaction does ${canonicalJson(word).slice(0, 40)}, expected "append", "w" or "r"`;
+      }
+      const key = parts[1];
+      if (key === undefined) return 'an operation has no key';
+      if (parts.length > 3) return 'an operation has more than three parts';
+      if (verb === APPEND_TO && parts.length < 3) return 'an append has no value';
+      // `[:r x]` is short for `[:r x nil]`.
+      const value = parts[2] ?? NULL;
+      const list = isRead(verb) && !hasRegisters ? values.elements(value) : undefined;
+      if (list === undefined) this.add(verb, key, value, SINGLE);
+      else {
+        this.add(verb, key, this.elementsUsed, list.length);
+        for (const element of list) this.elements[this.elementsUsed++] = element;
+      }
+    }
+    return undefined;
+  }
+
+  /** Whether both buffers have the same steps, apart from the results of reads. */
+  hasRequestOf({ numbers, used }: StepBuffer): boolean {
+    if (used !== this.used) return false;
+    for (let i = 0; i < used; i += 4) {
+      const compared = isRead(numbers[i] as number) ? 2 : 3;
+      for (let j = i; j < i + compared; j++) if (numbers[j] !== this.numbers[j]) return false;
+    }
+    return true;
+  }
+}

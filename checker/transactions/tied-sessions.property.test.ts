@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import { runs } from '../testing/runs.ts';
+import { checkTransactions } from './check.ts';
+import { levelsByBruteForce } from './testing/brute-force.ts';
+import { drawHistory } from './testing/draw-history.ts';
+import { linesOf, OBJECTS, readText, type SmallTransaction } from './testing/small-history.ts';
+import { verifyCycle } from './verify-cycle.ts';
+
+/** Each transaction starts at the time at which the previous one of its process ends. */
+function tied(all: readonly SmallTransaction[]): readonly SmallTransaction[] {
+  return all.map((its) => {
+    const ends = all.filter(
+      (other) => other.process === its.process && other.complete < its.invoke,
+    );
+    return ends.length === 0
+      ? its
+      : { ...its, invoke: Math.max(...ends.map(({ complete }) => complete)) };
+  });
+}
+
+test.each(OBJECTS)('%s: sessions of a table with tied times agree with brute force', (objects) => {
+  let brokenBySession = 0;
+  for (let seed = 0; seed < runs(4000); seed++) {
+    const small = tied(drawHistory(seed));
+    const rows = small.map((its) => {
+      const { type, value } = JSON.parse(linesOf([its], objects).split('\n')[1] ?? '');
+      return JSON.stringify({
+        type,
+        process: its.process,
+        value,
+        start: its.invoke,
+        end: its.complete,
+      });
+    });
+    const history = readText(`${rows.toReversed().join('\n')}\n`);
+    const verdict = checkTransactions(history);
+    if ('message' in verdict) throw new Error(verdict.message);
+    expect(verdict.levels, `seed ${seed}`).toEqual(levelsByBruteForce(small, objects));
+    for (const { cycle = [] } of verdict.anomalies)
+      expect(verifyCycle(history, cycle)).toBeUndefined();
+    if (verdict.levels.serializable && !verdict.levels['strong-session-serializable'])
+      brokenBySession++;
+  }
+  expect(brokenBySession).toBeGreaterThan(5);
+});

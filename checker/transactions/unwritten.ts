@@ -1,0 +1,52 @@
+import type { TransactionHistory } from './history.ts';
+import { Meter, type Task } from './task.ts';
+import { WriteIndex } from './writes.ts';
+
+/** A value that a read returned, and that no transaction wrote to its key. */
+export interface Unwritten {
+  readonly value: number;
+  /** Whether the twin of the value was written to the key. */
+  readonly hasTwin: boolean;
+  /** Whether no written element precedes it in its list, so that it may be part of an initial state. */
+  readonly isLeading: boolean;
+}
+
+const FOUND_MAX = 10_000;
+
+/**
+ * Finds up to 10,000 unwritten values. It returns none if `isOver` ends the search.
+ *
+ * @param twinOf - another value that may be the same one in a different spelling
+ */
+export function* unwrittenValues(
+  history: TransactionHistory,
+  twinOf: (value: number) => number,
+  isOver: () => boolean,
+): Task<readonly Unwritten[]> {
+  const task = search(history, twinOf);
+  for (let step = task.next(); ; step = task.next()) {
+    if (step.done === true) return step.value;
+    if (isOver()) return [];
+    yield;
+  }
+}
+
+function* search(
+  history: TransactionHistory,
+  twinOf: (value: number) => number,
+): Task<Unwritten[]> {
+  const meter = new Meter();
+  const writes = yield* WriteIndex.build(history, meter);
+  const found: Unwritten[] = [];
+  if ('message' in writes) return found;
+  for (const { key, values } of history.versions) {
+    let isLeading = true;
+    for (const value of values) {
+      if (writes.find(key, value) >= 0) isLeading = false;
+      else found.push({ value, hasTwin: writes.find(key, twinOf(value)) >= 0, isLeading });
+      if (found.length === FOUND_MAX) return found;
+    }
+    if (meter.spend(1 + values.length)) yield;
+  }
+  return found;
+}

@@ -1,0 +1,60 @@
+import type { RecordedCase } from './recorded-cases.ts';
+
+function event(type: string, process: number, value: readonly unknown[]): string {
+  return `${JSON.stringify({ type, process, f: 'txn', value })}\n`;
+}
+
+/** Two overlapping transactions with many appends each, and a write skew between them. */
+function hugeTransactions(appends: number): string {
+  const stepsOf = (own: string, other: string, seen: unknown): readonly unknown[] => [
+    ['r', other, seen],
+    ...Array.from({ length: appends }, (_, i) => ['append', own, i]),
+  ];
+  return [
+    event('invoke', 0, stepsOf('a', 'b', null)),
+    event('invoke', 1, stepsOf('b', 'a', null)),
+    event('ok', 0, stepsOf('a', 'b', [])),
+    event('ok', 1, stepsOf('b', 'a', [])),
+  ].join('');
+}
+
+/** Each transaction reads the write of the previous one, and the last one misses that of the first. */
+function longChain(length: number): string {
+  const steps = Array.from({ length }, (_, i) => [
+    ...(i === 0 ? [['w', 'first', 1]] : [['r', 'chain', i]]),
+    ['w', 'chain', i + 1],
+    ...(i === length - 1 ? [['r', 'first', null]] : []),
+  ]);
+  return ['invoke', 'ok'].flatMap((type) => steps.map((its, i) => event(type, i, its))).join('');
+}
+
+/** Cases whose size once broke the stack or the budget. Their inputs are built when they are needed. */
+export function largeCases(): readonly RecordedCase[] {
+  return [
+    {
+      claim: 'a proof may be thousands of steps deep',
+      command: 'check FILE --isolation serializable',
+      exit: 1,
+      says: /G-single/,
+      shared: ['isolation/deep-proof.jsonl.gz'],
+      own: { 'history.jsonl': longChain(20_000) },
+    },
+    {
+      claim: 'deeply nested tags are refused',
+      command: 'check FILE',
+      exit: 64,
+      shared: ['isolation/deep-tags.edn'],
+      own: {
+        'history.edn': `{:type :invoke, :process 0, :value [[:append 1 1]], :note ${'#_ #t '.repeat(50_000)}1}\n`,
+      },
+    },
+    {
+      claim: 'transactions may have 100,000 appends',
+      command: 'check FILE --isolation serializable',
+      exit: 1,
+      says: /write skew/,
+      shared: ['isolation/huge-list-txns.jsonl.gz'],
+      own: { 'history.jsonl': hugeTransactions(100_000) },
+    },
+  ];
+}

@@ -1,0 +1,556 @@
+/** One input with a known right answer, as a command line. */
+export interface RecordedCase {
+  readonly claim: string;
+  /** The arguments of `gong`, with `FILE` for the history and `FILE2` for a second file. */
+  readonly command: string;
+  readonly exit: number;
+  /** What the output says, and what it must not say. */
+  readonly says?: RegExp;
+  readonly omits?: RegExp;
+  /** The files of the same case in the shared collection, and its command where that differs. */
+  readonly shared: readonly string[];
+  readonly sharedCommand?: string;
+  /** The contents of `FILE` and `FILE2`, by their names. */
+  readonly own: Readonly<Record<string, string>>;
+}
+
+/** Events of Jepsen, each written as `process type f value`. */
+function edn(...events: readonly string[]): { readonly 'history.edn': string } {
+  const lines = events.map((event) => {
+    const [, process, type, f, value] = /^(\S+) (\S+) (\S+) (.*)$/.exec(event) ?? [];
+    return `{:process ${process}, :type :${type}, :f :${f}, :value ${value}}\n`;
+  });
+  return { 'history.edn': lines.join('') };
+}
+
+/** Transactions that commit one after the other. Reads are invoked with nil. */
+function serial(...transactions: readonly string[]): readonly string[] {
+  return transactions.flatMap((steps, i) => [
+    `${i} invoke txn ${asked(steps)}`,
+    `${i} ok txn ${steps}`,
+  ]);
+}
+
+/** Transactions that all overlap, and commit. */
+function concurrent(...transactions: readonly string[]): readonly string[] {
+  const events = serial(...transactions);
+  return [0, 1].flatMap((half) => events.filter((_, i) => i % 2 === half));
+}
+
+function asked(steps: string): string {
+  return steps.replaceAll(/\[:r (\S+) (?:\[[^\]]*\]|[^\]]+)\]/g, '[:r $1 nil]');
+}
+
+function jsonl(...events: readonly object[]): string {
+  return events.map((event) => `${JSON.stringify(event)}\n`).join('');
+}
+
+/** Both events of a transaction in JSON. */
+function txn(fields: object, value: unknown, done: object = { value }): readonly object[] {
+  return [
+    { type: 'invoke', f: 'txn', value, ...fields },
+    { type: 'ok', f: 'txn', value, ...fields, ...done },
+  ];
+}
+
+function csv(...rows: readonly string[]): { readonly 'history.csv': string } {
+  return { 'history.csv': `${rows.join('\n')}\n` };
+}
+
+function mapped(entries: readonly object[], mapping: object): Readonly<Record<string, string>> {
+  return { 'history.jsonl': jsonl(...entries), 'mapping.json': JSON.stringify(mapping) };
+}
+
+const APPEND = [['append', 'q', 5]];
+const READ = [['r', 'q', null]];
+const MISSED = { value: [['r', 'q', []]] };
+const SKEW = edn(...concurrent('[[:r 8 []] [:append 9 1]]', '[[:r 9 []] [:append 8 1]]'));
+const FROM_TEN = edn(...concurrent('[[:r :a 10] [:w :b 1]]', '[[:r :b 10] [:w :a 1]]'));
+const REGISTER_ROWS = 'process,type,f,key,value,start,end';
+const PORCUPINE = { process: 'ClientId', start: 'Call', end: 'Return' };
+
+export const RECORDED_CASES: readonly RecordedCase[] = [
+  {
+    claim: 'an operation from time 0 to time 0 has an end',
+    command: 'check FILE',
+    exit: 1,
+    shared: ['recorded/first-write-at-time-zero.csv'],
+    own: csv('client,op,value,start,end', 'a,write,1,0.0,0.0', 'b,write,2,1.5,2', 'c,read,1,3,4'),
+  },
+  {
+    claim: 'writes of two transactions alternate on one register',
+    command: 'check FILE --isolation read-uncommitted',
+    exit: 1,
+    says: /G0/,
+    shared: ['recorded/writes-to-a-register-alternate.edn'],
+    own: edn(...concurrent('[[:w 4 10] [:r 4 20] [:w 4 30]]', '[[:r 4 10] [:w 4 20]]')),
+  },
+  {
+    claim: 'reads that are invoked with [key nil] mean independent keys',
+    command: 'check FILE',
+    exit: 0,
+    shared: ['recorded/pairs-of-key-and-value-VALID.edn'],
+    own: edn(
+      '0 invoke write [:a 1]',
+      '0 ok write [:a 1]',
+      '0 invoke write [:b 2]',
+      '0 ok write [:b 2]',
+      '1 invoke read [:a nil]',
+      '1 ok read [:a 1]',
+    ),
+  },
+  {
+    claim: 'a mapped value wins over a field that is called input',
+    command: 'check FILE --mapping FILE2',
+    exit: 0,
+    shared: ['recorded/value-inside-input-VALID.json', 'recorded/value-inside-input.mapping.json'],
+    own: mapped(
+      [
+        { client: 1, op: 'write', n: 3, input: 'keyboard', output: 'log', start: 1, end: 2 },
+        { client: 2, op: 'read', n: 3, input: 'mouse', output: 'log', start: 3, end: 4 },
+      ],
+      { fields: { value: 'n' } },
+    ),
+  },
+  {
+    claim: '--initial names keys inside transactions',
+    command: 'check FILE --initial 1=5 --initial b=6',
+    sharedCommand: 'check FILE --initial cash=70 --initial debt=30',
+    exit: 0,
+    omits: /no operation has/,
+    shared: ['recorded/keys-with-opening-values-VALID.edn'],
+    own: edn(...serial('[[:r 1 5] [:w 1 7]]', '[[:r 1 7] [:r :b 6]]')),
+  },
+  {
+    claim: 'keys are empty by default, and a note names --initial',
+    command: 'check FILE --isolation snapshot-isolation',
+    exit: 1,
+    says: /--initial 1?0/,
+    shared: ['recorded/keys-begin-at-zero-write-skew.edn'],
+    own: FROM_TEN,
+  },
+  {
+    claim: '--initial applies to --isolation',
+    command: 'check FILE --isolation snapshot-isolation --initial 10',
+    sharedCommand: 'check FILE --isolation snapshot-isolation --initial 0',
+    exit: 0,
+    says: /write skew/,
+    shared: ['recorded/keys-begin-at-zero-write-skew.edn'],
+    own: FROM_TEN,
+  },
+  {
+    claim: 'steps are transactions under any function name',
+    command: 'check FILE',
+    exit: 0,
+    shared: ['recorded/transactions-called-read-and-write-VALID.edn'],
+    own: edn(
+      '0 invoke read [[:r 1 nil]]',
+      '0 ok read [[:r 1 nil]]',
+      '1 invoke write [[:w 2 1]]',
+      '1 ok write [[:w 2 1]]',
+      '0 invoke read [[:r 1 nil] [:r 2 nil]]',
+      '0 ok read [[:r 1 nil] [:r 2 1]]',
+    ),
+  },
+  {
+    claim: 'the steps of a crashed transaction may be in its completion',
+    command: 'check FILE',
+    exit: 0,
+    shared: ['recorded/steps-told-at-the-end-VALID.edn'],
+    own: edn(
+      '5 invoke txn [[:r :a nil]]',
+      '5 info txn [[:r :a nil] [:w :a 3]]',
+      ...serial('[[:r :a 3]]'),
+    ),
+  },
+  {
+    claim: 'a crashed transaction may have aborted',
+    command: 'check FILE --isolation read-uncommitted',
+    exit: 0,
+    shared: ['recorded/writer-that-may-have-aborted.edn'],
+    own: edn(
+      '7 invoke txn [[:append 1 1] [:append 2 1]]',
+      ...serial('[[:append 1 2] [:append 2 2]]', '[[:r 1 [2 1]] [:r 2 [1 2]]]'),
+    ),
+  },
+  {
+    claim: 'a level without real time needs no invocations',
+    command: 'check FILE --isolation serializable',
+    exit: 1,
+    says: /G1c/,
+    shared: ['recorded/only-ends-of-transactions.edn'],
+    own: edn('0 ok txn [[:w :a 1] [:r :b 2]]', '1 ok txn [[:w :b 2] [:r :a 1]]'),
+  },
+  {
+    claim: 'logs of transactions can be merged',
+    command: 'check FILE FILE2 --merge',
+    exit: 0,
+    says: /ISOLATION KEPT/,
+    shared: ['recorded/appends-of-client-1.jsonl', 'recorded/appends-of-client-2.jsonl'],
+    own: {
+      'late.jsonl': jsonl(...txn({ process: 0, time: 8 }, APPEND, { time: 9 })),
+      'early.jsonl': jsonl(...txn({ process: 0, time: 1 }, READ, { ...MISSED, time: 2 })),
+    },
+  },
+  {
+    claim: 'a mapping names numeric function codes',
+    command: 'check FILE --mapping FILE2',
+    exit: 0,
+    shared: [
+      'recorded/functions-as-numbers-VALID.json',
+      'recorded/functions-as-numbers.mapping.json',
+    ],
+    own: mapped(
+      [
+        { client: 1, op: -1, value: 3, start: 1, end: 2 },
+        { client: 1, op: 1, value: 3, start: 3, end: 4 },
+      ],
+      { functions: { '1': 'read', '-1.0': 'write' } },
+    ),
+  },
+  {
+    claim: 'a response without the mapped result found its key absent',
+    command: 'check FILE --mapping FILE2',
+    exit: 0,
+    shared: [
+      'recorded/absent-value-left-out-VALID.json',
+      'recorded/absent-value-left-out.mapping.json',
+    ],
+    own: mapped(
+      [
+        { client: 1, op: 'read', body: {}, start: 1, end: 2 },
+        { client: 1, op: 'write', value: 3, start: 3, end: 4 },
+        { client: 1, op: 'read', body: { n: 3 }, start: 5, end: 6 },
+      ],
+      { fields: { output: 'body.n' } },
+    ),
+  },
+  {
+    claim: 'an invocation may have no steps',
+    command: 'check FILE',
+    exit: 0,
+    shared: ['recorded/begin-without-steps-VALID.edn'],
+    own: edn(
+      '0 invoke txn nil',
+      '0 ok txn [[:write :a 1]]',
+      '0 invoke txn nil',
+      '0 ok txn [[:read :a 1]]',
+    ),
+  },
+  {
+    claim: 'a CAS may be [key from to]',
+    command: 'check FILE --independent',
+    exit: 0,
+    shared: ['recorded/cas-with-its-key-in-front-VALID.edn'],
+    own: edn(
+      '0 invoke write [1 2]',
+      '0 ok write [1 2]',
+      '0 invoke cas [1 2 3]',
+      '0 ok cas [1 2 3]',
+      '0 invoke read [1 nil]',
+      '0 ok read [1 3]',
+    ),
+  },
+  ...['--model list-append', '--isolation strong-serializable', '--isolation SERIALIZABLE'].map(
+    (flag): RecordedCase => ({
+      claim: `${flag} is understood, and a numeric key is called a key`,
+      command: `check FILE ${flag}`,
+      exit: 1,
+      says: /key \d/,
+      shared: ['recorded/keys-that-are-numbers.edn'],
+      own: SKEW,
+    }),
+  ),
+  {
+    claim: 'staleness can be limited in versions',
+    command: 'stale FILE --threshold versions(max)<2',
+    exit: 3,
+    shared: ['recorded/old-by-two-versions.csv'],
+    own: csv(
+      REGISTER_ROWS,
+      'a,ok,write,x,1,1,2',
+      'a,ok,write,x,2,3,4',
+      'a,ok,write,x,3,5,6',
+      'b,ok,read,x,1,7,8',
+    ),
+  },
+  {
+    claim: 'blank lines carry nothing',
+    command: 'check FILE',
+    exit: 0,
+    shared: ['recorded/blank-lines-VALID.jsonl'],
+    own: {
+      'history.jsonl': ['invoke', 'ok']
+        .map(
+          (type, index) =>
+            `\n${jsonl({ index, time: index, type, process: 0, f: 'write', value: 1 })} \r\n`,
+        )
+        .join(''),
+    },
+  },
+  {
+    claim: "a mapping wins over the guess that a file is etcd's",
+    command: 'check FILE --mapping FILE2',
+    exit: 0,
+    shared: ['recorded/porcupine-fields-VALID.jsonl', 'recorded/porcupine-fields.mapping.json'],
+    own: mapped(
+      [
+        { ClientId: 0, Input: { Do: 'enqueue', N: 4 }, Call: 1, Output: {}, Return: 2 },
+        { ClientId: 1, Input: { Do: 'dequeue' }, Call: 3, Output: { N: 4 }, Return: 4 },
+      ],
+      { fields: { ...PORCUPINE, f: 'Input.Do', value: 'Input.N', output: 'Output.N' } },
+    ),
+  },
+  {
+    claim: 'an extension may be in capitals',
+    command: 'nightly --dry-run --config FILE',
+    exit: 0,
+    shared: ['recorded/gong.config.JSON'],
+    own: {
+      'nights.Json': JSON.stringify({ suites: { nightly: { targets: ['raft'], budget: '1h' } } }),
+    },
+  },
+  {
+    claim: 'a history that proves nothing is not valid',
+    command: 'check FILE --json',
+    exit: 5,
+    says: /^(?=.*"valid":"unknown")(?=.*its 2 operations)/s,
+    shared: ['recorded/nothing-completed.edn'],
+    own: edn(
+      '0 invoke txn [[:append 1 1]]',
+      '0 fail txn [[:append 1 1]]',
+      '1 invoke txn [[:append 1 2]]',
+    ),
+  },
+  {
+    claim: 'the explanation names the key whose appends have no order',
+    command: 'check FILE --isolation snapshot-isolation',
+    exit: 1,
+    says: /no-append-order[^]*\b(?:rope|both)\b[^]*\bT1\b/,
+    shared: ['recorded/unread-appends-without-order.edn'],
+    own: edn(
+      ...concurrent(
+        '[[:r :a []] [:append :both 1] [:append :b 1]]',
+        '[[:r :b []] [:append :both 2] [:append :a 1]]',
+      ),
+    ),
+  },
+  {
+    claim: 'a note names --values text',
+    command: 'check FILE',
+    exit: 1,
+    says: /--values text/,
+    shared: ['recorded/elements-come-back-as-text.edn'],
+    own: edn(...serial('[[:w :a "5"]]', '[[:r :a 5]]')),
+  },
+  {
+    claim: 'a rising index means one log',
+    command: 'check FILE',
+    exit: 0,
+    omits: /logs stand/,
+    shared: ['recorded/one-log-taken-for-two.edn'],
+    own: {
+      'history.jsonl': jsonl(
+        ...txn({ process: 0, index: 1, time: 50 }, READ, { ...MISSED, index: 2, time: 60 }),
+        ...txn({ process: 1, index: 5, time: 10 }, APPEND, { index: 6, time: 20 }),
+      ),
+    },
+  },
+  {
+    claim: 'an alias of process names the session',
+    command: 'check FILE --isolation strong-session-serializable',
+    exit: 1,
+    says: /G-single-process/,
+    shared: ['isolation/alias-client.jsonl'],
+    own: {
+      'history.jsonl': jsonl(
+        ...txn({ thread: 'a' }, APPEND),
+        ...txn({ thread: 'a' }, READ, MISSED),
+      ),
+    },
+  },
+  {
+    claim: 'an alias of output has the results',
+    command: 'check FILE',
+    exit: 0,
+    shared: ['isolation/alias-output.jsonl'],
+    own: {
+      'history.jsonl': jsonl(
+        ...txn({ process: 1 }, APPEND),
+        ...txn({ process: 1 }, READ, { result: [['r', 'q', [5]]] }),
+      ),
+    },
+  },
+  {
+    claim: 'fractions of times count',
+    command: 'check FILE',
+    exit: 0,
+    shared: ['isolation/fraction-times.jsonl'],
+    own: {
+      'history.jsonl': jsonl(
+        ...txn({ process: 1, time: 7.1 }, APPEND, { time: 7.2 }),
+        ...txn({ process: 2, time: 3.125 }, READ, { ...MISSED, time: 3.375 }),
+      ),
+    },
+  },
+  {
+    claim: 'the order of the fields of a value does not matter',
+    command: 'check FILE --isolation serializable',
+    exit: 0,
+    shared: ['isolation/document-value.jsonl'],
+    own: edn(...serial('[[:w :a {:x 1, :y 2}]]', '[[:r :a {:y 2 :x 1.0}]]')),
+  },
+  {
+    claim: 'white space in a composite key does not matter',
+    command: 'check FILE',
+    exit: 1,
+    says: /G-single-realtime/,
+    shared: ['isolation/composite-key-blanks.jsonl'],
+    own: edn(
+      '0 invoke txn [[:append [:t 1] 1]]',
+      '0 ok txn [[:append [:t 1] 1]]',
+      '1 invoke txn [[:r [:t,  1] nil]]',
+      '1 ok txn [[:r (:t 1) []]]',
+    ),
+  },
+  {
+    claim: 'a cut line does not swallow the rest of the file',
+    command: 'check FILE',
+    exit: 64,
+    shared: ['isolation/swallowed-rest.jsonl'],
+    own: {
+      'history.edn': edn(
+        ...serial('[[:append 1 1]]'),
+        '5 invoke txn [[:append 1 2] [[',
+        ...serial('[[:r 1 []]]'),
+      )['history.edn'].trimEnd(),
+    },
+  },
+  {
+    claim: 'a transaction that starts when the previous one ends is in the same session',
+    command: 'check FILE --isolation strong-session-serializable',
+    exit: 1,
+    shared: ['isolation/session-tie.csv'],
+    own: csv(
+      'client,op,value,start,end',
+      '4,txn,"[[""r"",1,null]]",9,12',
+      '4,txn,"[[""w"",1,1]]",9,9',
+    ),
+  },
+  {
+    claim: 'a written 0 does not stand for an absent key',
+    command: 'check FILE',
+    exit: 1,
+    shared: ['isolation/zero-read-skew.jsonl'],
+    own: {
+      'history.jsonl': jsonl(
+        ...txn(
+          { process: 1 },
+          [
+            ['read', 'a', null],
+            ['read', 'b', null],
+          ],
+          {
+            value: [
+              ['read', 'a', 0],
+              ['read', 'b', null],
+            ],
+          },
+        ),
+        ...txn({ process: 2 }, [
+          ['write', 'a', 0],
+          ['write', 'b', 1],
+        ]),
+      ),
+    },
+  },
+  {
+    claim: 'a transaction reads what it has not written yet',
+    command: 'check FILE --isolation read-committed',
+    exit: 1,
+    shared: ['isolation/future-read.edn'],
+    own: edn(...serial('[[:r :a 4] [:w :a 4]]')),
+  },
+  {
+    claim: 'two transactions overwrite each other on registers',
+    command: 'check FILE --isolation read-uncommitted',
+    exit: 1,
+    says: /G0/,
+    shared: ['isolation/g0-registers.jsonl'],
+    own: edn(...concurrent('[[:w 1 10] [:r 2 21] [:w 2 11]]', '[[:w 2 21] [:r 1 10] [:w 1 20]]')),
+  },
+  {
+    claim: 'a client misses its own compare-and-set',
+    command: 'stale FILE',
+    exit: 0,
+    says: /read your writes: BROKEN/,
+    shared: ['isolation/stale-own-cas.jsonl'],
+    own: csv(REGISTER_ROWS, 'a,ok,write,x,5,1,6', 'b,ok,cas,x,"[5,6]",2,7', 'b,ok,read,x,5,7,9'),
+  },
+  {
+    claim: 'a client reads a value again after a different one',
+    command: 'stale FILE --time-unit ms',
+    exit: 0,
+    says: /monotonic reads: BROKEN/,
+    shared: ['isolation/stale-back-and-forth.csv'],
+    own: csv(
+      REGISTER_ROWS,
+      'a,ok,write,x,7,1,9',
+      'b,ok,write,x,8,1,9',
+      'c,ok,read,x,8,2,3',
+      'c,ok,read,x,7,3,5',
+      'c,ok,read,x,8,5,7',
+    ),
+  },
+  {
+    claim: 'there is no Δ if a value came from a compare-and-set that could not succeed',
+    command: 'stale FILE',
+    exit: 0,
+    omits: /Δ = 0|k = 1/,
+    shared: ['isolation/stale-crashed-cas.jsonl'],
+    own: csv(
+      REGISTER_ROWS,
+      'a,ok,write,x,1,1,2',
+      'a,ok,read,x,1,2,3',
+      'b,info,cas,x,"[3,4]",3,',
+      'c,ok,read,x,4,5,6',
+    ),
+  },
+  {
+    claim: 'Δ may be longer than 2^53 ns',
+    command: 'stale FILE',
+    exit: 0,
+    says: /Δ = /,
+    shared: ['isolation/stale-half-a-year.csv'],
+    own: csv(
+      'process,f,value,start_s,end_s',
+      'a,write,1,1,2',
+      'a,write,2,3,4',
+      'b,read,1,40000000,40000001',
+    ),
+  },
+  {
+    claim: 'the explanation does not blame the next read for a later one',
+    command: 'check FILE',
+    exit: 1,
+    omits: /its next read/,
+    shared: ['isolation/sentence-next-read.jsonl'],
+    own: edn(...serial('[[:append :a 6] [:r :a [6]] [:r :a [6]] [:r :a []]]')),
+  },
+  {
+    claim: 'the explanation does not say that a read lacks an element that it has',
+    command: 'check FILE',
+    exit: 1,
+    omits: /but not what/,
+    shared: ['isolation/sentence-g1b.jsonl'],
+    own: edn(...serial('[[:append :a 5] [:append :a 6] [:append :a 7]]', '[[:r :a [7 5 6]]]')),
+  },
+  {
+    claim: 'the explanation does not give one transaction two names',
+    command: 'check FILE',
+    exit: 1,
+    omits: /and T2 as \[/,
+    shared: ['isolation/sentence-two-names.jsonl'],
+    own: edn(...serial('[[:append :a 5]]', '[[:append :a 6]]', '[[:r :a [6]] [:r :a [5]]]')),
+  },
+];

@@ -1,0 +1,68 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { CASES } from '../testing/needs.ts';
+import type { RecordedCase } from './recorded-cases.ts';
+
+/** One command line for a case. */
+export interface CaseRun {
+  readonly recorded: RecordedCase;
+  /** The name of the input in reports. */
+  readonly label: string;
+  readonly files: readonly string[];
+  readonly args: readonly string[];
+}
+
+/**
+ * Writes the project's own inputs into a directory.
+ *
+ * @param hasShared - also returns a run for each input in the shared collection
+ */
+export function runsOf(
+  cases: readonly RecordedCase[],
+  directory: string,
+  hasShared: boolean,
+): readonly CaseRun[] {
+  return cases.flatMap((recorded, i) => {
+    const { command, sharedCommand = command, shared } = recorded;
+    const folder = path.join(directory, String(i));
+    mkdirSync(folder);
+    const own = Object.entries(recorded.own).map(([name, text]) => {
+      writeFileSync(path.join(folder, name), text);
+      return path.join(folder, name);
+    });
+    const theirs = shared.map((file) => path.join(CASES, '..', file));
+    return [
+      { recorded, label: 'own input', files: own, args: argsOf(command, own) },
+      ...(hasShared
+        ? [
+            {
+              recorded,
+              label: shared.join(' '),
+              files: theirs,
+              args: argsOf(sharedCommand, theirs),
+            },
+          ]
+        : []),
+    ];
+  });
+}
+
+function argsOf(command: string, [first = '', second = '']: readonly string[]): readonly string[] {
+  return command
+    .split(' ')
+    .map((word) => (word === 'FILE' ? first : word === 'FILE2' ? second : word));
+}
+
+/** Whether a command ended as its case says. The name of a file says nothing about its content. */
+export function isAsRecorded(
+  { recorded, files }: CaseRun,
+  code: number | null,
+  output: string,
+): boolean {
+  const text = files.reduce((rest, file) => rest.replaceAll(file, ''), output);
+  return (
+    code === recorded.exit &&
+    recorded.says?.test(text) !== false &&
+    recorded.omits?.test(text) !== true
+  );
+}

@@ -1,0 +1,39 @@
+import type { IsolationAnalysis } from '../../judge/analysis.ts';
+import { CHECK_SCHEMA } from '../../rundir/check-line.ts';
+import { anomalySentence, forbiddenAnomalies } from '../../rundir/run-isolation.ts';
+import type { TransactionJson } from '../../rundir/transaction-line.ts';
+
+/** The line of `--json` for transactions. */
+export function isolationJson(
+  file: string,
+  analysis: IsolationAnalysis,
+  remarks: readonly string[],
+): TransactionJson {
+  const { result, interpretation, undecided, torn, readNs, elapsedNs, verifyNs } = analysis;
+  const { valid, completed, crashed } = result;
+  return {
+    schema: CHECK_SCHEMA,
+    file,
+    torn,
+    remarks,
+    readNs,
+    elapsedNs,
+    verifyNs,
+    model: 'transactions',
+    ...(interpretation && { interpretation }),
+    operations: completed + crashed,
+    keys: {
+      total: 1,
+      valid: Number(valid === true),
+      invalid: Number(valid === false),
+      unknown: Number(valid === 'unknown'),
+    },
+    failures: forbiddenAnomalies(result).map((its) => ({
+      key: null,
+      sentence: anomalySentence(its),
+    })),
+    stale: { total: 0, worst: null },
+    unknown: undecided === undefined ? [] : [{ key: null, reason: undecided }],
+    ...result,
+  };
+}

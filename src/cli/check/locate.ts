@@ -1,0 +1,34 @@
+import { findHistory } from '../../histories/find-history.ts';
+import { textAt } from '../../histories/source.ts';
+import type { RunFacts } from '../../judge/interpretation.ts';
+import type { Manifest } from '../../rundir/manifest.ts';
+
+/** The history that a command line names. The other fields are present for the history of a run. */
+export interface Located {
+  readonly path: string;
+  readonly manifestPath?: string;
+  readonly manifest?: Manifest;
+  readonly run?: RunFacts;
+}
+
+/** A run directory names its model, target and workload, in an archive as well; a file does not. */
+export async function locate(
+  file: string,
+  flags: { readonly model?: string | undefined; readonly isolation?: string | undefined },
+): Promise<Located> {
+  const { path, manifest: manifestPath } = await findHistory(file);
+  if (manifestPath === undefined) return { path };
+  const { parseManifest } = await import('../../rundir/manifest.ts');
+  const manifest = parseManifest(manifestPath, await textAt(manifestPath));
+  const { model, isolation } = manifest;
+  const mayNeedWorkload = (isolation ?? flags.isolation ?? flags.model) !== undefined;
+  const workload = mayNeedWorkload
+    ? (await import('../../../workloads/index.ts')).workloads.get(manifest.workload)
+    : undefined;
+  return {
+    path,
+    manifestPath,
+    manifest,
+    run: { model, isolation, isolationBy: workload?.isolationBy },
+  };
+}

@@ -1,0 +1,178 @@
+import type { Analysis, IsolationAnalysis, ModelAnalysis } from '../../judge/analysis.ts';
+import { CHECK_SCHEMA, type CheckJson } from '../../rundir/check-line.ts';
+import type { AppliedExpectations } from '../../rundir/expectations.ts';
+import type { Manifest } from '../../rundir/manifest.ts';
+import { provesNothing, published } from '../../rundir/nothing-proved.ts';
+import type { JudgeVerdict } from '../../rundir/verdict.ts';
+import { coloured } from '../coloured.ts';
+import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
+import type { ExpectationFile } from '../expectations.ts';
+import { exitCodeOf, failureMessage, stackOf } from '../failure-message.ts';
+import { exitOfVerdict } from '../verdict-exit.ts';
+import type * as Explain from './explain.ts';
+import { nilDecides, provedNothing, readInPart } from './notes.ts';
+
+/** The options of `gong check` that choose its output. */
+export interface PrintFlags {
+  readonly json?: boolean;
+  readonly verbose?: boolean;
+  readonly explain?: boolean;
+  /** Implies `explain`. */
+  readonly explainDir?: string;
+}
+
+interface Subject {
+  /** As the user named it. */
+  readonly file: string;
+  /** The history that was found there. */
+  readonly path: string;
+  readonly manifest: Manifest | undefined;
+  readonly expected: ExpectationFile | undefined;
+  /** The names of files with the explanation start with it. */
+  readonly stem: string;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Prints a verdict, and writes its explanation if a flag asks for it. @returns the exit code */
+export function printAnalysis(
+  analysis: Analysis,
+  flags: PrintFlags,
+  subject: Subject,
+): Promise<ExitCode> {
+  const { file, path, manifest } = subject;
+  if (analysis.stopped !== undefined) process.stderr.write(readInPart(file, analysis.stopped));
+  // A user who named a directory or an archive sees which file was checked.
+  const isFound = path !== file && manifest === undefined;
+  const remarks = [...(isFound ? [`the history is ${path}`] : []), ...analysis.remarks];
+  return analysis.type === 'model'
+    ? printVerdict({ ...analysis, remarks }, flags, subject)
+    : printIsolation({ ...analysis, remarks }, flags, subject);
+}
+
+async function printVerdict(
+  analysis: ModelAnalysis,
+  flags: PrintFlags,
+  subject: Subject,
+): Promise<ExitCode> {
+  const { verdict, interpretation, remarks, elements, reading } = analysis;
+  const { file, path, stem, signal } = subject;
+  const applied = await appliedTo(verdict, subject);
+  const code = exitOfVerdict(verdict, applied);
+  if (provesNothing(verdict)) process.stderr.write(provedNothing(file, verdict));
+  if (flags.json === true) {
+    const line: CheckJson = {
+      file,
+      ...published(verdict),
+      schema: CHECK_SCHEMA,
+      remarks,
+      ...(interpretation && { interpretation }),
+      ...(elements && { elements }),
+      ...(applied && { expectations: applied }),
+    };
+    process.stdout.write(`${JSON.stringify(line)}\n`);
+  } else process.stdout.write(await verdictText(file, analysis, applied));
+  if (verdict.valid !== false && !verdict.transactions?.anomalies.length) return code;
+  const parts = { directory: flags.explainDir, history: path, stem, reading };
+  return worstExit([
+    code,
+    await explained(flags, signal, (its, limit) =>
+      its.explainCheck(file, verdict, { ...parts, signal: limit }),
+    ),
+  ]);
+}
+
+async function printIsolation(
+  analysis: IsolationAnalysis,
+  flags: PrintFlags,
+  { file, path, stem, signal }: Subject,
+): Promise<ExitCode> {
+  const { result, remarks, byModel, elapsedNs } = analysis;
+  const { isolationJson } = await import('./isolation-json.ts');
+  const line = isolationJson(file, analysis, remarks);
+  if (analysis.isBrokenByNil === true) process.stderr.write(nilDecides(file));
+  if (provesNothing(line)) process.stderr.write(provedNothing(file, line));
+  if (flags.json === true) {
+    const both = { ...published(line), ...(byModel && published(byModel.verdict)) };
+    process.stdout.write(`${JSON.stringify(both)}\n`);
+  } else {
+    const { isolationText } = await import('../../report/isolation/text.ts');
+    const notes = [
+      ...remarks,
+      ...(analysis.torn ? ['the last event is cut off, and was left out'] : []),
+    ];
+    process.stdout.write(
+      coloured(`${file}\n${isolationText(result, { elapsedNs, notes })}`, process.stdout),
+    );
+  }
+  const code = exitOfVerdict(line);
+  if (result.anomalies.length === 0) return code;
+  const parts = { directory: flags.explainDir, stem };
+  const write = async (
+    explain: typeof Explain,
+    limit: AbortSignal | undefined,
+  ): Promise<string> => {
+    // The model leaves its minimal history and its timeline. The anomalies then replace its document.
+    if (byModel !== undefined) {
+      await explain.explainCheck(file, byModel.verdict, {
+        ...parts,
+        history: path,
+        reading: byModel.reading,
+        signal: limit,
+      });
+    }
+    return explain.explainIsolation(result, parts);
+  };
+  return worstExit([code, await explained(flags, signal, write)]);
+}
+
+/** The verdict is printed by now, so a failure or an interruption here does not affect it. */
+async function explained(
+  flags: PrintFlags,
+  signal: AbortSignal | undefined,
+  write: (explain: typeof Explain, signal: AbortSignal | undefined) => Promise<string>,
+): Promise<ExitCode> {
+  if (flags.explain !== true && flags.explainDir === undefined) return EXIT.pass;
+  try {
+    const { unlessAborted } = await import('../../lib/unless-aborted.ts');
+    const explain = await import('./explain.ts');
+    // After a signal, the explanation of a violation that was already found gets one more second.
+    const limit = signal?.aborted === true ? AbortSignal.timeout(1000) : signal;
+    const written = await unlessAborted(write(explain, limit), limit);
+    if (written !== undefined) process.stderr.write(`explained in ${written}\n`);
+    return EXIT.pass;
+  } catch (error) {
+    process.stderr.write(failureMessage(error));
+    if (flags.verbose === true) process.stderr.write(stackOf(error));
+    return exitCodeOf(error);
+  }
+}
+
+async function appliedTo(
+  verdict: JudgeVerdict,
+  { expected, manifest }: Subject,
+): Promise<AppliedExpectations | undefined> {
+  if (expected === undefined || manifest === undefined) return undefined;
+  const { applyExpectations, dayOf } = await import('../expectations.ts');
+  return applyExpectations(expected, { ...manifest, today: dayOf(new Date()) }, verdict);
+}
+
+async function verdictText(
+  file: string,
+  { verdict, remarks, elements }: ModelAnalysis,
+  applied: AppliedExpectations | undefined,
+): Promise<string> {
+  const { explain } = await import('../../report/text/verdict.ts');
+  const known =
+    applied === undefined
+      ? ''
+      : (await import('../../report/text/result.ts')).describeKnown(applied);
+  const { drawnFailure } = await import('../../report/text/timeline.ts');
+  // What is not a terminal has lines of any length, but nobody reads long ones.
+  const width = (process.stdout.isTTY ? process.stdout.columns : undefined) ?? 100;
+  const text = explain(verdict, {
+    draw: (failure) => drawnFailure(failure, width - 2),
+    remarks,
+    elements,
+  });
+  return coloured(`${file}\n${text}${known}`, process.stdout);
+}

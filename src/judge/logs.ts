@@ -1,0 +1,85 @@
+import { HistoryInput } from '../histories/input.ts';
+import type { MergedHistory } from '../histories/merged.ts';
+import type { ReadHistoryOptions, Reading } from '../histories/read.ts';
+import type { ReadTransactions } from '../histories/transactions.ts';
+import type { Allowance } from './allowance.ts';
+import type { AnalysisRequest } from './analysis.ts';
+import { interruptible } from './interruptible.ts';
+
+/** The files of one history. They can be read in several ways, within one allowance. */
+export class Logs implements AsyncDisposable {
+  readonly #inputs: HistoryInput[] = [];
+  readonly #paths: readonly string[];
+  /** Orders the events by their times, as for several logs or uncertain clocks. */
+  readonly #isByTime: boolean;
+  readonly #allowance: Allowance;
+  readonly #onRead: NonNullable<ReadHistoryOptions['onRead']>;
+  #isDisposed = false;
+  #last: { readonly reading: string; readonly history: MergedHistory } | undefined;
+
+  constructor(
+    { paths, isMerged = false, clockErrorNs, onRead }: AnalysisRequest,
+    allowance: Allowance,
+  ) {
+    this.#paths = paths;
+    this.#isByTime = isMerged || clockErrorNs !== undefined;
+    this.#allowance = allowance;
+    this.#onRead = (read) => {
+      onRead?.(read);
+      allowance.requireMore();
+    };
+  }
+
+  /** Runs work that does not yield, within the allowance. */
+  readonly guard = <T>(work: () => T): T => interruptible(work, this.#allowance);
+
+  async open(): Promise<void> {
+    for (const path of this.#paths) {
+      const input = await HistoryInput.open(path, this.#allowance.exclude);
+      // After a signal the caller does not wait for a file to open.
+      if (this.#isDisposed) await input[Symbol.asyncDispose]();
+      else this.#inputs.push(input);
+      this.#allowance.requireMore();
+    }
+  }
+
+  get mayHaveTransactions(): boolean {
+    return this.#inputs.some((input) => input.mayHaveTransactions);
+  }
+
+  /** Whether a read of nil says nothing in one of the files, as in Knossos, unless a flag says otherwise. */
+  async isNilUnknown(reading: Reading): Promise<boolean> {
+    const { nilOf } = await import('../histories/read.ts');
+    return this.#inputs.some(({ path, head }) => nilOf(path, head, reading) === 'unknown');
+  }
+
+  /** @returns undefined unless the fast reader understands the history and the options completely */
+  async readPlain(reading: Reading): Promise<ReadTransactions | undefined> {
+    const [input] = this.#inputs;
+    const { firstStates: _, ...options } = reading;
+    const isPlain = Object.values(options).every((value) => value === undefined);
+    if (input === undefined || this.#isByTime || !isPlain) return undefined;
+    const { readPlainTransactions } = await import('../histories/transactions.ts');
+    return readPlainTransactions(input, { onRead: this.#onRead });
+  }
+
+  /** Reads by the general reader. A second call with the same options reads nothing. */
+  async read(reading: Reading): Promise<MergedHistory> {
+    const text = JSON.stringify(Object.entries(reading).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+    if (this.#last?.reading === text) return this.#last.history;
+    this.#last = undefined;
+    const { readLogs } = await import('../histories/merged.ts');
+    const history = await readLogs(this.#inputs, this.#isByTime, {
+      reading,
+      onRead: this.#onRead,
+      guard: this.guard,
+    });
+    this.#last = { reading: text, history };
+    return history;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#isDisposed = true;
+    for (const input of this.#inputs) await input[Symbol.asyncDispose]();
+  }
+}

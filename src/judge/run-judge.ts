@@ -1,0 +1,23 @@
+import { BackgroundJudge } from './background-judge.ts';
+import { interpretRun, type RunFacts } from './interpretation.ts';
+import { IsolationJudge, type IsolationJudgeOptions } from './isolation/running-judge.ts';
+import { taskOf } from './isolation/verdict.ts';
+
+export type RunJudge = BackgroundJudge | IsolationJudge;
+
+/**
+ * Starts checking the history of a run while it is written. `analyze` interprets the finished run
+ * directory in the same way.
+ */
+export function startRunJudge(
+  path: string,
+  run: RunFacts,
+  options: IsolationJudgeOptions,
+): RunJudge {
+  const interpretation = interpretRun(run);
+  if (interpretation.type === 'isolation') {
+    return new IsolationJudge(taskOf(path, run.model, interpretation), options);
+  }
+  const { isWatching, note } = options;
+  return new BackgroundJudge({ path, model: interpretation.model, isWatching, note });
+}

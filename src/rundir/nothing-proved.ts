@@ -1,0 +1,32 @@
+import type { IsolationResult } from '../../checker/index.ts';
+
+/** The fields of a verdict that say whether it proves anything. */
+export interface Proof {
+  readonly valid: boolean | 'unknown' | null;
+  readonly completed: number | null;
+}
+
+/** Whether the history is valid only because no operation completed. */
+export function provesNothing({ valid, completed }: Proof): boolean {
+  return valid === true && completed === 0;
+}
+
+type Levels = Partial<Pick<IsolationResult, 'levels' | 'strongest'>>;
+
+/**
+ * A verdict as programs read it. If it proves nothing, `valid` and all levels are `unknown`, so that
+ * a script which tests `valid` does not pass.
+ */
+export function published<
+  Verdict extends Proof & Levels & { readonly transactions?: Proof & Levels },
+>(verdict: Verdict): Verdict {
+  if (!provesNothing(verdict)) return verdict;
+  const { levels, transactions } = verdict;
+  const unknown = Object.keys(levels ?? {}).map((level) => [level, 'unknown']);
+  return {
+    ...verdict,
+    valid: 'unknown',
+    ...(levels && { levels: Object.fromEntries(unknown), strongest: [] }),
+    ...(transactions && { transactions: published(transactions) }),
+  };
+}
