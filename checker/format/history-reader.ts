@@ -87,9 +87,12 @@ export class HistoryReader {
     return this.#isTorn;
   }
 
-  /** Whether every event has an `index` above that of the previous event. */
+  /** Whether a rising `index` shows that the file is one log. */
   get isNumbered(): boolean {
-    return this.#interpreter.isNumbered ?? false;
+    const { lastIndex = Number.NaN } = this.#interpreter;
+    // Gong's format requires each position as the index, and `gong convert` of 5246978a numbered joined logs too.
+    const isPosition = this.#isOwn && lastIndex < this.#lines.length;
+    return Number.isFinite(lastIndex) && !isPosition;
   }
 
   /** Whether the events of one client have more than one process number. */

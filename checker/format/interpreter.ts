@@ -25,8 +25,8 @@ export interface Interpreter {
    */
   probe?(entry: Entry): boolean;
   readonly shape?: Shape;
-  /** Whether every event has an `index` above that of the previous event. */
-  readonly isNumbered?: boolean;
+  /** The `index` of the last event. Not finite unless every event has an index above the previous one. */
+  readonly lastIndex?: number;
   /** Whether the events of one client have more than one process number. Final after `end`. */
   readonly hasSplitClients?: boolean;
   /** There are no more. @returns what is wrong with all of them; undefined when nothing is */

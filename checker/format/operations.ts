@@ -205,10 +205,8 @@ export class Operations implements Interpreter {
     return this.#translation.guessed.some((ours) => this.#names()?.has(ours));
   }
 
-  /** Whether every event has an `index` above that of the previous event: then the file is one log. */
-  get isNumbered(): boolean {
-    // Gong's format requires the index, and `gong convert` of release 5246978a numbered joined logs too.
-    return !this.#isOwn && Number.isFinite(this.#index);
+  get lastIndex(): number {
+    return this.#index;
   }
 
   /** Registers the `index` of an event. @param index - NaN if the event has none */
