@@ -39,7 +39,7 @@ export interface MeasureOptions {
   readonly rounds: number;
   /** For the verdict of one process. */
   readonly budget: string;
-  /** Another checker: `{file}` stands for the history. */
+  /** Another checker: `{file}` stands for the history, and `{flags}` for the flags of `gong check`. */
   readonly against?: string | undefined;
   readonly env?: NodeJS.ProcessEnv;
 }
@@ -75,7 +75,9 @@ export async function measureRow(row: Row, options: MeasureOptions): Promise<Mea
       runs.push(run);
       if (reference !== undefined) references.push(reference);
       if (options.against !== undefined) {
-        const text = options.against.replaceAll('{file}', `'${file}'`);
+        const text = options.against
+          .replaceAll('{flags}', more.join(' '))
+          .replaceAll('{file}', `'${file}'`);
         others.push(await measure('sh', ['-c', `exec ${text}`], LIMIT_MS, options.env));
       }
     }

@@ -13,7 +13,8 @@ const HELP = `npm run bench:checker -- [options]
   --rounds N            fresh processes per row, of which the medians count (default 5)
   --seed N              of the histories (default 1)
   --budget TIME,SIZE    of each check (default 60s,2GiB)
-  --against 'CMD {file}'  another checker, in turn with this one; {file} stands for the history
+  --against 'CMD {file}'  another checker, in turn with this one; {file} stands for the history.
+                        For another version of Gong: 'node DIR/src/cli/gong.mjs check {file} {flags}'
   --save                keep the figures as this machine's baseline
   --list                print the rows and stop
 `;
