@@ -7,6 +7,7 @@ import { Rows, type Cell, type Row } from './rows.ts';
 import {
   columnsOf,
   findTable,
+  isComment,
   isPassedOver,
   looksLikeTable,
   signOf,
@@ -57,7 +58,15 @@ export class CsvReader implements EntryReader {
 
   get remarks(): readonly string[] {
     const titles = this.#table?.titles ?? 0;
-    return titles === 0 ? [] : [`rows above the names of the columns were passed over (${titles})`];
+    const comments = this.#table?.commentedRows ?? 0;
+    return [
+      ...(titles === 0 ? [] : [`rows above the names of the columns were passed over (${titles})`]),
+      ...(comments === 0
+        ? []
+        : [
+            `rows that start with # were skipped as comments (${comments}); if they are operations, quote their first cell`,
+          ]),
+    ];
   }
 
   get isBetween(): boolean {
@@ -109,6 +118,8 @@ export class CsvReader implements EntryReader {
 /** A table whose columns are known. */
 class Table {
   readonly titles: number;
+  /** The number of comments that have a cell for each column, and so may be operations. */
+  commentedRows = 0;
   readonly layout: TableLayout;
   readonly rows: Rows;
   readonly #header: Row;
@@ -179,6 +190,7 @@ class Table {
   entriesOf(rows: readonly Row[], error: InputError | undefined): Entries {
     const entries: Entry[] = [];
     for (const row of rows) {
+      if (isComment(row) && row.cells.length === this.#columns.length) this.commentedRows++;
       if (isPassedOver(row) || this.#isHeader(row)) continue;
       const value = this.#entryOf(row);
       if (typeof value === 'string') return { entries, error: at(row.line, value) };

@@ -52,10 +52,15 @@ export function looksLikeTable(head: string): TableShape | undefined {
   return undefined;
 }
 
+/** A quoted first cell may start with `#`. */
+export function isComment({ cells: [first] }: Pick<Row, 'cells'>): boolean {
+  return first?.isQuoted === false && /^\s*#/.test(first.text);
+}
+
 /** Rows without any text, comments, and the line that tells spreadsheets the separator. */
 export function isPassedOver({ cells }: Row): boolean {
   const [first] = cells;
-  if (first?.isQuoted === false && /^\s*#/.test(first.text)) return true;
+  if (isComment({ cells })) return true;
   if (cells.length <= 2 && SEPARATOR_LINE.test(`${first?.text}${cells.length === 2 ? ',' : ''}`))
     return true;
   if (cells.length === 1 && ROW_COUNT.test(first?.text ?? '')) return true;

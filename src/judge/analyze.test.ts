@@ -502,6 +502,13 @@ test('possible initial states that exceed the memory budget leave a refutation u
   });
 });
 
+test('a comment that may be an operation gets a note', async () => {
+  const { remarks } = await analyzed(
+    'client,op,value,start,end\n# notes\n#1,write,1,0,1\n2,read,1,2,3\n',
+  );
+  expect(remarks).toContainEqual(expect.stringContaining('skipped as comments (1)'));
+});
+
 describe('limits while reading', () => {
   const text = serial([['append', 'x', 1]]);
 
