@@ -159,6 +159,13 @@ test('a transaction wrote what its completion says, and is none of another kind'
   expect(other.operations[0]?.input).toEqual([['w', 'x', 1]]);
 });
 
+test('conversion drops the nil reads of a transaction that was invoked without steps', () => {
+  const text = one('txn', 'nil', '[[:r :x nil] [:w :y 1]]');
+  const result = converted('edn', text, {}, 1);
+  expect(result.operations[0]?.input).toEqual([['w', 'y', 1]]);
+  expect(result).toEqual(read('edn', text));
+});
+
 const VALUES: readonly Json[] = [
   null,
   1,
@@ -205,6 +212,6 @@ test('what is converted is what is judged, however the pieces fall', () => {
         expect(converted('edn', text, options, size)).toEqual(read('edn', text, options));
       },
     ),
-    { numRuns: runs(500) },
+    { numRuns: runs(2000) },
   );
 });

@@ -1,4 +1,5 @@
 import type { HistoryEvent } from '../history.ts';
+import { requestedSteps } from '../steps.ts';
 import type { Completions } from './completions.ts';
 
 /**
@@ -45,7 +46,8 @@ export class SettledEvents {
     this.#open.delete(process);
     const invoke = this.#events[at - this.#first];
     if (type !== 'ok' || event.applied === false || invoke === undefined) return event;
-    const settled = completions.settle(f, { input: invoke.value, output: event.value }, index);
+    const input = f === 'txn' ? requestedSteps(invoke.value, event.value, true) : invoke.value;
+    const settled = completions.settle(f, { input, output: event.value }, index);
     if (settled === undefined) return event;
     this.#events[at - this.#first] = { ...invoke, value: settled.input };
     return { ...event, value: settled.output };
