@@ -1,3 +1,4 @@
+import type { AnomalyKind } from './anomaly.ts';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { NodeRole } from '../lib/roles.ts';
 import type { Client, Invocation, Served } from './client.ts';
@@ -134,7 +135,12 @@ export interface PromiseContext {
 export type ConsistencyPromise = (
   | { readonly consistency: 'linearizable' }
   /** `note` completes the sentence "with this setting …": `a node answers reads from what it has`. */
-  | { readonly consistency: 'weaker'; readonly note: string }
+  | {
+      readonly consistency: 'weaker';
+      readonly note: string;
+      /** The kinds of anomaly that the setting allows. Any other kind is a violation of the promise. */
+      readonly allows?: readonly AnomalyKind[] | undefined;
+    }
 ) & {
   /** Models of the checker that describe it; by default every one whose operations its clients know. */
   readonly models?: readonly string[] | undefined;

@@ -1,0 +1,82 @@
+import { type FoundAnomaly, findAnomalies } from '../../report/anomalies.ts';
+import { describeExit, hasCrashed, type RunRecord, thresholdsOf } from '../../report/index.ts';
+import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../exit-codes.ts';
+import type { CountedRun } from './outcome.ts';
+
+/** What a set of runs needs to know of one run directory. */
+export interface RunSummary extends Pick<CountedRun, 'why' | 'excused'> {
+  readonly exit: ExitCode;
+  readonly anomalies: readonly FoundAnomaly[];
+}
+
+/**
+ * Summarizes a stored run.
+ *
+ * @param options.honorsPromise - whether a violation that the target documents counts as excused.
+ *   The other failures of such a run, such as a broken threshold, still count.
+ */
+export async function summarizeRun(
+  record: RunRecord,
+  { honorsPromise }: { readonly honorsPromise: boolean },
+): Promise<RunSummary> {
+  const anomalies = await findAnomalies(record);
+  const isExcused = ({ excusedBy }: FoundAnomaly): boolean =>
+    excusedBy === 'expectation' || (excusedBy === 'promise' && honorsPromise);
+  const unexcused = anomalies.find((anomaly) => !isExcused(anomaly));
+  const failures = listFailures(record);
+  const recorded = exitOfProcess(record.outcome?.exit ?? null);
+  const isAllExcused = anomalies.length > 0 && unexcused === undefined;
+  const exit =
+    recorded === EXIT.violation && isAllExcused
+      ? worstExit(failures.map((failure) => failure.exit))
+      : // A run that was killed after its verdict has no exit code, but it has the violation.
+        worstExit([recorded, ...(unexcused === undefined ? [] : [EXIT.violation])]);
+  const why =
+    exit === EXIT.violation && unexcused !== undefined
+      ? `${unexcused.kind}: ${unexcused.explanation}`
+      : (failures.find((failure) => failure.exit === exit)?.why ?? record.outcome?.errors[0]?.what);
+  const excused = anomalies.filter(isExcused).map(({ kind, count }) => ({ kind, count }));
+  return { exit, why: exit === EXIT.pass ? null : (why ?? null), excused, anomalies };
+}
+
+/** Every failure of a run other than a violation, with the exit code that it causes. */
+function listFailures(
+  record: RunRecord,
+): readonly { readonly exit: ExitCode; readonly why: string }[] {
+  const { exits, gateFailures, statistics, verdict, outcome } = record;
+  const undecided = verdict?.keys.unknown ?? 0;
+  return [
+    ...exits
+      .filter((exit) => hasCrashed(exit) || exit.explainedBy === undefined)
+      .map((exit) => ({
+        exit: hasCrashed(exit) ? EXIT.nodeCrashed : EXIT.infrastructure,
+        why: describeExit(exit),
+      })),
+    ...(outcome === undefined
+      ? [{ exit: EXIT.infrastructure, why: 'the run ended before it recorded its outcome' }]
+      : []),
+    ...(outcome?.interrupted === true
+      ? [{ exit: EXIT.interrupted, why: 'the run was interrupted' }]
+      : []),
+    ...(outcome?.errors ?? []).map(({ code, what }) => ({
+      exit: code === 'GONG-E070' ? EXIT.bug : EXIT.infrastructure,
+      why: `${code} ${what}`,
+    })),
+    ...gateFailures.map(({ gate, sentence }) => ({
+      exit: EXIT.provedNothing,
+      why: `the check ${gate} failed: ${sentence}`,
+    })),
+    ...(verdict?.completed === 0
+      ? [{ exit: EXIT.provedNothing, why: 'no operation completed' }]
+      : []),
+    ...(undecided > 0 || verdict?.valid === 'unknown'
+      ? [{ exit: EXIT.unknown, why: 'the checker did not decide the history within its budget' }]
+      : []),
+    ...thresholdsOf(statistics)
+      .filter(({ kept }) => !kept)
+      .map(({ text, shown }) => ({
+        exit: EXIT.thresholdBroken,
+        why: `${text} is broken: ${shown}`,
+      })),
+  ];
+}

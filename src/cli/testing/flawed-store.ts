@@ -1,0 +1,76 @@
+/**
+ * A key-value server with configurable flaws, for tests of the commands that aggregate runs.
+ * Usage: `node flawed-store.ts PORT SETTINGS_JSON`. The file `flaws.json` in the working directory
+ * overrides the settings, so a test can change the store without changing the command line.
+ */
+import { appendFileSync, existsSync, readFileSync, statSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** A flaw with a period of N affects every Nth request of its kind. */
+interface Flaws {
+  /** The latency of every request. */
+  readonly delayMs?: string;
+  /** A slow request takes `slowMs`. */
+  readonly slowEvery?: string;
+  readonly slowMs?: string;
+  /** How many requests in 10 get a 503 and have no effect. */
+  readonly refuseTenths?: string;
+  /** The write is acknowledged and dropped. */
+  readonly loseEvery?: string;
+  /** The read returns the previous value. */
+  readonly staleEvery?: string;
+  /** The read returns a value that nobody wrote. */
+  readonly inventEvery?: string;
+  /** The server throws an error with this message at its 20th request. */
+  readonly crash?: string;
+  /** The flaws apply only to these launches in the working directory, such as `1+3`. */
+  readonly launches?: string;
+}
+
+const INVENTED = '424242';
+const CRASH_AT = 20;
+
+function readFlaws(): Flaws {
+  const overrides = existsSync('flaws.json') ? readFileSync('flaws.json', 'utf8') : '{}';
+  const flaws: Flaws = { ...JSON.parse(process.argv[3] ?? '{}'), ...JSON.parse(overrides) };
+  if (flaws.launches === undefined) return flaws;
+  appendFileSync('launches.count', '1');
+  const launch = String(statSync('launches.count').size);
+  return flaws.launches.split('+').includes(launch) ? flaws : { delayMs: flaws.delayMs ?? '0' };
+}
+
+const flaws = readFlaws();
+const versions = new Map<string, readonly string[]>();
+const counts = { request: 0, read: 0, write: 0 };
+
+function isDue(count: number, period: string | undefined): boolean {
+  return period !== undefined && count % Number(period) === 0;
+}
+
+/** @returns the value that a read or an increment responds with */
+function apply(method: string, key: string, body: string): string {
+  const [current, previous] = versions.get(key) ?? [];
+  if (method === 'GET') {
+    if (isDue(++counts.read, flaws.inventEvery)) return INVENTED;
+    return (isDue(counts.read, flaws.staleEvery) ? previous : current) ?? '';
+  }
+  const next = method === 'PUT' ? body : String(Number(current ?? 0) + Number(body));
+  if (!isDue(++counts.write, flaws.loseEvery)) versions.set(key, [next, current ?? '']);
+  return next;
+}
+
+const server = createServer((request, response) => {
+  const { url = '', method = 'GET' } = request;
+  if (url === '/ready') return void response.end();
+  const count = ++counts.request;
+  if (count === CRASH_AT && flaws.crash !== undefined) throw new Error(flaws.crash);
+  if (count % 10 < Number(flaws.refuseTenths ?? 0)) return void response.writeHead(503).end();
+  const delayMs = isDue(count, flaws.slowEvery) ? flaws.slowMs : flaws.delayMs;
+  Promise.all([text(request), sleep(Number(delayMs ?? 2))]).then(
+    ([body]) => response.end(apply(method, url, body)),
+    () => response.destroy(),
+  );
+});
+server.listen(Number(process.argv[2]), '127.0.0.1');
