@@ -41,7 +41,7 @@ interface Case {
 /** A history that was made of a counterexample, and what the general search must say of it. */
 interface Derived {
   readonly file: string;
-  readonly valid: boolean;
+  readonly valid: boolean | 'unknown';
   readonly events: number;
 }
 
@@ -148,7 +148,7 @@ async function derive(
   must(paired.ok, `${stem}: no history`);
   const strong = paired.history.operations.filter(({ outcome }) => outcome === 'ok');
   const written: Derived[] = [];
-  const write = async (suffix: string, some: readonly HistoryEvent[], valid: boolean) => {
+  const write = async (suffix: string, some: readonly HistoryEvent[], valid: Derived['valid']) => {
     const file = `${stem}-${suffix}.jsonl`;
     const lines = some.map((event, index) => `${JSON.stringify({ ...event, index })}\n`);
     await writeFile(file, lines.join(''));
@@ -160,7 +160,8 @@ async function derive(
     const rest = chosen.filter(
       ({ index }) => index !== operation.return && !(isDropped && index === operation.invoke),
     );
-    await write(`without-${operation.id}`, rest, true);
+    // A history without a completed operation proves nothing.
+    await write(`without-${operation.id}`, rest, strong.length > 1 || 'unknown');
   }
   return written;
 }
