@@ -97,7 +97,7 @@ export interface NodeStatus {
   readonly commitIndex?: number | undefined;
   readonly lastApplied?: number | undefined;
   readonly pid?: number | undefined;
-  /** The version of its program. An upgrade counts only if this changes. */
+  /** The version of its program, which results name. An upgrade counts only if this changes. */
   readonly version?: string | undefined;
 }
 
@@ -289,6 +289,11 @@ export interface Target {
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
   /** Undefined when the node does not answer within `timeoutNs`. Never rejects for what a node did. */
   probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined>;
+  /**
+   * The server's own version, such as `15.14`, for the results. Gong requests it from every node once the
+   * cluster is up. Undefined or a rejection means unknown. Without this method, Gong uses `version` of `probe`.
+   */
+  serverVersion?(url: string, timeoutNs: number): Promise<string | undefined>;
   connect(url: string, options: ConnectOptions): Client;
   /** Absent: only its clients know how to talk to it. */
   readonly requests?: TargetRequests;

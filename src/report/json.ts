@@ -1,6 +1,7 @@
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import type { EarlyEnd, GateFailure, NodeExit, RunError } from '../rundir/cluster-log.ts';
 import type { AppliedExpectations } from '../rundir/expectations.ts';
+import type { TestedProgram } from '../rundir/program.ts';
 import type { LoadReport } from '../statistics/load.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../statistics/snapshot.ts';
 import { meaningOfExit } from './text/exit.ts';
@@ -29,6 +30,8 @@ export interface RunJson {
   readonly directory: string;
   readonly seed: string | null;
   readonly target: string | null;
+  /** Null for runs that were recorded without it. */
+  readonly program: TestedProgram | null;
   readonly workload: string | null;
   readonly nodes: number | null;
   /** Of `--defect`: what is wrong with every node, on purpose. */
@@ -100,6 +103,7 @@ export interface RunIdentity {
   readonly directory: string;
   readonly seed: string | null;
   readonly target: string | null;
+  readonly program: TestedProgram | null;
   readonly workload: string | null;
   readonly nodes: number | null;
   readonly plantedBug: string | null;
@@ -133,6 +137,7 @@ export function reportJson(record: RunRecord, files: readonly string[]): ReportJ
     directory: paths.root,
     seed: manifest?.seed ?? null,
     target: manifest?.target ?? null,
+    program: manifest?.program ?? null,
     workload: manifest?.workload ?? null,
     nodes: manifest?.nodes ?? null,
     plantedBug: manifest?.plantedBug ?? null,

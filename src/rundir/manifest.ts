@@ -4,6 +4,7 @@ import { promisify } from 'node:util';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { PlannedFault } from '../contracts/nemesis.ts';
 import { UserError } from '../lib/user-error.ts';
+import type { TestedProgram } from './program.ts';
 import { writeJson } from './whole-file.ts';
 
 export const MANIFEST_SCHEMA = 1;
@@ -28,6 +29,8 @@ export interface Manifest {
   readonly suite: string;
   readonly seed: string;
   readonly target: string;
+  /** Its version is added once the cluster is up. Absent in manifests of older runs. */
+  readonly program?: TestedProgram;
   /** Of `--defect`: what is wrong with every node, on purpose. */
   readonly plantedBug?: string;
   readonly cluster: string;
@@ -53,13 +56,18 @@ export async function writeManifest(path: string, manifest: Manifest): Promise<v
   await writeJson(path, manifest);
 }
 
+/** Replaces fields of a stored manifest. @throws as `readManifest` and `writeManifest` */
+export async function updateManifest(path: string, fields: Partial<Manifest>): Promise<void> {
+  await writeManifest(path, { ...(await readManifest(path)), ...fields });
+}
+
 /** Adds what is known only when the cluster is about to start. @throws as `readManifest` and `writeManifest` */
 export async function noteImages(
   path: string,
   images: NonNullable<Manifest['images']>,
 ): Promise<void> {
   const known = images.map(({ name, tag, id }) => ({ name, tag, id }));
-  await writeManifest(path, { ...(await readManifest(path)), images: known });
+  await updateManifest(path, { images: known });
 }
 
 /** @throws UserError (`usage`, GONG-E043) when it is missing, no manifest, or of another schema */

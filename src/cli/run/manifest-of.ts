@@ -4,6 +4,7 @@ import { type Manifest, MANIFEST_SCHEMA } from '../../rundir/manifest.ts';
 import { gongRevision } from '../revision.ts';
 import type { RunConfig, RunFlags } from './config.ts';
 import { recordedSettings } from './recorded-settings.ts';
+import { locateProgram } from './tested-program.ts';
 
 /** Whatever a run directory is made for. */
 export interface RunIdentity {
@@ -20,7 +21,7 @@ export interface RunIdentity {
 /** Environment variable: who writes the command line, if no person does. Runs of a night inherit it. */
 export const ARGV_FROM = 'GONG_ARGV_FROM';
 
-/** What is to be known of a run before it begins. */
+/** What is known of a run before it begins. @throws UserError when its program is not installed */
 export async function manifestOf(config: RunConfig, run: RunIdentity): Promise<Manifest> {
   const { seed, plan } = config;
   const { flags, argv, startedAt, suite } = run;
@@ -38,6 +39,7 @@ export async function manifestOf(config: RunConfig, run: RunIdentity): Promise<M
     suite,
     seed,
     target: config.target.name,
+    program: locateProgram(config, flags),
     ...(config.defect === undefined ? undefined : { plantedBug: config.defect.name }),
     cluster: config.endpoints === undefined ? flags.cluster : 'endpoints',
     nodes: config.nodes,

@@ -16,10 +16,11 @@ import type { NodeExit } from '../../rundir/cluster-log.ts';
 import type { AppliedExpectations } from '../../rundir/expectations.ts';
 import { diskUse } from '../../rundir/disk-use.ts';
 import { createRunDir } from '../../rundir/run-dir.ts';
-import { writeManifest } from '../../rundir/manifest.ts';
+import { readManifest, writeManifest } from '../../rundir/manifest.ts';
 import type { RunPaths } from '../../rundir/paths.ts';
 
 import { describePlantedBug } from '../../rundir/planted-bug.ts';
+import { formatProgram, type TestedProgram } from '../../rundir/program.ts';
 import { RunLog } from '../../rundir/run-log.ts';
 import { withVersions } from '../../rundir/served-versions.ts';
 import { writeJson } from '../../rundir/whole-file.ts';
@@ -34,6 +35,7 @@ import { readRunConfig, type RunConfig, type RunFlags } from './config.ts';
 import { describeDoubts, describeResult } from '../../report/text/result.ts';
 import { manifestOf, type RunIdentity } from './manifest-of.ts';
 import { factsOf, saveReports } from './results.ts';
+import { recordVersions } from './tested-program.ts';
 import { describeDefect, describePlan } from './text.ts';
 import { makeRunView, type RunView } from './view.ts';
 import { describePromise } from '../system.ts';
@@ -99,12 +101,13 @@ export async function runVerb(
   return await report({ ...parts, flags, outcome, expectations });
 }
 
-/** Makes the run directory, with its manifest. */
+/** Makes the run directory, with its manifest. @throws UserError before that when the program is not installed */
 export async function openRunDir(config: RunConfig, run: RunIdentity): Promise<RunPaths> {
   const { flags, startedAt, suite } = run;
   const { seed } = config;
+  const manifest = await manifestOf(config, run);
   const paths = await createRunDir({ resultsDir: flags.resultsDir, suite, seed, startedAt });
-  await writeManifest(paths.manifest, await manifestOf(config, run));
+  await writeManifest(paths.manifest, manifest);
   if (config.defect !== undefined) markLogs(paths, config.defect.name, config.scripts);
   return paths;
 }
@@ -121,6 +124,8 @@ function markLogs(paths: RunPaths, plantedBug: string, scripts: readonly string[
 export interface Outcome {
   readonly result: RunResult | undefined;
   readonly verdict: (JudgeVerdict & Pick<JudgeVerdict, 'nodeCrashes'>) | undefined;
+  /** Null when the manifest cannot be read. */
+  readonly program: TestedProgram | null;
   /** Nodes that ended by themselves, also in a run that has no result. */
   readonly exits: readonly NodeExit[];
   /** What was thrown on the way, in order. The verdict of what was recorded counts all the same. */
@@ -188,7 +193,8 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
       errors.push(error);
     }
   }
-  return { result, verdict, exits, errors, notes };
+  const manifest = await readManifest(parts.paths.manifest).catch(() => undefined);
+  return { result, verdict, program: manifest?.program ?? null, exits, errors, notes };
 }
 
 function startJudge({ config, paths, clock }: Parts, note: (text: string) => void): RunJudge {
@@ -205,7 +211,8 @@ async function runOnce(
   judge: RunJudge,
   onNodeExit: (exit: NodeExit) => void,
 ): Promise<RunResult> {
-  const { maxDiskBytes } = config;
+  const { maxDiskBytes, target, versions } = config;
+  let cluster: Cluster | undefined;
   const isOnThisMachine = config.endpoints === undefined && !config.isInContainers;
   const dataDir = isOnThisMachine ? await makeDataDir() : undefined;
   const places = [paths.root, ...(dataDir === undefined ? [] : [dataDir])];
@@ -230,12 +237,18 @@ async function runOnce(
       onNodeExit,
       onProgress: (progress) => view.progress(progress),
       progressIntervalNs: view.progressIntervalNs,
-      onStage: (stage) => {
+      onStage: async (stage) => {
+        if (cluster !== undefined && !signals.signal.aborted) {
+          await recordVersions(stage, { manifest: paths.manifest, target, cluster, versions });
+        }
         view.stage(stage);
         hooks.onStage?.(stage);
       },
-      up: (signal) =>
-        bringUp({ config, paths, dataDir, clock, signal, say: (text) => view.say(text) }),
+      up: async (signal) => {
+        const say = (text: string): void => view.say(text);
+        cluster = await bringUp({ config, paths, dataDir, clock, signal, say });
+        return cluster;
+      },
     });
   } finally {
     // What is left of it goes when the process ends; it must not cost the result.
@@ -286,7 +299,7 @@ async function report(
   },
 ): Promise<ExitCode> {
   const { flags, config, paths, signals, outcome, expectations, clock, hooks } = parts;
-  const { result, verdict, exits, errors, notes } = outcome;
+  const { result, verdict, program, exits, errors, notes } = outcome;
   const promise = describePromise(config);
   const known = exitOfRun(outcome, { signals, expectations });
   const isInterrupted = signals.exit !== undefined;
@@ -302,6 +315,7 @@ async function report(
   const plantedBug = config.defect?.name;
   const text = [
     plantedBug === undefined ? '' : `${describePlantedBug(plantedBug)}\n`,
+    `tested ${formatProgram({ target: config.target.name, program })}\n`,
     describeResult(facts),
     describeThresholds(config.thresholds, result),
     verdict === undefined ? '' : explain(verdict),
@@ -330,7 +344,7 @@ async function report(
   hooks.onReported?.(paths.root);
   if (isJson) {
     const { seed, nodes, target, workload } = config;
-    const names = { target: target.name, workload: workload.name };
+    const names = { target: target.name, program, workload: workload.name };
     const identity = { seed, nodes, plantedBug: plantedBug ?? null, ...names };
     const said = { ...facts, outcome: facts.outcome && { ...facts.outcome, exit } };
     const json = runJson(said, { directory: paths.root, ...identity });

@@ -1,0 +1,27 @@
+/** The server program that a run tested. */
+export interface TestedProgram {
+  /** The name of the target: `etcd`. */
+  readonly name: string;
+  /**
+   * The version that the servers reported; null when it is unknown. Different versions, as in an
+   * upgrade, are separated by commas: `3.4.23, 3.5.16`.
+   */
+  readonly version: string | null;
+  /** The executable that Gong started; null for `--endpoints`, containers, upgrades and Gong's own node. */
+  readonly path: string | null;
+}
+
+/**
+ * Formats a program for people: `etcd 3.4.23 (/usr/bin/etcd)` or `etcd, version unknown`. The result
+ * is plain text that the caller must escape.
+ *
+ * @param run - a manifest or the JSON of a run; older ones have no `program`
+ */
+export function formatProgram(run: {
+  readonly target: string;
+  readonly program?: TestedProgram | null | undefined;
+}): string {
+  const { name = run.target, version = null, path = null } = run.program ?? {};
+  const text = version === null ? `${name}, version unknown` : `${name} ${version}`;
+  return path === null ? text : `${text} (${path})`;
+}
