@@ -1,15 +1,46 @@
-/** The kinds of violation that an excuse can name, and by which findings are grouped. */
+/**
+ * The kinds of violation that an excuse can name, and by which findings are grouped. The most serious
+ * kind comes first.
+ */
 export const ANOMALY_KINDS = [
-  /** A read missed an acknowledged write that was visible later. */
-  'stale-read',
-  /** The final reads, after healing and convergence, still miss an acknowledged write. */
-  'lost-write',
-  /** A read missed an acknowledged write, and no later read shows whether the write survived. */
-  'stale-or-lost',
   /** A read returned a value that no operation wrote. */
   'value-never-written',
-  /** Any violation that fits no other kind. */
+  /** The final reads, after healing and convergence, still miss an acknowledged write. */
+  'lost-write',
+  /** A read returned the effect of an operation that the store reported as failed (Adya's G1a). */
+  'failed-write-visible',
+  /** An element or id was delivered twice, or a write was applied twice. */
+  'duplicate',
+  /** A lock was granted while another client held it. */
+  'two-holders',
+  /** Two updates were both applied to the same version of a value. */
+  'lost-update',
+  /**
+   * A read returned a write that was not committed: an intermediate value of a transaction (G1b, G1c),
+   * or a write that was never acknowledged and was later rolled back.
+   */
+  'dirty-read',
+  /** Any violation that is not proven to be of another kind. */
   'other',
+  /** A transaction saw only a part of another transaction (G-single). */
+  'read-skew',
+  /** Readers saw independent writes in different orders (G-nonadjacent). */
+  'long-fork',
+  /** Transactions each missed a write of the next one, in a cycle (G2-item). */
+  'write-skew',
+  /** A read missed an acknowledged write, and no later read shows whether the write survived. */
+  'stale-or-lost',
+  /** A read missed an acknowledged write that was visible later. */
+  'stale-read',
 ] as const;
 
 export type AnomalyKind = (typeof ANOMALY_KINDS)[number];
+
+/** Anomalies that the documentation of a store admits, although the store promises more otherwise. */
+export interface Weakness {
+  readonly allows: readonly AnomalyKind[];
+  /** The reason, as a clause: `a standby may show commits in another order than the primary`. */
+  readonly note: string;
+  /** The weakness applies only to runs with a fault of one of these kinds, such as `kill`. */
+  readonly faults?: readonly string[] | undefined;
+}

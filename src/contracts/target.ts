@@ -1,4 +1,4 @@
-import type { AnomalyKind } from './anomaly.ts';
+import type { AnomalyKind, Weakness } from './anomaly.ts';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { NodeRole } from '../lib/roles.ts';
 import type { Client, Invocation, Served } from './client.ts';
@@ -138,7 +138,10 @@ export type ConsistencyPromise = (
   | {
       readonly consistency: 'weaker';
       readonly note: string;
-      /** The kinds of anomaly that the setting allows. Any other kind is a violation of the promise. */
+      /**
+       * The kinds of anomaly that the setting allows; by default `stale-read`. Any other kind is a
+       * violation of the promise. `stale-read` and `lost-write` each include `stale-or-lost`.
+       */
       readonly allows?: readonly AnomalyKind[] | undefined;
     }
 ) & {
@@ -146,6 +149,8 @@ export type ConsistencyPromise = (
   readonly models?: readonly string[] | undefined;
   /** What it promises of transactions over several keys; by default `strict-serializable`. */
   readonly isolation?: IsolationLevel | undefined;
+  /** Documented weaknesses. They apply to every workload, including transactions. */
+  readonly weaknesses?: readonly Weakness[] | undefined;
 };
 
 /** A request of HTTP. A body is JSON unless its headers say otherwise. */
