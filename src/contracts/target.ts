@@ -1,4 +1,4 @@
-import type { AnomalyKind } from './anomaly.ts';
+import type { AnomalyKind, Weakness } from './anomaly.ts';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { NodeRole } from '../lib/roles.ts';
 import type { Client, Invocation, Served } from './client.ts';
@@ -97,7 +97,7 @@ export interface NodeStatus {
   readonly commitIndex?: number | undefined;
   readonly lastApplied?: number | undefined;
   readonly pid?: number | undefined;
-  /** The version of its program. An upgrade counts only if this changes. */
+  /** The version of its program, which results name. An upgrade counts only if this changes. */
   readonly version?: string | undefined;
 }
 
@@ -138,7 +138,10 @@ export type ConsistencyPromise = (
   | {
       readonly consistency: 'weaker';
       readonly note: string;
-      /** The kinds of anomaly that the setting allows. Any other kind is a violation of the promise. */
+      /**
+       * The kinds of anomaly that the setting allows; by default `stale-read`. Any other kind is a
+       * violation of the promise. `stale-read` and `lost-write` each include `stale-or-lost`.
+       */
       readonly allows?: readonly AnomalyKind[] | undefined;
     }
 ) & {
@@ -146,6 +149,8 @@ export type ConsistencyPromise = (
   readonly models?: readonly string[] | undefined;
   /** What it promises of transactions over several keys; by default `strict-serializable`. */
   readonly isolation?: IsolationLevel | undefined;
+  /** Documented weaknesses. They apply to every workload, including transactions. */
+  readonly weaknesses?: readonly Weakness[] | undefined;
 };
 
 /** A request of HTTP. A body is JSON unless its headers say otherwise. */
@@ -289,6 +294,11 @@ export interface Target {
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
   /** Undefined when the node does not answer within `timeoutNs`. Never rejects for what a node did. */
   probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined>;
+  /**
+   * The server's own version, such as `15.14`, for the results. Gong requests it from every node once the
+   * cluster is up. Undefined or a rejection means unknown. Without this method, Gong uses `version` of `probe`.
+   */
+  serverVersion?(url: string, timeoutNs: number): Promise<string | undefined>;
   connect(url: string, options: ConnectOptions): Client;
   /** Absent: only its clients know how to talk to it. */
   readonly requests?: TargetRequests;
