@@ -15,7 +15,7 @@ import { addNightly } from './nightly/commands.ts';
 import { printFailure } from './print-failure.ts';
 import type { ReportFlags } from './report.ts';
 import type { NemesesFlags } from './nemeses.ts';
-import type { RunHooks, runVerb } from './run/run.ts';
+import type { PerformRun, RunHooks, runVerb } from './run/run.ts';
 import { USUAL_FLAGS } from './run/usual-flags.ts';
 import type { RunFlags } from './run/config.ts';
 import type { ServeFlags } from './serve.ts';
@@ -31,7 +31,10 @@ import type { WorkloadsFlags } from './workloads.ts';
  * @param hooks - for acceptance runs
  * @returns the exit code
  */
-export async function runProgram(argv: readonly string[], hooks: RunHooks = {}): Promise<ExitCode> {
+export async function runProgram(
+  argv: readonly string[],
+  hooks: ProgramHooks = {},
+): Promise<ExitCode> {
   let code: ExitCode = EXIT.pass;
   const names = await historyNames(argv);
   try {
@@ -64,9 +67,14 @@ function onParserExit(error: CommanderError): ExitCode {
   return EXIT.usage;
 }
 
+interface ProgramHooks extends RunHooks {
+  /** Replaces each run of `compare`, `sweep` and `stale --read-modes`. */
+  readonly perform?: PerformRun;
+}
+
 interface ProgramParts {
   readonly argv: readonly string[];
-  readonly hooks: RunHooks;
+  readonly hooks: ProgramHooks;
   readonly names: HistoryNames | undefined;
   readonly setExit: (code: ExitCode) => void;
 }
@@ -80,11 +88,11 @@ function makeProgram({ argv, hooks, names, setExit }: ProgramParts): Command {
     .showSuggestionAfterError(true);
   addRun(program, (flags, runVerb) => runVerb(flags, argv, hooks).then(setExit));
   addHistoryCommands(program, names, setExit);
-  addStale(program, argv, names, setExit);
+  addStale(program, argv, names, setExit, hooks.perform);
   addNightly(program, setExit);
   addInit(program, setExit);
-  addCompare(program, argv, setExit);
-  addSweep(program, argv, setExit);
+  addCompare(program, argv, setExit, hooks.perform);
+  addSweep(program, argv, setExit, hooks.perform);
   addBench(program, argv, setExit);
   addSim(program, setExit);
   addList(program, setExit);

@@ -1,6 +1,6 @@
 import { formatDuration } from '../lib/duration.ts';
 import type { ComparedMetric } from './metrics.ts';
-import type { MetricComparison } from './comparison-report.ts';
+import type { MetricComparison, OtherComparison } from './comparison-report.ts';
 
 /** Nobody waits longer for the answer to one question. */
 const MINUTES_MAX = 120;
@@ -23,14 +23,28 @@ export function answerOf({ metric, comparison }: MetricComparison): Answer {
 export function describeAnswer(one: MetricComparison, pairNs?: number): string {
   const { metric, comparison } = one;
   const answer = answerOf(one);
-  if (answer === 'no difference') return `no difference above ${boundOf(comparison)} %`;
-  if (answer !== 'cannot tell') return `${answer}: ${metric.title} ${describeRatio(comparison)}`;
+  const { title } = metric;
+  if (answer === 'no difference') return `no difference above ${boundOf(comparison)} % in ${title}`;
+  if (answer !== 'cannot tell') return `${answer}: ${title} ${describeRatio(comparison)}`;
   const { pairsLeft } = comparison;
-  if (pairNs === undefined) return 'cannot tell';
-  if (pairsLeft === null) return 'cannot tell yet';
+  if (comparison.ratio === null) {
+    return `cannot tell${pairNs === undefined ? '' : ' yet'} from ${title}: too few pairs`;
+  }
+  if (pairNs === undefined || pairsLeft === null) return `cannot tell from ${title}`;
   const minutes = Math.ceil((pairsLeft * pairNs) / 60e9);
-  if (minutes > MINUTES_MAX) return 'cannot tell: runs differ too much from each other for that';
-  return `cannot tell yet: about ${minutes} more ${minutes === 1 ? 'minute' : 'minutes'}`;
+  if (minutes > MINUTES_MAX) return `cannot tell from ${title}: the runs vary too much`;
+  return `cannot tell yet from ${title}: about ${minutes} more ${minutes === 1 ? 'minute' : 'minutes'}`;
+}
+
+/** The difference in one metric, for a table. "Not significant" needs enough pairs to find a difference. */
+export function describeDifference(one: MetricComparison | OtherComparison): string {
+  const { comparison } = one;
+  if (comparison.pairs === 0) return 'not measured';
+  const { low, high } = comparison;
+  if (low === null || high === null) return 'too few pairs';
+  if (!('isSignificant' in one) || one.isSignificant) return describeRatio(comparison);
+  if (!one.hasEnoughPairs) return 'too few pairs';
+  return `not significant (${signed(100 * (low - 1))} to ${signed(100 * (high - 1))} %)`;
 }
 
 /** How far from equal the ratio may be, in whole percent. */

@@ -1,11 +1,22 @@
+import type { AnomalyKind } from '../contracts/anomaly.ts';
 import {
   type Comparison,
   comparePairs,
   type Pair,
   pValueOfPairs,
+  smallestPValue,
 } from '../statistics/comparison.ts';
 import { adjustHolm } from '../statistics/holm.ts';
 import { type ComparedMetric, floorOf } from './metrics.ts';
+
+/** All operations of a run. Every one that was started succeeded, failed or stayed unanswered. */
+export interface OperationCounts {
+  readonly succeeded: number;
+  readonly failed: number;
+  readonly unanswered: number;
+  /** Due in an open loop, but no client was free before the end. */
+  readonly notStarted: number;
+}
 
 /** A run as it counts in a comparison: a row of `runs.csv`. */
 export interface MeasuredRun {
@@ -22,6 +33,30 @@ export interface MeasuredRun {
   readonly kept: boolean | null;
   /** By the names of the metrics; null where there was nothing to measure. */
   readonly values: Readonly<Record<string, number | null>>;
+  /** Why the run did not pass. Baselines and sweeps of version 1 may lack this and the following fields. */
+  readonly why?: string | null;
+  /** Violations that `--expect` or the promise of the target excuses. */
+  readonly excused?: readonly { readonly kind: AnomalyKind; readonly count: number }[];
+  readonly operations?: OperationCounts | null;
+  /** The name and version of the tested program. */
+  readonly program?: string | null;
+}
+
+export function runsOfVariant(
+  runs: readonly MeasuredRun[],
+  variant: number,
+): readonly MeasuredRun[] {
+  return runs.filter((run) => run.variant === variant);
+}
+
+/** Whether the run reached its end, and so has values. */
+export function isMeasured({ values }: MeasuredRun): boolean {
+  return Object.keys(values).length > 0;
+}
+
+/** The programs that the runs tested, each once. */
+export function programsOf(runs: readonly MeasuredRun[]): readonly string[] {
+  return [...new Set(runs.flatMap(({ program }) => program ?? []))];
 }
 
 /** What all runs say of one metric. */
@@ -36,6 +71,8 @@ export interface MetricComparison {
 export interface OtherComparison extends MetricComparison {
   /** Whether the difference is real, though many metrics were looked at. */
   readonly isSignificant: boolean;
+  /** False if no difference, however large, could have been significant with so few pairs. */
+  readonly hasEnoughPairs: boolean;
 }
 
 export interface ComparisonReport {
@@ -52,14 +89,18 @@ export function compareRuns(
   precision: number,
 ): ComparisonReport {
   const [primary, ...others] = metrics;
-  const pValues = adjustHolm(
-    others.map((metric) => pValueOfPairs(pairsOf(runs, metric), { floor: floorOf(metric) })),
+  const pairs = others.map((metric) => pairsOf(runs, metric));
+  const pValues = others.map((metric, i) =>
+    pValueOfPairs(pairs[i] ?? [], { floor: floorOf(metric) }),
   );
+  const isSignificant = (all: readonly number[], i: number): boolean =>
+    (adjustHolm(all)[i] ?? 1) < ALPHA;
   return {
     primary: compareMetric(runs, primary, precision),
     others: others.map((metric, i) => ({
       ...compareMetric(runs, metric, precision),
-      isSignificant: (pValues[i] ?? 1) < ALPHA,
+      isSignificant: isSignificant(pValues, i),
+      hasEnoughPairs: isSignificant(pValues.with(i, smallestPValue(pairs[i]?.length ?? 0)), i),
     })),
   };
 }

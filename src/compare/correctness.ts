@@ -1,5 +1,5 @@
 import { shareAtMost } from '../statistics/proportion.ts';
-import type { MeasuredRun } from './comparison-report.ts';
+import { type MeasuredRun, runsOfVariant } from './comparison-report.ts';
 
 /** Whether the runs of one variant kept what the store promises. It is counted, and never averaged. */
 export interface Correctness {
@@ -12,7 +12,7 @@ export interface Correctness {
 }
 
 export function correctnessOf(runs: readonly MeasuredRun[], variant: number): Correctness {
-  const its = runs.filter((run) => run.variant === variant);
+  const its = runsOfVariant(runs, variant);
   return {
     runs: its.length,
     judged: its.filter(({ kept }) => kept !== null).length,

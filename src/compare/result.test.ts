@@ -13,19 +13,21 @@ test('a variant with a lower latency is better, one with a higher latency worse'
 
 test('where nothing differs, the answer says how small a difference would have been seen', () => {
   expect(describeResult(compared({ times: 1, pairs: 30 })).headline).toMatch(
-    /: no difference above [1-5] %$/,
+    /: no difference above [1-5] % in median latency$/,
   );
 });
 
 test('with too few pairs nobody can tell', () => {
-  expect(describeResult(compared({ times: 0.8, pairs: 2 })).headline).toMatch(/: cannot tell yet/);
+  expect(describeResult(compared({ times: 0.8, pairs: 2 })).headline).toMatch(
+    /: cannot tell yet from median latency: too few pairs$/,
+  );
 });
 
 test('a variant that violated is not called better, and its violations are counted', () => {
   const { headline, correctness } = describeResult(
     compared({ times: 0.8, pairs: 20, kept: false }),
   );
-  expect(headline).toMatch(/new measured better, and is not called so: it violated/);
+  expect(headline).toMatch(/new leads in median latency, but is disqualified: it violated/);
   expect(correctness).toEqual([
     'old: 0 of 20 runs violated (at most 14 %, with 95 % confidence)',
     'new: 20 of 20 runs violated',

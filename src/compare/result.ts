@@ -1,7 +1,15 @@
 import { assertNever } from '../lib/assert.ts';
-import { answerOf, describeAnswer } from './answer.ts';
-import type { ComparisonReport, MeasuredRun } from './comparison-report.ts';
+import { type Answer, answerOf, describeAnswer } from './answer.ts';
+import {
+  type ComparisonReport,
+  type MeasuredRun,
+  type MetricComparison,
+  programsOf,
+  runsOfVariant,
+} from './comparison-report.ts';
 import { correctnessOf, describeCorrectness } from './correctness.ts';
+import { findDisqualification } from './disqualify.ts';
+import { describeErrors, errorRateOf } from './error-rate.ts';
 
 /** Why no more runs are done. */
 export type Ending =
@@ -28,36 +36,56 @@ export interface ComparisonResult {
   readonly pairNs: number | undefined;
 }
 
-/** What was found, why it ended, and whether the runs were correct: a sentence each. */
+/** The answer, why the comparison ended, and details of the runs: a sentence each. */
 export function describeResult(result: ComparisonResult): {
   readonly headline: string;
   readonly ending: string;
   readonly correctness: readonly string[];
+  readonly errors: readonly string[];
+  readonly programs: readonly string[];
 } {
   const { names, runs, report, pairNs } = result;
   const [base, other] = names;
-  const winner = violatingWinner(result);
+  const veto = findVeto(result, report.primary);
   const answer =
-    winner === undefined
+    veto === undefined
       ? describeAnswer(report.primary, pairNs)
-      : `${winner} measured better, and is not called so: it violated what the store promises`;
+      : `${names[veto.variant]} leads in ${report.primary.metric.title}, but is disqualified: ${veto.why}`;
+  const perVariant = (describe: (variant: number) => string | undefined): readonly string[] =>
+    names.flatMap((name, variant) => {
+      const text = describe(variant);
+      return text === undefined || text === '' ? [] : [`${name}: ${text}`];
+    });
+  const programs = programsOf(runs);
   return {
     headline: `${other} against ${base}: ${answer}`,
     ending: describeEnding(result),
-    correctness: names.map(
-      (name, variant) => `${name}: ${describeCorrectness(correctnessOf(runs, variant))}`,
-    ),
+    correctness: perVariant((variant) => describeCorrectness(correctnessOf(runs, variant))),
+    errors: perVariant((variant) => describeErrors(errorRateOf(runsOfVariant(runs, variant)))),
+    programs: (programs.length > 1
+      ? perVariant((variant) => programsOf(runsOfVariant(runs, variant)).join('; '))
+      : programs
+    ).map((program) => `tested ${program}`),
   };
 }
 
-/** The variant that measured better though it violated, if there is one: a fast wrong answer is no result. */
-function violatingWinner({ names, runs, report }: ComparisonResult): string | undefined {
-  const answer = answerOf(report.primary);
-  const variant = { better: 1, worse: 0, 'no difference': undefined, 'cannot tell': undefined }[
-    answer
-  ];
-  if (variant === undefined || correctnessOf(runs, variant).violated === 0) return undefined;
-  return names[variant];
+/** The variant that leads in this metric but is disqualified, if there is one. */
+export function findVeto(
+  { runs }: ComparisonResult,
+  one: MetricComparison,
+): { readonly variant: 0 | 1; readonly why: string } | undefined {
+  const answer = answerOf(one);
+  if (answer !== 'better' && answer !== 'worse') return undefined;
+  const variant = answer === 'better' ? 1 : 0;
+  const why = findDisqualification(runsOfVariant(runs, variant), [
+    runsOfVariant(runs, 1 - variant),
+  ]);
+  return why === undefined ? undefined : { variant, why };
+}
+
+/** The answer for one metric. The lead of a disqualified variant decides nothing. */
+export function finalAnswer(result: ComparisonResult, one: MetricComparison): Answer {
+  return findVeto(result, one) === undefined ? answerOf(one) : 'cannot tell';
 }
 
 function describeEnding({ ending, report, precision, names }: ComparisonResult): string {

@@ -45,3 +45,26 @@ test('settings compete under one load: that the store is quicker without faults 
   const best = reportSweep(combinations, runs, usualMetrics(true)).filter(({ isBest }) => isBest);
   expect(best.map(({ name }) => name)).toEqual(['a=1 calm', 'a=2 slow']);
 });
+
+test('a combination that refuses operations, proved nothing or broke a threshold is never best', () => {
+  const operations = (failed: number) => ({
+    succeeded: 300 - failed,
+    failed,
+    unanswered: 0,
+    notStarted: 0,
+  });
+  const runs = [
+    { ...run(0, [0, 9, 30]), operations: operations(0) },
+    { ...run(1, [0, 1, 3]), operations: operations(180) },
+    { ...run(2, [0, 1, 3]), exit: 5 },
+    { ...run(3, [0, 1, 3]), exit: 3 },
+  ];
+  const names = ['a', 'b', 'c', 'd'].map((name) => ({ name, settings: name, load: '' }));
+  const report = reportSweep(names, runs, usualMetrics(true));
+  expect(report.map(({ isBest, disqualified }) => isBest || disqualified)).toEqual([
+    true,
+    'its operations fail more often (60.0 % against 0 %)',
+    'a run proved nothing',
+    'it broke a threshold',
+  ]);
+});

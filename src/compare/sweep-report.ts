@@ -1,5 +1,7 @@
-import { type MeasuredRun, median } from './comparison-report.ts';
+import { isMeasured, type MeasuredRun, median, runsOfVariant } from './comparison-report.ts';
 import { type Correctness, correctnessOf } from './correctness.ts';
+import { findDisqualification } from './disqualify.ts';
+import { type ErrorRate, errorRateOf } from './error-rate.ts';
 import { frontOf } from './front.ts';
 import type { ComparedMetric } from './metrics.ts';
 import type { Variant } from './variants.ts';
@@ -27,6 +29,9 @@ export interface CombinationReport extends Combination {
   readonly failed: number;
   /** In the order of the metrics; null where nothing was measured. */
   readonly spreads: readonly (Spread | null)[];
+  readonly errorRate: ErrorRate | null;
+  /** Why it is never best; null if nothing speaks against it. */
+  readonly disqualified: string | null;
   /** Nothing else beats it in what is weighed, among those with the same load. */
   readonly isBest: boolean;
 }
@@ -48,13 +53,17 @@ export function reportSweep(
   runs: readonly MeasuredRun[],
   metrics: readonly ComparedMetric[],
 ): readonly CombinationReport[] {
+  const runsOf = combinations.map((_, variant) => runsOfVariant(runs, variant));
   const all = combinations.map((one, variant) => {
-    const its = runs.filter((run) => run.variant === variant);
+    const its = runsOf[variant] ?? [];
+    const rivals = runsOf.filter((_, i) => i !== variant && combinations[i]?.load === one.load);
     return {
       ...one,
       correctness: correctnessOf(its, variant),
-      failed: its.filter(({ values }) => Object.keys(values).length === 0).length,
+      failed: its.filter((run) => !isMeasured(run)).length,
       spreads: metrics.map((metric) => spreadOf(its, metric)),
+      errorRate: errorRateOf(its),
+      disqualified: findDisqualification(its, rivals.filter(isSound)) ?? null,
       isBest: false,
     };
   });
@@ -70,6 +79,11 @@ export function reportSweep(
   return all.map((one) => ({ ...one, isBest: best.has(one) }));
 }
 
+/** A store that acknowledges writes and drops them has few errors, and is no yardstick for others. */
+function isSound(runs: readonly MeasuredRun[]): boolean {
+  return runs.every(({ kept }) => kept !== false);
+}
+
 function bestOf(
   all: readonly CombinationReport[],
   metrics: readonly ComparedMetric[],
@@ -81,7 +95,7 @@ function bestOf(
     .map((metric) => metrics.indexOf(metric))
     .filter((place) => measured.some(({ spreads }) => spreads[place] !== null));
   return frontOf(
-    measured.filter(({ correctness }) => correctness.violated === 0),
+    measured.filter(({ disqualified }) => disqualified === null),
     ({ spreads }) => places.map((place) => spreads[place]?.middle ?? null),
   );
 }

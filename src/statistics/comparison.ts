@@ -90,6 +90,11 @@ export function pValueOfPairs(
   return ratios.length === 0 ? 1 : chanceOfAnyLook(ratios.length, signedRankPValue(ratios));
 }
 
+/** The result of `pValueOfPairs` if all of so many pairs differ in the same direction. */
+export function smallestPValue(pairs: number): number {
+  return pValueOfPairs(Array.from({ length: pairs }, () => ({ base: 1, other: 2 })));
+}
+
 function logRatio({ base, other }: Pair, floor: number): number {
   const ratio = Math.log(Math.max(other, floor) / Math.max(base, floor));
   if (!Number.isFinite(ratio)) {

@@ -4,7 +4,7 @@ import { LEVELS } from './repeated-levels.ts';
 export const LOOKS_MAX = 1000;
 
 /** Fewer pairs cannot tell anything with the usual chance to be wrong. */
-const FIRST = 8;
+export const PAIRS_MIN = 8;
 /** Until then looks err about equally often; later ones less and less, as few measurements get there. */
 const FAVOURED = 50;
 
@@ -28,7 +28,7 @@ const FAVOURED = 50;
  * @param strictness - level of the first look that can tell anything
  */
 export function levelAt(look: number, strictness: number): number {
-  return strictness * Math.sqrt(FIRST / look) * Math.min(1, FAVOURED / look);
+  return strictness * Math.sqrt(PAIRS_MIN / look) * Math.min(1, FAVOURED / look);
 }
 
 /** The level of the first look with which all together are wrong with this chance. */

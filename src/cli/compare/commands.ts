@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { ExitCode } from '../exit-codes.ts';
+import type { PerformRun } from '../run/run.ts';
 import type { CompareFlags } from './compare.ts';
 import { OF_ALL_RUNS, OF_RUN_ALONE, runWordsReader, wordsForRun } from './run-words.ts';
 
@@ -8,6 +9,7 @@ export function addCompare(
   program: Command,
   argv: readonly string[],
   setExit: (code: ExitCode) => void,
+  perform?: PerformRun,
 ): void {
   const run = program.commands.find((command) => command.name() === 'run');
   if (run === undefined) return;
@@ -38,6 +40,7 @@ export function addCompare(
       '--baseline <file>',
       'instead of a second variant: runs that this file keeps, or else will keep',
     )
+    .option('--update-baseline', 'record new runs for this kind of machine in the --baseline file')
     .option('--markdown <file>', 'write the answer there, for a pull request')
     .option('--force', 'compare directories of runs though machine, version or load differ')
     .option('--json', 'the result as JSON on standard output')
@@ -49,6 +52,6 @@ export function addCompare(
     const { compareVerb } = await import('./compare.ts');
     const words = wordsForRun(compare, run, (name) => OF_ALL_RUNS.has(name));
     const readRunWords = runWordsReader(run);
-    setExit(await compareVerb({ directories, flags, words, readRunWords, argv }));
+    setExit(await compareVerb({ directories, flags, words, readRunWords, argv, perform }));
   });
 }

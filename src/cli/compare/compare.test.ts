@@ -23,6 +23,8 @@ test.each([
   ['a precision without unit', [...FSYNC, '--precision', '5'], 'GONG-E345'],
   ['a baseline and a variant', ['--baseline', 'x.json', '--variant', 'a: b=1'], 'GONG-E351'],
   ['a baseline that is none', ['--baseline', 'package.json'], 'GONG-E352'],
+  ['--update-baseline alone', [...FSYNC, '--update-baseline'], 'GONG-E600'],
+  ['a Markdown file below a file', [...FSYNC, '--markdown', 'package.json/pr.md'], 'GONG-E601'],
   ['one directory', ['results/monday'], 'GONG-E347'],
   ['directories without runs', ['src', 'docs'], 'GONG-E349'],
 ])('%s is refused before anything starts', (_, args, said) => {
@@ -47,9 +49,11 @@ test('runs that exist already are compared, and one of each cannot tell', async 
   for (const folder of [monday, tuesday]) mkdirSync(folder ?? '');
   cpSync(run.paths.root, `${monday}/1`, { recursive: true });
   cpSync(run.paths.root, `${tuesday}/1`, { recursive: true });
-  const file = path.join(results, 'answer.md');
+  const file = path.join(results, 'new-folder/answer.md');
   const same = gong(monday ?? '', tuesday ?? '', '--markdown', file);
-  expect(same.stdout).toMatch(/^tuesday against monday: cannot tell$/m);
+  expect(same.stdout).toMatch(
+    /^tuesday against monday: cannot tell from median latency: too few pairs$/m,
+  );
   expect(same.stdout).toContain('tuesday: 0 of 1 run violated (at most 95 %');
   expect(same.status).toBe(2);
   expect(readFileSync(file, 'utf8')).toContain('| median latency');

@@ -1,19 +1,25 @@
 import { randomInt } from 'node:crypto';
-import { join } from 'node:path';
+import { access, constants, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import type { ComparisonResult } from '../../compare/result.ts';
 import { quoted } from '../../report/index.ts';
+import { makeDirectories } from '../../rundir/make-directories.ts';
 import { createComparisonDir } from '../../rundir/run-dir.ts';
 import { writeWhole } from '../../rundir/whole-file.ts';
 import { coloured } from '../coloured.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { usageError } from '../failure-message.ts';
 import { durationFlag } from '../flag-values.ts';
+import { interruption, type Reason, type SetOutcome } from '../outcome/outcome.ts';
+import { publish } from '../outcome/publish.ts';
 import type { RunFlags } from '../run/config.ts';
 import { appendToJobSummary } from '../run/results.ts';
+import { type PerformRun, runVerb } from '../run/run.ts';
 import { onSignals } from '../signals.ts';
 import { comparisonDocument } from './document.ts';
-import { exitOfComparison } from './exit.ts';
 import { ComparisonView, ON_SIGNAL } from './live.ts';
-import type { KeptRuns } from './baseline.ts';
+import { decideComparison } from './outcome.ts';
+import type { KeptRuns } from './baseline-file.ts';
 import { comparePairsOfRuns, type PairsParts } from './pairs.ts';
 import { type ComparisonPlan, planComparison, type PlanParts } from './plan.ts';
 import { precisionFlag } from './precision-flag.ts';
@@ -32,6 +38,7 @@ export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
   readonly force?: boolean;
   /** File of runs that were done before. */
   readonly baseline?: string;
+  readonly updateBaseline?: boolean;
 }
 
 /** What the command line asks for. */
@@ -39,6 +46,8 @@ export interface CompareRequest extends PlanParts {
   readonly directories: readonly string[];
   /** Without `gong`. */
   readonly argv: readonly string[];
+  /** Performs one run; `runVerb` by default. */
+  readonly perform?: PerformRun | undefined;
 }
 
 /**
@@ -49,27 +58,42 @@ export interface CompareRequest extends PlanParts {
 export async function compareVerb(request: CompareRequest): Promise<ExitCode> {
   const { flags, directories } = request;
   const precision = precisionFlag(flags.precision);
+  const { baseline, markdown } = flags;
+  if (flags.updateBaseline === true && baseline === undefined) {
+    throw usageError({
+      code: 'GONG-E600',
+      what: '--update-baseline needs --baseline',
+      why: 'it records runs in the file that --baseline names',
+      fix: 'for example gong compare --baseline baseline.json --update-baseline',
+    });
+  }
+  if (markdown !== undefined && flags.dryRun !== true) await prepareOutput('--markdown', markdown);
   if (directories.length > 0) {
     const { compareDirectories } = await import('./directories.ts');
     const result = await compareDirectories({ directories, flags, precision });
-    return tell(result, { flags, directory: null, interrupted: undefined });
+    const outcome = decideComparison(result, []);
+    return publish(outcome, [() => printComparison(result, { flags, directory: null, outcome })]);
   }
   const maxTime = { text: flags.maxTime, ns: durationFlag('--max-time', flags.maxTime) };
   const view = new ComparisonView(process.stderr, flags);
-  const { baseline } = flags;
   if (baseline === undefined) {
     const plan = await planComparison(request);
     view.say(describeComparisonPlan(plan, flags));
     if (flags.dryRun === true) return EXIT.pass;
-    return compareLive({ request, plan, precision, maxTime, view });
+    return compareLive({ request, plan, precision, maxTime, view, problems: [] });
   }
-  const { keepBaseline, planWithBaseline } = await import('./baseline.ts');
-  const { plan, kept } = await planWithBaseline(baseline, request);
+  const { planWithBaseline, recordBaseline } = await import('./baseline.ts');
+  const { plan, kept, problems } = await planWithBaseline(baseline, request);
   view.say(describeComparisonPlan(plan, flags));
-  if (flags.dryRun === true) return EXIT.pass;
-  return kept === undefined
-    ? keepBaseline({ file: baseline, request, plan, maxTime, view })
-    : compareLive({ request, plan, precision, maxTime, view, kept });
+  if (flags.dryRun === true) {
+    for (const { text } of problems) view.say(`warning: ${text}\n`);
+    return EXIT.pass;
+  }
+  if (kept !== undefined) {
+    return compareLive({ request, plan, precision, maxTime, view, kept, problems });
+  }
+  await prepareOutput('--baseline', baseline);
+  return recordBaseline({ file: baseline, request, plan, maxTime, view });
 }
 
 async function compareLive(parts: {
@@ -79,9 +103,10 @@ async function compareLive(parts: {
   readonly maxTime: PairsParts['maxTime'];
   readonly view: ComparisonView;
   readonly kept?: KeptRuns;
+  readonly problems: readonly Reason[];
 }): Promise<ExitCode> {
-  const { request, plan, precision, maxTime, view, kept } = parts;
-  const { flags, argv, readRunWords } = request;
+  const { request, plan, precision, maxTime, view, kept, problems } = parts;
+  const { flags, argv, readRunWords, perform = runVerb } = request;
   using signals = onSignals(ON_SIGNAL, (text) => view.say(text));
   const seed = kept?.seed ?? flags.seed ?? String(randomInt(1_000_000_000));
   const { resultsDir } = flags;
@@ -90,36 +115,57 @@ async function compareLive(parts: {
     base.name,
     other.name,
   ]);
-  const shared = { plan, readRunWords, seed, precision, maxTime, folders, signals, view };
+  const shared = { plan, readRunWords, perform, seed, precision, maxTime, folders, signals, view };
   const result = await comparePairsOfRuns(
     kept === undefined ? shared : { ...shared, kept: kept.runs },
   );
-  const exit = await tell(result, { flags, directory: root, interrupted: signals.exit });
-  const document = comparisonDocument(result, { directory: root, exit });
+  const outcome = decideComparison(result, [...problems, ...interruption(signals.exit)]);
+  const document = comparisonDocument(result, { directory: root, outcome });
   const command = ['npx', 'gong', ...argv].map(quoted).join(' ');
-  await saveComparison(root, result, { document, command });
-  await appendToJobSummary(join(root, 'comparison.md'));
-  process.stderr.write(`all runs, comparison.html, comparison.md and runs.csv: ${root}\n`);
-  return exit;
+  return publish(outcome, [
+    () => saveComparison(root, result, { document, command }),
+    () => printComparison(result, { flags, directory: root, outcome }),
+    () => appendToJobSummary(join(root, 'comparison.md')),
+    () => view.say(`all runs, comparison.html, comparison.md, junit.xml and runs.csv: ${root}\n`),
+  ]);
 }
 
-async function tell(
+async function printComparison(
   result: ComparisonResult,
-  its: {
+  options: {
     readonly flags: CompareFlags;
     readonly directory: string | null;
-    readonly interrupted: ExitCode | undefined;
+    readonly outcome: SetOutcome;
   },
-): Promise<ExitCode> {
-  const { flags, directory, interrupted } = its;
-  const exit = exitOfComparison(result, interrupted);
+): Promise<void> {
+  const { flags, outcome } = options;
   process.stdout.write(
     flags.json === true
-      ? `${JSON.stringify(comparisonDocument(result, { directory, exit }))}\n`
-      : coloured(comparisonText(result), process.stdout),
+      ? `${JSON.stringify(comparisonDocument(result, options))}\n`
+      : coloured(comparisonText(result, outcome), process.stdout),
   );
   if (flags.markdown !== undefined) {
-    await writeWhole(flags.markdown, comparisonMarkdown(result, undefined));
+    await writeWhole(flags.markdown, comparisonMarkdown(result, outcome, undefined));
   }
-  return exit;
+}
+
+/**
+ * Creates the directory of an output file, so that a wrong path fails before the runs.
+ *
+ * @throws UserError (`usage`, GONG-E601)
+ */
+async function prepareOutput(flag: string, file: string): Promise<void> {
+  try {
+    await makeDirectories(dirname(file));
+    await access(dirname(file), constants.W_OK);
+    const existing = await stat(file).catch(() => undefined);
+    if (existing?.isDirectory() === true) throw new Error('it is a directory');
+  } catch (cause) {
+    throw usageError({
+      code: 'GONG-E601',
+      what: `${flag} ${file} cannot be written`,
+      why: cause instanceof Error ? cause.message : String(cause),
+      fix: 'name a file in a directory that you may write to',
+    });
+  }
 }

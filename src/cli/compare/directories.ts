@@ -79,7 +79,7 @@ function namesOf(
 }
 
 async function readGroup(directory: string): Promise<Group> {
-  const found = await runsIn(directory);
+  const found = await runDirectoriesIn(directory);
   const runs = [];
   for (const one of found) {
     runs.push({ directory: one, manifest: await readManifest(runPaths(one).manifest) });
@@ -98,7 +98,7 @@ async function readGroup(directory: string): Promise<Group> {
 }
 
 /** The directory itself, those in it, or those of a results directory. */
-async function runsIn(directory: string): Promise<readonly string[]> {
+export async function runDirectoriesIn(directory: string): Promise<readonly string[]> {
   if (await isRun(directory)) return [directory];
   const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
   const inside = entries

@@ -1,8 +1,9 @@
 import type { MeasuredRun } from '../../compare/comparison-report.ts';
 import type { ComparedMetric } from '../../compare/metrics.ts';
-import type { ExitCode } from '../exit-codes.ts';
+import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { exitCodeOf, failureMessage } from '../failure-message.ts';
-import { runVerb } from '../run/run.ts';
+import { runError } from '../print-failure.ts';
+import type { PerformRun } from '../run/run.ts';
 import type { RunView } from '../run/view.ts';
 import type { Signals } from '../signals.ts';
 import { readMeasuredRun } from './measured-run.ts';
@@ -17,6 +18,8 @@ export interface RunToDo {
   readonly resultsDir: string;
   readonly metrics: readonly ComparedMetric[];
   readonly readRunWords: ReadRunWords;
+  /** `runVerb`, or a substitute in tests. */
+  readonly perform: PerformRun;
   readonly signals: Signals;
   readonly view: RunView;
 }
@@ -26,16 +29,24 @@ export async function doRun(run: RunToDo): Promise<MeasuredRun> {
   const { place, words, seed, resultsDir, metrics, signals, view } = run;
   let directory: string | undefined;
   let exit: ExitCode;
+  let why: string | null = null;
   try {
-    exit = await runVerb(
+    exit = await run.perform(
       { ...run.readRunWords(words), seed, resultsDir },
       ['run', ...words, '--seed', seed],
       { onReported: (root) => (directory = root), view, signals },
     );
-    if (directory !== undefined) return await readMeasuredRun(directory, place, metrics);
+    if (directory !== undefined) return await readMeasuredRun(directory, place, metrics, exit);
   } catch (error) {
     view.say(failureMessage(error));
     exit = exitCodeOf(error);
+    const { code, what } = runError(error);
+    why = `${code} ${what}`;
   }
-  return { ...place, seed, directory: null, startedAt: null, exit, kept: null, values: {} };
+  return { ...place, seed, directory: null, startedAt: null, exit, kept: null, values: {}, why };
+}
+
+/** Whether a run counts although a signal ended it: a violation or a crash is a result. */
+export function outranksInterruption({ exit }: MeasuredRun): boolean {
+  return exit === EXIT.violation || exit === EXIT.nodeCrashed;
 }

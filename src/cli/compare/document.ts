@@ -1,8 +1,19 @@
-import { type Answer, answerOf } from '../../compare/answer.ts';
-import type { MeasuredRun, MetricComparison } from '../../compare/comparison-report.ts';
+import type { Answer } from '../../compare/answer.ts';
+import {
+  type MeasuredRun,
+  type MetricComparison,
+  programsOf,
+  runsOfVariant,
+} from '../../compare/comparison-report.ts';
 import { type Correctness, correctnessOf } from '../../compare/correctness.ts';
-import { type ComparisonResult, describeResult, type Ending } from '../../compare/result.ts';
-import type { ExitCode } from '../exit-codes.ts';
+import { type ErrorRate, errorRateOf } from '../../compare/error-rate.ts';
+import {
+  type ComparisonResult,
+  describeResult,
+  type Ending,
+  finalAnswer,
+} from '../../compare/result.ts';
+import type { SetOutcome } from '../outcome/outcome.ts';
 
 /** Version of the document. */
 const COMPARISON_SCHEMA = 1;
@@ -20,46 +31,70 @@ interface MetricDocument {
   readonly high: number | null;
 }
 
+interface VariantDocument extends Correctness {
+  readonly name: string;
+  readonly errorRate: ErrorRate | null;
+  readonly programs: readonly string[];
+}
+
 /** What `gong compare --json` prints, and `comparison.json` holds. Times are nanoseconds, shares 0 … 1. */
-export interface ComparisonDocument {
+export interface ComparisonDocument extends SetOutcome {
   readonly schema: typeof COMPARISON_SCHEMA;
   readonly directory: string | null;
-  readonly exit: ExitCode;
   readonly sentence: string;
   readonly ended: Ending['type'];
   readonly precision: number;
-  readonly variants: readonly ({ readonly name: string } & Correctness)[];
+  readonly variants: readonly VariantDocument[];
   readonly primary: MetricDocument;
   /** Significant: real, though so many metrics were looked at. */
-  readonly others: readonly (MetricDocument & { readonly isSignificant: boolean })[];
+  readonly others: readonly (MetricDocument & {
+    readonly isSignificant: boolean;
+    readonly hasEnoughPairs: boolean;
+  })[];
   readonly runs: readonly (Omit<MeasuredRun, 'variant'> & { readonly variant: string })[];
 }
 
 export function comparisonDocument(
   result: ComparisonResult,
-  its: { readonly directory: string | null; readonly exit: ExitCode },
+  its: { readonly directory: string | null; readonly outcome: SetOutcome },
 ): ComparisonDocument {
   const { names, runs, report, precision, ending } = result;
   return {
     schema: COMPARISON_SCHEMA,
     directory: its.directory,
-    exit: its.exit,
+    ...its.outcome,
     sentence: describeResult(result).headline,
     ended: ending.type,
     precision,
-    variants: names.map((name, variant) => ({ name, ...correctnessOf(runs, variant) })),
-    primary: metricDocument(report.primary),
+    variants: names.map((name, variant) => ({
+      name,
+      ...correctnessOf(runs, variant),
+      errorRate: errorRateOf(runsOfVariant(runs, variant)),
+      programs: programsOf(runsOfVariant(runs, variant)),
+    })),
+    primary: metricDocument(result, report.primary),
     others: report.others.map((one) => ({
-      ...metricDocument(one),
+      ...metricDocument(result, one),
       isSignificant: one.isSignificant,
+      hasEnoughPairs: one.hasEnoughPairs,
     })),
     runs: runs.map((run) => ({ ...run, variant: names[run.variant] ?? '' })),
   };
 }
 
-function metricDocument(one: MetricComparison): MetricDocument {
+function metricDocument(result: ComparisonResult, one: MetricComparison): MetricDocument {
   const { metric, medians, comparison } = one;
   const { name, title, unit } = metric;
   const { pairs, ratio, low, high } = comparison;
-  return { metric: name, title, unit, answer: answerOf(one), medians, pairs, ratio, low, high };
+  return {
+    metric: name,
+    title,
+    unit,
+    answer: finalAnswer(result, one),
+    medians,
+    pairs,
+    ratio,
+    low,
+    high,
+  };
 }

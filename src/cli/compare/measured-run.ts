@@ -1,11 +1,11 @@
 import { leadershipOf } from '../../compare/elections.ts';
-import type { MeasuredRun } from '../../compare/comparison-report.ts';
+import type { MeasuredRun, OperationCounts } from '../../compare/comparison-report.ts';
 import type { ComparedMetric } from '../../compare/metrics.ts';
 import { readRunRecord, type RunRecord } from '../../report/index.ts';
-import { measuredRun } from '../../report/run-staleness.ts';
 import { parseClusterLog } from '../../rundir/cluster-log.ts';
-import { EXIT } from '../exit-codes.ts';
-import { isPromised } from '../stale/promised.ts';
+import { formatProgram } from '../../rundir/program.ts';
+import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { summarizeRun } from '../outcome/count-run.ts';
 
 /** What a run may end with and have been measured all the same. */
 const MEASURED: ReadonlySet<number> = new Set([
@@ -21,22 +21,38 @@ export async function readMeasuredRun(
   directory: string,
   place: Pick<MeasuredRun, 'variant' | 'pair'>,
   metrics: readonly ComparedMetric[],
+  exitOfRun?: ExitCode,
 ): Promise<MeasuredRun> {
   const record = await readRunRecord(directory);
   const { manifest, outcome, verdict } = record;
-  // In a read mode that promises no more, stale reads are no violation.
-  const isAllowed =
-    verdict?.valid === false && isPromised(record, (await measuredRun(record)).staleness);
-  const exit = outcome?.exit ?? EXIT.infrastructure;
+  const {
+    exit,
+    why = null,
+    excused = [],
+    anomalies,
+  } = await summarizeRun(record, { honorsPromise: true, exit: exitOfRun });
+  const isWhole = MEASURED.has(exit) && outcome?.interrupted === false;
+  const isPromised =
+    anomalies.length > 0 && anomalies.every(({ excusedBy }) => excusedBy === 'promise');
   return {
     ...place,
     seed: manifest?.seed ?? '',
     directory,
     startedAt: manifest?.startedAt ?? null,
-    exit: isAllowed && exit === EXIT.violation ? EXIT.pass : exit,
-    kept: isAllowed || keptOf(verdict?.valid, MEASURED.has(exit)),
-    values: MEASURED.has(exit) ? valuesOf(record, metrics) : {},
+    exit,
+    kept: keptOf(isPromised || verdict?.valid, isWhole),
+    values: isWhole ? valuesOf(record, metrics) : {},
+    why,
+    excused,
+    operations: isWhole ? countOperations(record) : null,
+    program: manifest === undefined ? null : formatProgram(manifest),
   };
+}
+
+function countOperations({ statistics, load }: RunRecord): OperationCounts | null {
+  if (statistics === undefined) return null;
+  const { ok: succeeded, fail: failed, info: unanswered } = statistics.operations;
+  return { succeeded, failed, unanswered, notStarted: load?.neverStarted ?? 0 };
 }
 
 /** A run that did not come to its end may have broken its promise, and cannot have kept it. */

@@ -1,9 +1,12 @@
 import { createHash } from 'node:crypto';
-import { describeRatio } from '../../compare/answer.ts';
+import { describeDifference } from '../../compare/answer.ts';
 import type { MetricComparison } from '../../compare/comparison-report.ts';
 import { type ComparisonResult, describeResult } from '../../compare/result.ts';
 import { Html, html } from '../../serve/html.ts';
+import type { SetOutcome } from '../outcome/outcome.ts';
+import { outcomeHtml } from '../outcome/render.ts';
 import { type DotRow, dotsOf, intervalOf } from './dots.ts';
+import { detailsOf } from './text.ts';
 
 const STYLE = `
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif; }
@@ -13,6 +16,7 @@ table { border-spacing: 0.5rem 0; margin: 1.5rem 0 0; }
 caption { text-align: start; font-weight: 600; }
 th { text-align: start; font-weight: 400; }
 td:last-child { white-space: nowrap; }
+#outcome { font-weight: 600; }
 svg { max-width: 100%; height: auto; vertical-align: middle; }
 circle { fill: #2563eb; fill-opacity: 0.45; }
 .axis { stroke: currentColor; stroke-opacity: 0.25; }
@@ -43,23 +47,21 @@ export function staticPage(title: string, body: Html): string {
 }
 
 /** `comparison.html`: all runs as dots, and the intervals of the differences. */
-export function comparisonPage(result: ComparisonResult): string {
-  const { headline, ending, correctness } = describeResult(result);
+export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): string {
   const { primary, others } = result.report;
   const parts = [primary, ...others].map((one) => {
-    const isKnown = !('isSignificant' in one) || one.isSignificant === true;
-    const said = isKnown ? describeRatio(one.comparison) : 'no significant difference';
     const difference = html`<tr>
       <th scope="row">difference</th>
       <td>${intervalOf(one.comparison)}</td>
-      <td>${said}</td>
+      <td>${describeDifference(one)}</td>
     </tr>`;
     return dotsOf(one.metric, rowsOf(result, one), difference);
   });
-  const sentences = [...correctness, ending].map((line) => html`<li>${line}</li>`);
+  const sentences = detailsOf(result).map((line) => html`<li>${line}</li>`);
   return staticPage(
-    headline,
-    html`<ul>
+    describeResult(result).headline,
+    html`${outcomeHtml(outcome)}
+      <ul>
         ${sentences}
       </ul>
       ${parts}`,

@@ -1,19 +1,22 @@
 import { describeAnswer } from '../../compare/answer.ts';
-import { compareRuns, type MeasuredRun } from '../../compare/comparison-report.ts';
+import {
+  compareRuns,
+  isMeasured,
+  type MeasuredRun,
+  runsOfVariant,
+} from '../../compare/comparison-report.ts';
 import { runsOfPair } from '../../compare/order.ts';
 import type { ComparisonResult, Ending } from '../../compare/result.ts';
 import type { Signals } from '../signals.ts';
-import { doRun } from './do-run.ts';
+import { doRun, outranksInterruption, type RunToDo } from './do-run.ts';
 import type { ComparisonView } from './live.ts';
 import type { ComparisonPlan } from './plan.ts';
-import type { ReadRunWords } from './run-words.ts';
 
 /** So many runs of a variant may fail, if its first one did not. */
 const FAILED_MAX = 3;
 
-export interface PairsParts {
+export interface PairsParts extends Pick<RunToDo, 'readRunWords' | 'perform'> {
   readonly plan: ComparisonPlan;
-  readonly readRunWords: ReadRunWords;
   readonly seed: string;
   readonly precision: number;
   readonly maxTime: { readonly text: string; readonly ns: number };
@@ -39,12 +42,13 @@ export async function comparePairsOfRuns(parts: PairsParts): Promise<ComparisonR
     return { names, runs, report, precision, ending, pairNs };
   };
   for (let pair = 1; ; pair++) {
-    for (const planned of runsOfPair(seed, pair)) {
+    if (pair > (parts.kept?.length ?? Infinity)) return ended({ type: 'all-read' });
+    const known = parts.kept?.[pair - 1];
+    // A baseline omits runs that did not pass, so its pair numbers may have gaps.
+    for (const planned of runsOfPair(seed, known?.pair ?? pair)) {
       if (signals.exit !== undefined) return ended({ type: 'interrupted' });
-      if (parts.kept !== undefined && planned.variant === 0) {
-        const known = parts.kept[pair - 1];
-        if (known === undefined) return ended({ type: 'all-read' });
-        runs.push(known);
+      if (known !== undefined && planned.variant === 0) {
+        runs.push({ ...known, pair });
         continue;
       }
       const { name, allWords } = plan.variants[planned.variant];
@@ -55,11 +59,12 @@ export async function comparePairsOfRuns(parts: PairsParts): Promise<ComparisonR
         resultsDir: parts.folders[planned.variant],
         metrics: plan.metrics,
         readRunWords: parts.readRunWords,
+        perform: parts.perform,
         signals,
         view: view.ofRun(`pair ${pair}  ${name}`),
       });
+      if (signals.exit === undefined || outranksInterruption(run)) runs.push(run);
       if (signals.exit !== undefined) return ended({ type: 'interrupted' });
-      runs.push(run);
       if (isHopeless(runs, planned.variant)) {
         return ended({ type: 'failed', variant: planned.variant });
       }
@@ -74,7 +79,7 @@ export async function comparePairsOfRuns(parts: PairsParts): Promise<ComparisonR
 }
 
 function isHopeless(runs: readonly MeasuredRun[], variant: number): boolean {
-  const its = runs.filter((run) => run.variant === variant);
-  const failed = its.filter(({ values }) => Object.keys(values).length === 0);
+  const its = runsOfVariant(runs, variant);
+  const failed = its.filter((run) => !isMeasured(run));
   return failed.length >= FAILED_MAX || failed.length === its.length;
 }

@@ -19,7 +19,21 @@ export function runsCsv(
     run.kept === null ? '' : String(!run.kept),
     textCell(run.directory),
     ...metrics.map(({ name }) => run.values[name] ?? ''),
+    ...operationCells(run),
   ]);
   const titles = metrics.map(({ name, unit }) => textCell(`${name}${unit === 'ns' ? '_ns' : ''}`));
-  return stringify([[...header, ...titles], ...rows]);
+  return stringify([[...header, ...titles, ...OPERATION_COLUMNS], ...rows]);
+}
+
+/** The last columns of `runs.csv`. */
+export const OPERATION_COLUMNS: readonly string[] = [
+  'succeeded',
+  'failed',
+  'unanswered',
+  'not_started',
+];
+
+export function operationCells({ operations }: MeasuredRun): readonly (number | '')[] {
+  const { succeeded, failed, unanswered, notStarted } = operations ?? {};
+  return [succeeded, failed, unanswered, notStarted].map((count) => count ?? '');
 }

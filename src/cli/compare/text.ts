@@ -1,9 +1,12 @@
-import { describeRatio, showValue } from '../../compare/answer.ts';
-import type { ComparisonReport, MetricComparison } from '../../compare/comparison-report.ts';
+import { describeDifference, showValue } from '../../compare/answer.ts';
+import { runsOfVariant } from '../../compare/comparison-report.ts';
+import { errorRateOf, failsMoreOften, showErrorRate } from '../../compare/error-rate.ts';
 import { type ComparisonResult, describeResult } from '../../compare/result.ts';
 import { fenced, plain, table } from '../../report/markdown.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { aligned } from '../columns.ts';
+import type { SetOutcome } from '../outcome/outcome.ts';
+import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 import type { ComparisonPlan } from './plan.ts';
 
 /** What will happen, before it does. */
@@ -24,47 +27,56 @@ export function describeComparisonPlan(
 }
 
 /** The answer, and all metrics in a table, for a terminal. */
-export function comparisonText(result: ComparisonResult): string {
-  const { headline, ending, correctness } = describeResult(result);
+export function comparisonText(result: ComparisonResult, outcome: SetOutcome): string {
+  const lines = [
+    describeResult(result).headline,
+    ...aligned([headerOf(result), ...rowsOf(result)]).map((line) => `  ${line}`),
+    ...detailsOf(result),
+  ];
+  return `${lines.join('\n')}\n${outcomeText(outcome)}`;
+}
+
+/** The same for a pull request. @param command - repeats the comparison; undefined if none can */
+export function comparisonMarkdown(
+  result: ComparisonResult,
+  outcome: SetOutcome,
+  command: string | undefined,
+): string {
   return [
-    headline,
-    ...aligned([headerOf(result), ...rowsOf(result.report)]).map((line) => `  ${line}`),
-    ...correctness,
-    ending,
+    `**${plain(describeResult(result).headline)}**`,
+    '',
+    ...outcomeMarkdown(outcome),
+    ...table(headerOf(result), rowsOf(result)),
+    '',
+    ...detailsOf(result).map((line) => `- ${plain(line)}`),
+    ...(command === undefined ? [] : ['', ...fenced([command], 'sh')]),
     '',
   ].join('\n');
 }
 
-/** The same for a pull request. @param command - that does it again; undefined where nobody could */
-export function comparisonMarkdown(result: ComparisonResult, command: string | undefined): string {
-  const { headline, ending, correctness } = describeResult(result);
-  return [
-    `**${plain(headline)}**`,
-    '',
-    ...table(headerOf(result), rowsOf(result.report)),
-    '',
-    ...correctness.map((line) => `- ${plain(line)}`),
-    `- ${plain(ending)}`,
-    ...(command === undefined ? [] : ['', ...fenced([command], 'sh')]),
-    '',
-  ].join('\n');
+/** The sentences that every format prints beside the metrics. */
+export function detailsOf(result: ComparisonResult): readonly string[] {
+  const { errors, correctness, programs, ending } = describeResult(result);
+  return [...errors, ...correctness, ...programs, ending];
 }
 
 function headerOf({ names }: ComparisonResult): readonly string[] {
   return ['median of runs', ...names, 'difference'];
 }
 
-function rowsOf({ primary, others }: ComparisonReport): readonly (readonly string[])[] {
-  const rowOf = ({ metric, medians }: MetricComparison, difference: string): readonly string[] => [
-    metric.title,
-    showValue(metric, medians[0]),
-    showValue(metric, medians[1]),
-    difference,
-  ];
+function rowsOf({ report, runs }: ComparisonResult): readonly (readonly string[])[] {
+  const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
+  const lower = failsMoreOften(base, other) ? 'clearly lower' : '';
   return [
-    rowOf(primary, describeRatio(primary.comparison)),
-    ...others.map((one) =>
-      rowOf(one, one.isSignificant ? describeRatio(one.comparison) : 'not significant'),
-    ),
+    ...[report.primary, ...report.others].map((one) => [
+      one.metric.title,
+      ...one.medians.map((median) => showValue(one.metric, median)),
+      describeDifference(one),
+    ]),
+    [
+      'error rate of all runs',
+      ...[base, other].map((each) => showErrorRate(errorRateOf(each))),
+      failsMoreOften(other, base) ? 'clearly higher' : lower,
+    ],
   ];
 }

@@ -14,17 +14,19 @@ export interface RunSummary extends Pick<CountedRun, 'why' | 'excused'> {
  *
  * @param options.honorsPromise - whether a violation that the target documents counts as excused.
  *   The other failures of such a run, such as a broken threshold, still count.
+ * @param options.exit - the exit code of the run, if known. It also reflects an error that occurred
+ *   while the reports were written, which the directory does not record.
  */
 export async function summarizeRun(
   record: RunRecord,
-  { honorsPromise }: { readonly honorsPromise: boolean },
+  options: { readonly honorsPromise: boolean; readonly exit?: ExitCode | undefined },
 ): Promise<RunSummary> {
   const anomalies = await findAnomalies(record);
   const isExcused = ({ excusedBy }: FoundAnomaly): boolean =>
-    excusedBy === 'expectation' || (excusedBy === 'promise' && honorsPromise);
+    excusedBy === 'expectation' || (excusedBy === 'promise' && options.honorsPromise);
   const unexcused = anomalies.find((anomaly) => !isExcused(anomaly));
   const failures = listFailures(record);
-  const recorded = exitOfProcess(record.outcome?.exit ?? null);
+  const recorded = options.exit ?? exitOfProcess(record.outcome?.exit ?? null);
   const isAllExcused = anomalies.length > 0 && unexcused === undefined;
   const exit =
     recorded === EXIT.violation && isAllExcused

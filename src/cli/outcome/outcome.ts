@@ -52,12 +52,16 @@ export interface SetOutcome {
   readonly excused: readonly Excused[];
 }
 
-/** These exit codes say nothing about the store, so a later attempt replaces the run. */
 const RETRIED: ReadonlySet<ExitCode> = new Set([
   EXIT.infrastructure,
   EXIT.interrupted,
   EXIT.terminated,
 ]);
+
+/** Whether a later attempt replaces a run that ended so. Such a run says nothing about the store. */
+export function isRetried(exit: number | null): boolean {
+  return RETRIED.has(exitOfProcess(exit));
+}
 
 /**
  * Decides the exit code of `nightly`, `compare`, `sweep`, `merge` and `stale --read-modes`. The worst
@@ -101,7 +105,7 @@ function withoutRetried(runs: readonly CountedRun[]): readonly CountedRun[] {
   const lastAttempts = new Map(runs.map(({ task }, index) => [task, index]));
   return runs.filter(
     ({ task, exit }, index) =>
-      task === undefined || lastAttempts.get(task) === index || !RETRIED.has(exitOfProcess(exit)),
+      task === undefined || lastAttempts.get(task) === index || !isRetried(exit),
   );
 }
 

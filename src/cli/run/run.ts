@@ -67,6 +67,9 @@ export interface RunHooks {
   readonly signals?: Signals;
 }
 
+/** Performs one run for a command that aggregates several. */
+export type PerformRun = typeof runVerb;
+
 /** `gong run`: one run from the plan to the verdict. */
 export async function runVerb(
   flags: RunFlags,

@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { ExitCode } from '../exit-codes.ts';
+import type { PerformRun } from '../run/run.ts';
 import { addReading, type HistoryNames } from '../check/commands.ts';
 import type { StaleFlags } from './stale.ts';
 
@@ -25,6 +26,7 @@ export function addStale(
   argv: readonly string[],
   names: HistoryNames | undefined,
   setExit: (code: ExitCode) => void,
+  perform?: PerformRun,
 ): void {
   const run = program.commands.find((command) => command.name() === 'run');
   const stale = program
@@ -54,6 +56,6 @@ export function addStale(
   }
   stale.action(async (file: string | undefined, flags: StaleFlags) => {
     const { staleVerb } = await import('./stale.ts');
-    setExit(await staleVerb(file, flags, argv));
+    setExit(await staleVerb(file, flags, argv, perform));
   });
 }

@@ -3,17 +3,23 @@ import { readRunRecord, type RunRecord } from '../../report/index.ts';
 import { measuredRun } from '../../report/run-staleness.ts';
 import { lateness, share } from '../../report/text/stale-reads.ts';
 import { formatDuration } from '../../lib/duration.ts';
+import { formatProgram } from '../../rundir/program.ts';
 import type { StalenessReport } from '../../staleness/report.ts';
 import { isMeasurable } from '../../staleness/files/run-staleness.ts';
 import { LatencyHistogram } from '../../statistics/latency.ts';
 import { coloured } from '../coloured.ts';
 import { aligned } from '../columns.ts';
-import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
-import { usageError } from '../failure-message.ts';
+import { ON_SIGNAL } from '../compare/live.ts';
+import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { exitCodeOf, usageError } from '../failure-message.ts';
 import { oneOf } from '../flag-values.ts';
+import { summarizeRun } from '../outcome/count-run.ts';
+import { type CountedRun, decideOutcome, interruption } from '../outcome/outcome.ts';
+import { outcomeText } from '../outcome/render.ts';
+import { printFailure, runError } from '../print-failure.ts';
 import { readRunConfig, type RunFlags } from '../run/config.ts';
-import { runVerb } from '../run/run.ts';
-import { isPromised } from './promised.ts';
+import { type PerformRun, runVerb } from '../run/run.ts';
+import { onSignals } from '../signals.ts';
 import type { StaleFlags } from './stale.ts';
 
 /** What one read mode gives, and what it costs. Times are nanoseconds; null: nothing was measured. */
@@ -37,47 +43,62 @@ export interface ReadModeResult {
   readonly unavailableNs: number | null;
 }
 
-const ENDED: ReadonlySet<ExitCode> = new Set([EXIT.interrupted, EXIT.terminated]);
-
 /**
  * Runs a store once in each read mode, with the same load and the same plan of faults, and prints one table.
  *
  * @param argv - of this command line, for the manifests of the runs
- * @returns the worst exit code of the runs. In a mode that promises no more, stale reads are no violation
+ * @param perform - performs one run
+ * @returns the worst exit code of the runs. A violation that the read mode allows is excused
  * @throws UserError (`usage`) before anything starts
  */
 export async function compareReadModes(
   flags: StaleFlags & { readonly readModes: string },
   argv: readonly string[],
+  perform: PerformRun = runVerb,
 ): Promise<ExitCode> {
   const seed = flags.seed ?? String(randomInt(1_000_000_000));
   const modes = await modesOf(flags);
   const results: ReadModeResult[] = [];
-  const codes: ExitCode[] = [];
+  const runs: CountedRun[] = [];
+  const programs = new Set<string>();
+  using signals = onSignals(ON_SIGNAL);
   for (const [i, readMode] of modes.entries()) {
+    if (signals.exit !== undefined) break;
     process.stderr.write(`\n--read-mode ${readMode}, ${i + 1} of ${modes.length}\n`);
+    const subject = `read mode ${readMode}`;
     let directory: string | undefined;
-    const exit = await runVerb(
+    let why: string | undefined;
+    const exit = await perform(
       flagsOfRun(flags, { readMode, seed }),
       argvOfRun(argv, readMode, seed),
       {
         onReported: (root) => (directory = root),
+        signals,
       },
-    );
+    ).catch((error: unknown) => {
+      // An error in a later run must not mask the violation of an earlier one.
+      if (i === 0 || flags.dryRun === true) throw error;
+      printFailure(error);
+      why = `${runError(error).code} ${runError(error).what}`;
+      return exitCodeOf(error);
+    });
     if (flags.dryRun === true) continue;
     const record = directory === undefined ? undefined : await readRunRecord(directory);
     const staleness = record && (await measuredRun(record)).staleness;
     results.push(resultOf({ readMode, exit, record, staleness }));
-    codes.push(isPromised(record, staleness) && exit === EXIT.violation ? EXIT.pass : exit);
-    if (ENDED.has(exit)) break;
+    const summary = record && (await summarizeRun(record, { honorsPromise: true, exit }));
+    runs.push({ subject, directory, exit, why, ...summary });
+    if (record?.manifest !== undefined) programs.add(formatProgram(record.manifest));
   }
   if (flags.dryRun === true) return EXIT.pass;
+  const outcome = decideOutcome(runs, interruption(signals.exit));
+  const lines = [...tableOf(results), ...Array.from(programs, (program) => `tested ${program}`)];
   process.stdout.write(
     flags.json === true
-      ? `${JSON.stringify({ schema: 1, seed, readModes: results })}\n`
-      : coloured(`${tableOf(results).join('\n')}\n`, process.stdout),
+      ? `${JSON.stringify({ schema: 1, seed, ...outcome, programs: [...programs], readModes: results })}\n`
+      : coloured(`${lines.join('\n')}\n${outcomeText(outcome)}`, process.stdout),
   );
-  return worstExit(codes);
+  return outcome.exit;
 }
 
 /** @throws UserError (`usage`) for what `gong run` refuses, and for reads that cannot be measured */

@@ -14,6 +14,7 @@ import { aligned } from '../columns.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { usageError } from '../failure-message.ts';
 import type { RunFlags } from '../run/config.ts';
+import type { PerformRun } from '../run/run.ts';
 import { measureNamed } from './measure-named.ts';
 
 /** The options of `gong stale` as the parser gives them, and those of `gong run` that it takes. */
@@ -37,6 +38,7 @@ export async function staleVerb(
   file: string | undefined,
   flags: StaleFlags,
   argv: readonly string[],
+  perform?: PerformRun,
 ): Promise<ExitCode> {
   const { readModes } = flags;
   if ((file === undefined) === (readModes === undefined)) {
@@ -49,7 +51,7 @@ export async function staleVerb(
   }
   if (readModes !== undefined) {
     const { compareReadModes } = await import('./read-modes.ts');
-    return compareReadModes({ ...flags, readModes }, argv);
+    return compareReadModes({ ...flags, readModes }, argv, perform);
   }
   return file === undefined ? EXIT.usage : measure(file, flags);
 }

@@ -3,6 +3,7 @@ import type { MeasuredRun } from '../../compare/comparison-report.ts';
 import { combinationsOf, type Dimension } from '../../compare/matrix.ts';
 import type { ComparedMetric } from '../../compare/metrics.ts';
 import { textCell } from '../../report/csv-cells.ts';
+import { OPERATION_COLUMNS, operationCells } from '../compare/runs-csv.ts';
 
 /** `runs.csv` of a sweep: a row for each run, a column for each dimension and each metric. */
 export function cellsCsv(
@@ -21,6 +22,7 @@ export function cellsCsv(
     'violated',
     'directory',
     ...metrics.map(({ name, unit }) => textCell(`${name}${unit === 'ns' ? '_ns' : ''}`)),
+    ...OPERATION_COLUMNS,
   ];
   const rows = [...cells].map(([number, run]) => [
     number,
@@ -36,6 +38,7 @@ export function cellsCsv(
     run.kept === null ? '' : String(!run.kept),
     textCell(run.directory),
     ...metrics.map(({ name }) => run.values[name] ?? ''),
+    ...operationCells(run),
   ]);
   return stringify([header, ...rows]);
 }

@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import { OF_ALL_RUNS, OF_RUN_ALONE, runWordsReader, wordsForRun } from '../compare/run-words.ts';
 import type { ExitCode } from '../exit-codes.ts';
+import type { PerformRun } from '../run/run.ts';
 import { USUAL_FLAGS } from '../run/usual-flags.ts';
 import type { MergeFlags } from './merge.ts';
 import type { SweepFlags } from './sweep.ts';
@@ -10,6 +11,7 @@ export function addSweep(
   program: Command,
   argv: readonly string[],
   setExit: (code: ExitCode) => void,
+  perform?: PerformRun,
 ): void {
   const run = program.commands.find((command) => command.name() === 'run');
   if (run === undefined) return;
@@ -31,6 +33,7 @@ export function addSweep(
       'how long clients run in each run (default: 5s, with faults 12s or more)',
     )
     .option('--rate <n/s>', 'open loop at this rate (default: 200/s)')
+    .option('--fresh', 'set the stored runs of this sweep aside, and start again')
     .option('--force', 'also more than 1000 runs')
     .option('--json', 'the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error');
@@ -42,13 +45,16 @@ export function addSweep(
   sweep.action(async (flags: SweepFlags) => {
     const { sweepVerb } = await import('./sweep.ts');
     const words = wordsForRun(sweep, run, (name) => OF_ALL_RUNS.has(name));
-    setExit(await sweepVerb({ flags, words, readRunWords: runWordsReader(run), argv }));
+    setExit(await sweepVerb({ flags, words, readRunWords: runWordsReader(run), argv, perform }));
   });
   program
     .command('merge')
     .description('put the shards of a sweep, or of a night, together')
     .argument('<dirs...>', 'what gong sweep --shard or gong nightly --shard has written')
-    .option('--force', 'also of machines of different kinds')
+    .option(
+      '--force',
+      'also shards of different kinds of machine, or different builds of the store',
+    )
     .option('--results-dir <dir>', 'where the whole goes', USUAL_FLAGS.resultsDir)
     .option('--json', 'the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')

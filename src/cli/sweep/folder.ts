@@ -1,13 +1,15 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readdir, readFile, rm } from 'node:fs/promises';
-import { join, relative, resolve } from 'node:path';
+import { readdir, readFile, rename } from 'node:fs/promises';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { MeasuredRun } from '../../compare/comparison-report.ts';
 import type { Dimension, Shard } from '../../compare/matrix.ts';
 import { machineKind } from '../../rundir/machine.ts';
 import { makeDirectories } from '../../rundir/make-directories.ts';
 import { writeJson } from '../../rundir/whole-file.ts';
+import { cannotWrite } from '../../rundir/write-error.ts';
 import { usageError } from '../failure-message.ts';
+import type { Inputs } from './inputs.ts';
 import type { SweepPlan } from './plan.ts';
 
 const SWEEP_SCHEMA = 1;
@@ -24,15 +26,17 @@ export interface SweepDefinition {
   readonly hasFaults: boolean;
   readonly shard: Shard | null;
   readonly machine: string;
+  /** Absent if any stored run is from a version of Gong that did not record them. */
+  readonly inputs?: Inputs | undefined;
 }
 
 export function definitionOf(plan: SweepPlan): SweepDefinition {
-  const { words, dimensions, repeat, seed, shard, metrics } = plan;
+  const { words, dimensions, repeat, seed, shard, metrics, inputs } = plan;
   const its = { words, dimensions, repeat, seed };
   const id = createHash('sha256').update(JSON.stringify(its)).digest('hex').slice(0, 10);
   const hasFaults = metrics.some(({ name }) => name === 'leaderless');
   const machine = machineKind();
-  return { schema: SWEEP_SCHEMA, id, ...its, hasFaults, shard: shard ?? null, machine };
+  return { schema: SWEEP_SCHEMA, id, ...its, hasFaults, shard: shard ?? null, machine, inputs };
 }
 
 /** `results/sweep/<id>`, with the shard behind it: the same command line finds it again. */
@@ -48,46 +52,78 @@ export function sweepFolder(
  * never begun, or not finished.
  */
 export class SweepCells {
-  readonly #root: string;
+  readonly root: string;
 
   constructor(root: string) {
-    this.#root = root;
+    this.root = root;
   }
 
   /** @throws UserError (`infrastructure`, GONG-E041) */
   async begin(definition: SweepDefinition): Promise<void> {
-    await makeDirectories(join(this.#root, 'cells'));
-    await writeJson(join(this.#root, 'sweep.json'), definition);
+    await makeDirectories(join(this.root, 'cells'));
+    await writeJson(join(this.root, 'sweep.json'), definition);
   }
 
-  /** Where the run of a cell goes. What an earlier attempt left there is removed. */
-  async emptyRunFolder(number: number): Promise<string> {
-    const folder = join(this.#root, 'runs', String(number));
-    await rm(folder, { recursive: true, force: true });
-    return folder;
+  /** The results directory of a cell. Each attempt has its own run directory in it. */
+  runFolder(number: number): string {
+    return join(this.root, 'runs', String(number));
+  }
+
+  /**
+   * Renames the folder, so that new results do not overwrite the evidence in it.
+   *
+   * @returns the new path
+   * @throws UserError (`infrastructure`, GONG-E041)
+   */
+  async setAside(): Promise<string> {
+    // A sibling would match `results/sweep/*`, and be merged by mistake.
+    const parent = join(dirname(this.root), '..', 'sweep-earlier');
+    const aside = join(
+      parent,
+      `${basename(this.root)}-${new Date().toISOString().replaceAll(/[-:.]/g, '')}`,
+    );
+    await makeDirectories(parent);
+    await rename(this.root, aside).catch((cause: unknown) => {
+      throw cannotWrite(aside, cause);
+    });
+    return aside;
   }
 
   async save(number: number, run: MeasuredRun): Promise<void> {
     // The folder may be moved, with its runs in it.
-    const directory = run.directory === null ? null : relative(this.#root, run.directory);
+    const directory = run.directory === null ? null : relative(this.root, run.directory);
     await writeJson(this.#path(number), { ...run, directory });
   }
 
-  /** Cells that are over, by their numbers. */
+  /** Cells that are over, by their numbers. A damaged file counts as missing. */
   async read(): Promise<ReadonlyMap<number, MeasuredRun>> {
-    const names = await readdir(join(this.#root, 'cells')).catch(() => []);
+    const names = await readdir(join(this.root, 'cells')).catch(() => []);
     const numbers = names.flatMap((name) => /^(\d+)\.json$/.exec(name)?.[1] ?? []).map(Number);
     const cells = new Map<number, MeasuredRun>();
     for (const number of numbers.toSorted((a, b) => a - b)) {
-      const run = JSON.parse(await readFile(this.#path(number), 'utf8')) as MeasuredRun;
-      const directory = run.directory === null ? null : join(this.#root, run.directory);
+      const run = parseCell(await readFile(this.#path(number), 'utf8').catch(() => ''));
+      if (run === undefined) continue;
+      const directory = run.directory === null ? null : join(this.root, run.directory);
       cells.set(number, { ...run, directory });
     }
     return cells;
   }
 
   #path(number: number): string {
-    return join(this.#root, 'cells', `${number}.json`);
+    return join(this.root, 'cells', `${number}.json`);
+  }
+}
+
+function parseCell(text: string): MeasuredRun | undefined {
+  try {
+    const run = JSON.parse(text) as MeasuredRun;
+    const hasNumbers = [run.variant, run.pair, run.exit].every(Number.isInteger);
+    const hasDirectory = run.directory === null || typeof run.directory === 'string';
+    return hasNumbers && hasDirectory && (run.values as unknown) instanceof Object
+      ? run
+      : undefined;
+  } catch {
+    return undefined;
   }
 }
 

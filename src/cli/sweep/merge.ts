@@ -1,9 +1,14 @@
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { MeasuredRun } from '../../compare/comparison-report.ts';
-import type { ExitCode } from '../exit-codes.ts';
+import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../exit-codes.ts';
 import { usageError } from '../failure-message.ts';
+import { isRetried, type Reason } from '../outcome/outcome.ts';
 import { readDefinition, SweepCells, type SweepDefinition, sweepFolder } from './folder.ts';
-import { allCells, tellSweep } from './results.ts';
+import { changedInputs } from './inputs.ts';
+import { allCells, publishSweep } from './results.ts';
+
+type Cells = Map<number, MeasuredRun>;
 
 /** The options of `gong merge` as the parser gives them. */
 export interface MergeFlags {
@@ -16,7 +21,7 @@ export interface MergeFlags {
 /**
  * `gong merge`: puts shards of one sweep together, where the same command line without `--shard` would have put it.
  *
- * @returns the worst of what the runs ended with
+ * @returns the worst exit code of the runs; at least 75 if any run is missing
  * @throws UserError (`usage`) for directories that are no sweep, or of different ones
  */
 export async function mergeVerb(
@@ -30,27 +35,70 @@ export async function mergeVerb(
   if (first === undefined) throw new Error('the parser asks for one directory at least');
   const definitions = shards.map(({ definition }) => definition);
   refuseOthers(definitions, directories);
-  refuseMachines(definitions, flags.force === true);
-  const definition = { ...first.definition, shard: null };
+  refuseUnequal(definitions, flags.force === true);
+  const isVerified = definitions.every(({ inputs }) => inputs !== undefined);
+  const inputs = isVerified ? first.definition.inputs : undefined;
+  const definition = { ...first.definition, shard: null, inputs };
   const root = sweepFolder(flags.resultsDir, definition);
   const folder = new SweepCells(root);
+  const done: Cells = new Map();
+  for (const shard of shards) addCells(done, await new SweepCells(shard.root).read());
+  const isInput = shards.some((shard) => resolve(shard.root) === resolve(root));
+  if (!isInput && existsSync(root)) await handleEarlierResults(folder, definition, done);
   await folder.begin(definition);
-  const done = new Map(await folder.read());
-  for (const { root: from } of shards) {
-    if (resolve(from) === resolve(root)) continue;
-    for (const [number, run] of await new SweepCells(from).read()) {
-      const known = done.get(number);
-      if (known !== undefined && isMeasured(known)) continue;
-      await folder.save(number, run);
-      done.set(number, run);
-    }
-  }
-  const its = { done, cells: allCells(definition), argv, isJson: flags.json === true };
-  return tellSweep(root, definition, { ...its, interrupted: undefined });
+  for (const [number, run] of done) await folder.save(number, run);
+  const cells = allCells(definition);
+  return publishSweep(root, definition, {
+    done,
+    reused: [...done.values()],
+    cells,
+    argv,
+    isJson: flags.json === true,
+    problems: done.size < cells ? [missingRuns(cells - done.size, cells)] : [],
+  });
 }
 
-function isMeasured({ values }: MeasuredRun): boolean {
-  return Object.keys(values).length > 0;
+/** Of two runs of one cell the worse one counts, but a retry replaces an infrastructure error. */
+function addCells(done: Cells, cells: ReadonlyMap<number, MeasuredRun>): void {
+  for (const [number, run] of cells) {
+    const known = done.get(number);
+    if (known === undefined || isRetried(known.exit)) done.set(number, run);
+    else if (!isRetried(run.exit)) {
+      const worst = worstExit([known.exit, run.exit].map(exitOfProcess));
+      if (worst !== known.exit) done.set(number, run);
+    }
+  }
+}
+
+/**
+ * Adds the cells of an incomplete earlier merge of the same runs. Any other results in the folder are
+ * set aside: they must neither fill the gap of a missing shard nor be overwritten.
+ */
+async function handleEarlierResults(
+  folder: SweepCells,
+  definition: SweepDefinition,
+  done: Cells,
+): Promise<void> {
+  const earlier = await folder.read();
+  const before = await readDefinition(folder.root).catch(() => undefined);
+  const numbers = [...earlier.keys()];
+  const isSameRun = (number: number): boolean =>
+    earlier.get(number)?.startedAt === done.get(number)?.startedAt &&
+    earlier.get(number)?.exit === done.get(number)?.exit;
+  const isContinued =
+    before !== undefined &&
+    differencesOf([before, definition]) === undefined &&
+    earlier.size < allCells(definition) &&
+    numbers.every((number) => !done.has(number) || isSameRun(number));
+  if (isContinued) addCells(done, earlier);
+  else if (!numbers.every(isSameRun)) {
+    process.stderr.write(`the earlier results are now in ${await folder.setAside()}\n`);
+  }
+}
+
+function missingRuns(missing: number, cells: number): Reason {
+  const text = `${missing} of ${cells} runs are missing: a shard was not given, or did not finish`;
+  return { exit: EXIT.infrastructure, subject: null, text };
 }
 
 function refuseOthers(definitions: readonly SweepDefinition[], roots: readonly string[]): void {
@@ -64,10 +112,21 @@ function refuseOthers(definitions: readonly SweepDefinition[], roots: readonly s
   });
 }
 
-function refuseMachines(definitions: readonly SweepDefinition[], isForced: boolean): void {
+/** Why these shards are not comparable; undefined if they are. */
+function differencesOf(definitions: readonly SweepDefinition[]): string | undefined {
   const machines = [...new Set(definitions.map(({ machine }) => machine))];
-  if (machines.length < 2) return;
-  const why = `they ran on machines of different kinds: ${machines.join(' / ')}`;
+  if (machines.length > 1)
+    return `they ran on machines of different kinds: ${machines.join(' / ')}`;
+  const [first = {}, ...others] = definitions
+    .map(({ inputs }) => inputs)
+    .filter((inputs) => inputs !== undefined);
+  const [changed] = others.flatMap((inputs) => changedInputs(first, inputs));
+  return changed === undefined ? undefined : `they tested different stores: ${changed} differs`;
+}
+
+function refuseUnequal(definitions: readonly SweepDefinition[], isForced: boolean): void {
+  const why = differencesOf(definitions);
+  if (why === undefined) return;
   if (isForced) {
     process.stderr.write(`merged all the same, though ${why}\n`);
     return;
@@ -76,6 +135,6 @@ function refuseMachines(definitions: readonly SweepDefinition[], isForced: boole
     code: 'GONG-E366',
     what: 'these shards are not comparable',
     why,
-    fix: 'run all of them on machines of one kind, or pass --force',
+    fix: 'run all of them with one build of the store on one kind of machine, or pass --force',
   });
 }

@@ -2,10 +2,16 @@ import type { MeasuredRun } from '../../compare/comparison-report.ts';
 import { html } from '../../serve/html.ts';
 import { dotsOf } from '../compare/dots.ts';
 import { staticPage } from '../compare/page.ts';
+import type { SetOutcome } from '../outcome/outcome.ts';
+import { outcomeHtml } from '../outcome/render.ts';
 import { sentencesOf, type SweepResult } from './text.ts';
 
 /** `sweep.html`: all runs as dots, a row for each combination. */
-export function sweepPage(result: SweepResult, runs: readonly MeasuredRun[]): string {
+export function sweepPage(
+  result: SweepResult,
+  outcome: SetOutcome,
+  runs: readonly MeasuredRun[],
+): string {
   const { metrics, combinations } = result;
   const parts = metrics.map((metric) => {
     const rows = combinations.map(({ name, isBest }, variant) => ({
@@ -21,7 +27,8 @@ export function sweepPage(result: SweepResult, runs: readonly MeasuredRun[]): st
   const sentences = sentencesOf(result).map((line) => html`<li>${line}</li>`);
   return staticPage(
     `${combinations.length} combinations of settings`,
-    html`<ul>
+    html`${outcomeHtml(outcome)}
+      <ul>
         ${sentences}
       </ul>
       ${parts}`,

@@ -17,6 +17,7 @@ import type { ReadRunWords } from '../compare/run-words.ts';
 import { usageError } from '../failure-message.ts';
 import { integerFlag } from '../flag-values.ts';
 import { readRunConfig } from '../run/config.ts';
+import { digestInputs, type Inputs, type PlannedRun } from './inputs.ts';
 import type { SweepFlags } from './sweep.ts';
 
 /** More cells than that are a mistake, or a plan for more than one machine. */
@@ -35,6 +36,9 @@ export interface SweepPlan extends Matrix {
   readonly metrics: readonly ComparedMetric[];
   /** How long one run takes, as far as anybody knows before the first one. */
   readonly runNs: number;
+  readonly inputs: Inputs;
+  /** Gong does not start the servers, so `inputs` lacks their program. */
+  readonly hasEndpoints: boolean;
 }
 
 /** @throws UserError (`usage`) before anything starts, for whatever `gong run` refuses in any combination, too */
@@ -53,20 +57,26 @@ export async function planSweep(
     const { durationNs } = await readRunConfig({ ...readRunWords(shared), seed: '0' });
     throw tooMany(count, count * (durationNs + AROUND_RUN_NS));
   }
-  let [runNs, hasFaults] = [0, false];
+  const planned: PlannedRun[] = [];
   for (const choices of combinationsOf(dimensions)) {
-    const config = await readRunConfig({
-      ...readRunWords([...shared, ...wordsOf(choices)]),
-      seed: '0',
-    });
-    runNs = Math.max(runNs, config.durationNs + AROUND_RUN_NS);
-    hasFaults ||= config.plan.length > 0;
+    const allWords = [...shared, ...wordsOf(choices)];
+    const runFlags = { ...readRunWords(allWords), seed: '0' };
+    planned.push({ config: await readRunConfig(runFlags), flags: runFlags, words: allWords });
   }
+  const configs = planned.map(({ config }) => config);
+  const runNs =
+    configs.reduce((max, { durationNs }) => Math.max(max, durationNs), 0) + AROUND_RUN_NS;
+  const hasEndpoints = configs.some(({ endpoints }) => endpoints !== undefined);
+  // A dry run needs no installed program.
+  const inputs = await digestInputs(planned).catch((error: unknown) => {
+    if (flags.dryRun === true) return {};
+    throw error;
+  });
   const seed = flags.seed ?? '1';
   const all = cellsOf(matrix, seed);
   const cells = shard === undefined ? all : cellsInShard(all, shard);
-  const metrics = usualMetrics(hasFaults);
-  return { ...matrix, words: shared, seed, shard, cells, metrics, runNs };
+  const metrics = usualMetrics(configs.some(({ plan }) => plan.length > 0));
+  return { ...matrix, words: shared, seed, shard, cells, metrics, runNs, inputs, hasEndpoints };
 }
 
 /** What a combination adds to the command line. */

@@ -1,13 +1,15 @@
 import { join } from 'node:path';
-import type { MeasuredRun } from '../../compare/comparison-report.ts';
+import { type MeasuredRun, programsOf } from '../../compare/comparison-report.ts';
 import { combinationsOf, countCells } from '../../compare/matrix.ts';
 import { usualMetrics } from '../../compare/metrics.ts';
 import { combinationOf, reportSweep } from '../../compare/sweep-report.ts';
 import { quoted } from '../../report/index.ts';
 import { writeJson, writeWhole } from '../../rundir/whole-file.ts';
 import { coloured } from '../coloured.ts';
-import { exitsOfRuns } from '../compare/exit.ts';
-import { type ExitCode, worstExit } from '../exit-codes.ts';
+import type { ExitCode } from '../exit-codes.ts';
+import { outcomeJunit } from '../outcome/junit.ts';
+import { decideOutcome, type Reason } from '../outcome/outcome.ts';
+import { publish } from '../outcome/publish.ts';
 import { appendToJobSummary } from '../run/results.ts';
 import { cellsCsv } from './cells-csv.ts';
 import type { SweepDefinition } from './folder.ts';
@@ -26,7 +28,7 @@ export function resultOf(definition: SweepDefinition, done: Cells, cells: number
   );
   const planned = combinationsOf(dimensions).map(combinationOf);
   const combinations = reportSweep(planned, runs, metrics);
-  return { metrics, combinations, cells, done: done.size, repeat };
+  return { metrics, combinations, cells, done: done.size, repeat, programs: programsOf(runs) };
 }
 
 export function allCells({ dimensions, repeat }: SweepDefinition): number {
@@ -34,48 +36,87 @@ export function allCells({ dimensions, repeat }: SweepDefinition): number {
 }
 
 /**
- * Prints what a sweep found, and writes `sweep.md`, `sweep.html`, `runs.csv` and `result.json` beside its cells.
+ * Writes `sweep.md`, `sweep.html`, `junit.xml`, `runs.csv` and `result.json`, and prints the result.
  *
- * @param its.argv - of the command that did it, without `gong`
- * @returns what the process ends with
- * @throws UserError (`infrastructure`, GONG-E041)
+ * @returns the exit code of the command
  */
-export async function tellSweep(
+export async function publishSweep(
   root: string,
   definition: SweepDefinition,
-  its: {
+  options: {
     readonly done: Cells;
+    /** The runs that an earlier command performed. */
+    readonly reused: readonly MeasuredRun[];
     readonly cells: number;
+    /** Without `gong`. */
     readonly argv: readonly string[];
     readonly isJson: boolean;
-    readonly interrupted: ExitCode | undefined;
+    readonly problems: readonly Reason[];
   },
 ): Promise<ExitCode> {
-  const { cells, argv, isJson, interrupted } = its;
-  const done = new Map([...its.done].toSorted(([a], [b]) => a - b));
-  const result = resultOf(definition, done, cells);
-  const exit = worstExit([
-    ...exitsOfRuns([...done.values()]),
-    ...(interrupted === undefined ? [] : [interrupted]),
-  ]);
-  const { metrics, combinations } = result;
+  const { cells, argv, isJson, problems } = options;
+  const done = new Map([...options.done].toSorted(([a], [b]) => a - b));
+  const result = { ...resultOf(definition, done, cells), age: describeAge(options.reused) };
+  const { metrics, combinations, programs } = result;
   const runs = [...done].map(([cell, { variant, pair, ...run }]) => ({
     cell,
     combination: combinations[variant]?.name ?? '',
     repetition: pair,
     ...run,
   }));
-  const named = metrics.map(({ name, title, unit }) => ({ metric: name, title, unit }));
-  const document = { schema: 1, directory: root, exit, cells, metrics: named, combinations, runs };
-  process.stdout.write(
-    isJson ? `${JSON.stringify(document)}\n` : coloured(sweepText(result), process.stdout),
+  const outcome = decideOutcome(
+    runs.map((run) => ({ ...run, subject: run.combination })),
+    problems,
   );
+  const named = metrics.map(({ name, title, unit }) => ({ metric: name, title, unit }));
+  const document = {
+    schema: 1,
+    directory: root,
+    ...outcome,
+    cells,
+    programs,
+    metrics: named,
+    combinations,
+    runs,
+  };
   const command = ['npx', 'gong', ...argv].map(quoted).join(' ');
-  await writeJson(join(root, 'result.json'), document);
-  await writeWhole(join(root, 'runs.csv'), cellsCsv(definition.dimensions, metrics, done));
-  await writeWhole(join(root, 'sweep.md'), sweepMarkdown(result, command));
-  await writeWhole(join(root, 'sweep.html'), sweepPage(result, [...done.values()]));
-  await appendToJobSummary(join(root, 'sweep.md'));
-  process.stderr.write(`all runs, sweep.html, sweep.md and runs.csv: ${root}\n`);
-  return exit;
+  const junit = outcomeJunit(outcome, {
+    command: 'sweep',
+    startedAt: runs[0]?.startedAt ?? undefined,
+  });
+  const text = isJson
+    ? `${JSON.stringify(document)}\n`
+    : coloured(sweepText(result, outcome), process.stdout);
+  return publish(outcome, [
+    async () => {
+      await writeJson(join(root, 'result.json'), document);
+      await writeWhole(join(root, 'runs.csv'), cellsCsv(definition.dimensions, metrics, done));
+      await writeWhole(join(root, 'sweep.md'), sweepMarkdown(result, outcome, command));
+      await writeWhole(join(root, 'sweep.html'), sweepPage(result, outcome, [...done.values()]));
+      await writeWhole(join(root, 'junit.xml'), junit);
+      await appendToJobSummary(join(root, 'sweep.md'));
+    },
+    () => {
+      process.stdout.write(text);
+      process.stderr.write(`all runs, sweep.html, sweep.md, junit.xml and runs.csv: ${root}\n`);
+    },
+  ]);
+}
+
+/** `2 runs are stored results, the oldest from 2026-12-24 03:10 UTC (27 hours ago)`. */
+function describeAge(reused: readonly MeasuredRun[]): string | undefined {
+  const [oldest] = reused.flatMap(({ startedAt }) => startedAt ?? []).toSorted();
+  if (oldest === undefined) return undefined;
+  const minutes = Math.max(0, Math.round((Date.now() - Date.parse(oldest)) / 60_000));
+  const [amount, unit] =
+    minutes < 120
+      ? [minutes, 'min']
+      : minutes < 2880
+        ? [minutes / 60, 'hours']
+        : [minutes / 1440, 'days'];
+  const runs =
+    reused.length === 1
+      ? '1 run is a stored result,'
+      : `${reused.length} runs are stored results, the oldest`;
+  return `${runs} from ${oldest.slice(0, 16).replace('T', ' ')} UTC (${Math.round(amount)} ${unit} ago)`;
 }

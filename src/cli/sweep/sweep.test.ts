@@ -75,7 +75,7 @@ async function shard(name: string, cell: number, its: Partial<SweepDefinition> =
 test('merged shards are one sweep, and its CSV keeps text a text', async () => {
   const shards = [await shard('first', 1), await shard('second', 2)];
   const { status, stdout } = gong('merge', ...shards);
-  expect(stdout).toMatch(/a==1 +1 +1.00 ms/);
+  expect(stdout).toMatch(/a==1 +1 +- +1.00 ms/);
   expect(status).toBe(0);
   const csv = readFileSync(path.join(place, 'sweep/abc/runs.csv'), 'utf8').split('\n');
   expect(csv[1]).toMatch(/^1,'=1,1,1-1,/);

@@ -1,18 +1,23 @@
-import type { MeasuredRun } from '../../compare/comparison-report.ts';
+import { existsSync } from 'node:fs';
+import { isMeasured, type MeasuredRun } from '../../compare/comparison-report.ts';
 import type { Cell } from '../../compare/matrix.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { meaningOfExit } from '../../report/index.ts';
-import { doRun } from '../compare/do-run.ts';
+import { printable } from '../../report/markdown.ts';
+import { doRun, outranksInterruption } from '../compare/do-run.ts';
 import { ComparisonView, ON_SIGNAL } from '../compare/live.ts';
 import type { ReadRunWords } from '../compare/run-words.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { interruption } from '../outcome/outcome.ts';
 import type { RunFlags } from '../run/config.ts';
+import { type PerformRun, runVerb } from '../run/run.ts';
 import type { RunView } from '../run/view.ts';
 import { onSignals, type Signals } from '../signals.ts';
 import { definitionOf, SweepCells, type SweepDefinition, sweepFolder } from './folder.ts';
 import { lockFolder } from '../lock.ts';
 import { planSweep, type SweepPlan, wordsOf } from './plan.ts';
-import { resultOf, tellSweep } from './results.ts';
+import { publishSweep, resultOf } from './results.ts';
+import { findResumption } from './resume.ts';
 import { sweepTable } from './text.ts';
 
 /** The options of `gong sweep` as the parser gives them, and those of `gong run` that it takes. */
@@ -21,6 +26,7 @@ export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'> {
   readonly repeat: string;
   readonly shard?: string;
   readonly force?: boolean;
+  readonly fresh?: boolean;
 }
 
 export interface SweepRequest {
@@ -30,41 +36,56 @@ export interface SweepRequest {
   readonly readRunWords: ReadRunWords;
   /** Without `gong`. */
   readonly argv: readonly string[];
+  /** Performs one run; `runVerb` by default. */
+  readonly perform?: PerformRun | undefined;
 }
 
 /**
  * `gong sweep`: runs every combination of several values, and says which of them nothing else beats. A run that fails ends
- * nothing. The same command line goes on where an earlier one ended, however it did.
+ * nothing. The same command line continues an earlier sweep, unless the store or its settings have changed.
  *
  * @returns the worst of what the runs ended with
  */
 export async function sweepVerb(request: SweepRequest): Promise<ExitCode> {
-  const { flags, words, readRunWords, argv } = request;
+  const { flags, words, readRunWords, argv, perform = runVerb } = request;
   const plan = await planSweep(flags, words, readRunWords);
-  const definition = definitionOf(plan);
-  const root = sweepFolder(flags.resultsDir, definition);
+  const planned = definitionOf(plan);
+  const root = sweepFolder(flags.resultsDir, planned);
   const folder = new SweepCells(root);
-  // One that failed is tried again: the reason may be gone.
-  const done = new Map([...(await folder.read())].filter(([, run]) => isMeasured(run)));
+  const resumption = await findResumption(
+    folder,
+    { plan, definition: planned },
+    flags.fresh === true,
+  );
+  const { done, outdated, warning } = resumption;
   const view = new ComparisonView(process.stderr, flags);
   const { cells, runNs } = plan;
   const missing = cells.length - done.size;
   const left = missing === 0 ? 'nothing left' : `about ${formatDuration(missing * runNs)}`;
   const known = done.size === 0 ? '' : `, ${done.size} of them done before`;
   view.say(`gong sweep  ${cells.length} runs${known}: ${left}\n  ${root}\n`);
+  if (outdated !== undefined)
+    view.say(`  the stored runs are not reused: ${printable(outdated)}\n`);
+  if (warning !== undefined) view.say(`  warning: ${warning}\n`);
   if (flags.dryRun === true) return EXIT.pass;
+  if (existsSync(root)) await (await lockFolder(root, 'this sweep'))[Symbol.asyncDispose]();
+  if (outdated !== undefined) view.say(`  they are now in ${await folder.setAside()}\n`);
+  // Runs of unknown inputs must not appear verified the next time.
+  const definition =
+    warning === undefined || plan.hasEndpoints ? planned : { ...planned, inputs: undefined };
   await folder.begin(definition);
   await using _lock = await lockFolder(root, 'this sweep');
+  for (const [number, run] of done) await folder.save(number, run);
+  const reused = [...done.values()];
   using signals = onSignals(ON_SIGNAL, (text) => view.say(text));
-  await runCells({ plan, definition, folder, done, signals, view, readRunWords });
-  const isJson = flags.json === true;
-  const { exit: interrupted } = signals;
-  return await tellSweep(root, definition, {
+  await runCells({ plan, definition, folder, done, signals, view, readRunWords, perform });
+  return await publishSweep(root, definition, {
     done,
+    reused,
     cells: cells.length,
     argv,
-    isJson,
-    interrupted,
+    isJson: flags.json === true,
+    problems: interruption(signals.exit),
   });
 }
 
@@ -77,6 +98,7 @@ interface CellsParts {
   readonly signals: Signals;
   readonly view: ComparisonView;
   readonly readRunWords: ReadRunWords;
+  readonly perform: PerformRun;
 }
 
 async function runCells(parts: CellsParts): Promise<void> {
@@ -89,8 +111,8 @@ async function runCells(parts: CellsParts): Promise<void> {
     const table = sweepTable(resultOf(definition, done, plan.cells.length));
     const title = `${done.size + 1}/${plan.cells.length}, ${left} left  ${nameOf(cell)}`;
     const run = await runCell(parts, cell, view.ofRun(title, table));
-    // Half of a run is none: it is done again.
-    if (signals.exit !== undefined) return;
+    // An interrupted run is repeated by the next call.
+    if (signals.exit !== undefined && !outranksInterruption(run)) return;
     await folder.save(cell.number, run);
     done.set(cell.number, run);
     const eachNs = ((performance.now() - beganMs) * 1e6) / (i + 1);
@@ -101,7 +123,7 @@ async function runCells(parts: CellsParts): Promise<void> {
 }
 
 async function runCell(
-  { plan, folder, signals, readRunWords }: CellsParts,
+  { plan, folder, signals, readRunWords, perform }: CellsParts,
   cell: Cell,
   view: RunView,
 ): Promise<MeasuredRun> {
@@ -110,17 +132,13 @@ async function runCell(
   const place = { variant: combination, pair: repetition };
   // The same operations and faults for all combinations of a repetition.
   const seed = `${plan.seed}-${repetition}`;
-  const resultsDir = await folder.emptyRunFolder(number);
+  const resultsDir = folder.runFolder(number);
   const { metrics } = plan;
-  return doRun({ place, words, seed, resultsDir, metrics, readRunWords, signals, view });
+  return doRun({ place, words, seed, resultsDir, metrics, readRunWords, perform, signals, view });
 }
 
 function nameOf({ choices }: Cell): string {
   return choices.map(({ name }) => name).join(' ');
-}
-
-function isMeasured({ values }: MeasuredRun): boolean {
-  return Object.keys(values).length > 0;
 }
 
 function endOf(run: MeasuredRun): string {

@@ -1,8 +1,11 @@
 import { showValue } from '../../compare/answer.ts';
+import { describeErrors, showErrorRate } from '../../compare/error-rate.ts';
 import type { ComparedMetric } from '../../compare/metrics.ts';
 import { type CombinationReport, type Spread, weighedIn } from '../../compare/sweep-report.ts';
 import { fenced, plain, table } from '../../report/markdown.ts';
 import { aligned } from '../columns.ts';
+import type { SetOutcome } from '../outcome/outcome.ts';
+import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 
 /** A sweep as far as it went. */
 export interface SweepResult {
@@ -11,11 +14,14 @@ export interface SweepResult {
   readonly cells: number;
   readonly done: number;
   readonly repeat: number;
+  readonly programs: readonly string[];
+  /** How old the results are that this command did not measure itself. */
+  readonly age?: string | undefined;
 }
 
 /** All combinations in a table, then what is best. */
-export function sweepText(result: SweepResult): string {
-  return [...sweepTable(result), ...sentencesOf(result), ''].join('\n');
+export function sweepText(result: SweepResult, outcome: SetOutcome): string {
+  return [...sweepTable(result), ...sentencesOf(result), outcomeText(outcome)].join('\n');
 }
 
 export function sweepTable(result: SweepResult): readonly string[] {
@@ -23,8 +29,9 @@ export function sweepTable(result: SweepResult): readonly string[] {
 }
 
 /** The same for a pull request. */
-export function sweepMarkdown(result: SweepResult, command: string): string {
+export function sweepMarkdown(result: SweepResult, outcome: SetOutcome, command: string): string {
   return [
+    ...outcomeMarkdown(outcome),
     ...table(headerOf(result), rowsOf(result)),
     '',
     ...sentencesOf(result).map((line) => `- ${plain(line)}`),
@@ -35,18 +42,23 @@ export function sweepMarkdown(result: SweepResult, command: string): string {
 }
 
 function headerOf({ metrics }: SweepResult): readonly string[] {
-  return ['', 'runs', ...metrics.map(({ title }) => title)];
+  return ['', 'runs', 'errors', ...metrics.map(({ title }) => title)];
 }
 
 function rowsOf({ metrics, combinations }: SweepResult): readonly (readonly string[])[] {
-  return combinations.map(({ name, correctness, failed, spreads, isBest }) => {
+  return combinations.map(({ name, correctness, failed, spreads, errorRate, isBest }) => {
     const { runs, violated } = correctness;
     const marks = [
       ...(violated === 0 ? [] : [`${violated} VIOLATED`]),
       ...(failed === 0 ? [] : [`${failed} FAILED`]),
     ];
     const cells = metrics.map((metric, i) => spreadText(metric, spreads[i] ?? null));
-    return [`${isBest ? '* ' : '  '}${name}`, [String(runs), ...marks].join(', '), ...cells];
+    return [
+      `${isBest ? '* ' : '  '}${name}`,
+      [String(runs), ...marks].join(', '),
+      showErrorRate(errorRate),
+      ...cells,
+    ];
   });
 }
 
@@ -60,10 +72,9 @@ function spreadText(metric: ComparedMetric, spread: Spread | null): string {
 
 /** What is best, and what is to be known of the rest. */
 export function sentencesOf(result: SweepResult): readonly string[] {
-  const { metrics, combinations, cells, done, repeat } = result;
+  const { metrics, combinations, cells, done, repeat, programs, age } = result;
   const loads = [...new Set(combinations.map(({ load }) => load))];
   const weighed = weighedIn(metrics).map(({ title }) => title);
-  const violated = combinations.filter(({ correctness }) => correctness.violated > 0);
   return [
     ...loads.flatMap((load) => {
       const best = combinations.filter((one) => one.isBest && one.load === load);
@@ -72,16 +83,20 @@ export function sentencesOf(result: SweepResult): readonly string[] {
       return [`* nothing else beats${load === '' ? '' : `, with ${load}`}: ${settings}`];
     }),
     ...(combinations.some(({ isBest }) => isBest) ? [`  weighed: ${weighed.join(', ')}`] : []),
-    ...(violated.length === 0 ? [] : [`violated, and so never best: ${names(violated)}`]),
+    ...combinations.flatMap(({ name, disqualified }) =>
+      disqualified === null ? [] : [`never best: ${name}, because ${disqualified}`],
+    ),
+    ...combinations.flatMap(({ name, errorRate }) => {
+      const errors = describeErrors(errorRate);
+      return errors === undefined ? [] : [`errors of ${name}: ${errors}`];
+    }),
+    ...programs.map((program) => `tested ${program}`),
+    ...(age === undefined ? [] : [age]),
     ...(done === cells
       ? []
-      : [`${done} of ${cells} runs are done; the same command does the rest`]),
+      : [`${done} of ${cells} runs are done; gong sweep with the same options does the rest`]),
     ...(repeat === 1
       ? ['one run of each tells no difference from noise: --repeat 5, or gong compare for two']
       : []),
   ];
-}
-
-function names(combinations: readonly CombinationReport[]): string {
-  return combinations.map(({ name }) => name).join('; ');
 }

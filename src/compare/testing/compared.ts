@@ -10,6 +10,8 @@ export function compared(parts: {
   readonly pairs: number;
   /** Whether the second variant keeps what the store promises. */
   readonly kept?: boolean;
+  /** Replaces fields of each run. */
+  readonly change?: (run: MeasuredRun) => Partial<MeasuredRun>;
   readonly names?: readonly [string, string];
 }): ComparisonResult {
   const { times, pairs, kept = true, names = ['old', 'new'] } = parts;
@@ -18,7 +20,8 @@ export function compared(parts: {
       const noise = 1 + 0.01 * Math.sin(7 * i + variant);
       const p50 = 10 * MS * (variant === 0 ? 1 : times) * noise;
       const known = { seed: '7', directory: null, startedAt: null, exit: 0 };
-      return { variant, pair: i + 1, ...known, kept: kept || variant === 0, values: { p50 } };
+      const run = { variant, pair: i + 1, ...known, kept: kept || variant === 0, values: { p50 } };
+      return { ...run, ...parts.change?.(run) };
     }),
   ).flat();
   return {

@@ -1,0 +1,70 @@
+import { expect, test } from 'vitest';
+import type { MeasuredRun } from '../../compare/comparison-report.ts';
+import { compared } from '../../compare/testing/compared.ts';
+import { comparisonDocument } from './document.ts';
+import { decideComparison } from './outcome.ts';
+import { comparisonText } from './text.ts';
+
+/** 20 pairs in which the second variant takes `times` as long as the first. */
+function decide(times: number, change: (run: MeasuredRun) => Partial<MeasuredRun> = () => ({})) {
+  const result = compared({ times, pairs: 20, change });
+  const outcome = decideComparison(result, []);
+  const { answer } = comparisonDocument(result, { directory: null, outcome }).primary;
+  return { exit: outcome.exit, answer, text: comparisonText(result, outcome) };
+}
+
+const failing = (failed: number) => ({
+  operations: { succeeded: 1000 - failed, failed, unanswered: 0, notStarted: 0 },
+});
+
+test('a worse second variant ends with 4, and a better one with 0', () => {
+  expect(decide(2)).toMatchObject({ exit: 4, answer: 'worse' });
+  expect(decide(0.5)).toMatchObject({ exit: 0, answer: 'better' });
+});
+
+test.each([1, 2, 3, 5, 6])(
+  'one run that ends with %i decides, and its variant is not better',
+  (exit) => {
+    const failure = { exit, kept: exit !== 1, why: 'the cause' };
+    const found = decide(0.5, ({ variant, pair }) => (variant === 1 && pair === 3 ? failure : {}));
+    expect(found).toMatchObject({ exit, answer: 'cannot tell' });
+    expect(found.text).toMatch(new RegExp(`^exit ${exit} .*: new, 1 of 20 runs: the cause$`, 'm'));
+  },
+);
+
+test('a variant that refuses more operations is a regression, however fast the others are', () => {
+  const { exit, answer, text } = decide(0.5, ({ variant }) => failing(600 * variant));
+  expect([exit, answer]).toEqual([4, 'cannot tell']);
+  expect(text).toContain('disqualified: its operations fail more often (60.0 % against 0 %)');
+  expect(text).toMatch(/error rate of all runs +0 % +60.0 % +clearly higher/);
+  expect(decide(1, ({ variant }) => failing(20 * variant)).exit).toBe(4);
+});
+
+test('a first variant that is fast because it refuses operations proves no regression', () => {
+  const { exit, answer } = decide(2, ({ variant }) => failing(600 * (1 - variant)));
+  expect([exit, answer]).toEqual([2, 'cannot tell']);
+});
+
+test('similar error rates, or one disturbed run, disqualify nothing', () => {
+  expect(decide(0.5, ({ variant }) => failing(100 + 5 * variant)).answer).toBe('better');
+  const disturbed = decide(0.5, ({ variant, pair }) => failing(pair === 4 ? 300 * variant : 0));
+  expect(disturbed).toMatchObject({ exit: 0, answer: 'better' });
+});
+
+test('a sevenfold p99 is "too few pairs" at 8 pairs, and significant at 12', () => {
+  const rowAt = (pairs: number, times: number): string | undefined => {
+    const result = compared({
+      times: 1,
+      pairs,
+      change: ({ variant, pair, values }) => {
+        const noise = 1 + 0.01 * Math.sin(5 * pair + variant);
+        return { values: { ...values, p99: 70e6 * times ** variant * noise } };
+      },
+    });
+    const text = comparisonText(result, decideComparison(result, []));
+    return text.split('\n').find((line) => line.includes('p99 latency'));
+  };
+  expect(rowAt(8, 7)).toMatch(/too few pairs$/);
+  expect(rowAt(12, 7)).toMatch(/600 % higher/);
+  expect(rowAt(12, 1)).toMatch(/not significant \(.* to .* %\)$/);
+});

@@ -1,0 +1,123 @@
+import { createHash } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { nodeId } from '../../contracts/names.ts';
+import type { LaunchSpec } from '../../contracts/target.ts';
+import { isTargetFile } from '../../targets/file/load.ts';
+import { gongRevision } from '../revision.ts';
+import type { RunConfig, RunFlags } from '../run/config.ts';
+import { locateProgram } from '../run/tested-program.ts';
+
+/** Everything that the results of a sweep depend on, apart from its command line: a SHA-256 by name. */
+export type Inputs = Readonly<Record<string, string>>;
+
+/** One combination of a sweep. */
+export interface PlannedRun {
+  readonly config: RunConfig;
+  readonly flags: RunFlags;
+  readonly words: readonly string[];
+}
+
+/** Scripts are searched for the names of further files, such as the modules that they import. */
+const SCRIPT = /\.(?:[cm]?[jt]s|py|rb|pl|lua|php|(?:ba)?sh)$/i;
+/** Other files count only if they are executable. A store may rewrite its logs and data at any time. */
+const STATIC = /\.(?:jar|wasm|go|json|ya?ml|toml|conf|cfg|ini|xml|properties|edn)$/i;
+const FILES_MAX = 2000;
+
+/**
+ * Digests the settings, the files that the command lines name (target file, schedule, fault scripts),
+ * the program that is started, and the files that any of these scripts name in turn.
+ */
+export async function digestInputs(runs: readonly PlannedRun[]): Promise<Inputs> {
+  const files = new Set(runs.flatMap(namedFiles));
+  const inputs: Record<string, string> = {
+    settings: digest(JSON.stringify(runs.map(({ config }) => config.settings))),
+  };
+  // Gong builds its images, and the node in them, from its own sources.
+  if (runs.some(({ config }) => config.isInContainers)) {
+    inputs['the revision of Gong'] = digest(String(await gongRevision()));
+  }
+  for (const file of files) {
+    const content = readFileSync(file);
+    inputs[path.relative('.', file)] = digest(content);
+    const isScript = SCRIPT.test(file) || content.toString('latin1', 0, 2) === '#!';
+    if (!isScript || files.size > FILES_MAX) continue;
+    for (const each of mentionedFiles(file, content.toString())) files.add(each);
+  }
+  return inputs;
+}
+
+/** The names of the inputs that differ. Paths are ignored, because they differ between machines. */
+export function changedInputs(before: Inputs, now: Inputs): readonly string[] {
+  const missingFrom = (inputs: Inputs, others: Inputs): readonly string[] => {
+    const known = new Set(Object.values(others));
+    return Object.keys(inputs).filter((name) => !known.has(inputs[name] ?? ''));
+  };
+  return [...new Set([...missingFrom(now, before), ...missingFrom(before, now)])];
+}
+
+function namedFiles({ config, flags, words }: PlannedRun): readonly string[] {
+  const isLocal = config.endpoints === undefined && !config.isInContainers;
+  const installed = locateProgram(config, flags).path;
+  // The launchers of the other built-in targets prepare data directories, and `installed` is their program.
+  const isAsked = isLocal && (isTargetFile(flags.target) || flags.target === 'raft');
+  const { command = '', args = [], cwd = '.' } = (isAsked ? sampleLaunch(config) : undefined) ?? {};
+  const folders = (process.env['PATH'] ?? '').split(path.delimiter);
+  const inPath = folders.map((folder) => path.resolve(folder, command)).find(isInput);
+  const candidates = (texts: readonly string[], from: string): readonly string[] =>
+    texts.flatMap((text) => [text, ...tokens(text)]).map((name) => path.resolve(from, name));
+  return [
+    ...candidates(words, '.'),
+    ...candidates([command, ...args], cwd),
+    ...[inPath, installed].flatMap((file) => file ?? []),
+  ].filter(isInput);
+}
+
+/** The command of a single node; undefined if the target refuses the request. */
+function sampleLaunch({ target, settings }: RunConfig): LaunchSpec | undefined {
+  const dataDir = mkdtempSync(path.join(tmpdir(), 'gong-'));
+  const node = nodeId('n1');
+  const address = { host: '127.0.0.1', clientPort: 1, peerPort: 2, peers: [] };
+  try {
+    return target.launch?.({
+      node,
+      clusterId: 'gong',
+      dataDir,
+      ...address,
+      initial: [node],
+      settings,
+    });
+  } catch {
+    return undefined;
+  } finally {
+    rmSync(dataDir, { recursive: true, force: true });
+  }
+}
+
+function mentionedFiles(script: string, text: string): readonly string[] {
+  const [folder, extension] = [path.dirname(script), path.extname(script)];
+  return [...new Set(tokens(text))]
+    .flatMap((token) => [token, `${token}${extension}`])
+    .map((name) => path.join(folder, name))
+    .filter(isInput);
+}
+
+function tokens(text: string): readonly string[] {
+  return text.match(/[\p{L}\p{N}_.@/-]{1,250}/gu) ?? [];
+}
+
+function isInput(file: string): boolean {
+  try {
+    const entry = statSync(file, { throwIfNoEntry: false });
+    const isExecutable = ((entry?.mode ?? 0) & 0o111) !== 0;
+    return entry?.isFile() === true && (isExecutable || SCRIPT.test(file) || STATIC.test(file));
+  } catch {
+    // The token is no valid path.
+    return false;
+  }
+}
+
+function digest(content: string | Uint8Array): string {
+  return createHash('sha256').update(content).digest('hex');
+}
