@@ -114,3 +114,10 @@ test('a line over 8 MiB is an error before it ends, in one chunk or in many, and
     }
   }
 });
+
+test('an endless sequence of blank lines is refused, and a long one is skipped', () => {
+  const scan = (blanks: number) =>
+    new HistoryScanner().push(bytes([INVOKE, OK, ''].join('\n'.repeat(blanks))));
+  expect(scan(20_000)).toBeUndefined();
+  expect(scan(40_000)).toMatchObject({ line: 32_770, message: expect.stringContaining('blank') });
+});

@@ -37,6 +37,8 @@ export type ScanResult =
   | { readonly ok: false; readonly error: ScanError };
 
 const NEWLINE = 0x0a;
+/** A shorter blank line counts as this long, which allows 32,768 of them in sequence. */
+const BLANK_LINE_BYTES_MIN = 256;
 
 /** Of two short lines. Memory for too many operations is not touched, and costs nothing. */
 export const OPERATION_BYTES = 128;
@@ -66,6 +68,8 @@ export class HistoryScanner {
   #harmless = OWN_NAMES;
   /** For each blank line, the position of the next event. */
   readonly #blanks: number[] = [];
+  /** The size of the latest sequence of blank lines. */
+  #blankBytes = 0;
 
   constructor(options: ScanOptions = {}) {
     const { isShared = false, bytesExpected = 0, refusesAliases = false } = options;
@@ -169,14 +173,22 @@ export class HistoryScanner {
     if (line.length > LINE_BYTES_MAX) return this.#tooLong();
     const { position } = this.#pairing;
     const event = parseLine(this.#decoder, line, this.#objection);
-    if (event === undefined) {
-      this.#blanks.push(position);
-      return undefined;
-    }
+    if (event === undefined) return this.#skipBlank(line.length);
     if (typeof event === 'string')
       return { type: 'line', line: this.#lineOf(position), message: event };
     const error = this.#pairing.add(event, this.#lineOf);
     return error && { type: 'history', ...error, line: this.#lineOf(position) };
+  }
+
+  /** Blank lines are ordinary, but an endless sequence of them is no history. */
+  #skipBlank(length: number): ScanError | undefined {
+    const { position } = this.#pairing;
+    const before = this.#blanks.at(-1) === position ? this.#blankBytes : 0;
+    this.#blankBytes = before + Math.max(length, BLANK_LINE_BYTES_MIN);
+    this.#blanks.push(position);
+    if (this.#blankBytes <= LINE_BYTES_MAX) return undefined;
+    const message = 'too many blank lines follow each other, expected an event';
+    return { type: 'line', line: this.#lineOf(position) - 1, message };
   }
 
   #tooLong(): ScanError {
