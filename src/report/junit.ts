@@ -16,6 +16,7 @@ import {
 } from './junit-elements.ts';
 import type { ReportFormat } from './format.ts';
 import { writeWhole } from '../rundir/whole-file.ts';
+import { formatProgram } from '../rundir/program.ts';
 import type { RunRecord } from './record.ts';
 import { optionOf } from './command-line.ts';
 import { thresholdsOf } from './thresholds.ts';
@@ -218,6 +219,7 @@ function factsOf({ manifest, outcome, verdict }: RunRecord): SuiteFacts {
     .join('.');
   const properties = {
     'planted-bug': manifest?.plantedBug,
+    program: manifest === undefined ? undefined : formatProgram(manifest),
     seed: manifest?.seed,
     nodes: manifest?.nodes,
     model: manifest?.model,

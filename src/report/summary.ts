@@ -13,6 +13,7 @@ import { writeWhole } from '../rundir/whole-file.ts';
 import type { RunRecord } from './record.ts';
 import { commandOf, optionOf, withoutDefect } from './command-line.ts';
 import { describePlantedBug } from '../rundir/planted-bug.ts';
+import { formatProgram } from '../rundir/program.ts';
 import { verdictHeadline } from '../rundir/verdict-headline.ts';
 import { measuredRun } from './run-staleness.ts';
 import { describeStaleReads, hasAnomalies } from './text/stale-reads.ts';
@@ -75,6 +76,7 @@ function headline(record: RunRecord): readonly string[] {
       '',
       `${plain(workload)} on ${nodes} ${plain(target)} nodes${where} for ${option('duration')}, ` +
         `reads ${option('readMode')}, nemesis ${option('nemesis')}, seed ${plain(seed)}.`,
+      `Tested ${plain(formatProgram(manifest))}.`,
       `Begun ${plain(startedAt)}; Gong ${plain(gong)}, Node ${plain(node)}.`,
     );
   }

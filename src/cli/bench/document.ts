@@ -4,6 +4,7 @@ import type { Knee } from '../../bench/load/knee.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { textCell } from '../../report/csv-cells.ts';
 import type { RunPaths } from '../../rundir/paths.ts';
+import type { TestedProgram } from '../../rundir/program.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 import { writeJson, writeWhole } from '../../rundir/whole-file.ts';
 import type { ExitCode } from '../exit-codes.ts';
@@ -26,6 +27,8 @@ export interface BenchJson extends Measured {
   readonly directory: string;
   readonly seed: string;
   readonly target: string;
+  /** Absent in older results. */
+  readonly program?: TestedProgram | null;
   readonly nodes: number;
   readonly plantedBug: string | null;
   readonly keys: number;
@@ -43,6 +46,7 @@ export function benchJson(
     readonly interrupted: boolean;
     readonly directory: string;
     readonly verdict: JudgeVerdict | undefined;
+    readonly program?: TestedProgram | null;
   },
 ): BenchJson {
   const { exit, interrupted, directory, verdict } = ended;
@@ -54,6 +58,7 @@ export function benchJson(
     directory,
     seed: run.seed,
     target: run.target.name,
+    program: ended.program ?? null,
     nodes: run.nodes,
     plantedBug: run.defect?.name ?? null,
     ...data,

@@ -1,6 +1,7 @@
 import { explain, meaningOfExit } from '../../report/index.ts';
 import { describeDoubts } from '../../report/text/result.ts';
 import { describePlantedBug } from '../../rundir/planted-bug.ts';
+import { formatProgram } from '../../rundir/program.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 import { coloured } from '../coloured.ts';
 import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
@@ -22,7 +23,7 @@ export interface BenchEnd extends Parts {
 /** Prints and saves what was measured, also when only a part of it was. */
 export async function report(end: BenchEnd): Promise<ExitCode> {
   const { flags, bench, outcome, measured, paths, signals, clock } = end;
-  const { result, verdict, exits, errors } = outcome;
+  const { result, verdict, program, exits, errors } = outcome;
   const isEmpty = measured.figures.every(({ perSecond }) => perSecond === 0);
   const known = worstExit([
     exitOfRun(outcome, { signals }),
@@ -50,6 +51,7 @@ export async function report(end: BenchEnd): Promise<ExitCode> {
       defect === undefined ? '' : `${describePlantedBug(defect.name)}\n`,
       verdict?.valid === false ? WRONG_ANSWERS : '',
       describeMeasured(measured),
+      `tested  ${formatProgram({ target: bench.run.target.name, program })}\n`,
       describeVerdict(verdict),
       promise === undefined ? '' : `  ${promise}\n`,
       describeDoubts(facts),
@@ -69,7 +71,8 @@ export async function report(end: BenchEnd): Promise<ExitCode> {
     })),
   ];
   const exit = worstExit([known, ...late.map(exitCodeOf)]);
-  const json = benchJson(bench, measured, { exit, interrupted, directory: paths.root, verdict });
+  const ended = { exit, interrupted, directory: paths.root, verdict, program };
+  const json = benchJson(bench, measured, ended);
   try {
     await saveBench(paths, json);
   } catch (error) {

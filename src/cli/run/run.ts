@@ -315,8 +315,8 @@ async function report(
   const plantedBug = config.defect?.name;
   const text = [
     plantedBug === undefined ? '' : `${describePlantedBug(plantedBug)}\n`,
-    `tested ${formatProgram({ target: config.target.name, program })}\n`,
     describeResult(facts),
+    `tested  ${formatProgram({ target: config.target.name, program })}\n`,
     describeThresholds(config.thresholds, result),
     verdict === undefined ? '' : explain(verdict),
     verdict === undefined || promise === undefined ? '' : `  ${promise}\n`,

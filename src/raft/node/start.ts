@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import http from 'node:http';
 import { parseArgs } from 'node:util';
+import packageJson from '../../../package.json' with { type: 'json' };
 import { UserError } from '../../lib/user-error.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { type Configuration, makeConfiguration, NO_CONFIGURATION } from '../core/configuration.ts';
@@ -339,6 +340,7 @@ function serveClients(
     status: () => ({
       ...driver.status(),
       pid: process.pid,
+      version: packageJson.version,
       peers: transport.connections,
       clients: { ...clients.counts, pending: clients.pending },
     }),

@@ -1,6 +1,7 @@
 import type { Command, PageData, Table, Tone } from '../../page/data.ts';
 import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { describePlantedBug } from '../../rundir/planted-bug.ts';
+import { formatProgram } from '../../rundir/program.ts';
 import { verdictHeadline } from '../../rundir/verdict-headline.ts';
 import { commandOf, optionOf, withoutDefect, withoutFaults } from '../command-line.ts';
 import type { RunRecord } from '../record.ts';
@@ -88,6 +89,7 @@ function factsOf({ manifest, verdict, statistics }: RunRecord): readonly string[
     facts.push(
       `${workload} on ${nodes} ${target} nodes${where} for ${optionOf(config, 'duration')}, ` +
         `reads ${optionOf(config, 'readMode')}, nemesis ${optionOf(config, 'nemesis')}`,
+      `tested ${formatProgram(manifest)}`,
       `seed ${seed}, begun ${startedAt}, Gong ${gong}`,
     );
   }

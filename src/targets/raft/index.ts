@@ -71,6 +71,7 @@ export function makeRaftTarget(
     remarks: (settings) => remarksOn(parseTunables(settings)),
     electionTimeoutNsMax: (settings) => parseTunables(settings).electionTimeout.maxNs,
     probe,
+    serverVersion,
     admin: raftAdmin,
     damage: chooseDamage,
     connect: connectTo,
@@ -135,21 +136,27 @@ function promises(readMode: string): ConsistencyPromise {
 
 const ROLES: readonly Role[] = ['leader', 'follower', 'candidate', 'pre-candidate'];
 
-async function probe(url: string, timeoutNs: number): Promise<NodeStatus | undefined> {
+/** The body of `GET /status`; empty when the node sent no JSON object. */
+async function requestStatus(url: string, timeoutNs: number): Promise<Record<string, unknown>> {
   await using connection = new Connection(url);
   const result = await connection.exchange({ method: 'GET', path: '/status' }, timeoutNs);
-  return result.type === 'answer' && result.status === 200 ? parseStatus(result.body) : undefined;
+  if (result.type !== 'answer' || result.status !== 200) return {};
+  try {
+    const parsed: unknown = JSON.parse(result.body);
+    return typeof parsed === 'object' ? { ...parsed } : {};
+  } catch {
+    return {};
+  }
 }
 
-function parseStatus(body: string): NodeStatus | undefined {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(body);
-  } catch {
-    return undefined;
-  }
-  if (typeof parsed !== 'object' || parsed === null) return undefined;
-  const status: Record<string, unknown> = { ...parsed };
+/** Not part of the probe: an upgrade would require it to change, and two commits may have one version. */
+async function serverVersion(url: string, timeoutNs: number): Promise<string | undefined> {
+  const { version } = await requestStatus(url, timeoutNs);
+  return typeof version === 'string' ? version : undefined;
+}
+
+async function probe(url: string, timeoutNs: number): Promise<NodeStatus | undefined> {
+  const status = await requestStatus(url, timeoutNs);
   const { id, leader, pid, term, commitIndex, lastApplied } = status;
   const role = ROLES.find((known) => known === status['role']);
   if (role === undefined || typeof id !== 'string' || typeof term !== 'number') return undefined;
