@@ -42,6 +42,7 @@ type PlantedBug = Defect | ClientBug | PlantedStore;
 /** A system under test that can be brought up, or reached. */
 export interface System extends FittingWorkload {
   readonly target: Target;
+  readonly isTargetFile: boolean;
   /** What is wrong with every node of it, or with the clients, on purpose. */
   readonly defect: PlantedBug | undefined;
   readonly nodes: number;
@@ -100,6 +101,7 @@ export async function readSystem(
   return {
     ...fitting,
     target: withBug(keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix), defect),
+    isTargetFile: isFile,
     defect,
     nodes,
     endpoints,

@@ -1,8 +1,9 @@
-import { accessSync, constants, existsSync, globSync, readdirSync } from 'node:fs';
+import { existsSync, globSync, readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { UserError } from '../lib/user-error.ts';
 import { type Program, programOf } from './catalog.ts';
+import { isExecutable } from './command.ts';
 
 /** A program that can be started. */
 export interface FoundProgram {
@@ -42,7 +43,7 @@ export function findProgram(program: Program): FoundProgram | undefined {
 function findInstalled({ command, isOnlyFetched }: Program): FoundProgram | undefined {
   if (isOnlyFetched === true) return undefined;
   const folders = (process.env['PATH'] ?? '').split(path.delimiter).filter((one) => one !== '');
-  const file = folders.map((folder) => path.join(folder, command)).find(isProgram);
+  const file = folders.map((folder) => path.join(folder, command)).find(isExecutable);
   return file === undefined ? undefined : { file, env: {}, isFetched: false };
 }
 
@@ -51,7 +52,7 @@ function findFetched(program: Program): FoundProgram | undefined {
   const file = fileIn(root, program);
   if (file === undefined) return undefined;
   const launcher = path.join(root, LAUNCHERS, program.command);
-  if (isProgram(launcher)) return { file: launcher, env: {}, isFetched: true, root };
+  if (isExecutable(launcher)) return { file: launcher, env: {}, isFetched: true, root };
   const libraries = librariesIn(root);
   const env = libraries.length === 0 ? {} : { LD_LIBRARY_PATH: libraries.join(path.delimiter) };
   return { file: path.join(root, file), env, isFetched: true, root };
@@ -60,7 +61,7 @@ function findFetched(program: Program): FoundProgram | undefined {
 /** The path of a program below its unpacked packages; undefined when they do not hold it. */
 export function fileIn(root: string, { folder = 'usr/bin', command }: Program): string | undefined {
   const files = globSync(`${folder}/${command}`, { cwd: root });
-  return files.find((file) => isProgram(path.join(root, file)));
+  return files.find((file) => isExecutable(path.join(root, file)));
 }
 
 /**
@@ -94,13 +95,4 @@ export function librariesIn(root: string): readonly string[] {
     const found = readdirSync(folder).filter((one) => one.includes('-linux-gnu'));
     return found.map((one) => path.join(folder, one));
   });
-}
-
-function isProgram(file: string): boolean {
-  try {
-    accessSync(file, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }

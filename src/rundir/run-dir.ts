@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { mkdir, rename, rm, symlink } from 'node:fs/promises';
-import { dirname, join, relative } from 'node:path';
+import { existsSync } from 'node:fs';
+import { mkdir, readlink, rename, rm, rmdir, symlink } from 'node:fs/promises';
+import { dirname, join, relative, resolve } from 'node:path';
 import { type RunPaths, runPaths } from './paths.ts';
 import { makeDirectories } from './make-directories.ts';
 import { cannotWrite } from './write-error.ts';
@@ -35,6 +36,36 @@ export async function createRunDir(request: RunDirRequest): Promise<RunPaths> {
   }
   await pointLatest(request.resultsDir, root);
   return runPaths(root);
+}
+
+/** A new run directory that can be removed again if its run turns out to be impossible. */
+export interface DiscardableRunDir extends RunPaths {
+  /** Removes the directory and the empty parents that were made for it, and restores `results/latest`. */
+  discard(): Promise<void>;
+}
+
+/** Like `createRunDir`. @throws UserError (`infrastructure`, GONG-E041) */
+export async function createDiscardableRunDir(request: RunDirRequest): Promise<DiscardableRunDir> {
+  const { resultsDir, suite } = request;
+  const latest = join(resultsDir, 'latest');
+  const readLatest = (): Promise<string | undefined> => readlink(latest).catch(() => undefined);
+  const previous = await readLatest();
+  const newParents = [join(resultsDir, fileName(suite)), resultsDir].filter(
+    (one) => !existsSync(one),
+  );
+  const paths = await createRunDir(request);
+  return {
+    ...paths,
+    async discard() {
+      // Another run may have moved the link, or may be using the parents.
+      if ((await readLatest()) === relative(resultsDir, paths.root)) {
+        if (previous === undefined) await rm(latest, { force: true });
+        else await pointLatest(resultsDir, resolve(resultsDir, previous));
+      }
+      await rm(paths.root, { recursive: true, force: true });
+      for (const parent of newParents) await rmdir(parent).catch(() => undefined);
+    },
+  };
 }
 
 /**

@@ -12,9 +12,11 @@ import type { Capability, Cluster } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
+import { requireCommand } from '../../programs/command.ts';
 import { noteImages } from '../../rundir/manifest.ts';
 import type { RunPaths } from '../../rundir/paths.ts';
 import type { RunConfig } from './config.ts';
+import { recordPath } from './tested-program.ts';
 
 export interface BringUpParts {
   readonly config: RunConfig;
@@ -92,9 +94,15 @@ async function withoutHooks(parts: BringUpParts): Promise<Cluster> {
   for (const version of versions === undefined ? [] : [versions.older, versions.newer]) {
     await target.versions?.prepare?.(version, { signal, onProgress: (line) => say(`${line}\n`) });
   }
-  return launchLocalCluster({
+  const executables = new Set<string>();
+  await using started = new AsyncDisposableStack();
+  const cluster = await launchLocalCluster({
     target: {
-      launch: (request) => defined(target.launch?.(request), 'its launch was asked for before'),
+      launch(request) {
+        const spec = defined(target.launch?.(request), 'its launch was asked for before');
+        executables.add(requireCommand(spec));
+        return spec;
+      },
     },
     nodes,
     spares,
@@ -108,6 +116,12 @@ async function withoutHooks(parts: BringUpParts): Promise<Cluster> {
     removeOnExit: [directory],
     signal,
   });
+  started.use(cluster);
+  // The command of a built-in target may be a wrapper, and its program is recorded already.
+  const [executable] = config.isTargetFile && executables.size === 1 ? executables : [];
+  if (executable !== undefined) await recordPath(paths.manifest, executable);
+  started.move();
+  return cluster;
 }
 
 /** What the faults of the plan will ask of the cluster. */

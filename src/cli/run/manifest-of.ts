@@ -39,7 +39,7 @@ export async function manifestOf(config: RunConfig, run: RunIdentity): Promise<M
     suite,
     seed,
     target: config.target.name,
-    program: locateProgram(config, flags),
+    program: locateProgram(config),
     ...(config.defect === undefined ? undefined : { plantedBug: config.defect.name }),
     cluster: config.endpoints === undefined ? flags.cluster : 'endpoints',
     nodes: config.nodes,

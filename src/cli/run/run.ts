@@ -15,7 +15,7 @@ import { nemeses } from '../../../nemesis/index.ts';
 import type { NodeExit } from '../../rundir/cluster-log.ts';
 import type { AppliedExpectations } from '../../rundir/expectations.ts';
 import { diskUse } from '../../rundir/disk-use.ts';
-import { createRunDir } from '../../rundir/run-dir.ts';
+import { createDiscardableRunDir, type DiscardableRunDir } from '../../rundir/run-dir.ts';
 import { readManifest, writeManifest } from '../../rundir/manifest.ts';
 import type { RunPaths } from '../../rundir/paths.ts';
 
@@ -35,7 +35,7 @@ import { readRunConfig, type RunConfig, type RunFlags } from './config.ts';
 import { describeDoubts, describeResult } from '../../report/text/result.ts';
 import { manifestOf, type RunIdentity } from './manifest-of.ts';
 import { factsOf, saveReports } from './results.ts';
-import { recordVersions } from './tested-program.ts';
+import { isMissingProgram, recordVersions } from './tested-program.ts';
 import { describeDefect, describePlan } from './text.ts';
 import { makeRunView, type RunView } from './view.ts';
 import { describePromise } from '../system.ts';
@@ -102,11 +102,16 @@ export async function runVerb(
 }
 
 /** Makes the run directory, with its manifest. @throws UserError before that when the program is not installed */
-export async function openRunDir(config: RunConfig, run: RunIdentity): Promise<RunPaths> {
+export async function openRunDir(config: RunConfig, run: RunIdentity): Promise<DiscardableRunDir> {
   const { flags, startedAt, suite } = run;
   const { seed } = config;
   const manifest = await manifestOf(config, run);
-  const paths = await createRunDir({ resultsDir: flags.resultsDir, suite, seed, startedAt });
+  const paths = await createDiscardableRunDir({
+    resultsDir: flags.resultsDir,
+    suite,
+    seed,
+    startedAt,
+  });
   await writeManifest(paths.manifest, manifest);
   if (config.defect !== undefined) markLogs(paths, config.defect.name, config.scripts);
   return paths;
@@ -136,7 +141,7 @@ export interface Outcome {
 
 export interface Parts {
   readonly config: RunConfig;
-  readonly paths: RunPaths;
+  readonly paths: DiscardableRunDir;
   readonly signals: Signals;
   readonly hooks: RunHooks;
   readonly view: RunView;
@@ -144,7 +149,11 @@ export interface Parts {
   readonly clock: Clock;
 }
 
-/** Never rejects for what the run came to: its errors are part of the outcome. */
+/**
+ * Runs and judges. Errors of the run are part of the outcome.
+ *
+ * @throws UserError when the program is missing. No node has started then, and the run directory is removed
+ */
 export async function runAndJudge(parts: Parts): Promise<Outcome> {
   const errors: unknown[] = [];
   const notes: string[] = [];
@@ -167,6 +176,10 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
     const isBack = result.settledAgain || !isAsked;
     if (endpoints !== undefined && !isBack) errors.push(notBack(result.silentNodes));
   } catch (error) {
+    if (isMissingProgram(error)) {
+      await parts.paths.discard();
+      throw error;
+    }
     errors.push(error);
   }
   const escaped = parts.config.escaped();

@@ -2,13 +2,13 @@ import type { Cluster } from '../../contracts/cluster.ts';
 import type { Target } from '../../contracts/target.ts';
 import type { HarnessStage } from '../../harness/run-options.ts';
 import { SECOND } from '../../lib/duration.ts';
+import { UserError } from '../../lib/user-error.ts';
 import { programOf } from '../../programs/catalog.ts';
 import { requireProgram } from '../../programs/find.ts';
 import { readManifest, updateManifest } from '../../rundir/manifest.ts';
 import type { TestedProgram } from '../../rundir/program.ts';
 import { requireEtcd } from '../../targets/etcd/launch.ts';
-import { TARGETS } from '../built-in-targets.ts';
-import type { RunConfig, RunFlags } from './config.ts';
+import type { RunConfig } from './config.ts';
 
 const VERSION_TIMEOUT_NS = 5 * SECOND;
 const VERSION_CHARS_MAX = 100;
@@ -18,15 +18,32 @@ const VERSION_CHARS_MAX = 100;
  *
  * @throws UserError (`infrastructure`) when the program of a built-in target is not installed
  */
-export function locateProgram(config: RunConfig, flags: Pick<RunFlags, 'target'>): TestedProgram {
+export function locateProgram(config: RunConfig): TestedProgram {
   const { name } = config.target;
   const isLocal = config.endpoints === undefined && !config.isInContainers;
   // An upgrade fetches its two programs itself.
-  const isInstalled = isLocal && config.versions === undefined && TARGETS.has(flags.target);
+  const isInstalled = isLocal && config.versions === undefined && !config.isTargetFile;
   if (!isInstalled || programOf(name) === undefined) return { name, version: null, path: null };
   // etcd has its own error, which names more ways to install it.
   if (name === 'etcd') requireEtcd();
   return { name, version: null, path: requireProgram(name).file };
+}
+
+/** A launch command that does not exist, and a program that cannot be fetched, run or built. */
+const MISSING_PROGRAM = new Set(['GONG-E035', 'GONG-E400', 'GONG-E468', 'GONG-E522']);
+
+/**
+ * True for the errors that `locateProgram` cannot foresee: a target file names its command only when the
+ * ports are chosen, and an upgrade fetches its programs first. An error with a log occurred after that.
+ */
+export function isMissingProgram(error: unknown): boolean {
+  return error instanceof UserError && MISSING_PROGRAM.has(error.code) && error.log === undefined;
+}
+
+/** Adds the executable of a target file's nodes to the manifest. @throws UserError (GONG-E041) */
+export async function recordPath(manifest: string, path: string): Promise<void> {
+  const { program } = await readManifest(manifest);
+  if (program !== undefined) await updateManifest(manifest, { program: { ...program, path } });
 }
 
 interface VersionSource extends Pick<RunConfig, 'target' | 'versions'> {
