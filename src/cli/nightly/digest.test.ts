@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { EXIT } from '../exit-codes.ts';
 import { digestOf, takeWebhook } from './digest.ts';
 import type { NightFinding, NightResult } from './night-result.ts';
@@ -28,6 +28,12 @@ const NIGHT: NightResult = {
   cells: [{ cell: 'store register', runs: 30, exit: 1, why: null, lastAt: null }],
   problems: ['the disk was full'],
 };
+
+beforeEach(() => {
+  for (const name of Object.keys(process.env)) {
+    if (/_proxy$/i.test(name)) vi.stubEnv(name, undefined);
+  }
+});
 
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -115,4 +121,50 @@ test('what is no address is told before the night begins', () => {
   const said: string[] = [];
   takeWebhook((line) => void said.push(line));
   expect(said).toEqual([expect.stringMatching(/GONG-E420.*https:\/\/\n$/)]);
+});
+
+test('a user name and password in the address are sent as basic authentication', async () => {
+  const sent: unknown[] = [];
+  const address = await webhook((request, response) => {
+    sent.push(request.headers.authorization);
+    response.end();
+  });
+  expect(await saidOf(address.replace('//', '//ci:secret%40@'))).toBe('');
+  expect(sent).toEqual([`Basic ${btoa('ci:secret@')}`]);
+});
+
+/** Starts a proxy that answers plain requests itself and refuses tunnels. */
+async function startProxy(): Promise<{ readonly host: string; readonly requests: string[] }> {
+  const requests: string[] = [];
+  const server = createServer((request, response) => {
+    requests.push(`${request.method} ${request.url}`);
+    response.end();
+  });
+  server.on('connect', (request, socket) => {
+    requests.push(`CONNECT ${request.url}`);
+    socket.on('error', () => {}).end('HTTP/1.1 407 Proxy Authentication Required\r\n\r\n');
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => {
+    server.close().closeAllConnections();
+  });
+  return { host: `127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
+}
+
+test.each(['http://', ''])('HTTP_PROXY=%shost is used unless NO_PROXY matches', async (scheme) => {
+  const { host, requests } = await startProxy();
+  const address = await webhook((_request, response) => response.end());
+  vi.stubEnv('HTTP_PROXY', `${scheme}${host}`);
+  expect(await saidOf(address)).toBe('');
+  vi.stubEnv('NO_PROXY', '127.0.0.1');
+  expect(await saidOf(address)).toBe('');
+  expect(requests).toEqual([`POST ${address}`]);
+});
+
+test("a tunnel that HTTPS_PROXY refuses is reported without the proxy's password", async () => {
+  const { host, requests } = await startProxy();
+  const address = (await webhook(() => {})).replace('http:', 'https:');
+  vi.stubEnv('HTTPS_PROXY', `http://ci:secret@${host}`);
+  expect(await saidOf(address)).toMatch(/GONG-E420.*proxy refused.*407.*HTTPS_PROXY/);
+  expect(requests).toEqual([`CONNECT ${new URL(address).host}`]);
 });

@@ -2,9 +2,11 @@ import { meaningOfExit } from '../../report/index.ts';
 import { printable, shortened } from '../../report/markdown.ts';
 import type { NightResult } from './night-result.ts';
 import { describePower } from './night-text.ts';
+import { postJson } from './webhook.ts';
 
 const VARIABLE = 'GONG_DIGEST_WEBHOOK';
 const TIMEOUT_MS = 10_000;
+const PROXY_HINT = '; behind a proxy, check HTTPS_PROXY, HTTP_PROXY and NO_PROXY';
 const FINDINGS_TOLD = 4;
 const LENGTH_MAX = 200;
 
@@ -28,30 +30,28 @@ export function takeWebhook(say: (text: string) => void): SendDigest {
     return async () => {};
   }
   return async (result) => {
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
     try {
-      const response = await fetch(address, {
-        method: 'POST',
-        headers: { 'content-type': 'application/json' },
-        body: JSON.stringify({ text: digestOf(result) }),
-        // It would arrive without its text.
-        redirect: 'manual',
-        signal: AbortSignal.timeout(TIMEOUT_MS),
-      });
-      await response.body?.cancel();
-      if (!response.ok) fail(`the webhook answered with status ${response.status}`);
+      const status = await postJson(new URL(address), { text: digestOf(result) }, signal);
+      if (status < 200 || status > 299) fail(`the webhook answered with status ${status}`);
     } catch (error) {
-      fail(reasonOf(error));
+      fail(
+        signal.aborted
+          ? `no answer within ${TIMEOUT_MS / 1000} s${PROXY_HINT}`
+          : explainError(error),
+      );
     }
   };
 }
 
-function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return 'the webhook cannot be reached';
-  if (error.name === 'TimeoutError') return `no answer within ${TIMEOUT_MS / 1000} s`;
-  // Other words of the error may name the address.
-  const { cause } = error;
-  const code = cause instanceof Error && 'code' in cause ? ` (${String(cause.code)})` : '';
-  return `the webhook cannot be reached${code}`;
+/** Quotes only the error's code and status, because its message may contain the address. */
+function explainError(error: unknown): string {
+  const { code, statusCode }: Record<string, unknown> =
+    typeof error === 'object' ? { ...error } : {};
+  if (code === 'ERR_PROXY_TUNNEL' && typeof statusCode === 'number') {
+    return `the proxy refused the connection with status ${statusCode}${PROXY_HINT}`;
+  }
+  return `the webhook cannot be reached${typeof code === 'string' ? ` (${code})` : ''}${PROXY_HINT}`;
 }
 
 /** A night in at most ten lines. */
