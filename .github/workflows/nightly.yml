@@ -31,7 +31,9 @@ jobs:
         if: always()
         with:
           name: night-${{ matrix.shard }}
-          path: results
+          path: |
+            results
+            !results/latest
           retention-days: 30
   # Stored data of the released node must open in today's.
   upgrade:
@@ -48,7 +50,9 @@ jobs:
         if: failure()
         with:
           name: upgrade
-          path: results
+          path: |
+            results
+            !results/latest
           retention-days: 30
   # One summary, and one log from which all machines plan the next night.
   summary:
@@ -64,7 +68,7 @@ jobs:
       - run: npm ci
       - uses: actions/download-artifact@v7
         with: { pattern: night-*, path: parts }
-      - run: node src/cli/gong.mjs merge parts/*
+      - run: node src/cli/gong.mjs merge parts
       # Above all after a night that failed.
       - uses: actions/cache/save@v5
         if: always()
@@ -75,5 +79,7 @@ jobs:
         if: always()
         with:
           name: night
-          path: results
+          path: |
+            results
+            !results/latest
           retention-days: 30

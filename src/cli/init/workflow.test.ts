@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { parse } from 'yaml';
 import { WORKFLOWS } from './workflow.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
@@ -27,17 +28,49 @@ async function problemsOnGithub(text: string): Promise<readonly string[]> {
   return found.map(({ line, message }) => `${line}: ${message}`);
 }
 
-/** Reads it as GitLab does, and holds it to GitLab's schema. @throws Error with what is wrong */
-function jobsOnGitlab(text: string): readonly { readonly name: string }[] {
+interface Step {
+  readonly uses?: string;
+  readonly run?: string;
+  readonly with?: { readonly path?: string };
+}
+
+function listSteps(text: string): readonly Step[] {
+  const { jobs } = parse(text) as { jobs: Record<string, { steps: Step[] }> };
+  return Object.values(jobs).flatMap(({ steps }) => steps);
+}
+
+/**
+ * Includes the file in a project, and lists the jobs of one pipeline as `stage name`.
+ *
+ * @throws Error when the project violates GitLab's schema
+ */
+function jobsOnGitlab(
+  text: string,
+  source: string,
+  { inputs = {}, stages = ['test'] }: { inputs?: object; stages?: readonly string[] } = {},
+): readonly string[] {
   const folder = mkdtempSync(path.join(tmpdir(), 'gong-gitlab-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   execFileSync('git', ['init', '--quiet'], { cwd: folder });
-  writeFileSync(path.join(folder, '.gitlab-ci.yml'), text);
+  writeFileSync(path.join(folder, 'gong.yml'), text);
+  const project = { stages, include: [{ local: 'gong.yml', inputs }] };
+  writeFileSync(path.join(folder, '.gitlab-ci.yml'), JSON.stringify(project));
+  execFileSync('git', ['add', '.'], { cwd: folder });
   const reader = path.join(ROOT, 'node_modules/gitlab-ci-local/dist/index.js');
-  const words = [reader, '--list-json', '--home', folder];
+  const words = [
+    reader,
+    '--list-json',
+    '--home',
+    folder,
+    '--variable',
+    `CI_PIPELINE_SOURCE=${source}`,
+  ];
   const options = { cwd: folder, encoding: 'utf8', stdio: 'pipe' } as const;
   const printed = execFileSync(process.execPath, words, options);
-  return JSON.parse(printed.slice(printed.indexOf('[')));
+  const jobs: Record<'name' | 'stage' | 'when', string>[] = JSON.parse(
+    printed.slice(printed.search(/^\[\s*[{\]]/m)),
+  );
+  return jobs.filter(({ when }) => when !== 'never').map(({ stage, name }) => `${stage} ${name}`);
 }
 
 describe('workflows for GitHub', () => {
@@ -52,6 +85,20 @@ describe('workflows for GitHub', () => {
     },
   );
 
+  const steps = [WORKFLOWS.github.text, ...own.map(([, text]) => text)].flatMap(listSteps);
+
+  test('no upload follows results/latest, which would store the last run twice', () => {
+    const uploads = steps.filter(({ uses }) => uses?.startsWith('actions/upload-artifact'));
+    expect(new Set(uploads.map((step) => step.with?.path))).toEqual(
+      new Set(['results\n!results/latest\n']),
+    );
+  });
+
+  test('gong merge gets the download folder, where a single artifact has no subfolder', () => {
+    const merged = steps.flatMap(({ run = '' }) => / merge (.*)/.exec(run)?.[1] ?? []);
+    expect(merged).toEqual(['parts', 'parts']);
+  });
+
   test.each([
     ['a time that does not exist', '17 2 * * *', '77 2 * * *', 'CRON'],
     ['a value that nobody sets', 'matrix.shard', 'matrix.part', '"part" is not defined'],
@@ -65,12 +112,23 @@ describe('workflows for GitHub', () => {
 describe('the workflow for GitLab', () => {
   const { text } = WORKFLOWS.gitlab;
 
-  test('fits the schema of GitLab, and has a job for merge requests and one for nights', () => {
-    const nights = [1, 2, 3, 4].map((part) => `gong-night: [${part}/4]`);
-    expect(jobsOnGitlab(text).map(({ name }) => name)).toEqual(['gong-quick', ...nights]);
+  test('a scheduled pipeline runs the four shards', () => {
+    const shards = [1, 2, 3, 4].map((shard) => `test gong-night: [${shard}/4]`);
+    expect(jobsOnGitlab(text, 'schedule')).toEqual(shards);
+  });
+
+  test("creates no merge request pipeline, which would replace the project's own as the gate", () => {
+    expect(jobsOnGitlab(text, 'merge_request_event')).toEqual([]);
+    expect(jobsOnGitlab(text, 'push')).toEqual(['test gong-quick']);
+  });
+
+  test('a project chooses its stage and merge request pipelines through inputs', () => {
+    const inputs = { stage: 'verify', pipeline: 'merge_request_event' };
+    const jobs = jobsOnGitlab(text, 'merge_request_event', { inputs, stages: ['verify'] });
+    expect(jobs).toEqual(['verify gong-quick']);
   });
 
   test('a member that GitLab does not know is found', () => {
-    expect(() => jobsOnGitlab(text.replace('parallel:', 'paralel:'))).toThrow('paralel');
+    expect(() => jobsOnGitlab(text.replace('parallel:', 'paralel:'), 'push')).toThrow('paralel');
   });
 });

@@ -23,7 +23,11 @@ jobs:
       - run: npx gong nightly --budget 3m
       - uses: actions/upload-artifact@v6
         if: failure()
-        with: { name: gong, path: results }
+        with:
+          name: gong
+          path: |
+            results
+            !results/latest
   night:
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-latest
@@ -48,7 +52,9 @@ jobs:
         if: always()
         with:
           name: gong-\${{ matrix.shard }}
-          path: results
+          path: |
+            results
+            !results/latest
   # One summary, and one log from which all machines plan the next night.
   summary:
     needs: night
@@ -62,7 +68,7 @@ jobs:
       - run: npm ci
       - uses: actions/download-artifact@v7
         with: { pattern: gong-*, path: parts }
-      - run: npx gong merge parts/*
+      - run: npx gong merge parts
       # Above all after a night that failed.
       - uses: actions/cache/save@v5
         if: always()
@@ -73,13 +79,33 @@ jobs:
         if: always()
         with:
           name: gong
-          path: results
+          path: |
+            results
+            !results/latest
 `,
   },
   gitlab: {
     path: '.gitlab/gong.yml',
-    text: `# In .gitlab-ci.yml:   include: { local: .gitlab/gong.yml }
+    note: `include .gitlab/gong.yml in .gitlab-ci.yml. Its jobs use the stage "test" and branch pipelines;
+its first lines show how to choose another stage, or merge request pipelines`,
+    text: `# These jobs run in the stage "test". If your "stages:" has no "test", set the input "stage".
+# In .gitlab-ci.yml:
+#   include:
+#     - local: .gitlab/gong.yml
+#       inputs: { stage: test, pipeline: push }
+spec:
+  inputs:
+    stage:
+      default: test
+    # The pipelines that run gong-quick. Use merge_request_event only if your own tests run in merge
+    # request pipelines, for example through "workflow: rules". Otherwise gong-quick would be the only
+    # job of such a pipeline, and your failing tests would no longer block a merge.
+    pipeline:
+      default: push
+      options: [push, merge_request_event]
+---
 .gong:
+  stage: $[[ inputs.stage ]]
   image: node:24
   artifacts:
     when: always
@@ -89,7 +115,7 @@ jobs:
 gong-quick:
   extends: .gong
   rules:
-    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+    - if: $CI_PIPELINE_SOURCE == "$[[ inputs.pipeline ]]" && $CI_COMMIT_TAG == null
   script:
     - npm ci
     - npx gong nightly --budget 3m
