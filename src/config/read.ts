@@ -1,4 +1,4 @@
-import { existsSync, globSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import path from 'node:path';
 import type { z } from 'zod';
 import { UserError } from '../lib/user-error.ts';
@@ -27,8 +27,14 @@ export interface ReadConfig {
  * @throws UserError (`usage`): GONG-E380 it cannot be loaded, GONG-E381 something in it is wrong
  */
 export async function readConfig(named?: string): Promise<ReadConfig | undefined> {
-  const file = named ?? findConfig();
+  const [file, ...ignored] = named === undefined ? findConfigs() : [named];
   if (file === undefined) return undefined;
+  if (ignored.length > 0) {
+    const others = ignored.join(', ');
+    process.stderr.write(
+      `warning: using ${file} and ignoring ${others}; choose one with --config\n`,
+    );
+  }
   const { exported, text } = await loaded(file);
   const { success, data, error } = CONFIG.safeParse(exported);
   if (success) return { file, config: data };
@@ -43,12 +49,11 @@ export async function readConfig(named?: string): Promise<ReadConfig | undefined
   });
 }
 
-/** The configuration file in the working directory. A name in lower case takes precedence over other spellings. */
-function findConfig(): string | undefined {
-  const exact = FILES.find((name) => existsSync(name));
-  if (exact !== undefined) return exact;
+/** The configuration files in the working directory, in order of precedence: names in lower case come first. */
+export function findConfigs(): readonly string[] {
   const names = globSync('gong.config.*').toSorted();
-  return FILES.flatMap((known) => names.filter((name) => name.toLowerCase() === known))[0];
+  const spellings = FILES.flatMap((known) => names.filter((name) => name.toLowerCase() === known));
+  return [...new Set([...FILES.filter((name) => names.includes(name)), ...spellings])];
 }
 
 async function loaded(

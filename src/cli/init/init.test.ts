@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
+import { ScratchProject } from '../testing/scratch-project.ts';
 
 const DOOR = path.resolve(import.meta.dirname, '../gong.mjs');
 
@@ -50,4 +51,23 @@ test('a store is not asked what it is when somebody says how to read it', async 
   const { asked, files } = await initBeside(OF_ETCD, ['--read', 'GET /kv/{key}']);
   expect(files).toContain('gong-target.ts');
   expect(asked).toEqual([]);
+});
+
+const JSON_CONFIG = { suites: { nightly: { nemeses: ['kill'], simulated: false } } };
+
+test('an existing gong.config.json is kept, and no gong.config.ts hides it', () => {
+  using project = new ScratchProject();
+  project.writeJson('gong.config.json', JSON_CONFIG);
+  const { stdout } = project.gong('init', '--yes', '--no-check');
+  expect(readdirSync(project.root).toSorted()).toEqual(['gong-target.ts', 'gong.config.json']);
+  expect(stdout).toMatch(/kept gong\.config\.json.*\nwarning: no suite was added/);
+});
+
+test('a command that finds two configuration files names the one that it uses', () => {
+  using project = new ScratchProject();
+  project.gong('init', '--yes', '--no-check');
+  project.writeJson('gong.config.json', JSON_CONFIG);
+  expect(project.gong('nightly', '--dry-run').stderr).toContain(
+    'using gong.config.ts and ignoring gong.config.json',
+  );
 });

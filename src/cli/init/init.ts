@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline/promises';
+import { findConfigs } from '../../config/read.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { wordsOf } from '../../nightly/cells.ts';
 import { cannotWrite } from '../../rundir/write-error.ts';
@@ -84,16 +85,25 @@ export async function initVerb(flags: InitFlags): Promise<ExitCode> {
     write: requestForm('--write', write),
     start: flags.start,
   };
+  // A new gong.config.ts would take precedence over a configuration in any other format.
+  const [existing] = findConfigs();
   const files = [
     ...(isOfEtcd ? [] : [{ path: TARGET_FILE, text: targetFile(store) }]),
-    { path: CONFIG_FILE, text: configFile(suite) },
+    ...(existing === undefined ? [{ path: CONFIG_FILE, text: configFile(suite) }] : []),
     ...(workflow === undefined ? [] : [workflow]),
   ];
   if (isOfEtcd) process.stdout.write(`found etcd at ${address}\n`);
   for (const file of files) process.stdout.write(`${writeNew(file)}\n`);
+  if (existing !== undefined) process.stdout.write(formatKeptConfig(existing, suite));
+  if (workflow !== undefined && 'note' in workflow) process.stdout.write(`${workflow.note}\n`);
   if (!flags.check) return EXIT.pass;
   process.stdout.write('\na first run of 10 s:\n');
   return firstRun(suite);
+}
+
+function formatKeptConfig(file: string, { target, name, options, workloads }: FirstSuite): string {
+  const suite = JSON.stringify({ targets: [{ target, name, options }], workloads });
+  return `kept ${file}, which was there\nwarning: no suite was added. To test this store, ${file} needs one like this:\n  ${suite}\n`;
 }
 
 interface Answers extends Record<keyof typeof USUAL, string> {

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { createServer } from 'node:http';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -5,6 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { nodeId } from '../../contracts/names.ts';
 import { loadTargetFile } from '../../targets/file/load.ts';
 import { startSmallStore } from '../../targets/testing/small-store.ts';
 import { requestForm } from './request-form.ts';
@@ -79,4 +81,19 @@ describe('what is no request', () => {
       expect.objectContaining({ code: 'GONG-E386', why: expect.stringContaining(why) }),
     );
   });
+});
+
+test('a start command with a directory, a variable and quotes is launched as written', async () => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'gong-init-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = path.join(folder, 'gong-target.ts');
+  const read = requestForm('--read', 'GET /{key}');
+  const write = requestForm('--write', 'PUT /{key}');
+  const start = `cd / && LOG="a 'b'" sh -c 'echo "$PWD $LOG $0"' {port}`;
+  writeFileSync(file, targetFile({ read, write, start }));
+  const { target } = await loadTargetFile(file);
+  const node = { node: nodeId('n1'), clusterId: 'c', dataDir: folder, host: '127.0.0.1' };
+  const ports = { clientPort: 7101, peerPort: 7102 };
+  const spec = target.launch?.({ ...node, ...ports, peers: [], initial: [], settings: {} });
+  expect(execFileSync(spec?.command ?? '', spec?.args ?? []).toString()).toBe("/ a 'b' 7101\n");
 });

@@ -1,4 +1,5 @@
 import { type RequestForm, templateOf } from './request-form.ts';
+import { insertExec } from './start-command.ts';
 
 /** What is known of somebody's store. */
 export interface KnownStore {
@@ -83,13 +84,13 @@ function launchOf(start: string): string {
   const names = ['clientPort', 'dataDir'].filter((_, i) =>
     start.includes(['{port}', '{data}'][i] ?? ''),
   );
-  const command = start
+  const command = insertExec(start)
     .replaceAll(/[\\`]|\$\{/g, (found) => `\\${found}`)
     .replaceAll('{port}', '${clientPort}')
     .replaceAll('{data}', '${dataDir}');
   const given = names.length === 0 ? '()' : `({ ${names.join(', ')} })`;
   return `
   // Gong starts it, and may break it.
-  launch: ${given} => ({ command: 'sh', args: ['-c', \`exec ${command}\`] }),
+  launch: ${given} => ({ command: 'sh', args: ['-c', \`${command}\`] }),
 `;
 }

@@ -1,0 +1,34 @@
+import { execFileSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { insertExec } from './start-command.ts';
+
+test.each([
+  ['./store --port {port}', 'exec ./store --port {port}'],
+  ['LOG=debug node store.mjs', 'LOG=debug exec node store.mjs'],
+  [`A="x y" B='; z' ./store c=d`, `A="x y" B='; z' exec ./store c=d`],
+  ['A=1 \\\n  B=2 ./store', 'A=1 \\\n  B=2 exec ./store'],
+  ['cd db && A=1 ./store "a && b"', 'cd db && A=1 exec ./store "a && b"'],
+  ['export A=1; ./store > log 2>&1 ', 'export A=1; exec ./store > log 2>&1'],
+])('the program of %j replaces the shell', (script, expected) => {
+  expect(insertExec(script)).toBe(expected);
+});
+
+test.each([
+  'exec ./store',
+  './store | tee log',
+  './proxy & ./store',
+  '(cd db && ./store)',
+  'while true; do ./store; done',
+  'A=${B:-x y} ./store',
+  'node <<END\nserve()\nEND',
+  'A=1',
+  './store "unclosed',
+])('%j is left to the shell', (script) => {
+  expect(insertExec(script)).toBe(script);
+});
+
+test('the program has the pid, the directory and the variables that the script gave it', () => {
+  const script = insertExec(`echo $$; cd / && LOG='a b' sh -c 'echo $$; echo "$LOG"; pwd'`);
+  const [shell, ...printed] = execFileSync('sh', ['-c', script]).toString().trim().split('\n');
+  expect(printed).toEqual([shell, 'a b', '/']);
+});
