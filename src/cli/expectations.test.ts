@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import type { Violation } from '../anomalies/violation.ts';
 import { describeExpectations } from '../report/index.ts';
 import type { Expectation } from '../rundir/expectations.ts';
 import { exitOfVerdict } from './verdict-exit.ts';
@@ -45,7 +46,17 @@ const apply = (
   entries: readonly Expectation[],
   verdict: JudgeVerdict | undefined,
   run: typeof RUN = RUN,
-) => applyExpectations({ file: 'known.json', entries }, run, verdict);
+) => {
+  const named = verdict?.failures.map(({ key, couldNotPlace: { f } }) => ({ key, f })) ?? [];
+  const unnamed = (verdict?.keys.invalid ?? 0) > named.length ? [{ key: 'k99', f: 'read' }] : [];
+  const violations = [...named, ...unnamed].map((each): Violation => {
+    return { ...each, kind: 'other', count: 1, explanation: '' };
+  });
+  return applyExpectations({ file: 'known.json', entries }, run, verdict, {
+    violations,
+    faults: [],
+  });
+};
 
 test('a known violation is excused on its last day, and not the day after', () => {
   const verdict = verdictOf([{ key: 'k1', f: 'read' }]);

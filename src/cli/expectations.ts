@@ -1,11 +1,17 @@
 import type { ValueNode } from '@humanwhocodes/momoa';
-import { isAbout } from '../report/index.ts';
+import type { Classification } from '../anomalies/classify.ts';
+import { covers } from '../anomalies/excuses.ts';
+import type { Violation } from '../anomalies/violation.ts';
+import { ANOMALY_KINDS } from '../contracts/anomaly.ts';
+import { onOneLine } from '../lib/one-line.ts';
+import { warnOfMissingKinds } from '../report/known-failures.ts';
 import type {
   AppliedExpectation,
   AppliedExpectations,
   Expectation,
 } from '../rundir/expectations.ts';
 import { readTextFile } from '../rundir/text-file.ts';
+import { findFaultProblem } from './documented-anomalies.ts';
 import { usageError } from './failure-message.ts';
 import { Misplaced, parseDocument } from './json-document.ts';
 import type { JudgeVerdict } from '../rundir/verdict.ts';
@@ -20,6 +26,8 @@ const FIELDS: ReadonlySet<string> = new Set([
   'target',
   'workload',
   'check',
+  'kinds',
+  'faults',
   'key',
   'f',
   'reason',
@@ -28,7 +36,10 @@ const FIELDS: ReadonlySet<string> = new Set([
 const REQUIRED = ['target', 'workload', 'check', 'reason', 'expires'] as const;
 const CHECK = 'linearizable' as const;
 const EXAMPLE =
-  '[{"target":"raft","workload":"register","check":"linearizable","reason":"…","expires":"2026-12-31"}]';
+  '[{"target":"raft","workload":"register","check":"linearizable","kinds":["stale-read"],"reason":"…","expires":"2026-12-31"}]';
+
+/** A command that does many runs reads the file for each of them, and warns once. */
+const warned = new Set<string>();
 
 /**
  * Reads a file of known failures: a JSON array of entries.
@@ -80,7 +91,14 @@ export async function expectationsOf(flags: {
       fix: 'leave one of them out',
     });
   }
-  return readExpectations(flags.expect);
+  const expected = await readExpectations(flags.expect);
+  if (!warned.has(expected.file)) {
+    warned.add(expected.file);
+    for (const line of warnOfMissingKinds(expected.entries, expected.file)) {
+      process.stderr.write(`${onOneLine(line)}\n`);
+    }
+  }
+  return expected;
 }
 
 function readEntries(text: string): readonly Expectation[] {
@@ -91,7 +109,7 @@ function readEntries(text: string): readonly Expectation[] {
 
 function readEntry(entry: ValueNode, place: string): Expectation {
   if (entry.type !== 'Object') throw new Misplaced(entry.loc.start, `${place} is no object`);
-  const fields = new Map<string, string>();
+  const fields = new Map<string, string | readonly string[]>();
   for (const { name, value } of entry.members) {
     const field = name.type === 'String' ? name.value : name.name;
     const at = `${place}.${field}`;
@@ -100,6 +118,13 @@ function readEntry(entry: ValueNode, place: string): Expectation {
       throw new Misplaced(name.loc.start, why);
     }
     if (fields.has(field)) throw new Misplaced(name.loc.start, `${at} stands there twice`);
+    if (field === 'kinds' || field === 'faults') {
+      fields.set(
+        field,
+        readNames(value, at, field === 'kinds' ? findKindProblem : findFaultProblem),
+      );
+      continue;
+    }
     const wrong = wrongValue(field, value);
     if (wrong !== undefined) throw new Misplaced(value.loc.start, `${at} ${wrong}`);
     if (value.type === 'String') fields.set(field, value.value);
@@ -109,6 +134,29 @@ function readEntry(entry: ValueNode, place: string): Expectation {
   }
   const required = Object.fromEntries(fields) as Record<(typeof REQUIRED)[number], string>;
   return { ...required, check: CHECK };
+}
+
+function readNames(
+  list: ValueNode,
+  place: string,
+  findProblem: (name: string) => string | undefined,
+): readonly string[] {
+  if (list.type !== 'Array' || list.elements.length === 0) {
+    throw new Misplaced(list.loc.start, `${place} must be an array of at least one string`);
+  }
+  return list.elements.map(({ value }, i) => {
+    if (value.type !== 'String')
+      throw new Misplaced(value.loc.start, `${place}[${i}] is no string`);
+    const problem = findProblem(value.value);
+    if (problem === undefined) return value.value;
+    const shown = JSON.stringify(value.value.slice(0, 60));
+    throw new Misplaced(value.loc.start, `${place}[${i}] is ${shown}, but ${problem}`);
+  });
+}
+
+function findKindProblem(name: string): string | undefined {
+  if (ANOMALY_KINDS.some((kind) => kind === name)) return undefined;
+  return `the kinds of anomaly are ${ANOMALY_KINDS.join(', ')}`;
 }
 
 /** Undefined when the field may have this value. */
@@ -130,9 +178,8 @@ function isDay(text: string): boolean {
 }
 
 /**
- * What the entries make of a verdict. A violation is excused when every key that failed is known: each
- * that the verdict tells of by some entry, and where it tells of the first ones only, the others by one
- * that speaks of all.
+ * Applies the entries to the violations of a run. The run is excused if an entry that has not expired
+ * covers each of them.
  *
  * @param run.today - the day (UTC) by which entries expire: `2026-12-31`
  * @param verdict - undefined when there is none: then nothing was seen, and nothing can be said to be gone
@@ -141,17 +188,16 @@ export function applyExpectations(
   { file, entries }: ExpectationFile,
   run: { readonly target: string; readonly workload: string; readonly today: string },
   verdict: JudgeVerdict | undefined,
+  { violations, faults }: Classification,
 ): AppliedExpectations {
   const { target, workload, today } = run;
-  // Broken isolation is one failure, of all keys together.
-  const failures =
-    verdict?.transactions?.valid === false
-      ? [{ key: null, couldNotPlace: { f: 'txn' } }]
-      : (verdict?.failures ?? []);
+  const isCovered = (entry: Expectation, violation: Violation): boolean =>
+    covers(entry, violation, { verdict, faults });
   const isWhole = verdict !== undefined && verdict.keys.unknown === 0;
   const own = entries.filter((each) => each.target === target && each.workload === workload);
   const applied = own.map((expectation): AppliedExpectation => {
-    const keys = failures.filter((failure) => isAbout(expectation, failure)).length;
+    const covered = violations.filter((violation) => isCovered(expectation, violation));
+    const keys = new Set(covered.map(({ key }) => key)).size;
     const isExpired = today > expectation.expires;
     const seen = isExpired ? 'expired' : 'seen';
     return {
@@ -162,12 +208,18 @@ export function applyExpectations(
     };
   });
   const valid = own.filter(({ expires }) => today <= expires);
-  const isTold = failures.length >= (verdict?.keys.invalid ?? 0);
-  const excuses =
-    failures.length > 0 &&
-    failures.every((failure) => valid.some((entry) => isAbout(entry, failure))) &&
-    (isTold || valid.some(({ key, f }) => key === undefined && f === undefined));
-  return { file, today, entries: applied, others: entries.length - own.length, excuses };
+  const unknown = violations.filter((each) => !valid.some((entry) => isCovered(entry, each)));
+  const unexcusedKeys = new Set(unknown.map(({ key }) => key));
+  const isClassified = violations.length > 0;
+  const failedKeys = isClassified ? (verdict?.failures.map(({ key }) => key) ?? []) : [];
+  return {
+    file,
+    today,
+    entries: applied,
+    others: entries.length - own.length,
+    excuses: isClassified && unknown.length === 0,
+    excusedKeys: failedKeys.filter((key) => !unexcusedKeys.has(key)),
+  };
 }
 
 /** The day of an instant, UTC: `2026-12-31`. */

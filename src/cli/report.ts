@@ -3,8 +3,10 @@ import {
   meaningOfExit,
   readRunRecord,
   reportJson,
+  withAnomalies,
   writeReports,
 } from '../report/index.ts';
+import { describeAnomalies } from '../report/text/anomalies.ts';
 import { describePlantedBug } from '../rundir/planted-bug.ts';
 import { coloured } from './coloured.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -27,7 +29,7 @@ export interface ReportFlags {
  * @throws UserError (`usage`, GONG-E181; `infrastructure`, GONG-E041)
  */
 export async function reportVerb(directory: string, flags: ReportFlags): Promise<ExitCode> {
-  const record = await readRunRecord(directory);
+  const record = await withAnomalies(await readRunRecord(directory));
   const { paths, outcome, verdict } = record;
   const { files, problems } = await writeReports(record, {
     opsCsvHistoryBytesMax: Infinity,
@@ -37,7 +39,7 @@ export async function reportVerb(directory: string, flags: ReportFlags): Promise
   const written = [...files];
   let explained = '';
   if (verdict !== undefined) {
-    explained = explain(verdict);
+    explained = explain(verdict) + describeAnomalies(outcome?.anomalies);
     if (verdict.valid === false && record.historyBytes !== undefined) {
       await writeFailure(paths, verdict);
       written.push('failure/');

@@ -19,6 +19,7 @@ import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './cluste
 import { NODES_MAX, readEndpoints } from './endpoints-flag.ts';
 import { usageError } from './failure-message.ts';
 import { durationFlag, integerFlag, oneOf } from './flag-values.ts';
+import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
 import { judgingLevel, promiseFor, withIsolation } from './isolation-flag.ts';
 import { type FittingWorkload, fittingWorkload } from './workload-fit.ts';
 
@@ -93,6 +94,7 @@ export async function readSystem(
   const context = { readMode, settings, nodes };
   const fitting = fittingWorkload(target, target.promises(context), workload);
   const promise = target.promises({ ...context, model: fitting.workload.model });
+  requireKnownFaults(promise, target.name);
   // A store that Gong did not start from nothing may know keys of an earlier run.
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
@@ -279,20 +281,25 @@ export function modelOf(workload: Workload, { consistency }: ConsistencyPromise)
   return consistency === 'linearizable' ? model : laggingModel;
 }
 
-/** What a setting allows, for people; undefined when the promise is the strongest one. */
+/** The anomalies that the target documents for this run, for people; undefined if there are none. */
 export function describePromise({
   promise,
   readMode,
   workload,
 }: Pick<System, 'promise' | 'readMode'> & { readonly workload: Workload }): string | undefined {
-  if (promise.consistency === 'linearizable') return undefined;
-  // The run is judged at the level that the target names, so no violation is allowed.
-  if (workload.isolationBy !== undefined && promise.isolation !== undefined) return undefined;
+  const { weaknesses } = documentedAnomalies(promise, workload);
   const isMeasured = modelOf(workload, promise) !== workload.model;
-  return (
-    `with reads ${readMode} this target promises less than linearizability: ${promise.note}; ` +
-    (isMeasured
-      ? 'how stale they are is measured here, and is no violation'
-      : 'a violation is what that allows')
-  );
+  const sentences = weaknesses.map((weakness) => {
+    const { allows, note, faults } = weakness;
+    const allowed = `that allows only ${allows.join(', ')}`;
+    if (promise.weaknesses?.includes(weakness) === true) {
+      const scope = faults === undefined ? '' : ` with the fault ${faults.join(' or ')}`;
+      return `this target has a documented weakness${scope}: ${note}; ${allowed}`;
+    }
+    return (
+      `with reads ${readMode} this target promises less than linearizability: ${note}; ` +
+      (isMeasured ? 'how stale they are is measured here, and is no violation' : allowed)
+    );
+  });
+  return sentences.length === 0 ? undefined : sentences.join('; and ');
 }

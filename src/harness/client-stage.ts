@@ -3,7 +3,7 @@ import type { Generator } from '../contracts/workload.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import { withClients } from '../lib/roles.ts';
 import type { ClusterEvent } from '../rundir/cluster-log.ts';
-import { PhaseTracker } from '../statistics/phase.ts';
+import { type FaultStretch, PhaseTracker } from '../statistics/phase.ts';
 import type { LoadReport } from '../statistics/load.ts';
 import { RunStatistics, type RunStatisticsSnapshot } from '../statistics/run-statistics.ts';
 import { StalenessWatch } from '../statistics/staleness.ts';
@@ -252,6 +252,11 @@ export class ClientStage {
       const isScheduled = resolved !== undefined;
       return { word, hitsLeader: hitsLeader && !isScheduled, isScheduled };
     });
+  }
+
+  /** When each fault so far was in force. */
+  get faultIntervals(): readonly FaultStretch[] {
+    return this.#phases.stretches;
   }
 
   faults(): readonly FaultRecord[] {

@@ -46,6 +46,8 @@ export interface RunLimits {
   readonly pauseAfterFailNs: number;
   /** Limit for all final reads together. */
   readonly finalReadsNs: number;
+  /** How long a final read that misses an acknowledged write is repeated. */
+  readonly convergeNs: number;
   /** How much longer than planned the clients may run because faults are held. */
   readonly extensionNs: number;
 }
@@ -56,6 +58,7 @@ export const DEFAULT_LIMITS: RunLimits = {
   settleAgainNs: 10 * SECOND,
   pauseAfterFailNs: 20 * MILLISECOND,
   finalReadsNs: 20 * SECOND,
+  convergeNs: SECOND,
   extensionNs: 60 * SECOND,
 };
 

@@ -20,6 +20,7 @@ import { checkGates } from './gates/gates.ts';
 import { gatesKept } from './gates/asked.ts';
 import { askEveryNode, type FinalAnswers } from './interpreter/final-reads.ts';
 import type { ClientPorts } from './interpreter/ports.ts';
+import { LossCheck } from './loss-check.ts';
 import { NodeExits } from './node-exits.ts';
 import { Observer } from './observer.ts';
 import { healEverything } from './faults/final-heal.ts';
@@ -76,6 +77,7 @@ class RunSession {
   readonly #stop: AbortSignal;
   readonly #early: EarlyEndWatch;
   readonly #keys: FinishedKeys;
+  readonly #losses: LossCheck;
   readonly #exits: NodeExits;
   #clients: ClientStage | undefined;
   #firstUnusedProcess = 0;
@@ -90,12 +92,22 @@ class RunSession {
     this.#recorder = new HistoryRecorder({
       clock: options.clock,
       sink: files.history,
-      onFinished: (operation) => this.#clients?.record(operation),
+      onFinished: (operation) => {
+        this.#clients?.record(operation);
+        this.#losses.record(operation);
+      },
     });
     const { workload, load, seed, judge, disk, clock } = options;
+    this.#losses = new LossCheck({
+      workload,
+      hasFaults: options.plan.length > 0,
+      nowNs: () => clock.now(),
+      faults: () => this.#clients?.faultIntervals ?? [],
+      release: (key) => judge?.keyFinished?.(key, this.#recorder.events),
+    });
     this.#keys = new FinishedKeys(
       workload.generator(load, makeRandom(seed).fork('workload')),
-      (key) => judge?.keyFinished?.(key, this.#recorder.events),
+      (key) => this.#losses.finish(key),
     );
     const onEnd = (end: EarlyEnd): void => files.log.line(`ends early: ${end.type}`);
     this.#early = new EarlyEndWatch({ clock, judge, disk, onEnd });
@@ -343,6 +355,7 @@ class RunSession {
       node === leader ||
       observer.status(node) === undefined;
     const nodes = withClients(voters, roles).filter(isAsked);
+    this.#losses.beginFinalReads();
     const ended = new AbortController();
     const answered = askEveryNode({
       ...this.#clientPorts(cluster),
@@ -353,6 +366,12 @@ class RunSession {
     }).finally(() => ended.abort());
     const limit = clock.sleep(this.#limits.finalReadsNs, ended.signal).then(() => ended.abort());
     const [answers] = await Promise.all([answered, limit]);
+    await this.#losses.readFurther({
+      ...this.#clientPorts(cluster),
+      nodes: answers.filter(({ ok }) => ok > 0).map(({ node }) => node),
+      convergeNs: this.#limits.convergeNs,
+      signal: this.#stop,
+    });
     this.#throwIfFailed();
     return answers;
   }

@@ -1,35 +1,26 @@
-import type { AnomalyKind } from '../contracts/anomaly.ts';
-import { worstAnomalySentence } from '../rundir/run-isolation.ts';
-import { culprits } from '../rundir/verdict.ts';
+import { classifyRun } from '../anomalies/classify.ts';
+import { summarizeViolations } from '../anomalies/excuses.ts';
+import { documentedIn, type FoundAnomaly } from '../rundir/anomalies.ts';
 import type { RunRecord } from './record.ts';
-import { measuredRun } from './run-staleness.ts';
 
-/** The violations of one kind in a run. */
-export interface FoundAnomaly {
-  readonly kind: AnomalyKind;
-  readonly count: number;
-  /** One of them, for people. */
-  readonly explanation: string;
-  /** `expectation`: an entry of `--expect`. `promise`: the target documents this kind. */
-  readonly excusedBy: 'expectation' | 'promise' | null;
+export type { FoundAnomaly };
+
+/**
+ * The violations of a run by kind, the most serious first. Empty if the run has no violation. A run
+ * stores them with its outcome; for any other directory they are computed from the history.
+ */
+export async function findAnomalies(record: RunRecord): Promise<readonly FoundAnomaly[]> {
+  const { verdict, outcome, manifest, paths } = record;
+  if (outcome?.anomalies !== undefined) return outcome.anomalies;
+  const { hasWeakReads, weaknesses } = documentedIn(manifest);
+  const { violations, faults } = await classifyRun(paths, verdict, { hasWeakReads });
+  const expectations = outcome?.expectations;
+  return summarizeViolations(violations, { verdict, faults, weaknesses, expectations });
 }
 
-/** The violations of a run by kind, the most serious first. Empty if the run has no violation. */
-export async function findAnomalies(record: RunRecord): Promise<readonly FoundAnomaly[]> {
-  const { verdict, outcome, manifest } = record;
-  if (verdict?.valid !== false) return [];
-  const explanation =
-    worstAnomalySentence(verdict.transactions) ?? culprits(verdict)[0]?.sentence ?? '';
-  const { staleness } = await measuredRun(record);
-  const isStale = staleness?.corrupt.length === 0 && staleness.k.value !== null;
-  const isPromised = isStale && manifest?.config['promises'] === 'weaker';
-  const isExpected = outcome?.expectations?.excuses === true;
-  return [
-    {
-      kind: isStale ? 'stale-or-lost' : 'other',
-      count: verdict.keys.invalid,
-      explanation,
-      excusedBy: isExpected ? 'expectation' : isPromised ? 'promise' : null,
-    },
-  ];
+/** The same record with the anomalies in its outcome, where the report formats read them. */
+export async function withAnomalies(record: RunRecord): Promise<RunRecord> {
+  const { outcome } = record;
+  if (outcome === undefined || outcome.anomalies !== undefined) return record;
+  return { ...record, outcome: { ...outcome, anomalies: await findAnomalies(record) } };
 }

@@ -1,3 +1,4 @@
+export { withAnomalies } from './anomalies.ts';
 export { commandOf, quoted, withoutDefect } from './command-line.ts';
 export { githubAnnotations } from './annotations.ts';
 export { describeEarlyEnd } from './text/early-end.ts';
@@ -6,7 +7,7 @@ export { explainDocument, type ExplainFile, type FailureParts } from './failure/
 export { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
 export { describeFault, onVictims } from './text/faults.ts';
 export { JSON_SCHEMA, type ListedRun, type ListJson, reportJson, runJson } from './json.ts';
-export { describeExpectations, isAbout } from './known-failures.ts';
+export { describeExpectations } from './known-failures.ts';
 export { pageOf } from './page/index.ts';
 export { type NamedRun, sideBySidePage } from './page/side-by-side.ts';
 export { listRuns, readListed, runDirectories } from './list.ts';

@@ -1,4 +1,5 @@
 import type { FaultRecord } from '../contracts/fault-record.ts';
+import type { FoundAnomaly } from '../rundir/anomalies.ts';
 import type { EarlyEnd, GateFailure, NodeExit, RunError } from '../rundir/cluster-log.ts';
 import type { AppliedExpectations } from '../rundir/expectations.ts';
 import type { LoadReport } from '../statistics/load.ts';
@@ -48,6 +49,8 @@ export interface RunJson {
   readonly errors: readonly RunError[];
   /** Of `--expect`. */
   readonly expectations: AppliedExpectations | null;
+  /** The violations by kind, the most serious first. Null when the run did not reach its end. */
+  readonly anomalies: readonly FoundAnomaly[] | null;
 }
 
 /** `gong report --json`. */
@@ -124,6 +127,7 @@ export function runJson(facts: RunFacts, identity: RunIdentity): RunJson {
     unexpectedExits: exits,
     errors: outcome?.errors ?? [],
     expectations: outcome?.expectations ?? null,
+    anomalies: outcome?.anomalies ?? null,
   };
 }
 

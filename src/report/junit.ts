@@ -1,5 +1,6 @@
 import { NODE_CRASHED } from '../rundir/cluster-log.ts';
 
+import { countAnomaly, describeAnomaly } from './text/anomalies.ts';
 import { meaningOfExit } from './text/exit.ts';
 import { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
 import { describeFaultsInForce } from './text/faults.ts';
@@ -185,7 +186,13 @@ function expectationSuite({ outcome }: RunRecord): Suite {
     };
     return { name, result: result[entry.outcome] };
   });
-  return { name: 'known failures', seconds: 0, cases };
+  const excused = (outcome?.anomalies ?? [])
+    .filter(({ excusedBy }) => excusedBy === 'expectation')
+    .map((anomaly): TestCase => {
+      const message = describeAnomaly(anomaly);
+      return { name: `excused: ${anomaly.kind}`, result: { type: 'skipped', message } };
+    });
+  return { name: 'known failures', seconds: 0, cases: [...cases, ...excused] };
 }
 
 /** What went wrong beside the store: CI shows it as an error, worth a retry. */
@@ -223,6 +230,7 @@ function factsOf({ manifest, outcome, verdict }: RunRecord): SuiteFacts {
     model: manifest?.model,
     isolation: manifest?.isolation,
     'strongest-isolation': verdict?.transactions?.strongest.join(' ') || undefined,
+    anomalies: outcome?.anomalies?.map(countAnomaly).join(', ') || undefined,
     nemesis: manifest === undefined ? undefined : optionOf(manifest.config, 'nemesis'),
     gong: manifest?.gong,
     exit: outcome === undefined ? undefined : `${outcome.exit} ${meaningOfExit(outcome.exit)}`,

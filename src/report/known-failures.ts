@@ -6,30 +6,43 @@ import type {
 } from '../rundir/expectations.ts';
 import type { ReportedFailure } from '../rundir/verdict.ts';
 
-/** True when the entry is about this violation, whatever its day. */
-export function isAbout(
-  expectation: Expectation,
-  failure: { readonly key: string | null; readonly couldNotPlace: { readonly f: string } },
-): boolean {
-  const { key, f } = expectation;
-  return (
-    (key === undefined || key === failure.key) && (f === undefined || f === failure.couldNotPlace.f)
-  );
-}
-
-/** The entry that excuses a violation; undefined when none does. */
+/** An entry that excuses the failed key; undefined unless all violations of the key are known. */
 export function excuseOf(
   applied: AppliedExpectations | null | undefined,
   failure: ReportedFailure,
 ): Expectation | undefined {
-  return applied?.entries.find(
-    ({ expectation, isExpired }) => !isExpired && isAbout(expectation, failure),
-  )?.expectation;
+  if (applied?.excusedKeys?.includes(failure.key) === false) return undefined;
+  return applied?.entries.find(({ expectation: { key, f, kinds }, outcome }) => {
+    const isOfFunction = f === undefined || kinds !== undefined || f === failure.couldNotPlace.f;
+    return outcome === 'seen' && (key === undefined || key === failure.key) && isOfFunction;
+  })?.expectation;
+}
+
+/** One warning if any entry names no kinds of anomaly. */
+export function warnOfMissingKinds(
+  entries: readonly Expectation[],
+  file: string,
+): readonly string[] {
+  const { length } = entries.filter(({ kinds }) => kinds === undefined);
+  if (length === 0) return [];
+  const subject = length === 1 ? `1 entry of ${file} has` : `${length} entries of ${file} have`;
+  return [
+    `warning: ${subject} no "kinds". Such an entry also excuses lost writes: ` +
+      'only a value that was never written fails the run. Add for example "kinds": ["stale-read"]',
+  ];
+}
+
+/** The lines of `describeExpectations` and the warning, for the reports of a run. */
+export function reportExpectations(applied: AppliedExpectations): readonly string[] {
+  const entries = applied.entries.map(({ expectation }) => expectation);
+  return [...describeExpectations(applied), ...warnOfMissingKinds(entries, applied.file)];
 }
 
 /** `linearizable of raft/register: the reason`. */
 export function describeExpectation({ check, target, workload, ...rest }: Expectation): string {
   const only = [
+    rest.kinds?.join(', '),
+    rest.faults && `with the fault ${rest.faults.join(' or ')}`,
     rest.key === undefined ? undefined : `key ${rest.key}`,
     rest.f === undefined ? undefined : `f ${rest.f}`,
   ].filter((part) => part !== undefined);

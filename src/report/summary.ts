@@ -5,7 +5,8 @@ import { describeEarlyEnd } from './text/early-end.ts';
 import { meaningOfExit } from './text/exit.ts';
 import { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
 import { describeFault, describeFaultsInForce } from './text/faults.ts';
-import { describeExpectations } from './known-failures.ts';
+import { describeAnomaly } from './text/anomalies.ts';
+import { reportExpectations } from './known-failures.ts';
 import { fenced, plain, table } from './markdown.ts';
 import { opsCsvNote } from './ops-csv-bound.ts';
 import type { ReportFormat } from './format.ts';
@@ -40,6 +41,7 @@ export const summary: ReportFormat = {
 export function summaryMarkdown(record: RunRecord, measuredReads?: StalenessReport): string {
   const sections = [
     headline(record),
+    anomalies(record),
     failures(record),
     crashes(record),
     expectations(record),
@@ -89,7 +91,12 @@ function headline(record: RunRecord): readonly string[] {
   return lines;
 }
 
-function failures({ verdict, manifest }: RunRecord): readonly string[] {
+function anomalies({ outcome }: RunRecord): readonly string[] {
+  const lines = (outcome?.anomalies ?? []).map((anomaly) => `- ${plain(describeAnomaly(anomaly))}`);
+  return lines.length === 0 ? [] : ['## Violations by kind', '', ...lines];
+}
+
+function failures({ verdict }: RunRecord): readonly string[] {
   if (verdict?.transactions !== undefined) {
     return [
       '## Isolation',
@@ -99,13 +106,6 @@ function failures({ verdict, manifest }: RunRecord): readonly string[] {
   }
   if (verdict === undefined || verdict.keys.invalid === 0) return [];
   const lines = ['## What failed'];
-  if (manifest?.config['promises'] === 'weaker') {
-    const readMode = plain(optionOf(manifest.config, 'readMode'));
-    lines.push(
-      '',
-      `With reads ${readMode} this target promises less than linearizability: this is what that allows.`,
-    );
-  }
   for (const { key, operation, node, faults, sentence } of culprits(verdict).slice(
     0,
     FAILURES_MAX,
@@ -142,7 +142,7 @@ function crashes({ exits }: RunRecord): readonly string[] {
 function expectations({ outcome }: RunRecord): readonly string[] {
   const applied = outcome?.expectations;
   if (applied === undefined || applied === null) return [];
-  const said = describeExpectations(applied);
+  const said = reportExpectations(applied);
   if (said.length === 0) return [];
   return ['## Known failures', '', ...bounded(said, GATES_MAX).map((line) => `- ${line}`)];
 }

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { withAnomalies } from './anomalies.ts';
 import type { ReportFormat, ReportOptions } from './format.ts';
 import { junit } from './junit.ts';
 import { opsCsv } from './ops-csv.ts';
@@ -20,9 +21,10 @@ export interface WrittenReports {
 
 /** @throws UserError (`infrastructure`, GONG-E041) */
 export async function writeReports(
-  record: RunRecord,
+  stored: RunRecord,
   options: ReportOptions,
 ): Promise<WrittenReports> {
+  const record = await withAnomalies(stored);
   const files: string[] = [];
   const problems: string[] = [];
   for (const format of FORMATS) {

@@ -1,4 +1,5 @@
 import type { QueueElements, SetElements } from '../../checker/index.ts';
+import type { FoundAnomaly } from './anomalies.ts';
 import type { AppliedExpectations } from './expectations.ts';
 import type { Interpretation } from './interpretation.ts';
 import type { JudgeVerdict } from './verdict.ts';
@@ -27,4 +28,6 @@ export interface CheckJson extends Partial<Omit<JudgeVerdict, 'valid'>> {
   readonly elements?: QueueElements | SetElements;
   /** Of `--expect`; absent without it. */
   readonly expectations?: AppliedExpectations;
+  /** The violations by kind; absent without `--expect`. */
+  readonly anomalies?: readonly FoundAnomaly[];
 }

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { Json } from '../../checker/index.ts';
 import type { FaultName, FaultRecord } from '../contracts/fault-record.ts';
 import { UserError } from '../lib/user-error.ts';
+import type { FoundAnomaly } from './anomalies.ts';
 import type { AppliedExpectations } from './expectations.ts';
 import { LineWriter } from './line-writer.ts';
 import type { PLANTED_BUG } from './planted-bug.ts';
@@ -91,6 +92,8 @@ export interface RunOutcome {
   readonly endedEarly: EarlyEnd | null;
   /** Null without `--expect`. */
   readonly expectations: AppliedExpectations | null;
+  /** The violations by kind. Absent in older runs: `findAnomalies` computes them. */
+  readonly anomalies?: readonly FoundAnomaly[];
 }
 
 /** One line of `cluster.jsonl`; `time` is nanoseconds since the run began. */

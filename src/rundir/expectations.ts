@@ -1,12 +1,15 @@
-/**
- * A violation that is known: one entry of the file that `--expect` names. Without `key` and `f` it
- * speaks of every violation of that target and workload.
- */
+import type { AnomalyKind } from '../contracts/anomaly.ts';
+
+/** A known violation: one entry of the file that `--expect` names. */
 export interface Expectation {
   readonly target: string;
   readonly workload: string;
   /** What fails. Gates and thresholds are no violations and cannot be known ones. */
   readonly check: 'linearizable';
+  /** The kinds of anomaly that it excuses. Absent: every kind but `value-never-written`. */
+  readonly kinds?: readonly AnomalyKind[];
+  /** Only in runs with one of these faults: a kind such as `kill`, or `kill:all`. */
+  readonly faults?: readonly string[];
   /** Only of this key. */
   readonly key?: string;
   /** Only where the operation that no order can hold is one of these: `read`, `write`, …. */
@@ -27,7 +30,7 @@ export interface AppliedExpectation {
   readonly expectation: Expectation;
   readonly outcome: ExpectationOutcome;
   readonly isExpired: boolean;
-  /** How many of the failed keys in the verdict it is about. */
+  /** The number of failed keys on which it covers a violation. */
   readonly keys: number;
 }
 
@@ -43,4 +46,6 @@ export interface AppliedExpectations {
   readonly others: number;
   /** True: there are violations, and each of them is known. */
   readonly excuses: boolean;
+  /** The keys of the verdict's `failures` whose violations are all known. Absent in older runs. */
+  readonly excusedKeys?: readonly (string | null)[];
 }

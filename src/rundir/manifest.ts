@@ -4,6 +4,7 @@ import { promisify } from 'node:util';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { PlannedFault } from '../contracts/nemesis.ts';
 import { UserError } from '../lib/user-error.ts';
+import type { DocumentedAnomalies } from './anomalies.ts';
 import { writeJson } from './whole-file.ts';
 
 export const MANIFEST_SCHEMA = 1;
@@ -37,6 +38,8 @@ export interface Manifest {
   readonly model: string;
   /** The level that judges its transactions; absent where linearizability judges the run. */
   readonly isolation?: IsolationLevel;
+  /** Absent in manifests of older runs. */
+  readonly documented?: DocumentedAnomalies;
   /** Every option with its final value, defaults included. */
   readonly config: { readonly [key: string]: Json };
   readonly plan: readonly PlannedFault[];

@@ -3,6 +3,7 @@
  * What a target file imports: `import { HttpClient, type TargetDefinition } from 'gong/target'`.
  * When gong loads a target file this name is known wherever the file lies.
  */
+export type { AnomalyKind, Weakness } from '../contracts/anomaly.ts';
 export type { Invocation } from '../contracts/client.ts';
 export type {
   Answer,

@@ -121,6 +121,19 @@ export const WALLS: readonly Wall[] = [
     ],
     isShell: true,
   },
+  // Classifies the violations of a run, and applies excuses to them.
+  {
+    room: 'src/anomalies',
+    imports: [
+      'checker',
+      'src/contracts',
+      'src/histories',
+      'src/judge/allowance.ts',
+      'src/rundir',
+      'src/lib',
+    ],
+    isShell: true,
+  },
   {
     room: 'src/judge',
     imports: ['checker', 'src/histories', 'src/rundir', 'src/threads', 'src/user-files', 'src/lib'],
@@ -224,6 +237,7 @@ export const WALLS: readonly Wall[] = [
   {
     room: 'src/harness',
     imports: [
+      'src/anomalies',
       'src/processes',
       'src/contracts',
       'src/generator',
@@ -244,6 +258,7 @@ export const WALLS: readonly Wall[] = [
     room: 'src/report',
     // Each nemesis says itself what was seen of its faults.
     imports: [
+      'src/anomalies',
       'src/contracts',
       'nemesis',
       'checker',

@@ -106,8 +106,8 @@ async function checkOne(
       onProgress: (decided) => progress.decided(decided),
     });
     progress[Symbol.dispose]();
-    const { signal } = common;
-    return await printAnalysis(analysis, flags, { file, path, manifest, expected, stem, signal });
+    const subject = { file, path, manifest, expected, stem, signal: common.signal, limits: common };
+    return await printAnalysis(analysis, flags, subject);
   } catch (error) {
     process.stderr.write(failureMessage(error));
     if (flags.verbose === true) process.stderr.write(stackOf(error));

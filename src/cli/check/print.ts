@@ -1,9 +1,11 @@
+import { dirname } from 'node:path';
+import type { Limits } from '../../judge/allowance.ts';
 import type { Analysis, IsolationAnalysis, ModelAnalysis } from '../../judge/analysis.ts';
 import { CHECK_SCHEMA, type CheckJson } from '../../rundir/check-line.ts';
-import type { AppliedExpectations } from '../../rundir/expectations.ts';
 import type { Manifest } from '../../rundir/manifest.ts';
 import { provesNothing, published } from '../../rundir/nothing-proved.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
+import type { Assessment } from '../assess-violations.ts';
 import { coloured } from '../coloured.ts';
 import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
 import type { ExpectationFile } from '../expectations.ts';
@@ -28,6 +30,8 @@ interface Subject {
   readonly path: string;
   readonly manifest: Manifest | undefined;
   readonly expected: ExpectationFile | undefined;
+  /** For the classification of violations that `--expect` needs. */
+  readonly limits: Limits;
   /** The names of files with the explanation start with it. */
   readonly stem: string;
   readonly signal: AbortSignal | undefined;
@@ -56,8 +60,8 @@ async function printVerdict(
 ): Promise<ExitCode> {
   const { verdict, interpretation, remarks, elements, reading } = analysis;
   const { file, path, stem, signal } = subject;
-  const applied = await appliedTo(verdict, subject);
-  const code = exitOfVerdict(verdict, applied);
+  const assessment = await assess(verdict, subject);
+  const code = exitOfVerdict(verdict, assessment?.expectations);
   if (provesNothing(verdict)) process.stderr.write(provedNothing(file, verdict));
   if (flags.json === true) {
     const line: CheckJson = {
@@ -67,10 +71,10 @@ async function printVerdict(
       remarks,
       ...(interpretation && { interpretation }),
       ...(elements && { elements }),
-      ...(applied && { expectations: applied }),
+      ...assessment,
     };
     process.stdout.write(`${JSON.stringify(line)}\n`);
-  } else process.stdout.write(await verdictText(file, analysis, applied));
+  } else process.stdout.write(await verdictText(file, analysis, assessment));
   if (verdict.valid !== false && !verdict.transactions?.anomalies.length) return code;
   const parts = { directory: flags.explainDir, history: path, stem, reading };
   return worstExit([
@@ -147,25 +151,33 @@ async function explained(
   }
 }
 
-async function appliedTo(
-  verdict: JudgeVerdict,
-  { expected, manifest }: Subject,
-): Promise<AppliedExpectations | undefined> {
+async function assess(verdict: JudgeVerdict, subject: Subject): Promise<Assessment | undefined> {
+  const { expected, manifest, path, limits } = subject;
   if (expected === undefined || manifest === undefined) return undefined;
-  const { applyExpectations, dayOf } = await import('../expectations.ts');
-  return applyExpectations(expected, { ...manifest, today: dayOf(new Date()) }, verdict);
+  const { assessViolations } = await import('../assess-violations.ts');
+  const { dayOf } = await import('../expectations.ts');
+  const { documentedIn } = await import('../../rundir/anomalies.ts');
+  const { runPaths } = await import('../../rundir/paths.ts');
+  return assessViolations(verdict, {
+    paths: { ...runPaths(dirname(path)), history: path },
+    run: { ...manifest, today: dayOf(new Date()) },
+    documented: documentedIn(manifest),
+    expected,
+    limits,
+  });
 }
 
 async function verdictText(
   file: string,
   { verdict, remarks, elements }: ModelAnalysis,
-  applied: AppliedExpectations | undefined,
+  assessment: Assessment | undefined,
 ): Promise<string> {
   const { explain } = await import('../../report/text/verdict.ts');
   const known =
-    applied === undefined
+    assessment === undefined
       ? ''
-      : (await import('../../report/text/result.ts')).describeKnown(applied);
+      : (await import('../../report/text/anomalies.ts')).describeAnomalies(assessment.anomalies) +
+        (await import('../../report/text/result.ts')).describeKnown(assessment.expectations);
   const { drawnFailure } = await import('../../report/text/timeline.ts');
   // What is not a terminal has lines of any length, but nobody reads long ones.
   const width = (process.stdout.isTTY ? process.stdout.columns : undefined) ?? 100;

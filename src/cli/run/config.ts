@@ -15,6 +15,7 @@ import { nemeses } from '../../../nemesis/index.ts';
 import { plainName } from '../../../checker/startup.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { isMeasurable } from '../../staleness/files/run-staleness.ts';
+import { documentedAnomalies } from '../documented-anomalies.ts';
 import { usageError } from '../failure-message.ts';
 import {
   type Budget,
@@ -124,6 +125,8 @@ export async function readRunConfig(flags: RunFlags): Promise<RunConfig> {
     limits: {
       operationNs: operationTimeoutFlag(flags.operationTimeout),
       ...settling(system),
+      // A target that admits stale reads gets more time to converge.
+      ...(documentedAnomalies(system.promise, workload).hasWeakReads && { convergeNs: 3 * SECOND }),
       // These workloads read every key at the end, and a longer run has more keys.
       ...(workload.isolationBy === 'dependencies'
         ? { finalReadsNs: 30 * SECOND + durationNs / 2 }

@@ -1,6 +1,7 @@
 import packageJson from '../../../package.json' with { type: 'json' };
 import { machineKind } from '../../rundir/machine.ts';
 import { type Manifest, MANIFEST_SCHEMA } from '../../rundir/manifest.ts';
+import { documentedAnomalies } from '../documented-anomalies.ts';
 import { gongRevision } from '../revision.ts';
 import type { RunConfig, RunFlags } from './config.ts';
 import { recordedSettings } from './recorded-settings.ts';
@@ -44,6 +45,7 @@ export async function manifestOf(config: RunConfig, run: RunIdentity): Promise<M
     workload: config.workload.name,
     model: config.model,
     ...(config.isolation === undefined ? undefined : { isolation: config.isolation }),
+    documented: documentedAnomalies(config.promise, config.workload),
     config: { ...recordedSettings(flags, config), ...run.settings },
     plan,
   };

@@ -10,6 +10,7 @@ import {
   type RunFacts,
   writeReports,
 } from '../../report/index.ts';
+import type { FoundAnomaly } from '../../rundir/anomalies.ts';
 import { ClusterLog, type NodeExit } from '../../rundir/cluster-log.ts';
 import type { AppliedExpectations } from '../../rundir/expectations.ts';
 import type { RunPaths } from '../../rundir/paths.ts';
@@ -32,8 +33,9 @@ export function factsOf(ended: {
   readonly exits: readonly NodeExit[];
   readonly errors: readonly unknown[];
   readonly expectations: AppliedExpectations | undefined;
+  readonly anomalies?: readonly FoundAnomaly[] | undefined;
 }): RunFacts {
-  const { exit, isInterrupted, result, verdict, exits, errors, expectations } = ended;
+  const { exit, isInterrupted, result, verdict, exits, errors, expectations, anomalies } = ended;
   return {
     verdict,
     statistics: result?.statistics,
@@ -50,6 +52,7 @@ export function factsOf(ended: {
       // An interrupted run does not wait for answers.
       silentNodes: isInterrupted ? [] : (result?.silentNodes ?? []),
       expectations: expectations ?? null,
+      ...(anomalies && { anomalies }),
     },
   };
 }

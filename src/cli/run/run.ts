@@ -9,6 +9,8 @@ import { run } from '../../harness/run.ts';
 import type { HarnessStage, RunResult } from '../../harness/run-options.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import { type RunJudge, startRunJudge } from '../../judge/index.ts';
+import type { IsolationBudget } from '../../judge/isolation/judge.ts';
+import { describeAnomalies } from '../../report/text/anomalies.ts';
 import { explain, describeExit, hasCrashed, meaningOfExit, runJson } from '../../report/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
@@ -29,7 +31,9 @@ import { bringUp, notBack } from './bring-up.ts';
 import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
 import { exitCodeOf, stackOf } from '../failure-message.ts';
 import { printFailure } from '../print-failure.ts';
-import { applyExpectations, dayOf, expectationsOf } from '../expectations.ts';
+import { type Assessment, assessViolations } from '../assess-violations.ts';
+import { documentedAnomalies } from '../documented-anomalies.ts';
+import { dayOf, type ExpectationFile, expectationsOf } from '../expectations.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './config.ts';
 import { describeDoubts, describeResult } from '../../report/text/result.ts';
 import { manifestOf, type RunIdentity } from './manifest-of.ts';
@@ -93,10 +97,33 @@ export async function runVerb(
   const clock = systemClock();
   const parts = { config, paths, signals, hooks, view, clock };
   const outcome = await runAndJudge(parts).finally(() => view.close());
-  const run = { target: config.target.name, workload: config.workload.name };
-  const expectations =
-    expected && applyExpectations(expected, { ...run, today: dayOf(startedAt) }, outcome.verdict);
-  return await report({ ...parts, flags, outcome, expectations });
+  return await report({ ...parts, flags, ...(await assess(parts, outcome, expected, startedAt)) });
+}
+
+interface Assessed extends Partial<Assessment> {
+  readonly outcome: Outcome;
+}
+
+/** Classifies the violations and applies the excuses. After an error here nothing is excused. */
+async function assess(
+  { config, paths, signals }: Parts,
+  outcome: Outcome,
+  expected: ExpectationFile | undefined,
+  startedAt: Date,
+): Promise<Assessed> {
+  const { target, workload, promise } = config;
+  try {
+    const assessment = await assessViolations(outcome.verdict, {
+      paths,
+      run: { target: target.name, workload: workload.name, today: dayOf(startedAt) },
+      documented: documentedAnomalies(promise, workload),
+      expected,
+      limits: judgeLimits(config, signals),
+    });
+    return { ...assessment, outcome };
+  } catch (error) {
+    return { outcome: { ...outcome, errors: [...outcome.errors, error] } };
+  }
 }
 
 /** Makes the run directory, with its manifest. */
@@ -171,7 +198,8 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
     try {
       parts.view.stage('judge');
       parts.hooks.onStage?.('judge');
-      verdict = { ...(await judge(parts, background)), nodeCrashes: exits.filter(hasCrashed) };
+      const judged = await background.verdict(judgeLimits(parts.config, parts.signals));
+      verdict = { ...judged, nodeCrashes: exits.filter(hasCrashed) };
       const first = parts.config.versions?.first;
       if (first !== undefined && result !== undefined) {
         verdict = await withVersions(
@@ -266,26 +294,19 @@ async function makeDataDir(): Promise<string> {
   }
 }
 
-async function judge({ config, signals }: Parts, background: RunJudge): Promise<JudgeVerdict> {
-  const { budget } = config;
+function judgeLimits({ budget }: RunConfig, signals: Signals): IsolationBudget {
   const isInterrupted = signals.exit !== undefined;
   const { timeNs } = budget;
-  return background.verdict({
+  return {
     budgetNs: isInterrupted ? Math.min(timeNs, INTERRUPTED_BUDGET_NS) : timeNs,
     memoryBytesMax: budget.memoryBytes,
     signal: isInterrupted ? undefined : signals.signal,
-  });
+  };
 }
 
 /** The verdict first: what is derived from it may take its time, and may fail. */
-async function report(
-  parts: Parts & {
-    readonly flags: RunFlags;
-    readonly outcome: Outcome;
-    readonly expectations: AppliedExpectations | undefined;
-  },
-): Promise<ExitCode> {
-  const { flags, config, paths, signals, outcome, expectations, clock, hooks } = parts;
+async function report(parts: Parts & Assessed & { readonly flags: RunFlags }): Promise<ExitCode> {
+  const { flags, config, paths, signals, outcome, expectations, anomalies, clock, hooks } = parts;
   const { result, verdict, exits, errors, notes } = outcome;
   const promise = describePromise(config);
   const known = exitOfRun(outcome, { signals, expectations });
@@ -298,6 +319,7 @@ async function report(
     exits,
     errors,
     expectations,
+    anomalies,
   });
   const plantedBug = config.defect?.name;
   const text = [
@@ -306,6 +328,7 @@ async function report(
     describeThresholds(config.thresholds, result),
     verdict === undefined ? '' : explain(verdict),
     verdict === undefined || promise === undefined ? '' : `  ${promise}\n`,
+    describeAnomalies(anomalies),
     describeDoubts(facts),
   ].join('');
   sayErrors(errors, parts);

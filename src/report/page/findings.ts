@@ -1,7 +1,8 @@
 import type { Finding } from '../../page/data.ts';
 import { crashesOf, describeExit, hasCrashed } from '../exit-of-node.ts';
-import { describeExpectations } from '../known-failures.ts';
+import { reportExpectations } from '../known-failures.ts';
 import type { RunRecord } from '../record.ts';
+import { describeAnomaly } from '../text/anomalies.ts';
 import { describeEarlyEnd } from '../text/early-end.ts';
 import { describeThreshold, thresholdsOf } from '../thresholds.ts';
 import { told } from './texts.ts';
@@ -11,6 +12,7 @@ const LINES_MAX = 60;
 /** What a run found beside the verdict, the worst first. */
 export function findingsOf(record: RunRecord): readonly Finding[] {
   const findings = [
+    anomalies(record),
     crashes(record),
     gates(record),
     thresholds(record),
@@ -22,6 +24,12 @@ export function findingsOf(record: RunRecord): readonly Finding[] {
     .filter(({ lines }) => lines.length > 0)
     .map((finding) => ({ ...finding, lines: bounded(finding.lines) }))
     .toSorted((a, b) => Number(a.tone === 'good') - Number(b.tone === 'good'));
+}
+
+function anomalies({ outcome }: RunRecord): Finding {
+  const found = outcome?.anomalies ?? [];
+  const tone = found.every(({ excusedBy }) => excusedBy === 'expectation') ? 'doubt' : 'bad';
+  return { title: 'Violations by kind', tone, lines: found.map(describeAnomaly) };
 }
 
 function crashes({ exits }: RunRecord): Finding {
@@ -66,7 +74,7 @@ function beside({ exits, outcome, verdict }: RunRecord): Finding {
 
 function known({ outcome }: RunRecord): Finding {
   const applied = outcome?.expectations ?? undefined;
-  const lines = applied === undefined ? [] : describeExpectations(applied);
+  const lines = applied === undefined ? [] : reportExpectations(applied);
   return { title: 'Known failures', tone: 'doubt', lines };
 }
 

@@ -58,7 +58,7 @@ function toneOf({ verdict, outcome }: RunRecord): Tone {
   return outcome?.exit === 0 ? 'good' : outcome?.exit === 6 ? 'bad' : 'doubt';
 }
 
-function sentenceOf({ verdict, outcome, manifest }: RunRecord): string {
+function sentenceOf({ verdict, outcome }: RunRecord): string {
   const exit =
     outcome === undefined
       ? 'the run did not reach its end'
@@ -67,10 +67,9 @@ function sentenceOf({ verdict, outcome, manifest }: RunRecord): string {
   if (verdict.transactions !== undefined) return `${countsOf(verdict.transactions)} (${exit}).`;
   const { keys, completed, valid } = verdict;
   const of = `of ${keys.total} ${keys.total === 1 ? 'key' : 'keys'}`;
-  const weaker =
-    manifest?.config['promises'] === 'weaker'
-      ? `; with reads ${told(optionOf(manifest.config, 'readMode'))} this target promises no more`
-      : '';
+  const { anomalies = [] } = outcome ?? {};
+  const isDocumented = anomalies.length > 0 && anomalies.every((a) => a.excusedBy === 'promise');
+  const weaker = isDocumented ? '; the target documents these kinds of violation' : '';
   if (valid === false) {
     return `For ${keys.invalid} ${of} no order of the operations is legal${weaker} (${exit}).`;
   }

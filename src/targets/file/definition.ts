@@ -1,3 +1,4 @@
+import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise, TargetAdmin, TargetDefinition } from '../../contracts/target.ts';
 import type { NodeRole } from '../../lib/roles.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -159,6 +160,35 @@ export function asPromise(value: unknown): ConsistencyPromise | undefined {
   if (models !== undefined && !isOfKind(models, 'list of texts')) return undefined;
   const isWeaker = consistency === 'weaker' && isOfKind(note, 'text');
   return consistency === 'linearizable' || isWeaker ? (value as ConsistencyPromise) : undefined;
+}
+
+/** @returns why `allows` or `weaknesses` of a promise is malformed; undefined if both are valid */
+export function findWeaknessProblem(promise: ConsistencyPromise): string | undefined {
+  const { consistency, allows, weaknesses = [] }: Record<string, unknown> = { ...promise };
+  if (allows !== undefined && consistency === 'linearizable') {
+    return "allows needs consistency: 'weaker'; a linearizable promise may have weaknesses";
+  }
+  if (allows !== undefined && !areKinds(allows)) return `allows ${MUST_BE_KINDS}`;
+  if (!Array.isArray(weaknesses)) return 'weaknesses must be an array';
+  for (const [i, weakness] of weaknesses.entries()) {
+    const place = `weaknesses[${i}]`;
+    if (!isRecord(weakness)) return `${place} must be an object with allows and note`;
+    const { allows: kinds, note, faults, ...rest } = weakness;
+    const [unknown] = Object.keys(rest);
+    if (unknown !== undefined) return `${place}.${unknown} is none of allows, note and faults`;
+    if (!areKinds(kinds)) return `${place}.allows ${MUST_BE_KINDS}`;
+    if (!isOfKind(note, 'text')) return `${place}.note must be a string`;
+    if (faults !== undefined && !isOfKind(faults, 'list of texts')) {
+      return `${place}.faults must be an array of kinds of fault, such as ['kill']`;
+    }
+  }
+  return undefined;
+}
+
+const MUST_BE_KINDS = `must be an array of kinds of anomaly: ${ANOMALY_KINDS.join(', ')}`;
+
+function areKinds(value: unknown): boolean {
+  return Array.isArray(value) && value.every((name) => ANOMALY_KINDS.some((kind) => kind === name));
 }
 
 export function isRecord(value: unknown): value is Record<string, unknown> {

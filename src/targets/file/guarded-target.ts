@@ -14,7 +14,7 @@ import type { Client } from '../../contracts/client.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { roleNames } from '../roles.ts';
-import { asPromise, isRecord, isTexts } from './definition.ts';
+import { asPromise, findWeaknessProblem, isRecord, isTexts } from './definition.ts';
 import { guardedAdmin } from './guarded-admin.ts';
 import { errorText, oneLine, shown } from './error-text.ts';
 import { GuardedClient } from './guarded-client.ts';
@@ -106,11 +106,15 @@ function promisesOf(
   context: PromiseContext,
 ): ConsistencyPromise {
   const promise = asPromise(call(code, 'promises', () => definition.promises(context)));
-  if (promise !== undefined) return promise;
-  throw misbehaved(
-    code,
-    "promises returned neither { consistency: 'linearizable' } nor { consistency: 'weaker', note }",
-  );
+  if (promise === undefined) {
+    throw misbehaved(
+      code,
+      "promises returned neither { consistency: 'linearizable' } nor { consistency: 'weaker', note }",
+    );
+  }
+  const problem = findWeaknessProblem(promise);
+  if (problem !== undefined) throw misbehaved(code, `in the result of promises, ${problem}`);
+  return promise;
 }
 
 /** What it throws is about the settings, not about the file. */

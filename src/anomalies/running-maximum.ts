@@ -1,0 +1,26 @@
+/** Finds the item of the highest rank among those that were known before a position in the history. */
+export class RunningMaximum<T> {
+  readonly #positions: number[] = [];
+  readonly #items: T[] = [];
+
+  constructor(items: readonly T[], positionOf: (item: T) => number, rankOf: (item: T) => number) {
+    const known = items.filter((item) => positionOf(item) < Infinity);
+    let highest = -Infinity;
+    for (const item of known.toSorted((a, b) => positionOf(a) - positionOf(b))) {
+      if (rankOf(item) <= highest) continue;
+      highest = rankOf(item);
+      this.#positions.push(positionOf(item));
+      this.#items.push(item);
+    }
+  }
+
+  before(position: number): T | undefined {
+    let [low, high] = [0, this.#positions.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#positions[middle] ?? Infinity) < position) low = middle + 1;
+      else high = middle;
+    }
+    return this.#items[low - 1];
+  }
+}

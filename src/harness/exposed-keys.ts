@@ -1,0 +1,93 @@
+import { SECOND } from '../lib/duration.ts';
+import { type FaultStretch, RECOVERY_NS } from '../statistics/phase.ts';
+import type { FinishedOperation } from './recorder.ts';
+
+/** A write that was acknowledged this long before a fault may not be replicated or synced yet. */
+const BEFORE_FAULT_NS = 2 * SECOND;
+/** The judge holds the operations of these keys in memory until the end of the run. */
+const KEYS_MAX = 1_000;
+const OPERATIONS_MAX = 200_000;
+
+interface KeyUse {
+  readonly key: string;
+  operations: number;
+  /** From the start of the first acknowledged write to the end of the last one. */
+  firstWriteNs: number;
+  lastWriteNs: number;
+}
+
+export interface ExposedKeysOptions {
+  readonly mutations: readonly string[];
+  readonly nowNs: () => number;
+  readonly faults: () => readonly FaultStretch[];
+  /** Called once for each key that gets no final read. */
+  readonly release: (key: string) => void;
+}
+
+/**
+ * Retains the finished keys whose writes a fault may have lost, so that the final reads cover them.
+ * Beyond the limits it releases the oldest ones.
+ */
+export class ExposedKeys {
+  readonly #options: ExposedKeysOptions;
+  readonly #active = new Map<string, KeyUse>();
+  /** Finished keys, oldest first, that a fault may still follow closely. */
+  readonly #recent = new Set<KeyUse>();
+  readonly #exposed = new Set<KeyUse>();
+  #operations = 0;
+
+  constructor(options: ExposedKeysOptions) {
+    this.#options = options;
+  }
+
+  record({ invocation: { key, f }, completion, invokedNs, completedNs }: FinishedOperation): void {
+    if (key === undefined) return;
+    let use = this.#active.get(key);
+    if (use === undefined) {
+      use = { key, operations: 0, firstWriteNs: Infinity, lastWriteNs: -Infinity };
+      this.#active.set(key, use);
+    }
+    use.operations++;
+    if (completion.type !== 'ok' || !this.#options.mutations.includes(f)) return;
+    use.firstWriteNs = Math.min(use.firstWriteNs, invokedNs);
+    use.lastWriteNs = completedNs;
+  }
+
+  /** The workload will not use this key again. */
+  finish(key: string): void {
+    const use = this.#active.get(key);
+    this.#active.delete(key);
+    if (use === undefined) this.#options.release(key);
+    else this.#recent.add(use);
+    this.#decide(this.#options.nowNs() - BEFORE_FAULT_NS);
+  }
+
+  /** The retained keys, the newest first. Call it after the last fault. */
+  take(): readonly string[] {
+    this.#decide(Infinity);
+    return Array.from(this.#exposed, ({ key }) => key).reverse();
+  }
+
+  #decide(writtenBeforeNs: number): void {
+    const { faults, release } = this.#options;
+    for (const use of this.#recent) {
+      if (use.lastWriteNs >= writtenBeforeNs) break;
+      this.#recent.delete(use);
+      const isExposed = faults().some(
+        ({ beganNs, healedNs }) =>
+          use.lastWriteNs >= beganNs - BEFORE_FAULT_NS &&
+          use.firstWriteNs <= (healedNs ?? Infinity) + RECOVERY_NS,
+      );
+      if (isExposed) {
+        this.#exposed.add(use);
+        this.#operations += use.operations;
+      } else release(use.key);
+    }
+    for (const oldest of this.#exposed) {
+      if (this.#exposed.size <= KEYS_MAX && this.#operations <= OPERATIONS_MAX) break;
+      this.#exposed.delete(oldest);
+      this.#operations -= oldest.operations;
+      release(oldest.key);
+    }
+  }
+}

@@ -1,0 +1,90 @@
+import type { Model, Operation } from '../../checker/index.ts';
+import { allMissWrites } from '../anomalies/convergence.ts';
+import { dropConditions } from '../anomalies/registers.ts';
+import { isRead, type SearchLimits } from '../anomalies/relaxation.ts';
+import type { FinishedOperation } from './recorder.ts';
+
+/** The log of a register is compacted whenever it has grown by this many writes. */
+const COMPACTION_WRITES = 256;
+
+/** The mutations of the keys that may get a final read, to tell whether such a read misses one. */
+export class WriteLog {
+  readonly #model: Model;
+  /** Only the keys of registers may live as long as the run. */
+  readonly #isRegister: boolean;
+  readonly #mutations = new Map<string, FinishedOperation[]>();
+
+  constructor(model: Model) {
+    this.#model = model;
+    this.#isRegister = model.name === 'register' || model.name === 'cas-register';
+  }
+
+  record(operation: FinishedOperation): void {
+    const { key, f, value } = operation.invocation;
+    if (key === undefined || operation.completion.type === 'fail') return;
+    if (isRead({ f, input: value })) return;
+    const log = this.#mutations.get(key);
+    if (log === undefined) this.#mutations.set(key, [operation]);
+    else if (log.push(operation) % COMPACTION_WRITES === 0 && this.#isRegister) {
+      this.#mutations.set(key, dropOverwritten(log));
+    }
+  }
+
+  forget(key: string): void {
+    this.#mutations.delete(key);
+  }
+
+  /** Whether every one of these successful reads of the key misses a write. */
+  isMissedBy(
+    key: string,
+    reads: readonly FinishedOperation[],
+    limits: SearchLimits,
+  ): Promise<boolean> {
+    const log = this.#mutations.get(key) ?? [];
+    const mutations = this.#isRegister
+      ? dropConditions(dropOverwritten(log).map(toOperation), this.#model)
+      : log.map(toOperation);
+    const operations = reads.map(toOperation);
+    const isReadable = (each: Operation): boolean => this.#model.malformed(each) === undefined;
+    // The judge reports a response that the model cannot read.
+    if (![...mutations, ...operations].every(isReadable)) return Promise.resolve(false);
+    return allMissWrites(operations, mutations, this.#model, limits);
+  }
+}
+
+/**
+ * Keeps the writes that the last acknowledged one has not replaced. An earlier write without a response
+ * may still take effect later, but that is rare enough to be worth another read.
+ */
+function dropOverwritten(log: readonly FinishedOperation[]): FinishedOperation[] {
+  const newestNs = log
+    .filter(({ completion }) => completion.type === 'ok' && completion.applied !== false)
+    .reduce((max, { invokedNs }) => Math.max(max, invokedNs), -Infinity);
+  return log.filter(
+    ({ completion, invokedNs, completedNs }) =>
+      (completion.type === 'ok' ? completedNs : invokedNs) >= newestNs,
+  );
+}
+
+/** The times serve as positions. */
+function toOperation(finished: FinishedOperation): Operation {
+  const { process, node, invocation, completion, invokedNs, completedNs } = finished;
+  const ok = completion.type === 'ok' ? completion : undefined;
+  const returnTime = ok === undefined ? Infinity : completedNs;
+  return {
+    id: invokedNs,
+    process,
+    f: invocation.f,
+    key: invocation.key,
+    input: invocation.value,
+    output: ok?.value ?? null,
+    outcome: ok === undefined ? 'info' : 'ok',
+    applied: ok?.applied ?? true,
+    invoke: invokedNs,
+    return: returnTime,
+    invokeTime: invokedNs,
+    returnTime,
+    node,
+    servedBy: undefined,
+  };
+}
