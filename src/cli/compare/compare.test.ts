@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { sampleRun } from '../../report/testing/sample-run.ts';
+import { FLAWED_RUN, ScratchProject } from '../testing/scratch-project.ts';
 
 const DOOR = path.join(import.meta.dirname, '../gong.mjs');
 
@@ -65,4 +66,18 @@ test('runs that exist already are compared, and one of each cannot tell', async 
     schema: 1,
     variants: [{ name: 'monday' }, { name: 'tuesday', runs: 2, violated: 0 }],
   });
+});
+
+test('a promise of stale reads does not excuse lost writes', () => {
+  using project = new ScratchProject();
+  const variants = ['--variant', 'safe: x=1', '--variant', 'cached: cache=on loseEvery=2'];
+  const { status, stdout } = project.gong(
+    'compare',
+    ...FLAWED_RUN,
+    ...variants,
+    '--max-time',
+    '1ms',
+  );
+  expect(stdout).toMatch(/^exit 1 \(violation\): cached, 1 of 1 run: /m);
+  expect(status).toBe(1);
 });

@@ -15,6 +15,7 @@ import { publish } from '../outcome/publish.ts';
 import type { RunFlags } from '../run/config.ts';
 import { appendToJobSummary } from '../run/results.ts';
 import { type PerformRun, runVerb } from '../run/run.ts';
+import { locateProgram } from '../run/tested-program.ts';
 import { onSignals } from '../signals.ts';
 import { comparisonDocument } from './document.ts';
 import { ComparisonView, ON_SIGNAL } from './live.ts';
@@ -80,6 +81,7 @@ export async function compareVerb(request: CompareRequest): Promise<ExitCode> {
     const plan = await planComparison(request);
     view.say(describeComparisonPlan(plan, flags));
     if (flags.dryRun === true) return EXIT.pass;
+    for (const { config } of plan.variants) locateProgram(config);
     return compareLive({ request, plan, precision, maxTime, view, problems: [] });
   }
   const { planWithBaseline, recordBaseline } = await import('./baseline.ts');

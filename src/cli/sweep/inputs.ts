@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { nodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
-import { isTargetFile } from '../../targets/file/load.ts';
+import { isExecutable, requireCommand } from '../../programs/command.ts';
 import { gongRevision } from '../revision.ts';
-import type { RunConfig, RunFlags } from '../run/config.ts';
+import type { RunConfig } from '../run/config.ts';
 import { locateProgram } from '../run/tested-program.ts';
 
 /** Everything that the results of a sweep depend on, apart from its command line: a SHA-256 by name. */
@@ -15,7 +15,6 @@ export type Inputs = Readonly<Record<string, string>>;
 /** One combination of a sweep. */
 export interface PlannedRun {
   readonly config: RunConfig;
-  readonly flags: RunFlags;
   readonly words: readonly string[];
 }
 
@@ -28,6 +27,8 @@ const FILES_MAX = 2000;
 /**
  * Digests the settings, the files that the command lines name (target file, schedule, fault scripts),
  * the program that is started, and the files that any of these scripts name in turn.
+ *
+ * @throws UserError (`infrastructure`) if the program is not installed
  */
 export async function digestInputs(runs: readonly PlannedRun[]): Promise<Inputs> {
   const files = new Set(runs.flatMap(namedFiles));
@@ -57,20 +58,19 @@ export function changedInputs(before: Inputs, now: Inputs): readonly string[] {
   return [...new Set([...missingFrom(now, before), ...missingFrom(before, now)])];
 }
 
-function namedFiles({ config, flags, words }: PlannedRun): readonly string[] {
+function namedFiles({ config, words }: PlannedRun): readonly string[] {
   const isLocal = config.endpoints === undefined && !config.isInContainers;
-  const installed = locateProgram(config, flags).path;
+  const installed = locateProgram(config).path;
   // The launchers of the other built-in targets prepare data directories, and `installed` is their program.
-  const isAsked = isLocal && (isTargetFile(flags.target) || flags.target === 'raft');
-  const { command = '', args = [], cwd = '.' } = (isAsked ? sampleLaunch(config) : undefined) ?? {};
-  const folders = (process.env['PATH'] ?? '').split(path.delimiter);
-  const inPath = folders.map((folder) => path.resolve(folder, command)).find(isInput);
+  const isAsked = isLocal && (config.isTargetFile || config.target.name === 'raft');
+  const launch = isAsked ? sampleLaunch(config) : undefined;
+  const { command = '', args = [], cwd = '.' } = launch ?? {};
   const candidates = (texts: readonly string[], from: string): readonly string[] =>
     texts.flatMap((text) => [text, ...tokens(text)]).map((name) => path.resolve(from, name));
   return [
     ...candidates(words, '.'),
     ...candidates([command, ...args], cwd),
-    ...[inPath, installed].flatMap((file) => file ?? []),
+    ...[launch && requireCommand(launch), installed].flatMap((file) => file ?? []),
   ].filter(isInput);
 }
 
@@ -110,8 +110,9 @@ function tokens(text: string): readonly string[] {
 function isInput(file: string): boolean {
   try {
     const entry = statSync(file, { throwIfNoEntry: false });
-    const isExecutable = ((entry?.mode ?? 0) & 0o111) !== 0;
-    return entry?.isFile() === true && (isExecutable || SCRIPT.test(file) || STATIC.test(file));
+    return (
+      entry?.isFile() === true && (SCRIPT.test(file) || STATIC.test(file) || isExecutable(file))
+    );
   } catch {
     // The token is no valid path.
     return false;

@@ -60,8 +60,8 @@ export async function planSweep(
   const planned: PlannedRun[] = [];
   for (const choices of combinationsOf(dimensions)) {
     const allWords = [...shared, ...wordsOf(choices)];
-    const runFlags = { ...readRunWords(allWords), seed: '0' };
-    planned.push({ config: await readRunConfig(runFlags), flags: runFlags, words: allWords });
+    const config = await readRunConfig({ ...readRunWords(allWords), seed: '0' });
+    planned.push({ config, words: allWords });
   }
   const configs = planned.map(({ config }) => config);
   const runNs =
