@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { nodeId } from '../../contracts/names.ts';
@@ -40,7 +40,8 @@ export async function digestInputs(runs: readonly PlannedRun[]): Promise<Inputs>
     inputs['the revision of Gong'] = digest(String(await gongRevision()));
   }
   for (const file of files) {
-    const content = readFileSync(file);
+    // The version identifies Gong's own Node, whose executable is large.
+    const content = file === process.execPath ? Buffer.from(process.version) : readFileSync(file);
     inputs[path.relative('.', file)] = digest(content);
     const isScript = SCRIPT.test(file) || content.toString('latin1', 0, 2) === '#!';
     if (!isScript || files.size > FILES_MAX) continue;
@@ -97,8 +98,10 @@ function sampleLaunch({ target, settings }: RunConfig): LaunchSpec | undefined {
 
 function mentionedFiles(script: string, text: string): readonly string[] {
   const [folder, extension] = [path.dirname(script), path.extname(script)];
+  const entries = new Set(['.', '..', ...readdirSync(folder)]);
   return [...new Set(tokens(text))]
     .flatMap((token) => [token, `${token}${extension}`])
+    .filter((name) => entries.has(name.split('/').find((part) => part !== '') ?? ''))
     .map((name) => path.join(folder, name))
     .filter(isInput);
 }
