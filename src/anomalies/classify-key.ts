@@ -4,7 +4,13 @@ import { checkCollection } from './collections.ts';
 import { allMissWrites, conclusiveReads } from './convergence.ts';
 import { checkCounter } from './counters.ts';
 import { checkLock } from './locks.ts';
-import { checkProvenance, ELEMENTS, REGISTER_VALUES, TRANSACTION_VALUES } from './provenance.ts';
+import {
+  checkChunks,
+  checkProvenance,
+  ELEMENTS,
+  REGISTER_VALUES,
+  TRANSACTION_VALUES,
+} from './provenance.ts';
 import { checkQueue } from './queues.ts';
 import { checkRegister, dropConditions, isRegisterHistory } from './registers.ts';
 import { allowStaleReads, isLinearizable, isRead, type SearchLimits } from './relaxation.ts';
@@ -22,7 +28,7 @@ const REGISTER: readonly Rule[] = [
 const RULES: ReadonlyMap<string, readonly Rule[]> = new Map([
   ['register', REGISTER],
   ['cas-register', REGISTER],
-  ['kv', REGISTER],
+  ['kv', [...REGISTER, checkChunks]],
   ['txn-kv', [checkProvenance(TRANSACTION_VALUES)]],
   ['set', [checkProvenance(ELEMENTS), checkCollection]],
   ['append-list', [checkProvenance(ELEMENTS), checkCollection]],

@@ -1,6 +1,14 @@
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
-import { type Columns, MODELS, pickColumns, rowsByKey, Table } from '../../checker/index.ts';
+import {
+  type Columns,
+  MODELS,
+  type Operation,
+  pickColumns,
+  rowsByKey,
+  Table,
+} from '../../checker/index.ts';
 import { refusedOn } from '../../checker/internal.ts';
+import type { AnomalyKind } from '../contracts/anomaly.ts';
 import { readHistory } from '../histories/read.ts';
 import { textAt } from '../histories/source.ts';
 import { Allowance, type Limits, ReadingStopped } from '../judge/allowance.ts';
@@ -82,36 +90,56 @@ export async function classifyKeys(
   const named = new Set(verdict.failures.map(({ key }) => key));
   const undecided = new Set(verdict.unknown.map(({ key }) => key));
   let unnamed = verdict.keys.invalid - named.size;
-  const classified = new Set<string | null>();
-  const violations: Violation[] = [];
-  for (const rows of rowsByKey(columns)) {
-    const number = columns.key[rows[0] ?? 0] ?? -1;
-    const key = columns.keys[number] ?? null;
-    if (!named.has(key) && (unnamed === 0 || undecided.has(key))) continue;
+  const found = new Map<string | null, { rows: Int32Array; violations: readonly Violation[] }>();
+  const hasTime = async (): Promise<boolean> => {
     await yieldToEventLoop();
-    if (limits.leftNs === 0 || limits.signal?.aborted === true) break;
-    const operations = new Table(pickColumns(columns, rows)).operations();
+    return limits.leftNs > 0 && limits.signal?.aborted !== true;
+  };
+  const classify = async (key: string | null, rows: Int32Array, options = run): Promise<void> => {
+    const failed = failedOperations(columns, rows);
+    const evidence = new KeyEvidence({ ...options, model: strictModel(model), key, failed });
+    await classifyKey(operationsAt(columns, rows), evidence, limits);
+    const violations = evidence.violations.filter(
+      ({ kind }) =>
+        model.allows === undefined || (kind !== 'stale-read' && kind !== 'stale-or-lost'),
+    );
+    if (violations.length > 0) found.set(key, { rows, violations });
+  };
+  for (const rows of rowsByKey(columns)) {
+    const key = columns.keys[keyNumber(columns, rows)] ?? null;
+    if (!named.has(key) && (unnamed === 0 || undecided.has(key))) continue;
+    if (!(await hasTime())) break;
     if (!named.has(key)) {
-      if ((await isLinearizable(operations, model, limits)) !== false) continue;
+      if ((await isLinearizable(operationsAt(columns, rows), model, limits)) !== false) continue;
       unnamed--;
     }
-    const { refused } = columns;
-    const failed = refused && new Table(pickColumns(refused, refusedOn(refused, number)));
-    const evidence = new KeyEvidence({
-      ...run,
-      model: strictModel(model),
-      key,
-      failed: failed?.operations() ?? [],
-    });
-    await classifyKey(operations, evidence, limits);
-    classified.add(key);
-    const isAllowed = ({ kind }: Violation): boolean =>
-      model.allows !== undefined && (kind === 'stale-read' || kind === 'stale-or-lost');
-    const found = evidence.violations.filter((each) => !isAllowed(each));
-    if (found.length === 0) classified.delete(key);
-    violations.push(...found);
+    await classify(key, rows);
   }
-  return [...violations, ...unclassified(verdict, classified)];
+  const keysWith = (kind: AnomalyKind): [string | null, { rows: Int32Array }][] =>
+    [...found].filter(([, { violations }]) => violations.some((each) => each.kind === kind));
+  // In a store that has served stale reads, a read of an older value is no proof of a rollback.
+  if (!run.hasWeakReads && keysWith('stale-read').length > 0) {
+    for (const [key, { rows }] of keysWith('dirty-read')) {
+      if (await hasTime()) await classify(key, rows, { ...run, hasWeakReads: true });
+    }
+  }
+  const violations = [...found.values()].flatMap((each) => each.violations);
+  return [...violations, ...unclassified(verdict, new Set(found.keys()))];
+}
+
+function keyNumber({ key }: Columns, rows: Int32Array): number {
+  return key[rows[0] ?? 0] ?? -1;
+}
+
+function operationsAt(columns: Columns, rows: Int32Array): readonly Operation[] {
+  return new Table(pickColumns(columns, rows)).operations();
+}
+
+/** The failed mutations of the key that these rows belong to. */
+function failedOperations(columns: Columns, rows: Int32Array): readonly Operation[] {
+  const { refused } = columns;
+  if (refused === undefined) return [];
+  return operationsAt(refused, refusedOn(refused, keyNumber(columns, rows)));
 }
 
 /** One violation of the kind `other` for each invalid key that is not among `classified`. */

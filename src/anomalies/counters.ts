@@ -23,9 +23,10 @@ export function checkCounter(
   const completed = operations.filter(({ outcome }) => outcome === 'ok');
   const [started, attempted] = [countStarted(increments), countStarted(attempts)];
   const isTooHigh = (each: Operation): boolean => countOf(each) > attempted(each.return);
-  // An increment that was applied twice raises the sums that later increments return.
-  const raised = completed.filter((each) => !isRead(each) && isTooHigh(each));
-  const isRaised = raised.length > 1 || (raised.length > 0 && completed.slice(-1).every(isTooHigh));
+  // An increment that was applied twice raises every later sum. An invented value stands alone.
+  const isRaised =
+    completed.filter((each) => !isRead(each) && isTooHigh(each)).length > 1 ||
+    (completed.length > 1 && completed.slice(-2).every(isTooHigh));
 
   const possible = completed.filter((operation) => {
     const count = countOf(operation);

@@ -86,6 +86,19 @@ export function checkProvenance(flow: ValueFlow): Rule {
   };
 }
 
+/** Finds the strings of the model `kv` that contain the chunk of one append twice. */
+export const checkChunks: Rule = (operations, evidence) => {
+  const appends = operations.filter(({ f }) => f === 'append').map(({ input }) => input);
+  if (appends.length === 0 || new Set(appends).size < appends.length) return operations;
+  const writers = indexWriters(operations, REGISTER_VALUES);
+  return operations.flatMap((operation) => {
+    const chunks = operation.outcome === 'ok' ? REGISTER_VALUES.observes(operation, writers) : [];
+    if (new Set(chunks).size === chunks.length) return [operation];
+    evidence.add('duplicate', operation, () => 'found a write that was applied twice');
+    return isRead(operation) ? [] : [weaken(operation)];
+  });
+};
+
 export function reportInvented(observer: Operation, evidence: KeyEvidence): void {
   evidence.add('value-never-written', observer, () => 'found a value that nobody had written');
 }

@@ -1,5 +1,6 @@
 import type { Operation } from '../../checker/index.ts';
 import { canonicalJson } from '../../checker/internal.ts';
+import { RunningMaximum } from './running-maximum.ts';
 import type { KeyEvidence } from './violation.ts';
 
 /** Finds the duplicate and the lost elements of a queue whose elements are unique. */
@@ -26,8 +27,7 @@ export function checkQueue(
   const missing = enqueues.filter(
     (each) => each.outcome === 'ok' && !deliveries.has(elementOf(each)),
   );
-  // Each dequeue without a response may have taken one of the missing elements.
-  const lost = missing.length - dequeues.filter(({ outcome }) => outcome === 'info').length;
+  const lost = countLost(missing, enqueues, dequeues);
   if (drained !== undefined && lost > 0) {
     const predicate = `found the queue empty at the end, but ${lost} of its elements were never delivered`;
     evidence.add('lost-write', drained, () => predicate, lost);
@@ -38,4 +38,28 @@ export function checkQueue(
 
 function elementOf({ f, input, output }: Operation): string {
   return canonicalJson(f === 'enqueue' ? input : output);
+}
+
+/**
+ * Counts the missing elements that no dequeue without a response can have taken. Such a dequeue must
+ * have begun before another one found the queue empty or delivered a later element.
+ */
+function countLost(
+  missing: readonly Operation[],
+  enqueues: readonly Operation[],
+  dequeues: readonly Operation[],
+): number {
+  const enqueuedAt = new Map(enqueues.map((each) => [elementOf(each), each.invoke]));
+  const earliestPassing = new RunningMaximum(
+    dequeues.filter(({ outcome }) => outcome === 'ok'),
+    (each) => -(enqueuedAt.get(elementOf(each)) ?? each.invoke),
+    (each) => -each.return,
+  );
+  const deadlines = missing
+    .map((enqueue) => earliestPassing.before(-enqueue.return)?.return ?? Number.MAX_VALUE)
+    .toSorted((a, b) => a - b);
+  const unanswered = dequeues.filter(({ outcome }) => outcome === 'info');
+  let taken = 0;
+  for (const deadline of deadlines) if ((unanswered[taken]?.invoke ?? Infinity) < deadline) taken++;
+  return missing.length - taken;
 }

@@ -1,3 +1,4 @@
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { decideKey, type Model, type Operation } from '../../checker/index.ts';
 import { listOf } from '../../checker/internal.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
@@ -13,6 +14,7 @@ export interface SearchLimits {
 /** One hard search must leave time for the other keys. */
 const SEARCH_NS_MIN = 5 * SECOND;
 const SEARCH_NS_PER_OPERATION = MILLISECOND / 10;
+const SLICE_NS = 20 * MILLISECOND;
 
 const READS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
 
@@ -51,12 +53,15 @@ export async function isLinearizable(
   const searchNs = SEARCH_NS_MIN + SEARCH_NS_PER_OPERATION * operations.length;
   const budget = { now, memoryBytesMax, deadlineNs: now() + Math.min(leftNs, searchNs) };
   const search = decideKey(renumber(operations), model, budget);
+  let yieldAtNs = now() + SLICE_NS;
   for (;;) {
     const step = search.next();
     if (step.done === true) return step.value.valid === 'unknown' ? undefined : step.value.valid;
     // The rest of the search would only explain the violation.
     if (step.value === 'refuted') return false;
-    await new Promise((resolve) => setImmediate(resolve));
+    if (now() < yieldAtNs) continue;
+    await yieldToEventLoop();
+    yieldAtNs = now() + SLICE_NS;
     if (signal?.aborted === true) return undefined;
   }
 }

@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import type { InjectedFault } from '../anomalies/excuses.ts';
+import { ANOMALY_KINDS, type AnomalyKind } from '../contracts/anomaly.ts';
 import type { Violation } from '../anomalies/violation.ts';
 import { describeExpectations } from '../report/index.ts';
 import type { Expectation } from '../rundir/expectations.ts';
@@ -96,6 +98,48 @@ test('keys that the verdict only counts are excused by an entry for all of them 
   expect(apply([ENTRY], verdict).excuses).toBe(true);
 });
 
+function excuses(
+  entry: Partial<Expectation>,
+  kinds: readonly AnomalyKind[],
+  faults: readonly InjectedFault[] = [],
+): boolean {
+  const violations = kinds.map((kind) => ({
+    kind,
+    key: 'k1',
+    f: 'read',
+    count: 1,
+    explanation: '',
+  }));
+  const expected = { file: 'known.json', entries: [{ ...ENTRY, ...entry }] };
+  const verdict = verdictOf([{ key: 'k1', f: 'read' }]);
+  const applied = applyExpectations(expected, RUN, verdict, { violations, faults });
+  expect(applied.excusedKeys).toEqual(applied.excuses ? ['k1'] : []);
+  return applied.excuses;
+}
+
+test('an entry excuses only its kinds, also on a key whose first violation is of such a kind', () => {
+  const covered = (entry: Partial<Expectation>, first: AnomalyKind): readonly AnomalyKind[] =>
+    ANOMALY_KINDS.filter((kind) => excuses(entry, [first, kind]));
+  expect(covered({ kinds: ['stale-read'] }, 'stale-read')).toEqual(['stale-or-lost', 'stale-read']);
+  expect(covered({ kinds: ['lost-write'] }, 'lost-write')).toEqual([
+    'lost-write',
+    'lost-update',
+    'stale-or-lost',
+  ]);
+  expect(covered({ kinds: ['stale-read'], f: 'cas' }, 'stale-read')).toEqual([]);
+  expect(covered({ f: 'read' }, 'stale-read')).toEqual(
+    ANOMALY_KINDS.filter((kind) => kind !== 'value-never-written'),
+  );
+});
+
+test('an entry that names faults applies only to runs with one of them', () => {
+  const injected = [{ kind: 'kill', shape: 'leader' }];
+  const applies = (faults: readonly string[]): boolean => excuses({ faults }, ['other'], injected);
+  expect([['kill'], ['pause', 'kill:leader']].map(applies)).toEqual([true, true]);
+  expect([['partition'], ['kill:all']].map(applies)).toEqual([false, false]);
+  expect(excuses({ faults: ['kill'] }, ['other'])).toBe(false);
+});
+
 test('an excuse is for the violation: what is undecided still counts', () => {
   const verdict = verdictOf([{ key: 'k1', f: 'read' }], { unknown: 1 });
   expect(exitOfVerdict(verdict, apply([ENTRY], verdict))).toBe(EXIT.unknown);
@@ -154,6 +198,10 @@ test.each<[string, string, string, RegExp]>([
   ['a field too many', broken({ gate: 'x' }), ':8:3', /\[0\]\.gate is not known/],
   ['a field that stands there twice', '[{"f":"a","f":"b"}]', ':1:11', /twice/],
   ['a field that is no text', broken({ key: 1 }), ':8:10', /\[0\]\.key is no text/],
+  ['an unknown kind', broken({ kinds: ['stale'] }), ':9:4', /kinds of anomaly are .*stale-read/],
+  ['an empty list of kinds', broken({ kinds: [] }), ':8:12', /at least one string/],
+  ['an unknown fault', broken({ faults: ['split'] }), ':9:4', /kinds of fault are .*partition/],
+  ['an unknown shape', broken({ faults: ['kill:x'] }), ':9:4', /shapes of kill are/],
   ['a gate', broken({ check: 'overlap' }), ':5:12', /gates and thresholds cannot/],
   ['a day that is none', broken({ expires: '2026-02-30' }), ':7:14', /no day/],
   ['a day that is no date', broken({ expires: 'soon' }), ':7:14', /no day/],

@@ -197,7 +197,7 @@ test('a lost write is a violation, also where the promise is weaker: that is tol
   const run = await gong(directory, [...until, '--endpoints', url]);
   expect(run).toMatchObject({
     status: 1,
-    stdout: expect.stringContaining('reads come from a cache; a violation is what that allows'),
+    stdout: expect.stringContaining('reads come from a cache; that allows only stale-read'),
     stderr: expect.stringContaining('reads come from a cache'),
   });
 });

@@ -85,7 +85,7 @@ test('clocks jump in containers only, and of nodes only that ask the C library f
 test('with stale reads it promises less, and that is told', async () => {
   const system = await read({ readMode: 'stale' });
   expect(describePromise({ ...system, workload: register })).toMatch(
-    /^with reads stale this target promises less .* a violation is what that allows$/,
+    /^with reads stale this target promises less .* that allows only stale-read$/,
   );
   expect(describePromise({ ...system, workload: staleness })).toMatch(
     /how stale they are is measured here, and is no violation$/,

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { withAnomalies } from './anomalies.ts';
 import { reportJson } from './json.ts';
 import { listRuns } from './list.ts';
 import { readRunRecord } from './record.ts';
@@ -48,7 +49,7 @@ test('the documents of --json keep their shape', async () => {
       },
     },
   });
-  const record = await readRunRecord(run.paths.root);
+  const record = await withAnomalies(await readRunRecord(run.paths.root));
   const report: unknown = JSON.parse(JSON.stringify(reportJson(record, ['junit.xml'])));
   const list: unknown = JSON.parse(
     JSON.stringify(await listRuns(join(run.paths.root, '../..'), 5)),
