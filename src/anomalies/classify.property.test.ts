@@ -7,7 +7,7 @@ import { summarizeViolations } from './excuses.ts';
 import { classifyEvents, type Flaws, simulateRun } from './testing/simulated-run.ts';
 
 const WORKLOADS = ['rw-register', 'register', 'kv', 'set', 'append', 'watch', 'counter', 'txn'];
-const RUNS = { seed: 46, numRuns: 60, endOnFailure: true };
+const RUNS = { seed: 46, numRuns: 4 };
 
 const stores = fc.record({
   seed: fc.nat().map(String),
