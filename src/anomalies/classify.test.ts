@@ -204,6 +204,18 @@ test('a weak final read proves a loss only if it was repeated', async () => {
   expect(await missing(5)).toEqual({ 'lost-write': 1 });
 });
 
+test('in a store that has served a stale read, an older value proves no rollback', async () => {
+  const stale = [write(1), read(null), read(1)].map((step) => ({ ...step, key: 'a' }));
+  const undone = [write(1), write(2, 'info'), read(2), read(1)].map((step) => ({
+    ...step,
+    key: 'b',
+  }));
+  expect(await kindsOf('register', [...undone, ...stale])).toEqual({
+    'stale-read': 1,
+    'stale-or-lost': 1,
+  });
+});
+
 /** 300 keys with a stale read each, and an invented value on the last one. */
 function manyKeys(): readonly HistoryEvent[] {
   const steps = Array.from({ length: 300 }, (_, i) =>

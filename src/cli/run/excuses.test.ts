@@ -14,11 +14,10 @@ const ENTRY = {
 test('an entry for stale reads does not excuse invented values, and every report counts both', () => {
   using project = new ScratchProject();
   project.writeJson('old.json', [{ ...ENTRY, f: 'read' }]);
-  const run = project.gong(
-    ...['run', '--target', FLAWED_TARGET, '--nodes', '1', '--workload', 'rw-register'],
-    ...['--duration', '3s', '--set', 'staleEvery=2', '--set', 'inventEvery=3'],
-    ...['--concurrency', '1', '--expect', 'old.json', '--json'],
-  );
+  const args =
+    '--nodes 1 --workload rw-register --duration 3s --concurrency 1 --expect old.json --json ' +
+    '--set staleEvery=2 --set inventEvery=3 --set workload.keys=1 --operation-timeout 30s';
+  const run = project.gong('run', '--target', FLAWED_TARGET, ...args.split(' '));
   const { anomalies } = JSON.parse(run.stdout) as RunJson;
   expect(run.status).toBe(1);
   expect(run.stderr).toContain('warning: 1 entry of old.json has no "kinds"');
@@ -37,4 +36,4 @@ test('an entry for stale reads does not excuse invented values, and every report
   };
   expect(check(['stale-read'])).toBe(1);
   expect(check(['stale-read', 'value-never-written'])).toBe(0);
-}, 120_000);
+});
