@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { processesInGroup } from './use.ts';
+import { ProcessTree } from './tree.ts';
+import { cpuSecondsOfEnded, lineageOf } from './use.ts';
 
 /** Nanoseconds of CPU that a process has used with all of its threads that still run. Linux only. */
 export function cpuNsOf(pid: number): number {
@@ -12,37 +13,44 @@ export function cpuNsOf(pid: number): number {
   return sum;
 }
 
-/** What groups of processes use from now on. */
+/** The CPU time that groups of processes and all their descendants use from now on. */
 export class GroupCpu {
-  readonly #first: ReadonlyMap<number, number>;
+  readonly #trees: readonly ProcessTree[];
+  /** Members whose parent is no member. When any other member ends, its parent inherits its CPU time. */
+  readonly #roots: readonly number[];
+  readonly #firstNs: number;
 
   /** @param groups - by their leaders' ids; none where the processes are elsewhere */
   constructor(groups: readonly number[]) {
-    this.#first = new Map(
-      groups.flatMap(processesInGroup).flatMap((pid): (readonly [number, number])[] => {
-        const ns = readOr(pid);
-        return ns === undefined ? [] : [[pid, ns]];
-      }),
-    );
+    this.#trees = groups.map((group) => new ProcessTree(group));
+    const members = this.#members();
+    this.#roots = members.filter((pid) => {
+      const parent = lineageOf(pid)?.parent;
+      return parent !== undefined && !members.includes(parent);
+    });
+    this.#firstNs = totalNs(members);
   }
 
-  /** @returns nanoseconds; undefined where nobody knows: a process has ended, or there is none */
+  /** @returns nanoseconds; undefined where nobody knows: a node has ended, or there is none */
   usedNs(): number | undefined {
-    if (this.#first.size === 0) return undefined;
-    let sum = 0;
-    for (const [pid, before] of this.#first) {
-      const now = readOr(pid);
-      if (now === undefined) return undefined;
-      sum += now - before;
-    }
-    return sum;
+    const members = this.#members();
+    const isComplete = this.#roots.length > 0 && this.#roots.every((pid) => members.includes(pid));
+    return isComplete ? Math.max(0, totalNs(members) - this.#firstNs) : undefined;
+  }
+
+  #members(): readonly number[] {
+    return this.#trees.flatMap((tree) => tree.members());
   }
 }
 
-function readOr(pid: number): number | undefined {
-  try {
-    return cpuNsOf(pid);
-  } catch {
-    return undefined;
+function totalNs(pids: readonly number[]): number {
+  let sum = 0;
+  for (const pid of pids) {
+    try {
+      sum += cpuNsOf(pid) + Math.round(cpuSecondsOfEnded(pid) * 1e9);
+    } catch {
+      // The process has just ended.
+    }
   }
+  return sum;
 }

@@ -4,11 +4,13 @@ import { readdirSync, readFileSync } from 'node:fs';
 const TICKS_PER_SECOND = 100;
 const KIBIBYTE = 1024;
 
-/** What a server has used so far: all processes of its group together. */
+/** What a server has used so far: all of its processes together. */
 export interface ProcessUse {
+  /** Includes the children that have ended. */
   readonly cpuSeconds: number;
   /** By thread: one that never rests limits a server that has cores to spare. */
   readonly threadSeconds: ReadonlyMap<string, number>;
+  /** Resident memory. Shared memory and mapped files count once, not once for each process. */
   readonly memoryBytes: number;
 }
 
@@ -23,6 +25,10 @@ function secondsIn(stat: readonly string[]): number {
   return (Number(stat[11]) + Number(stat[12])) / TICKS_PER_SECOND;
 }
 
+function secondsOfEndedIn(stat: readonly string[]): number {
+  return (Number(stat[13]) + Number(stat[14])) / TICKS_PER_SECOND;
+}
+
 /** User and system time that a process has used since it began, in seconds to 10 ms. Linux only. */
 export function cpuSecondsOf(pid: number): number {
   return secondsIn(statOf(`/proc/${pid}/stat`));
@@ -30,8 +36,7 @@ export function cpuSecondsOf(pid: number): number {
 
 /** The same of the children of a process that have ended, and of theirs. */
 export function cpuSecondsOfEnded(pid: number): number {
-  const stat = statOf(`/proc/${pid}/stat`);
-  return (Number(stat[13]) + Number(stat[14])) / TICKS_PER_SECOND;
+  return secondsOfEndedIn(statOf(`/proc/${pid}/stat`));
 }
 
 /** What all processes of the machine, and whoever stole time from it, have used together. Linux only. */
@@ -44,21 +49,26 @@ export function cpuSecondsOfMachine(): number {
   return ticks.reduce<number>((sum, value) => sum + (value ?? 0), 0) / TICKS_PER_SECOND;
 }
 
-/** The processes of a group: a node's command may start others. Empty where there is no `/proc`. */
-export function processesInGroup(group: number): readonly number[] {
+/** The ids of all processes. Empty where there is no `/proc`. */
+export function listProcesses(): readonly number[] {
   try {
-    const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
-    return pids.map(Number).filter((pid) => groupOf(pid) === group);
+    return readdirSync('/proc').map(Number).filter(Number.isInteger);
   } catch {
     return [];
   }
 }
 
-function groupOf(pid: number): number | undefined {
+export interface Lineage {
+  readonly parent: number;
+  readonly group: number;
+}
+
+/** Undefined if the process has ended. */
+export function lineageOf(pid: number): Lineage | undefined {
   try {
-    return Number(statOf(`/proc/${pid}/stat`)[2]);
+    const [, parent, group] = statOf(`/proc/${pid}/stat`);
+    return { parent: Number(parent), group: Number(group) };
   } catch {
-    // It ended meanwhile.
     return undefined;
   }
 }
@@ -66,19 +76,34 @@ function groupOf(pid: number): number | undefined {
 /** Undefined where there is no `/proc`, and when all of them have ended. */
 export function useOf(pids: readonly number[]): ProcessUse | undefined {
   let cpuSeconds = 0;
-  let memoryBytes = 0;
+  let privateBytes = 0;
+  let sharedBytes = 0;
   const threadSeconds = new Map<string, number>();
   for (const pid of pids) {
     try {
-      cpuSeconds += cpuSecondsOf(pid);
+      const stat = statOf(`/proc/${pid}/stat`);
+      cpuSeconds += secondsIn(stat) + secondsOfEndedIn(stat);
       const status = readFileSync(`/proc/${pid}/status`, 'utf8');
-      memoryBytes += Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * KIBIBYTE;
-      for (const thread of readdirSync(`/proc/${pid}/task`)) {
-        threadSeconds.set(thread, secondsIn(statOf(`/proc/${pid}/task/${thread}/stat`)));
+      const resident = bytesIn(status, /^VmRSS:\s+(\d+) kB/m) ?? 0;
+      const anonymous = bytesIn(status, /^RssAnon:\s+(\d+) kB/m) ?? resident;
+      privateBytes += anonymous;
+      sharedBytes = Math.max(sharedBytes, resident - anonymous);
+      // This runs under load, and a server may have hundreds of processes with one thread each.
+      if (stat[17] === '1') threadSeconds.set(String(pid), secondsIn(stat));
+      else {
+        for (const thread of readdirSync(`/proc/${pid}/task`)) {
+          threadSeconds.set(thread, secondsIn(statOf(`/proc/${pid}/task/${thread}/stat`)));
+        }
       }
     } catch {
       // A process or a thread that ended meanwhile has nothing to tell.
     }
   }
+  const memoryBytes = privateBytes + sharedBytes;
   return memoryBytes === 0 ? undefined : { cpuSeconds, threadSeconds, memoryBytes };
+}
+
+function bytesIn(status: string, field: RegExp): number | undefined {
+  const kibibytes = field.exec(status)?.[1];
+  return kibibytes === undefined ? undefined : Number(kibibytes) * KIBIBYTE;
 }

@@ -1,11 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { type Limit, limitOf, type Used } from './figures.ts';
-import {
-  cpuSecondsOfMachine,
-  processesInGroup,
-  type ProcessUse,
-  useOf,
-} from '../../processes/use.ts';
+import { ProcessTree } from '../../processes/tree.ts';
+import { cpuSecondsOfMachine, type ProcessUse, useOf } from '../../processes/use.ts';
 
 interface Reading {
   readonly atMs: number;
@@ -17,7 +13,7 @@ interface Reading {
 
 /** What servers, load generator and machine used between two readings. */
 export class Meter {
-  readonly #pids: ReadonlyMap<string, readonly number[]>;
+  readonly #trees: ReadonlyMap<string, ProcessTree>;
   readonly #generators: readonly number[];
   #first: Reading | undefined;
   #last: Reading | undefined;
@@ -28,7 +24,7 @@ export class Meter {
    */
   constructor(groups: ReadonlyMap<string, number>, sender: number | undefined) {
     this.#generators = [process.pid, ...(sender === undefined ? [] : [sender])];
-    this.#pids = new Map(Array.from(groups, ([node, group]) => [node, processesInGroup(group)]));
+    this.#trees = new Map(Array.from(groups, ([node, group]) => [node, new ProcessTree(group)]));
   }
 
   begin(): void {
@@ -71,7 +67,7 @@ export class Meter {
   }
 
   #read(): Reading {
-    const uses = Array.from(this.#pids, ([node, pids]) => [node, useOf(pids)] as const);
+    const uses = Array.from(this.#trees, ([node, tree]) => [node, useOf(tree.members())] as const);
     return {
       atMs: performance.now(),
       nodes: new Map(uses.flatMap(([node, use]) => (use === undefined ? [] : [[node, use]]))),
@@ -94,7 +90,8 @@ function difference(before: ProcessUse | undefined, after: ProcessUse, seconds: 
     busiest = Math.max(busiest, used - (before?.threadSeconds.get(thread) ?? 0));
   }
   return {
-    cores: (after.cpuSeconds - (before?.cpuSeconds ?? 0)) / seconds,
+    // A process that ends as an orphan takes its CPU time with it.
+    cores: Math.max(0, after.cpuSeconds - (before?.cpuSeconds ?? 0)) / seconds,
     busiestThread: busiest / seconds,
     memoryBytes: after.memoryBytes,
   };

@@ -1,0 +1,33 @@
+import { listProcesses, type Lineage, lineageOf } from './use.ts';
+
+/**
+ * The processes of one node: its process group and all descendants. The group alone is not enough,
+ * because a PostgreSQL backend calls `setsid`. Empty where there is no `/proc`.
+ */
+export class ProcessTree {
+  readonly #leader: number;
+  /** Whether each process of the machine is a member. A member stays one after its parent has ended. */
+  #membership = new Map<number, boolean>();
+
+  /** @param leader - the first process of the node, which leads its process group */
+  constructor(leader: number) {
+    this.#leader = leader;
+    this.members();
+  }
+
+  /** The current members. Reads only processes that are new, so it is cheap enough to call under load. */
+  members(): readonly number[] {
+    const known = this.#membership;
+    const pids = listProcesses();
+    const added = new Map<number, Lineage | undefined>(
+      pids.filter((pid) => !known.has(pid)).map((pid) => [pid, lineageOf(pid)]),
+    );
+    const isMember = (pid: number): boolean => {
+      const lineage = added.get(pid);
+      if (lineage === undefined) return known.get(pid) ?? false;
+      return pid === this.#leader || lineage.group === this.#leader || isMember(lineage.parent);
+    };
+    this.#membership = new Map(pids.map((pid) => [pid, isMember(pid)]));
+    return pids.filter((pid) => this.#membership.get(pid) === true);
+  }
+}
