@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
+import { get } from 'node:http';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { startProcess } from './server-process.ts';
@@ -45,7 +47,9 @@ async function answering(url: string): Promise<void> {
   const deadline = performance.now() + START_LIMIT_MS;
   for (;;) {
     try {
-      await (await fetch(url)).text();
+      // Not `fetch`, which refuses some ports that `--base-port` may name.
+      const request = get(url, { agent: false }, (response) => response.resume());
+      await once(request, 'response');
       return;
     } catch (cause) {
       if (performance.now() > deadline)

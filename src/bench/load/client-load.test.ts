@@ -1,8 +1,11 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { Client, Completion } from '../../contracts/client.ts';
+import type { Clock } from '../../contracts/clock.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import { loadByClients, performAll } from './client-load.ts';
+import { Tally } from './counts.ts';
+import { TIMEOUT_NS } from './ledger.ts';
 
 const READ = { f: 'read', key: 'k', value: null };
 const OK: Completion = { type: 'ok', value: null };
@@ -11,64 +14,121 @@ function clientThat(invoke: () => Promise<Completion>): () => Client {
   return () => ({ invoke, [Symbol.asyncDispose]: async () => {} });
 }
 
-test('at a fixed rate latency counts from the intended start: a slow store cannot hide its queue', async () => {
-  const serviceMs = 50;
-  const { latency, errors } = await loadByClients({
-    clock: systemClock(),
-    connect: clientThat(async () => {
-      await sleep(serviceMs);
-      return OK;
-    }),
-    connections: 1,
-    // Ten times what one client can do.
-    ratePerSecond: 200,
-    draw: () => READ,
-    leadInMs: 0,
-    measuredMs: 600,
-  });
-  expect(errors).toBe(0);
-  expect(latency.count).toBeGreaterThan(0);
-  // Nobody waits for long in the store itself.
-  expect(latency.quantileNs(1)).toBeGreaterThan(4 * serviceMs * 1e6);
-});
-
-test('operations that do not succeed are errors, and no latency has them', async () => {
-  const { latency, errors } = await loadByClients({
-    clock: systemClock(),
-    connect: clientThat(async () => ({ type: 'fail', error: 'no' })),
-    connections: 2,
-    ratePerSecond: undefined,
-    draw: () => READ,
-    leadInMs: 0,
-    measuredMs: 50,
-  });
-  expect(errors).toBeGreaterThan(0);
-  expect(latency.count).toBe(0);
-});
-
-test('an error of a client ends the load at once', async () => {
+/**
+ * Measures for 1 s after a lead-in of 100 ms, in simulated time. The store takes 4 ms for an operation,
+ * and responds to none during its stall.
+ */
+async function simulate(options: {
+  readonly ratePerSecond?: number;
+  readonly stallMs?: readonly [from: number, to: number];
+  readonly completion?: Completion;
+}) {
+  const { ratePerSecond, stallMs: [from, to] = [0, 0], completion = OK } = options;
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime', 'performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const clock: Clock = systemClock();
+  let received = 0;
+  const invoke: Client['invoke'] = async (_, deadlineNs) => {
+    received += 1;
+    const nowMs = clock.now() / MILLISECOND;
+    const waitNs = (4 + (nowMs >= from && nowMs < to ? to - nowMs : 0)) * MILLISECOND;
+    await clock.sleep(Math.min(waitNs, deadlineNs));
+    return waitNs > deadlineNs ? { type: 'fail', error: 'no answer in time' } : completion;
+  };
   const load = loadByClients({
-    clock: systemClock(),
-    connect: clientThat(() => Promise.reject(new Error('a bug'))),
-    connections: 1,
-    ratePerSecond: undefined,
+    clock,
+    connect: () => ({ invoke, [Symbol.asyncDispose]: async () => {} }),
+    connections: 2,
+    ratePerSecond,
     draw: () => READ,
-    leadInMs: 0,
-    measuredMs: 3_600_000,
+    leadInMs: 100,
+    measuredMs: 1000,
   });
-  await expect(load).rejects.toThrow('a bug');
+  await vi.runAllTimersAsync();
+  const seen = await load;
+  return { ...seen, received, maxMs: seen.latency.quantileNs(1) / MILLISECOND };
+}
+
+const STALLS = [
+  ['the start', [50, 550]],
+  ['the middle', [300, 800]],
+  ['the end', [1000, 1500]],
+] as const;
+
+test.each(STALLS)('a closed loop counts a stall at %s', async (_, stallMs) => {
+  const { counts, leadIn, received, maxMs } = await simulate({ stallMs });
+  expect(leadIn.succeeded + counts.succeeded).toBe(received);
+  expect(maxMs).toBeGreaterThan(495);
 });
 
-test('each of a list is performed once, and the last error is told', async () => {
+test.each(STALLS)('an open loop times a stall at %s from the due times', async (_, stallMs) => {
+  const { counts, leadIn, received, latency, maxMs } = await simulate({
+    ratePerSecond: 100,
+    stallMs,
+  });
+  expect([received, leadIn.succeeded + counts.succeeded]).toEqual([110, 110]);
+  expect(maxMs).toBeCloseTo(504, -1);
+  // Only two operations waited in the store. The others waited for a connection.
+  expect(latency.quantileNs(0.95) / MILLISECOND).toBeGreaterThan(400);
+});
+
+test('operations that complete after the end do not add to the throughput', async () => {
+  const seen = await simulate({ ratePerSecond: 100, stallMs: [600, 3000] });
+  expect(seen).toMatchObject({ seconds: 1, completed: 50, counts: { succeeded: 100 } });
+});
+
+test('operations that time out or are never sent are unanswered', async () => {
+  const { counts, leadIn, received } = await simulate({
+    ratePerSecond: 100,
+    stallMs: [600, 60_000],
+  });
+  expect(leadIn.started).toBe(10);
+  expect(counts).toMatchObject({ started: 100, succeeded: 50, failed: 0, unanswered: 50 });
+  expect(counts.errorKinds.map(({ count }) => count)).toEqual([110 - received, received - 60]);
+});
+
+test.each(['fail', 'info'] as const)(
+  'a completion of type %s before the timeout is failed, and does not slow an open loop',
+  async (type) => {
+    const seen = await simulate({ ratePerSecond: 200, completion: { type, error: 'overloaded' } });
+    expect(seen.counts).toMatchObject({
+      started: 200,
+      failed: 200,
+      errorKinds: [{ kind: 'overloaded' }],
+    });
+    expect(seen.latency.count).toBe(0);
+  },
+);
+
+test.each([undefined, 0.01])(
+  'an error of a client ends the load at once (rate %s)',
+  async (ratePerSecond) => {
+    const load = loadByClients({
+      clock: systemClock(),
+      connect: clientThat(() => Promise.reject(new Error('a bug'))),
+      connections: 2,
+      ratePerSecond,
+      draw: () => READ,
+      leadInMs: 0,
+      measuredMs: 3_600_000,
+    });
+    await expect(load).rejects.toThrow('a bug');
+  },
+);
+
+test('each of a list is performed once, and counted', async () => {
   let count = 0;
-  const { errors, lastError } = await performAll(
+  const tally = new Tally(TIMEOUT_NS);
+  await performAll(
     {
       clock: systemClock(),
       connect: clientThat(async () => (++count === 7 ? { type: 'fail', error: 'the 7th' } : OK)),
       connections: 3,
+      tally,
       signal: new AbortController().signal,
     },
     Array.from({ length: 20 }, () => READ),
   );
-  expect({ count, errors, lastError }).toEqual({ count: 20, errors: 1, lastError: 'the 7th' });
+  expect(count).toBe(20);
+  expect(tally.counts()).toMatchObject({ succeeded: 19, errorKinds: [{ kind: 'the 7th' }] });
 });

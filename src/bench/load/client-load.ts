@@ -1,15 +1,17 @@
-import type { Client, Invocation } from '../../contracts/client.ts';
+import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { Generator, Source } from '../../contracts/workload.ts';
 import { interpret } from '../../harness/interpreter/interpreter.ts';
-import { closedLoop, openLoop } from '../../harness/interpreter/pace.ts';
-import type { OperationRecorder } from '../../harness/interpreter/ports.ts';
+import { closedLoop, type Pace } from '../../harness/interpreter/pace.ts';
+import type { OperationRecorder, StartedOperation } from '../../harness/interpreter/ports.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { LatencyHistogram } from '../../statistics/latency.ts';
-import { type CountedTime, type LoadSeen, passTime } from './counted-time.ts';
+import { type CountedTime, passTime } from './counted-time.ts';
+import type { Tally } from './counts.ts';
+import { Ledger, type LoadSeen, TIMEOUT_NS } from './ledger.ts';
+import { Schedule } from './schedule.ts';
 
-const OPERATION_NS_MAX = 10_000 * MILLISECOND;
+/** Keeps a closed loop from flooding a store that refuses. In an open loop the rate does that. */
 const PAUSE_AFTER_FAIL_NS = 20 * MILLISECOND;
 /** Where everything goes: clients are told no other node. */
 const NODE = nodeId('n1');
@@ -30,20 +32,26 @@ export interface ClientLoad extends Clients, CountedTime {
   readonly ratePerSecond: number | undefined;
 }
 
-/** Load by the clients of a target. */
+/**
+ * Load by the clients of a target. After the measured interval, operations that are due are still sent
+ * for the length of one timeout, and operations in flight are waited for, up to their timeout.
+ */
 export async function loadByClients(options: ClientLoad): Promise<LoadSeen> {
-  const { clock, draw, ratePerSecond } = options;
-  const latency = new LatencyHistogram();
-  let isCounting = false;
-  let errors = 0;
-  const ended = new AbortController();
+  const { clock, draw, ratePerSecond, connections, timeoutNs = TIMEOUT_NS } = options;
+  const ledger = new Ledger(timeoutNs);
+  const schedule =
+    ratePerSecond === undefined ? undefined : new Schedule({ clock, ratePerSecond, connections });
+  const stop = new AbortController();
   const clients = perform(options, {
     source: { next: () => ({ type: 'invoke', invocation: draw() }) },
-    pace: ratePerSecond === undefined ? closedLoop() : openLoop(clock, ratePerSecond),
-    signal: ended.signal,
-    done: (ended) => {
-      if ('error' in ended) errors += 1;
-      else if (isCounting) latency.record(ended.latencyNs);
+    pace: schedule?.pace ?? closedLoop(),
+    pauseAfterFailNs: schedule === undefined ? PAUSE_AFTER_FAIL_NS : 0,
+    timeoutNs,
+    signal: stop.signal,
+    onSent: () => ledger.recordSent(),
+    onCompleted({ intendedNs, invokedNs }, completion) {
+      if (completion.type === 'ok') ledger.recordSuccess(clock.now() - intendedNs);
+      else ledger.recordError(completion.error, clock.now() - invokedNs);
     },
   });
   // An error of a client ends the load at once; it is thrown below.
@@ -53,24 +61,36 @@ export async function loadByClients(options: ClientLoad): Promise<LoadSeen> {
     failed.signal,
     ...(options.signal === undefined ? [] : [options.signal]),
   ]);
-  const seconds = await passTime({ ...options, signal }, (is) => (isCounting = is));
-  const seen = { latency, seconds, errors };
-  ended.abort();
+  const interval = {
+    beginInterval: () => ledger.beginInterval(),
+    endInterval() {
+      ledger.endInterval();
+      if (schedule === undefined) stop.abort();
+      else schedule.end();
+    },
+  };
+  let seconds: number;
+  try {
+    seconds = await passTime({ ...options, signal }, interval);
+    if (schedule !== undefined) {
+      await clock.sleep(timeoutNs, AbortSignal.any([signal, schedule.drained]));
+    }
+  } finally {
+    stop.abort();
+  }
+  const stoppedNs = clock.now();
   await clients;
-  return seen;
+  const backlog = schedule?.backlog(ledger.sent);
+  if (backlog !== undefined) ledger.recordUnsent(backlog.count, stoppedNs - backlog.firstDueNs);
+  return ledger.close(seconds);
 }
 
-/**
- * Performs each of these once.
- *
- * @returns how many did not succeed, and the last error of theirs
- */
+/** Performs each invocation once, and counts its outcome in `tally`. */
 export async function performAll(
-  options: Clients & { readonly signal: AbortSignal },
+  options: Clients & { readonly signal: AbortSignal; readonly tally: Tally },
   invocations: readonly Invocation[],
-): Promise<{ readonly errors: number; readonly lastError: string }> {
-  let errors = 0;
-  let lastError = '';
+): Promise<void> {
+  const { clock, signal, tally } = options;
   let position = 0;
   await perform(options, {
     source: {
@@ -80,23 +100,26 @@ export async function performAll(
       },
     },
     pace: closedLoop(),
-    signal: options.signal,
-    done(ended) {
-      if (!('error' in ended)) return;
-      errors += 1;
-      lastError = ended.error;
+    pauseAfterFailNs: PAUSE_AFTER_FAIL_NS,
+    timeoutNs: TIMEOUT_NS,
+    signal,
+    onCompleted({ invokedNs }, completion) {
+      if (completion.type === 'ok') tally.recordSuccess();
+      else tally.recordError(completion.error, clock.now() - invokedNs);
     },
   });
-  return { errors, lastError };
 }
 
 async function perform(
   { clock, connect, connections }: Clients,
   what: {
     readonly source: Source;
-    readonly pace: ReturnType<typeof closedLoop>;
+    readonly pace: Pace;
+    readonly pauseAfterFailNs: number;
+    readonly timeoutNs: number;
     readonly signal: AbortSignal;
-    readonly done: (ended: { readonly latencyNs: number } | { readonly error: string }) => void;
+    readonly onSent?: () => void;
+    readonly onCompleted: (operation: StartedOperation, completion: Completion) => void;
   },
 ): Promise<void> {
   const generator: Generator = {
@@ -107,15 +130,11 @@ async function perform(
   // These operations are measured, not judged: nothing is written.
   const recorder: OperationRecorder = {
     invoke(operation) {
+      what.onSent?.();
       const invokedNs = clock.now();
       return { ...operation, invokedNs, intendedNs: operation.intendedNs ?? invokedNs };
     },
-    complete: ({ intendedNs }, completion) =>
-      what.done(
-        completion.type === 'ok'
-          ? { latencyNs: clock.now() - intendedNs }
-          : { error: completion.error },
-      ),
+    complete: what.onCompleted,
   };
   await interpret({
     clock,
@@ -125,8 +144,8 @@ async function perform(
     pace: what.pace,
     nodes: [NODE],
     concurrency: connections,
-    deadlineNs: OPERATION_NS_MAX,
-    pauseAfterFailNs: PAUSE_AFTER_FAIL_NS,
+    deadlineNs: what.timeoutNs,
+    pauseAfterFailNs: what.pauseAfterFailNs,
     signal: what.signal,
   });
 }

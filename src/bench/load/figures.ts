@@ -1,4 +1,5 @@
 import type { LatencySummary } from '../../statistics/latency.ts';
+import type { OperationCounts } from './counts.ts';
 
 /** What a process used while the load was measured. */
 export interface Used {
@@ -21,23 +22,39 @@ export type Limit =
   /** The system does not tell what processes use. */
   | { readonly type: 'unknown' };
 
-/** One measurement: one kind of operation, by so many connections. */
-export interface Figures {
+/**
+ * One measurement: one kind of operation, by so many connections. The counts cover every operation that
+ * was due or in flight at some time of the measured interval.
+ */
+export interface Figures extends OperationCounts {
   readonly operation: string;
   readonly connections: number;
   /** The rate that was asked for, of an open loop; null for a closed one. */
   readonly askedPerSecond: number | null;
   readonly seconds: number;
+  /** Successful operations per second, without those that ended after the measured interval. */
   readonly perSecond: number;
   /** Of operations that succeeded; in an open loop from the intended start. */
   readonly latency: LatencySummary;
   /** `latency` as a whole, as `LatencyHistogram.encode` writes it. */
   readonly histogram: string;
+  /** `failed + unanswered`. */
   readonly errors: number;
+  /** `errors / started`, from 0 to 1. */
+  readonly errorRate: number;
+  /**
+   * In a closed loop, the share of the clients' waiting time that went to errors of a second or longer.
+   * A waiting client starts no operations, so the error rate understates such a stall. Null in an open loop.
+   */
+  readonly slowErrorTimeShare: number | null;
+  /** Operations of this load that ended before the measured interval. */
+  readonly leadIn: OperationCounts;
   /** Operations of the load that changed something, for each sync of the leader's log; null where nobody tells. */
   readonly writesPerSync: number | null;
   /** What a bare HTTP server reached under the same load; null where none was measured. */
   readonly ceilingPerSecond: number | null;
+  /** The operations of that measurement. */
+  readonly ceiling: OperationCounts | null;
   /** By node; empty where Gong does not see its processes. */
   readonly nodes: Readonly<Record<string, Used>>;
   readonly generator: Used;
@@ -46,6 +63,20 @@ export interface Figures {
   readonly limit: Limit;
   /** True when another node led at the end: part of the time there was no leader. */
   readonly leaderChanged: boolean;
+}
+
+/** @param maxErrorRate - from 0 to 1 */
+export function hasTooManyErrors(figures: Figures, maxErrorRate: number): boolean {
+  return Math.max(figures.errorRate, figures.slowErrorTimeShare ?? 0) > maxErrorRate;
+}
+
+/** A store that completes less than this share of the requested rate builds up a backlog. */
+const DONE_SHARE = 0.95;
+
+/** Whether an open loop completed operations more slowly than they were due. Failures count as completed. */
+export function fellBehind({ askedPerSecond, perSecond, started, failed }: Figures): boolean {
+  const failedShare = started === 0 ? 0 : failed / started;
+  return perSecond < DONE_SHARE * (askedPerSecond ?? 0) * (1 - failedShare);
 }
 
 /** A thread that rests less than this share of the time is the limit. */

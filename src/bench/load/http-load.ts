@@ -1,7 +1,9 @@
 import autocannon from 'autocannon';
 import type { HttpRequest } from '../../contracts/target.ts';
-import { LatencyHistogram } from '../../statistics/latency.ts';
-import { type CountedTime, type LoadSeen, passTime } from './counted-time.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { accountFor } from './autocannon-client.ts';
+import { type CountedTime, passTime } from './counted-time.ts';
+import { Ledger, type LoadSeen, TIMEOUT_NS } from './ledger.ts';
 
 export interface HttpLoad extends CountedTime {
   /** Of one server. */
@@ -11,18 +13,15 @@ export interface HttpLoad extends CountedTime {
   readonly requestsOf: (connection: number) => readonly HttpRequest[];
 }
 
+const SPARE_SECONDS = 24 * 3600;
+
 /**
  * Closed-loop load by autocannon: each connection sends its next request when the last one is answered.
- *
- * autocannon rounds its own latencies to milliseconds, hence the `response` event, which gives
- * fractions; and it loses a request silently when the server closes a connection, hence the count
- * of those that were sent.
+ * Requests in flight at the end are waited for, up to their timeout.
  */
 export async function loadByHttp(options: HttpLoad): Promise<LoadSeen> {
-  const { url, connections, requestsOf, leadInMs, measuredMs } = options;
-  const latency = new LatencyHistogram();
-  let isCounting = false;
-  let errors = 0;
+  const { url, connections, requestsOf, leadInMs, measuredMs, timeoutNs = TIMEOUT_NS } = options;
+  const ledger = new Ledger(timeoutNs);
   let opened = 0;
   const done = Promise.withResolvers<autocannon.Result>();
   // Told at the end, where it is awaited.
@@ -31,24 +30,22 @@ export async function loadByHttp(options: HttpLoad): Promise<LoadSeen> {
     {
       url,
       connections,
-      setupClient: (client) => client.setRequests(requestsOf(opened++).map(asSent)),
-      // Longer than it is meant to take: `stop` ends it.
-      duration: 60 + (leadInMs + measuredMs) / 1000,
+      setupClient(client) {
+        client.setRequests(requestsOf(opened++).map(asSent));
+        accountFor(client, ledger);
+      },
+      timeout: timeoutNs / SECOND,
+      // Never reached: autocannon ends when all of its clients have stopped.
+      duration: SPARE_SECONDS + (leadInMs + measuredMs) / 1000,
       // It stops so late at most.
       sampleInt: 100,
     },
     (error: unknown, result) => (error === null ? done.resolve(result) : done.reject(error)),
   );
-  run.on('response', (_client, statusCode, _bytes, responseTimeMs) => {
-    if (statusCode !== 200) errors += 1;
-    else if (isCounting) latency.record(responseTimeMs * 1e6);
-  });
-  run.on('reqError', () => (errors += 1));
   try {
-    const seconds = await passTime(options, (is) => (isCounting = is));
-    run.stop();
-    errors += lostRequests(await done.promise, connections);
-    return { latency, seconds, errors };
+    const seconds = await passTime(options, ledger);
+    await done.promise;
+    return ledger.close(seconds);
   } finally {
     run.stop();
   }
@@ -58,9 +55,4 @@ export async function loadByHttp(options: HttpLoad): Promise<LoadSeen> {
 function asSent({ headers, ...request }: HttpRequest): autocannon.Request {
   const type = request.body === undefined ? {} : { 'content-type': 'application/json' };
   return { ...request, headers: { ...type, ...headers } };
-}
-
-/** One is on the way on each connection when it ends. */
-function lostRequests(result: autocannon.Result, connections: number): number {
-  return Math.max(0, result.requests.sent - result.requests.total - connections);
 }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { KneeSearch } from './knee.ts';
-import { figuresWith } from './testing/figures.ts';
+import { figuresWith, withErrors } from './testing/figures.ts';
 
-const BOUND = { text: 'p99 < 20ms', quantile: 'p99', limitNs: 20e6 } as const;
+const BOUND = { text: 'p99 < 20ms', quantile: 'p99', limitNs: 20e6, maxErrorRate: 0 } as const;
 
 /** Searches on a store that is slow from `breaksAt` operations a second on. */
 function search(breaksAt: number, first = 100) {
@@ -33,10 +33,25 @@ test('a store that keeps every rate ends the search, too', () => {
   expect(search(Infinity)).toMatchObject({ brokenPerSecond: null });
 });
 
-test('a rate that is not reached, or with errors, breaks the bound however fast answers come', () => {
-  for (const change of [{ perSecond: 90 }, { errors: 1 }]) {
-    const knee = new KneeSearch(BOUND, 100);
-    knee.take(figuresWith({ askedPerSecond: 100, perSecond: 100, ...change }));
-    expect(knee.found.brokenPerSecond).toBe(100);
-  }
+test.each([
+  ['errors', { ...withErrors(20), perSecond: 98 }, 1e6, ['errors']],
+  [
+    'errors that explain the low throughput',
+    { ...withErrors(500), perSecond: 50 },
+    1e6,
+    ['errors'],
+  ],
+  ['latency', {}, 30e6, ['latency']],
+  ['a rate that is not reached', { perSecond: 90 }, 1e6, ['backlog']],
+  ['errors and latency', withErrors(1), 30e6, ['errors', 'latency']],
+])('the search names its reason: %s', (_, change, latencyNs, brokenBy) => {
+  const knee = new KneeSearch(BOUND, 100);
+  knee.take(figuresWith({ askedPerSecond: 100, perSecond: 100, ...change }, latencyNs));
+  expect(knee.found).toMatchObject({ brokenPerSecond: 100, brokenBy });
+});
+
+test('a bound may allow an error rate', () => {
+  const knee = new KneeSearch({ ...BOUND, maxErrorRate: 0.1 }, 100);
+  knee.take(figuresWith({ askedPerSecond: 100, perSecond: 90, ...withErrors(100) }));
+  expect(knee.found).toMatchObject({ keptPerSecond: 100, brokenBy: [] });
 });

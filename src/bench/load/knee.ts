@@ -1,4 +1,4 @@
-import type { Figures } from './figures.ts';
+import { fellBehind, type Figures, hasTooManyErrors } from './figures.ts';
 
 export const QUANTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 export type Quantile = (typeof QUANTILES)[number];
@@ -9,10 +9,13 @@ export interface Bound {
   readonly text: string;
   readonly quantile: Quantile;
   readonly limitNs: number;
+  /** The highest error rate that still satisfies the bound, from 0 to 1. */
+  readonly maxErrorRate: number;
 }
 
-/** So much of the rate that was asked for must be done: else operations pile up, and latency only grows. */
-const DONE_SHARE = 0.95;
+/** Why a rate did not satisfy a bound. `backlog`: operations completed more slowly than they were due. */
+export type KneeReason = 'errors' | 'latency' | 'backlog';
+
 /** How often the gap between the last good rate and the first bad one is halved: 9 % of it are left. */
 const HALVINGS = 3;
 /** No client of Gong reaches it. */
@@ -27,6 +30,8 @@ export interface Knee {
   readonly keptPerSecond: number | null;
   /** Null when none broke it. */
   readonly brokenPerSecond: number | null;
+  /** Every reason that applies at `brokenPerSecond`; empty when no rate broke the bound. */
+  readonly brokenBy: readonly KneeReason[];
 }
 
 /** Looks for the knee: doubles the rate until the bound breaks, then halves the gap. */
@@ -34,6 +39,7 @@ export class KneeSearch {
   readonly #bound: Bound;
   #kept: number | undefined;
   #broken: number | undefined;
+  #brokenBy: readonly KneeReason[] = [];
   #halvings = 0;
   #next: number;
 
@@ -52,8 +58,12 @@ export class KneeSearch {
 
   /** Takes what was measured at the rate `next`. */
   take(figures: Figures): void {
-    if (isKept(this.#bound, figures)) this.#kept = this.#next;
-    else this.#broken = this.#next;
+    const reasons = findReasons(this.#bound, figures);
+    if (reasons.length === 0) this.#kept = this.#next;
+    else {
+      this.#broken = this.#next;
+      this.#brokenBy = reasons;
+    }
     if (this.#broken === undefined) {
       this.#next *= 2;
       return;
@@ -63,17 +73,22 @@ export class KneeSearch {
     this.#next = Math.round(Math.sqrt((this.#kept ?? 0) * this.#broken));
   }
 
-  get found(): Pick<Knee, 'bound' | 'keptPerSecond' | 'brokenPerSecond'> {
+  get found(): Omit<Knee, 'operation' | 'connections'> {
     return {
       bound: this.#bound.text,
       keptPerSecond: this.#kept ?? null,
       brokenPerSecond: this.#broken ?? null,
+      brokenBy: this.#brokenBy,
     };
   }
 }
 
-function isKept({ quantile, limitNs }: Bound, figures: Figures): boolean {
-  const { latency, perSecond, askedPerSecond, errors } = figures;
-  const isDone = perSecond >= DONE_SHARE * (askedPerSecond ?? 0);
-  return errors === 0 && isDone && latency.count > 0 && latency[`${quantile}Ns`] < limitNs;
+function findReasons(bound: Bound, figures: Figures): readonly KneeReason[] {
+  const { latency } = figures;
+  const reasons: KneeReason[] = [];
+  if (hasTooManyErrors(figures, bound.maxErrorRate)) reasons.push('errors');
+  if (latency[`${bound.quantile}Ns`] >= bound.limitNs) reasons.push('latency');
+  // No rate satisfies a bound without a successful operation.
+  if (fellBehind(figures) || (latency.count === 0 && reasons.length === 0)) reasons.push('backlog');
+  return reasons;
 }

@@ -1,3 +1,4 @@
+import type { Tally } from './counts.ts';
 import type { Figures } from './figures.ts';
 import { type Bound, type Knee, KneeSearch } from './knee.ts';
 import { type Cell, measure, type MeasureOptions } from './measure.ts';
@@ -11,6 +12,8 @@ export interface LadderOptions extends MeasureOptions {
   /** Instead of one rate: the highest that keeps this. */
   readonly knee: Bound | undefined;
   readonly signal: AbortSignal;
+  /** Counts the operations that belong to no reported measurement, such as those of the warm-up. */
+  readonly unmeasured: Tally;
   readonly onFigures: (figures: Figures) => void;
   readonly onKnee: (knee: Knee) => void;
 }
@@ -31,6 +34,7 @@ export async function measureLadder(options: LadderOptions): Promise<void> {
       else if (!signal.aborted) {
         const figures = await measure(cell, options);
         if (!signal.aborted || figures.seconds >= INTERRUPTED_SECONDS_MIN) onFigures(figures);
+        else discard(figures, options);
       }
     }
   }
@@ -43,7 +47,7 @@ async function findKnee(cell: Cell, bound: Bound, options: LadderOptions): Promi
     const rate = search.next;
     if (rate === undefined) break;
     const figures = await measure({ ...cell, ratePerSecond: rate }, options);
-    if (signal.aborted) return;
+    if (signal.aborted) return discard(figures, options);
     onFigures(figures);
     search.take(figures);
   }
@@ -57,6 +61,11 @@ async function warmUp(options: LadderOptions): Promise<void> {
     if (signal.aborted) return;
     const { connections, ...time } = WARM_UP;
     const uncounted = { ...options, ...time, onCounting: () => {} };
-    await measure({ operation, connections, ratePerSecond }, uncounted);
+    discard(await measure({ operation, connections, ratePerSecond }, uncounted), options);
   }
+}
+
+function discard(figures: Figures, { unmeasured }: LadderOptions): void {
+  unmeasured.add(figures.leadIn);
+  unmeasured.add(figures);
 }

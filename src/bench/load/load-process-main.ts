@@ -14,19 +14,18 @@ async function reach(type: 'begin' | 'end'): Promise<void> {
   await go.promise;
 }
 
-async function load({ url, requests, leadInMs, measuredMs }: LoadAsked): Promise<void> {
+async function load({ url, requests, ...time }: LoadAsked): Promise<void> {
   stopped = new AbortController();
-  const { latency, seconds, errors } = await loadByHttp({
+  const { latency, ...seen } = await loadByHttp({
     url,
     connections: requests.length,
     requestsOf: (connection) => defined(requests[connection], 'each has its own'),
-    leadInMs,
-    measuredMs,
+    ...time,
     signal: stopped.signal,
     begin: () => reach('begin'),
     end: () => reach('end'),
   });
-  say({ type: 'seen', histogram: latency.encode(), seconds, errors });
+  say({ type: 'seen', seen, histogram: latency.encode() });
 }
 
 process.on('message', (message: ToLoadProcess) => {
@@ -38,3 +37,4 @@ process.on('message', (message: ToLoadProcess) => {
 process.on('disconnect', () => process.exit());
 // Ctrl-C reaches all processes of a terminal: the one that asked says when to stop.
 process.on('SIGINT', () => {});
+say({ type: 'ready' });

@@ -25,7 +25,7 @@ test('one process sends several loads, and waits at the moments that count', asy
       begin: () => void moments.push(`${name} begins`),
       end: () => void moments.push(`${name} ends`),
     });
-    expect(seen.errors).toBe(0);
+    expect(seen.counts.errorKinds).toEqual([]);
     expect(seen.latency.count).toBeGreaterThan(0);
   }
   expect(moments).toEqual(['first begins', 'first ends', 'second begins', 'second ends']);

@@ -2,8 +2,8 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { HttpRequest } from '../../contracts/target.ts';
 import { LatencyHistogram } from '../../statistics/latency.ts';
-import type { LoadSeen } from './counted-time.ts';
 import type { HttpLoad } from './http-load.ts';
+import { type LoadSeen, TIMEOUT_NS } from './ledger.ts';
 
 const PROGRAM = new URL('./load-process-main.ts', import.meta.url);
 /**
@@ -18,6 +18,7 @@ export interface LoadAsked {
   readonly requests: readonly (readonly HttpRequest[])[];
   readonly leadInMs: number;
   readonly measuredMs: number;
+  readonly timeoutNs: number;
 }
 
 export type ToLoadProcess =
@@ -27,14 +28,10 @@ export type ToLoadProcess =
   | { readonly type: 'stop' };
 
 export type FromLoadProcess =
-  /** The time that counts is about to begin, or has just ended: the load goes on, and waits for `go`. */
+  | { readonly type: 'ready' }
+  /** The time that counts is about to begin, or has just ended: the generator waits for `go`. */
   | { readonly type: 'begin' | 'end' }
-  | {
-      readonly type: 'seen';
-      readonly histogram: string;
-      readonly seconds: number;
-      readonly errors: number;
-    }
+  | { readonly type: 'seen'; readonly seen: Omit<LoadSeen, 'latency'>; readonly histogram: string }
   | { readonly type: 'failed'; readonly error: Error };
 
 /**
@@ -44,6 +41,8 @@ export type FromLoadProcess =
 export class LoadProcess implements AsyncDisposable {
   readonly #child: ChildProcess;
   readonly #exited: Promise<unknown>;
+  /** Resolves when the process has loaded its code, or has ended. Until then it competes for the CPU. */
+  readonly ready: Promise<unknown>;
 
   constructor() {
     this.#child = fork(PROGRAM, {
@@ -52,6 +51,7 @@ export class LoadProcess implements AsyncDisposable {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     });
     this.#exited = once(this.#child, 'exit');
+    this.ready = Promise.race([once(this.#child, 'message'), this.#exited]);
   }
 
   get pid(): number | undefined {
@@ -61,10 +61,13 @@ export class LoadProcess implements AsyncDisposable {
   /** One at a time. @throws Error when the process ends, or what `loadByHttp` throws */
   async load(options: HttpLoad): Promise<LoadSeen> {
     const { url, connections, requestsOf, leadInMs, measuredMs, signal } = options;
+    const { timeoutNs = TIMEOUT_NS } = options;
     const requests = Array.from({ length: connections }, (_, i) => requestsOf(i));
     const seen = Promise.withResolvers<LoadSeen>();
     const hear = (message: FromLoadProcess): void => {
       switch (message.type) {
+        case 'ready':
+          return;
         case 'begin':
         case 'end':
           void Promise.resolve(options[message.type]?.()).then(
@@ -73,7 +76,10 @@ export class LoadProcess implements AsyncDisposable {
           );
           return;
         case 'seen':
-          return seen.resolve({ ...message, latency: LatencyHistogram.decode(message.histogram) });
+          return seen.resolve({
+            ...message.seen,
+            latency: LatencyHistogram.decode(message.histogram),
+          });
         case 'failed':
           return seen.reject(message.error);
       }
@@ -84,7 +90,7 @@ export class LoadProcess implements AsyncDisposable {
     this.#child.once('exit', lost);
     signal?.addEventListener('abort', stop);
     try {
-      this.#tell({ type: 'load', asked: { url, requests, leadInMs, measuredMs } });
+      this.#tell({ type: 'load', asked: { url, requests, leadInMs, measuredMs, timeoutNs } });
       if (signal?.aborted === true) stop();
       return await seen.promise;
     } finally {

@@ -3,8 +3,10 @@ import type { NodeId } from '../../contracts/names.ts';
 import type { HttpRequest } from '../../contracts/target.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { loadByClients } from './client-load.ts';
-import type { CountedTime, LoadSeen } from './counted-time.ts';
+import type { CountedTime } from './counted-time.ts';
+import { errorRateOf } from './counts.ts';
 import type { Figures } from './figures.ts';
+import type { LoadSeen } from './ledger.ts';
 import type { LoadProcess } from './load-process.ts';
 import { Meter } from './meter.ts';
 import { type Data, type Operation, operationDrawer } from './operations.ts';
@@ -45,7 +47,9 @@ export async function measure(cell: Cell, options: MeasureOptions): Promise<Figu
   const { operation, connections, ratePerSecond } = cell;
   const leader = await store.leader();
   const meter = new Meter(store.groups(), options.sender.pid);
-  const syncs: (number | undefined)[] = [];
+  // The load does not wait for these requests: a stalled store would postpone its own measurement.
+  const syncs: Promise<number | undefined>[] = [];
+  const readSyncs = (): void => void syncs.push(store.syncs(leader).catch(() => undefined));
   const time = { leadInMs, measuredMs, signal };
   const requestsOf = ratePerSecond === undefined ? preparedRequests(cell, options) : undefined;
   const seen = await load(cell, options, {
@@ -53,19 +57,19 @@ export async function measure(cell: Cell, options: MeasureOptions): Promise<Figu
     requestsOf,
     time: {
       ...time,
-      async begin() {
+      begin() {
         options.onCounting(true);
-        syncs.push(await store.syncs(leader));
         meter.begin();
+        readSyncs();
       },
-      async end() {
+      end() {
         meter.end();
-        options.onCounting(false);
-        syncs.push(await store.syncs(leader));
+        readSyncs();
       },
     },
   });
-  const { latency, seconds, errors } = seen;
+  options.onCounting(false);
+  const { latency, seconds, completed, counts } = seen;
   const leaderChanged = (await store.leader()) !== leader;
   const ceilingUrl = signal?.aborted === true ? undefined : options.ceilingUrl;
   const ceiling =
@@ -85,12 +89,17 @@ export async function measure(cell: Cell, options: MeasureOptions): Promise<Figu
     connections,
     askedPerSecond: ratePerSecond ?? null,
     seconds,
-    perSecond: latency.count / seconds,
+    perSecond: completed / seconds,
     latency: latency.summary(),
     histogram: latency.encode(),
-    errors,
-    writesPerSync: writesPerSync(latency.count * (1 - operation.readShare), syncs),
-    ceilingPerSecond: ceiling === undefined ? null : ceiling.latency.count / ceiling.seconds,
+    ...counts,
+    errors: counts.failed + counts.unanswered,
+    errorRate: errorRateOf(counts),
+    slowErrorTimeShare: ratePerSecond === undefined ? seen.slowErrorTimeShare : null,
+    leadIn: seen.leadIn,
+    writesPerSync: writesPerSync(completed * (1 - operation.readShare), await Promise.all(syncs)),
+    ceilingPerSecond: ceiling === undefined ? null : ceiling.completed / ceiling.seconds,
+    ceiling: ceiling?.counts ?? null,
     ...meter.used(),
     leaderChanged,
   };

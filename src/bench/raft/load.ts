@@ -43,7 +43,13 @@ export async function measureLoad(system: System, options: LoadOptions): Promise
   let before = readClocks(system);
   let after = before;
   let syncedMs = 0;
-  const { latency, seconds, errors } = await loadByHttp({
+  const {
+    latency,
+    seconds,
+    completed: count,
+    counts,
+    leadIn,
+  } = await loadByHttp({
     url: await system.leaderUrl(),
     connections,
     requestsOf: (connection) => (isDealt ? shareOf(requests, connection, connections) : requests),
@@ -59,7 +65,6 @@ export async function measureLoad(system: System, options: LoadOptions): Promise
       syncedMs = performance.now() - before.atMs;
     },
   });
-  const { count } = latency;
   const serverSeconds = after.server - before.server;
   const generatorSeconds = after.generator - before.generator;
   const others = after.machine - before.machine - serverSeconds - generatorSeconds;
@@ -74,7 +79,7 @@ export async function measureLoad(system: System, options: LoadOptions): Promise
     // The second count comes a little later than the last request that counts.
     requestsPerSync:
       synced === undefined ? undefined : (count * (syncedMs / 1000 / seconds)) / synced,
-    failures: errors,
+    failures: counts.failed + counts.unanswered + leadIn.failed + leadIn.unanswered,
   };
 }
 

@@ -9,6 +9,7 @@ import { runProgram } from '../program.ts';
 vi.setConfig({ testTimeout: 300_000 });
 
 const TARGET = path.resolve(import.meta.dirname, '../../targets/testdata/my-target.ts');
+const FLAWED_TARGET = path.resolve(import.meta.dirname, '../testing/flawed-target.ts');
 
 /** Runs a command in this process. */
 async function gong(...args: readonly string[]) {
@@ -53,6 +54,29 @@ test('a store is measured by its own clients, and what is left can be listed and
   expect(JSON.parse(listed.stdout).runs).toMatchObject([{ workload: 'bench-canaries', exit: 0 }]);
   expect(await gong('report', latest)).toMatchObject({ exit: 0 });
   expect(await gong('check', latest)).toMatchObject({ exit: 0 });
+});
+
+test('a store that refuses many operations proves nothing, in every report', async () => {
+  const results = mkdtempSync(path.join(tmpdir(), 'gong-bench-'));
+  onTestFinished(() => rmSync(results, { recursive: true, force: true }));
+  const system = ['--target', FLAWED_TARGET, '--nodes', '1', '--set', 'refuseTenths=5'];
+  const load = ['--keys', '10', '--operations', 'write', '--rate', '100/s', '--duration', '1s'];
+  const { exit, stdout } = await gong(
+    'bench',
+    ...system,
+    ...load,
+    '--json',
+    '--results-dir',
+    results,
+  );
+  expect(exit).toBe(5);
+  const refusals = { errorKinds: [{ outcome: 'failed', kind: 'overloaded' }] };
+  const { figures, canaries } = JSON.parse(stdout);
+  expect(figures).toMatchObject([refusals]);
+  expect(canaries.failed).toBeGreaterThan(0);
+  for (const name of ['bench.json', 'junit.xml', 'summary.md']) {
+    expect(readFileSync(path.join(results, 'latest', name), 'utf8')).toContain('bench-error-rate');
+  }
 });
 
 test('a store that forgets writes has no result, however fast it is', async () => {

@@ -1,5 +1,7 @@
+import { Tally } from '../../bench/load/counts.ts';
 import type { Figures } from '../../bench/load/figures.ts';
 import type { Knee } from '../../bench/load/knee.ts';
+import { TIMEOUT_NS } from '../../bench/load/ledger.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import type { Manifest } from '../../rundir/manifest.ts';
 import { coloured } from '../coloured.ts';
@@ -54,6 +56,7 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
     paths,
     clock,
     say,
+    unmeasured: new Tally(TIMEOUT_NS),
     onFigures(one: Figures) {
       figures.push(one);
       say(describeStep(one));
@@ -72,7 +75,13 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
     },
   };
   const outcome = await runAndJudge(parts);
-  return await report({ ...parts, flags, bench: config, outcome, measured: { figures, knees } });
+  const measured = {
+    figures,
+    knees,
+    unmeasured: load.unmeasured.counts(),
+    canaries: config.canaryCounts(),
+  };
+  return await report({ ...parts, flags, bench: config, outcome, measured });
 }
 
 /** What the manifest says beside the flags of `gong run`. */
@@ -85,5 +94,6 @@ function settingsOf(config: BenchConfig): Manifest['config'] {
     ...data,
     rate: ratePerSecond === undefined ? null : `${ratePerSecond}/s`,
     knee: knee?.text ?? null,
+    maxErrorRate: config.maxErrorRate,
   };
 }

@@ -1,3 +1,4 @@
+import type { Tally } from '../../bench/load/counts.ts';
 import type { Generator, Workload } from '../../contracts/workload.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
@@ -14,13 +15,36 @@ const ONE_OF = 40;
 /**
  * The same operations, asked for rarely: they run beside a load that is measured. All clients begin at the same
  * moments, for operations that do not overlap prove little.
+ *
+ * @param tally - counts the outcomes of the operations
  */
-export function canariesOf(workload: Workload, isCounting: () => boolean): Workload {
+export function canariesOf(workload: Workload, isCounting: () => boolean, tally: Tally): Workload {
   return {
     ...workload,
     // Reports and lists must not take them for a run of that workload.
     name: 'bench-canaries',
-    generator: (options, random) => inBursts(workload.generator(options, random), isCounting),
+    generator: (options, random) =>
+      inBursts(withTally(workload.generator(options, random), tally), isCounting),
+  };
+}
+
+function withTally(generator: Generator, tally: Tally): Generator {
+  /** By process: when its operation in flight started. */
+  const startedMs = new Map<number, number>();
+  return {
+    ...generator,
+    next(asked) {
+      const draw = generator.next(asked);
+      if (draw.type === 'invoke') startedMs.set(asked.process, performance.now());
+      return draw;
+    },
+    completed(process, invocation, completion) {
+      const waitedMs = performance.now() - (startedMs.get(process) ?? performance.now());
+      startedMs.delete(process);
+      if (completion.type === 'ok') tally.recordSuccess();
+      else tally.recordError(completion.error, waitedMs * MILLISECOND);
+      generator.completed?.(process, invocation, completion);
+    },
   };
 }
 

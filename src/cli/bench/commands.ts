@@ -31,6 +31,10 @@ export function addBench(
     .option('--value-size <size>', 'of each value that is written', '100B')
     .option('--rate <n/s>', 'open loop at this rate; latency counts from the intended start')
     .option('--knee <bound>', "find the highest rate that keeps a bound, such as 'p99 < 20ms'")
+    .option(
+      '--max-error-rate <percent>',
+      'exit 5 if more operations fail or go unanswered (default: 5%; with --knee 0%)',
+    )
     .option('--no-ceiling', 'do not put a bare HTTP server under the same load')
     .option('--read-mode <mode>', 'what "read" means, here and for the clients that are checked')
     .option('--base-port <port>', 'use the ports from here on instead of free ones')

@@ -1,6 +1,8 @@
+import { type OperationCounts, Tally } from '../../bench/load/counts.ts';
 import { type Distribution, DISTRIBUTIONS } from '../../bench/load/keys.ts';
 import { type Bound, QUANTILES } from '../../bench/load/knee.ts';
 import type { Data, Operation } from '../../bench/load/operations.ts';
+import { DEFAULT_LIMITS } from '../../harness/run-options.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { formatSize, parseSize } from '../../lib/size.ts';
 import { usageError } from '../failure-message.ts';
@@ -9,6 +11,7 @@ import { readRunConfig, type RunConfig, type RunFlags } from '../run/config.ts';
 import { USUAL_FLAGS } from '../run/usual-flags.ts';
 import { TARGETS } from '../built-in-targets.ts';
 import { CANARY_CLIENTS, canariesOf } from './canaries.ts';
+import { maxErrorRateFlag } from './error-rate.ts';
 import { operationsFlag } from './operations-flag.ts';
 
 /** The options of `gong bench` as the parser gives them. */
@@ -27,6 +30,7 @@ export interface BenchFlags {
   readonly duration: string;
   readonly rate?: string;
   readonly knee?: string;
+  readonly maxErrorRate?: string;
   readonly ceiling: boolean;
   readonly basePort?: string;
   readonly seed?: string;
@@ -43,12 +47,16 @@ export interface BenchConfig {
   readonly runFlags: RunFlags;
   /** To be told when a measurement counts and when it does not: the clients that are judged hold back then. */
   readonly onCounting: (isCounting: boolean) => void;
+  /** The operations that the judged clients have completed so far, without their final reads. */
+  readonly canaryCounts: () => OperationCounts;
   readonly operations: readonly Operation[];
   readonly connections: readonly number[];
   readonly data: Data;
   readonly measuredMs: number;
   readonly ratePerSecond: number | undefined;
   readonly knee: Bound | undefined;
+  /** From 0 to 1: see `checkErrorRate`. */
+  readonly maxErrorRate: number;
   /** A bare HTTP server gets the same load: for targets that speak HTTP, in a closed loop. */
   readonly hasCeiling: boolean;
 }
@@ -58,6 +66,9 @@ const LINES_WAIT_MS = 5000;
 const LADDER = '1,16,64';
 /** An open loop needs enough clients, and no ladder: the rate is what is asked for. */
 const OPEN_LOOP_CONNECTIONS = '64';
+const MAX_ERROR_RATE = '5%';
+/** The knee is the highest rate that the store serves without errors. */
+const KNEE_MAX_ERROR_RATE = '0%';
 const KEYS_MAX = 50_000;
 const CONNECTIONS_MAX = 2000;
 const VALUE_BYTES_MAX = 2 ** 20;
@@ -67,7 +78,7 @@ const UNDER_WAY_BYTES_MAX = 128 * 2 ** 20;
  * Checks every word of the command line before anything starts.
  *
  * @throws UserError (`usage`): those of `gong run`; GONG-E310 and GONG-E311 for operations, GONG-E312 for the
- *   size of values, GONG-E313 for a knee, GONG-E315 for more than fits into memory
+ *   size of values, GONG-E313 for a knee, GONG-E315 for more than fits into memory, GONG-E540 for the error rate
  */
 export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   const runFlags = runFlagsOf(flags);
@@ -77,17 +88,22 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     .split(',')
     .map((text) => integerFlag('--connections', text.trim(), { min: 1, max: CONNECTIONS_MAX }));
   const valueBytes = valueSizeFlag(flags.valueSize);
+  const maxErrorRate = maxErrorRateFlag(
+    flags.maxErrorRate ?? (flags.knee === undefined ? MAX_ERROR_RATE : KNEE_MAX_ERROR_RATE),
+  );
+  const canaries = new Tally(config.limits.operationNs ?? DEFAULT_LIMITS.operationNs);
   let isCounting = false;
   requireMemory(valueBytes, Math.max(...connections));
   return {
     run: {
       ...config,
-      workload: canariesOf(config.workload, () => isCounting),
+      workload: canariesOf(config.workload, () => isCounting, canaries),
       hasDirectLinks: true,
       linesWaitMs: LINES_WAIT_MS,
       isMeasuring: () => isCounting,
     },
     onCounting: (is) => (isCounting = is),
+    canaryCounts: () => canaries.counts(),
     runFlags,
     operations: operationsFlag(flags.operations, config),
     connections: [...new Set(connections)],
@@ -98,7 +114,8 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     },
     measuredMs: durationFlag('--duration', flags.duration) / 1e6,
     ratePerSecond: flags.rate === undefined ? undefined : rateFlag('--rate', flags.rate),
-    knee: flags.knee === undefined ? undefined : kneeFlag(flags.knee),
+    knee: flags.knee === undefined ? undefined : { ...kneeFlag(flags.knee), maxErrorRate },
+    maxErrorRate,
     hasCeiling: flags.ceiling && !isOpen && config.target.requests !== undefined,
   };
 }
@@ -149,7 +166,7 @@ function requireMemory(valueBytes: number, connections: number): void {
   });
 }
 
-function kneeFlag(text: string): Bound {
+function kneeFlag(text: string): Omit<Bound, 'maxErrorRate'> {
   const [, word, limit = ''] = /^\s*(\w+)\s*<\s*(\S+)\s*$/.exec(text) ?? [];
   const quantile = QUANTILES.find((one) => one === word);
   const limitNs = parseDuration(limit) ?? 0;

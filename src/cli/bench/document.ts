@@ -1,8 +1,10 @@
 import { stringify } from 'csv-stringify/sync';
+import type { OperationCounts } from '../../bench/load/counts.ts';
 import type { Figures } from '../../bench/load/figures.ts';
 import type { Knee } from '../../bench/load/knee.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { textCell } from '../../report/csv-cells.ts';
+import type { GateFailure } from '../../rundir/cluster-log.ts';
 import type { RunPaths } from '../../rundir/paths.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 import { writeJson, writeWhole } from '../../rundir/whole-file.ts';
@@ -15,6 +17,10 @@ export const BENCH_SCHEMA = 1;
 export interface Measured {
   readonly figures: readonly Figures[];
   readonly knees: readonly Knee[];
+  /** Operations that belong to no measurement: the first write of each key, samples and the warm-up. */
+  readonly unmeasured: OperationCounts;
+  /** Operations of the clients that are judged, without their final reads. */
+  readonly canaries: OperationCounts;
 }
 
 /** `bench.json`, and what `--json` prints. Durations are nanoseconds; absent is `null`. */
@@ -31,21 +37,26 @@ export interface BenchJson extends Measured {
   readonly keys: number;
   readonly distribution: string;
   readonly valueBytes: number;
+  /** From 0 to 1. */
+  readonly maxErrorRate: number;
+  /** The reasons for exit code 5. */
+  readonly gateFailures: readonly GateFailure[];
   /** Of the clients that ran beside the load; null when nothing was judged. */
   readonly verdict: Pick<JudgeVerdict, 'valid' | 'completed'> | null;
 }
 
 export function benchJson(
-  { run, data }: BenchConfig,
+  { run, data, maxErrorRate }: BenchConfig,
   measured: Measured,
   ended: {
     readonly exit: ExitCode;
     readonly interrupted: boolean;
     readonly directory: string;
     readonly verdict: JudgeVerdict | undefined;
+    readonly gateFailures: readonly GateFailure[];
   },
 ): BenchJson {
-  const { exit, interrupted, directory, verdict } = ended;
+  const { exit, interrupted, directory, verdict, gateFailures } = ended;
   return {
     schema: BENCH_SCHEMA,
     exit,
@@ -57,6 +68,8 @@ export function benchJson(
     nodes: run.nodes,
     plantedBug: run.defect?.name ?? null,
     ...data,
+    maxErrorRate,
+    gateFailures,
     verdict: verdict === undefined ? null : { valid: verdict.valid, completed: verdict.completed },
     ...measured,
   };
@@ -70,7 +83,12 @@ export async function saveBench({ benchJson, benchCsv }: RunPaths, json: BenchJs
   await writeWhole(benchCsv, csvOf(json));
 }
 
-/** One row for each measurement; latencies in milliseconds, memory in bytes. */
+const COUNTS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
+
+/**
+ * One row for each measurement; latencies in milliseconds, memory in bytes. New columns go last, because
+ * programs may read columns by position.
+ */
 export function csvOf({ figures, plantedBug, verdict }: BenchJson): string {
   const nodes = Object.keys(figures[0]?.nodes ?? {});
   const mark = plantedBug === null ? [] : ['planted_bug'];
@@ -87,6 +105,9 @@ export function csvOf({ figures, plantedBug, verdict }: BenchJson): string {
     'linearizable',
     ...[...nodes, 'generator'].flatMap((name) => [`${name}_cores`, `${name}_memory`]),
     ...mark,
+    ...COUNTS,
+    'error_rate',
+    'error_kinds',
   ];
   const rows = figures.map((one) => {
     const used = [...nodes.map((node) => one.nodes[node]), one.generator];
@@ -96,13 +117,20 @@ export function csvOf({ figures, plantedBug, verdict }: BenchJson): string {
       digits(one.askedPerSecond),
       digits(one.perSecond),
       digits(one.ceilingPerSecond),
-      ...QUANTILES.map((name) => (one.latency[`${name}Ns`] / 1e6).toFixed(3)),
+      ...QUANTILES.map((name) =>
+        one.latency.count === 0 ? '' : (one.latency[`${name}Ns`] / 1e6).toFixed(3),
+      ),
       String(one.errors),
       digits(one.writesPerSync),
       one.limit.type,
       String(verdict?.valid ?? ''),
       ...used.flatMap((use) => [digits(use?.cores), String(use?.memoryBytes ?? '')]),
       ...(plantedBug === null ? [] : [textCell(plantedBug)]),
+      ...COUNTS.map((name) => String(one[name])),
+      one.errorRate.toFixed(6),
+      textCell(
+        one.errorKinds.map(({ count, outcome, kind }) => `${count} ${outcome}: ${kind}`).join('; '),
+      ),
     ];
   });
   return stringify([header, ...rows]);

@@ -1,4 +1,4 @@
-import type { Figures, Limit } from '../../bench/load/figures.ts';
+import { fellBehind, type Figures } from '../../bench/load/figures.ts';
 import { assertNever } from '../../lib/assert.ts';
 
 /** More than that of a core in use by others, and figures are theirs, too. */
@@ -13,13 +13,14 @@ export function describeLimits(figures: readonly Figures[]): readonly string[] {
   }
   const operations = new Map<string, string[]>();
   for (const one of fastest.values()) {
-    const why = sentenceOn(one.limit, one.askedPerSecond !== null);
+    const why = sentenceOn(one);
     operations.set(why, [...(operations.get(why) ?? []), one.operation]);
   }
   return Array.from(operations, ([why, names]) => `limit    ${names.join(', ')}: ${why}`);
 }
 
-function sentenceOn(limit: Limit, hasRate: boolean): string {
+function sentenceOn(figures: Figures): string {
+  const { limit, askedPerSecond } = figures;
   switch (limit.type) {
     case 'generator':
       return 'the load generator is saturated. The store may do more, and latencies are too high';
@@ -28,7 +29,10 @@ function sentenceOn(limit: Limit, hasRate: boolean): string {
     case 'machine':
       return 'the machine is saturated: all of its cores are in use';
     case 'waiting':
-      return hasRate
+      if (fellBehind(figures)) {
+        return 'nobody is saturated, but operations piled up: the store stalled, or the rate needs more --connections';
+      }
+      return askedPerSecond !== null
         ? 'nobody is saturated: more was not asked for'
         : 'nobody is saturated: operations wait for disk, network and other nodes';
     case 'unknown':

@@ -1,20 +1,21 @@
 import { type Ceiling, startCeiling } from '../../bench/load/ceiling.ts';
+import type { Tally } from '../../bench/load/counts.ts';
 import type { Figures } from '../../bench/load/figures.ts';
 import type { Knee } from '../../bench/load/knee.ts';
 import { measureLadder } from '../../bench/load/ladder.ts';
 import { LoadProcess } from '../../bench/load/load-process.ts';
 import { answersOf, fill, type Prepared } from '../../bench/load/prepare.ts';
 import { Store } from '../../bench/load/store.ts';
-import { claimPorts } from '../../clusters/local/ports.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { RunPaths } from '../../rundir/paths.ts';
+import { claimCeilingPort } from './ceiling-port.ts';
 import type { BenchConfig } from './config.ts';
 
 /** Connections are open and buffers full after so long; programs were warmed up before. */
-const LEAD_IN_MS = 300;
+export const LEAD_IN_MS = 300;
 
 /** The clients that are judged need some time to prove anything, however short the load is. */
 const JUDGED_NS_MIN = 6 * SECOND;
@@ -25,29 +26,35 @@ export interface BenchLoad {
   readonly clock: Clock;
   /** What happens before there are figures, each a line. */
   readonly say: (text: string) => void;
+  /** Counts the operations that belong to no measurement. */
+  readonly unmeasured: Tally;
   readonly onFigures: (figures: Figures) => void;
   readonly onKnee: (knee: Knee) => void;
 }
 
 /** All that is measured, on a cluster that serves. Ends early when the signal aborts. */
 export async function measureAll(
-  { config, paths, clock, say, onFigures, onKnee }: BenchLoad,
+  { config, paths, clock, say, unmeasured, onFigures, onKnee }: BenchLoad,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
   const { run, operations, data, connections, measuredMs, ratePerSecond, knee } = config;
   const beganNs = clock.now();
   const store = new Store(run.target, cluster);
-  const prepared: Prepared = { store, operations, data, clock, signal };
+  const prepared: Prepared = { store, operations, data, clock, signal, unmeasured };
   say(`writing ${data.keys} keys\n`);
   await fill(prepared);
   if (signal.aborted) return;
   await using owned = new AsyncDisposableStack();
-  const ceiling = config.hasCeiling ? await ceilingFor(prepared, paths, owned) : undefined;
+  const ceiling = config.hasCeiling
+    ? await ceilingFor(prepared, { config, paths }, owned)
+    : undefined;
+  const sender = owned.use(new LoadProcess());
+  await sender.ready;
   say('warming up\n');
   await measureLadder({
     ...prepared,
-    sender: owned.use(new LoadProcess()),
+    sender,
     seed: run.seed,
     ceilingUrl: ceiling?.url,
     connections,
@@ -64,12 +71,12 @@ export async function measureAll(
 
 async function ceilingFor(
   prepared: Prepared,
-  { logsDir }: RunPaths,
+  { config: { run }, paths: { logsDir } }: Pick<BenchLoad, 'config' | 'paths'>,
   owned: AsyncDisposableStack,
 ): Promise<Ceiling | undefined> {
   const answers = await answersOf(prepared);
   if (answers === undefined) return undefined;
-  const { ports } = owned.use(await claimPorts(1));
+  const { ports } = owned.use(await claimCeilingPort(run.basePort, run.nodes));
   const port = defined(ports[0], 'one was asked for');
   return owned.use(await startCeiling({ directory: logsDir, port, answers }));
 }

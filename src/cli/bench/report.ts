@@ -1,5 +1,6 @@
 import { explain, meaningOfExit } from '../../report/index.ts';
 import { describeDoubts } from '../../report/text/result.ts';
+import { ClusterLog } from '../../rundir/cluster-log.ts';
 import { describePlantedBug } from '../../rundir/planted-bug.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
 import { coloured } from '../coloured.ts';
@@ -10,6 +11,7 @@ import { exitOfRun, type Outcome, type Parts, sayErrors } from '../run/run.ts';
 import { describePromise } from '../system.ts';
 import type { BenchConfig, BenchFlags } from './config.ts';
 import { benchJson, type Measured, saveBench } from './document.ts';
+import { checkErrorRate } from './error-rate.ts';
 import { describeMeasured } from './text.ts';
 
 export interface BenchEnd extends Parts {
@@ -21,7 +23,8 @@ export interface BenchEnd extends Parts {
 
 /** Prints and saves what was measured, also when only a part of it was. */
 export async function report(end: BenchEnd): Promise<ExitCode> {
-  const { flags, bench, outcome, measured, paths, signals, clock } = end;
+  const { flags, bench, measured, paths, signals, clock } = end;
+  const outcome = applyErrorGate(end);
   const { result, verdict, exits, errors } = outcome;
   const isEmpty = measured.figures.every(({ perSecond }) => perSecond === 0);
   const known = worstExit([
@@ -69,7 +72,13 @@ export async function report(end: BenchEnd): Promise<ExitCode> {
     })),
   ];
   const exit = worstExit([known, ...late.map(exitCodeOf)]);
-  const json = benchJson(bench, measured, { exit, interrupted, directory: paths.root, verdict });
+  const json = benchJson(bench, measured, {
+    exit,
+    interrupted,
+    directory: paths.root,
+    verdict,
+    gateFailures: facts.gateFailures,
+  });
   try {
     await saveBench(paths, json);
   } catch (error) {
@@ -82,6 +91,23 @@ export async function report(end: BenchEnd): Promise<ExitCode> {
     `\nexit ${last} (${meaningOfExit(last)})   seed ${bench.run.seed}   ${paths.root}\n`,
   );
   return last;
+}
+
+/** Records too many errors as a failed gate of the run, so that the exit code and every report show it. */
+function applyErrorGate({ bench, outcome, measured, paths, clock }: BenchEnd): Outcome {
+  const { result, errors } = outcome;
+  const { maxErrorRate, knee } = bench;
+  const failure = checkErrorRate(measured, { maxErrorRate, isKneeSearch: knee !== undefined });
+  // A run without a result has an error of its own.
+  if (failure === undefined || result === undefined) return outcome;
+  const gated = { ...result, gateFailures: [...result.gateFailures, failure] };
+  try {
+    using log = new ClusterLog(paths.cluster);
+    log.append({ time: clock.now(), type: 'gate', ...failure });
+  } catch (error) {
+    return { ...outcome, result: gated, errors: [...errors, error] };
+  }
+  return { ...outcome, result: gated };
 }
 
 const WRONG_ANSWERS =

@@ -1,9 +1,16 @@
+import { sumCounts } from '../../bench/load/counts.ts';
 import type { Figures, Used } from '../../bench/load/figures.ts';
-import type { Knee } from '../../bench/load/knee.ts';
+import type { Knee, KneeReason } from '../../bench/load/knee.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
 import type { Measured } from './document.ts';
+import {
+  describeErrors,
+  describeMeasurement,
+  findHiddenStallNs,
+  formatPercent,
+} from './error-text.ts';
 import { describeLimits, describeOthers } from './limit-text.ts';
 
 const LATENCIES = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
@@ -31,14 +38,14 @@ export function describeBench(config: BenchConfig): string {
 
 /** One line while others are still to come. */
 export function describeStep({ operation, connections, ...figures }: Figures): string {
-  const { perSecond, latency, askedPerSecond } = figures;
+  const { perSecond, latency, askedPerSecond, errorRate } = figures;
   const asked = askedPerSecond === null ? '' : ` of ${askedPerSecond}/s`;
-  const p99 = formatDuration(latency.p99Ns);
-  return `${operation}, connections ${connections}: ${Math.round(perSecond)}/s${asked}, p99 ${p99}\n`;
+  const p99 = latency.count === 0 ? '-' : formatDuration(latency.p99Ns);
+  return `${operation}, connections ${connections}: ${Math.round(perSecond)}/s${asked}, p99 ${p99}, error rate ${formatPercent(errorRate)}\n`;
 }
 
 /** Two tables and what follows from them. */
-export function describeMeasured({ figures, knees }: Measured): string {
+export function describeMeasured({ figures, knees, unmeasured, canaries }: Measured): string {
   if (figures.length === 0) return 'nothing was measured\n';
   const lines = [
     ...table(figures.map(speedOf)),
@@ -46,7 +53,18 @@ export function describeMeasured({ figures, knees }: Measured): string {
     ...table(figures.map(useOf)),
     '',
     ...describeLimits(figures),
-    ...knees.map(describeKnee),
+    ...knees.map((knee) => describeKnee(knee, figures)),
+    ...figures.flatMap((one) => [
+      ...describeErrors(describeMeasurement(one), one),
+      ...(one.ceiling === null
+        ? []
+        : describeErrors(`bare server, ${describeMeasurement(one)}`, one.ceiling)),
+    ]),
+    ...describeErrors(
+      'before the measurements',
+      sumCounts([unmeasured, ...figures.map(({ leadIn }) => leadIn)]),
+    ),
+    ...describeErrors('judged clients', canaries),
     ...describeDoubts(figures),
   ];
   return `${lines.join('\n')}\n`;
@@ -60,6 +78,7 @@ function headOf({ operation, connections }: Figures): Row {
 
 function speedOf(figures: Figures): Row {
   const { perSecond, askedPerSecond, ceilingPerSecond, latency, errors, writesPerSync } = figures;
+  const stallNs = findHiddenStallNs(figures);
   return {
     ...headOf(figures),
     ...(askedPerSecond === null ? {} : { 'asked/s': String(askedPerSecond) }),
@@ -71,9 +90,15 @@ function speedOf(figures: Figures): Row {
           'of it': `${Math.round((100 * perSecond) / ceilingPerSecond)} %`,
         }),
     ...Object.fromEntries(
-      LATENCIES.map((name) => [`${name} ms`, (latency[`${name}Ns`] / 1e6).toFixed(2)]),
+      LATENCIES.map((name) => [
+        `${name} ms`,
+        latency.count === 0 ? '-' : (latency[`${name}Ns`] / 1e6).toFixed(2),
+      ]),
     ),
+    ...(stallNs === undefined ? {} : { 'max ms': `>${Math.floor(stallNs / 1e6)}` }),
+    started: String(figures.started),
     errors: String(errors),
+    'error rate': formatPercent(figures.errorRate),
     'writes/fsync': writesPerSync === null ? '' : writesPerSync.toFixed(1),
   };
 }
@@ -104,18 +129,32 @@ function table(rows: readonly Row[]): readonly string[] {
   );
 }
 
-function describeKnee(knee: Knee): string {
-  const { operation, connections, bound, keptPerSecond, brokenPerSecond } = knee;
-  const what = `knee     ${operation}, connections ${connections}:`;
-  if (keptPerSecond === null) return `${what} ${brokenPerSecond}/s breaks ${bound} already`;
-  const broken = brokenPerSecond === null ? 'no rate broke it' : `${brokenPerSecond}/s does not`;
-  return `${what} ${keptPerSecond}/s keeps ${bound}, ${broken}`;
+function describeKnee(knee: Knee, figures: readonly Figures[]): string {
+  const { operation, connections, bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
+  const subject = `knee     ${operation}, connections ${connections}:`;
+  const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s keeps ${bound}`;
+  const broken = figures.findLast(
+    (one) =>
+      one.operation === operation &&
+      one.connections === connections &&
+      one.askedPerSecond === brokenPerSecond,
+  );
+  if (broken === undefined) return `${subject} ${kept}, no rate broke it`;
+  const reasons: Record<KneeReason, string> = {
+    errors: `has errors (${broken.errors} of ${broken.started} operations)`,
+    latency: `breaks ${bound}`,
+    backlog: `is not reached (${whole(broken.perSecond)}/s done)`,
+  };
+  const why = brokenBy.map((reason) => reasons[reason]).join(' and ');
+  return `${subject} ${kept}; ${brokenPerSecond}/s ${why}`;
 }
 
 function describeDoubts(figures: readonly Figures[]): readonly string[] {
   const errors = figures.reduce((sum, one) => sum + one.errors, 0);
   return [
-    ...(errors > 0 ? [`note     ${errors} operations failed: no latency has them`] : []),
+    ...(errors > 0
+      ? [`note     ${errors} operations failed or were unanswered: the percentiles leave them out`]
+      : []),
     ...(figures.some(({ leaderChanged }) => leaderChanged)
       ? ['note     the leader changed during a measurement: part of that time nobody served']
       : []),

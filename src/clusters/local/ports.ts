@@ -165,7 +165,8 @@ function rolesOf(layout: PortLayout): readonly { readonly port: number; readonly
   ];
 }
 
-async function bindError(port: number): Promise<Error | undefined> {
+/** Why nobody can listen on the port; undefined if it is free. */
+export async function bindError(port: number): Promise<Error | undefined> {
   const server = await bound(port);
   if (server instanceof Error) return server;
   await closed(server);
