@@ -6,6 +6,7 @@ import type { Scenario } from './scenario.ts';
 import { assertion } from './scenarios/assertion.ts';
 import { badInputs } from './scenarios/bad-inputs.ts';
 import { bench } from './scenarios/bench.ts';
+import { benchAccounting } from './scenarios/bench-accounting.ts';
 import { brokenTargets } from './scenarios/broken-targets.ts';
 import { broughtHistories } from './scenarios/brought-histories.ts';
 import { budgets } from './scenarios/budgets.ts';
@@ -119,6 +120,7 @@ const SCENARIOS: readonly Scenario[] = [
   openLoop,
   raftCompaction,
   bench,
+  benchAccounting,
   raftSpeed,
   raftFailover,
   etcd,
