@@ -10,7 +10,9 @@ const PROGRAM = new URL('./load-process-main.ts', import.meta.url);
  * Requests and answers live for microseconds. Threads that help to clean up after them cost more than they save: a
  * fifth of the CPU that a request takes.
  */
-const RUNTIME_FLAGS = ['--no-parallel-scavenge'];
+const GC_FLAG = '--no-parallel-scavenge';
+/** autocannon's timer causes this harmless warning when a request times out. */
+const WARNING_FLAG = '--disable-warning=TimeoutNegativeWarning';
 
 export interface LoadAsked {
   readonly url: string;
@@ -46,7 +48,7 @@ export class LoadProcess implements AsyncDisposable {
 
   constructor() {
     this.#child = fork(PROGRAM, {
-      execArgv: RUNTIME_FLAGS,
+      execArgv: [GC_FLAG, WARNING_FLAG],
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     });

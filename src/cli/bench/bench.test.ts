@@ -70,9 +70,8 @@ test('a store that refuses many operations proves nothing, in every report', asy
     results,
   );
   expect(exit).toBe(5);
-  const refusals = { errorKinds: [{ outcome: 'failed', kind: 'overloaded' }] };
   const { figures, canaries } = JSON.parse(stdout);
-  expect(figures).toMatchObject([refusals]);
+  expect(figures[0].errorKinds[0]).toMatchObject({ outcome: 'failed', kind: 'overloaded' });
   expect(canaries.failed).toBeGreaterThan(0);
   for (const name of ['bench.json', 'junit.xml', 'summary.md']) {
     expect(readFileSync(path.join(results, 'latest', name), 'utf8')).toContain('bench-error-rate');
