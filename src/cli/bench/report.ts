@@ -1,5 +1,6 @@
 import { explain, meaningOfExit } from '../../report/index.ts';
 import { describeDoubts } from '../../report/text/result.ts';
+import { ClusterLog } from '../../rundir/cluster-log.ts';
 import { describePlantedBug } from '../../rundir/planted-bug.ts';
 import { formatProgram } from '../../rundir/program.ts';
 import type { JudgeVerdict } from '../../rundir/verdict.ts';
@@ -11,6 +12,7 @@ import { exitOfRun, type Outcome, type Parts, sayErrors } from '../run/run.ts';
 import { describePromise } from '../system.ts';
 import type { BenchConfig, BenchFlags } from './config.ts';
 import { benchJson, type Measured, saveBench } from './document.ts';
+import { checkErrorRate } from './error-rate.ts';
 import { describeMeasured } from './text.ts';
 
 export interface BenchEnd extends Parts {
@@ -22,7 +24,8 @@ export interface BenchEnd extends Parts {
 
 /** Prints and saves what was measured, also when only a part of it was. */
 export async function report(end: BenchEnd): Promise<ExitCode> {
-  const { flags, bench, outcome, measured, paths, signals, clock } = end;
+  const { flags, bench, measured, paths, signals, clock } = end;
+  const outcome = applyErrorGate(end);
   const { result, verdict, program, exits, errors } = outcome;
   const isEmpty = measured.figures.every(({ perSecond }) => perSecond === 0);
   const known = worstExit([
@@ -71,8 +74,14 @@ export async function report(end: BenchEnd): Promise<ExitCode> {
     })),
   ];
   const exit = worstExit([known, ...late.map(exitCodeOf)]);
-  const ended = { exit, interrupted, directory: paths.root, verdict, program };
-  const json = benchJson(bench, measured, ended);
+  const json = benchJson(bench, measured, {
+    exit,
+    interrupted,
+    directory: paths.root,
+    verdict,
+    program,
+    gateFailures: facts.gateFailures,
+  });
   try {
     await saveBench(paths, json);
   } catch (error) {
@@ -85,6 +94,23 @@ export async function report(end: BenchEnd): Promise<ExitCode> {
     `\nexit ${last} (${meaningOfExit(last)})   seed ${bench.run.seed}   ${paths.root}\n`,
   );
   return last;
+}
+
+/** Records too many errors as a failed gate of the run, so that the exit code and every report show it. */
+function applyErrorGate({ bench, outcome, measured, paths, clock }: BenchEnd): Outcome {
+  const { result, errors } = outcome;
+  const { maxErrorRate, knee } = bench;
+  const failure = checkErrorRate(measured, { maxErrorRate, isKneeSearch: knee !== undefined });
+  // A run without a result has an error of its own.
+  if (failure === undefined || result === undefined) return outcome;
+  const gated = { ...result, gateFailures: [...result.gateFailures, failure] };
+  try {
+    using log = new ClusterLog(paths.cluster);
+    log.append({ time: clock.now(), type: 'gate', ...failure });
+  } catch (error) {
+    return { ...outcome, result: gated, errors: [...errors, error] };
+  }
+  return { ...outcome, result: gated };
 }
 
 const WRONG_ANSWERS =
