@@ -52,6 +52,10 @@ export interface System extends FittingWorkload {
   readonly capabilities: ReadonlySet<Capability>;
   readonly readMode: string;
   readonly settings: Readonly<Record<string, string>>;
+  /** The settings that the user passed, without defaults. */
+  readonly explicitSettings: Readonly<Record<string, string>>;
+  /** See `PromiseContext.serverSettings`. */
+  readonly serverSettings: Readonly<Record<string, string>> | undefined;
   readonly promise: ConsistencyPromise;
   /** The level that judges the run; undefined where linearizability does. */
   readonly isolation: IsolationLevel | undefined;
@@ -68,11 +72,13 @@ const NODES_DEFAULT = 5;
  * Finds the target, loads it when it is a file, and checks that it, the cluster and the workload fit.
  *
  * @param workload - undefined where nobody named one
+ * @param fromServers - the result of `Target.readServerSettings`
  * @throws UserError (`usage`)
  */
 export async function readSystem(
   flags: SystemFlags,
   workload: Workload | undefined,
+  fromServers: Readonly<Record<string, string>> = {},
 ): Promise<System> {
   oneOf('--cluster', flags.cluster, STARTED.keys());
   const endpoints = readEndpoints(flags);
@@ -85,12 +91,15 @@ export async function readSystem(
   if (endpoints === undefined) requireLaunch(flags, target, isFile);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   oneOf('--read-mode', readMode, target.readModes);
-  const settings = target.resolveSettings(
-    withIsolation(target, settingsOf(flags.set), flags.isolation),
+  const explicitSettings = withIsolation(target, settingsOf(flags.set), flags.isolation);
+  const resolved = Object.entries(target.resolveSettings(explicitSettings));
+  const settings = Object.fromEntries(
+    resolved.map(([name, value]) => [name, fromServers[name] ?? value]),
   );
+  const serverSettings = endpoints === undefined ? undefined : fromServers;
   const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
   const nodes = endpoints?.length ?? integerFlag('--nodes', count, NODES_BOUNDS);
-  const context = { readMode, settings, nodes };
+  const context = { readMode, settings, nodes, ...(serverSettings && { serverSettings }) };
   const fitting = fittingWorkload(target, target.promises(context), workload);
   const promise = target.promises({ ...context, model: fitting.workload.model });
   // A store that Gong did not start from nothing may know keys of an earlier run.
@@ -110,6 +119,8 @@ export async function readSystem(
     ),
     readMode,
     settings,
+    explicitSettings,
+    serverSettings,
     promise: promiseFor(promise, fitting.workload),
     isolation: judgingLevel({ target, promise, ...fitting }, flags.isolation),
     keyPrefix,

@@ -126,6 +126,21 @@ export interface PromiseContext {
   readonly nodes?: number;
   /** The model of the workload. Absent until the workload is chosen. */
   readonly model?: string;
+  /**
+   * With `--endpoints`: the result of `Target.readServerSettings`. Empty until the servers are read, as in
+   * `--dry-run`. Absent when Gong starts the nodes.
+   */
+  readonly serverSettings?: Readonly<Record<string, string>> | undefined;
+}
+
+/** The arguments of `Target.readServerSettings`. */
+export interface ServerSettingsRequest {
+  readonly endpoints: readonly string[];
+  /** The settings that the user passed, without defaults. */
+  readonly explicitSettings: Readonly<Record<string, string>>;
+  readonly readMode: string;
+  /** The time limit for each server. */
+  readonly timeoutNs: number;
 }
 
 /**
@@ -254,6 +269,14 @@ export interface Target {
   needsLeader?(f: string, readMode: string): boolean;
   /** The target for one run, where its members depend on the resolved settings or on `--endpoints`. */
   configured?(settings: Readonly<Record<string, string>>, endpoints?: readonly string[]): Target;
+  /**
+   * With `--endpoints`: reads the configuration of the running servers before the run starts. The result goes
+   * to `promises` and into the manifest. An entry with the name of a resolved setting replaces that setting.
+   * Gong retries after a rejection, for as long as it waits for a cluster to come up.
+   *
+   * @throws UserError when the servers cannot do what the run asks for; this is not retried
+   */
+  readServerSettings?(request: ServerSettingsRequest): Promise<Readonly<Record<string, string>>>;
   /** True when its clients can do what `ConnectOptions.inSessions` asks. */
   readonly hasSessions?: boolean;
   /** Absent: its transactions have one level, the one that it promises. */

@@ -96,16 +96,20 @@ export interface RunConfig extends System {
 /**
  * Checks every word of the command line before anything starts.
  *
+ * @param serverSettings - the result of `Target.readServerSettings`
  * @throws UserError (`usage`)
  */
-export async function readRunConfig(flags: RunFlags): Promise<RunConfig> {
+export async function readRunConfig(
+  flags: RunFlags,
+  serverSettings?: Readonly<Record<string, string>>,
+): Promise<RunConfig> {
   const spelled = flags.workload ?? (flags.isolation === undefined ? undefined : 'list-append');
   const named =
     spelled && (workloads.keys().find((its) => plainName(its) === plainName(spelled)) ?? spelled);
   if (named !== undefined) oneOf('--workload', named, workloads.keys());
   checkSuite(flags.suite);
   const set = flags.set.filter((pair) => !isOfWorkload(pair));
-  const system = await readSystem({ ...flags, set }, workloads.get(named ?? ''));
+  const system = await readSystem({ ...flags, set }, workloads.get(named ?? ''), serverSettings);
   const { workload } = system;
   const load = loadFlags(flags, workload);
   const durationNs = durationFlag('--duration', flags.duration);

@@ -30,6 +30,7 @@ export function recordedSettings(flags: RunFlags, config: RunConfig): Manifest['
     keyPrefix: config.keyPrefix ?? null,
     hookTimeout: flags.hookTimeout,
     promises: (config.isolation && config.promise.isolation) ?? config.promise.consistency,
+    ...config.serverSettings,
     ...config.settings,
   };
 }

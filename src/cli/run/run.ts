@@ -34,6 +34,7 @@ import { readRunConfig, type RunConfig, type RunFlags } from './config.ts';
 import { describeDoubts, describeResult } from '../../report/text/result.ts';
 import { manifestOf, type RunIdentity } from './manifest-of.ts';
 import { factsOf, saveReports } from './results.ts';
+import { applyServerSettings } from './server-settings.ts';
 import { describeDefect, describePlan } from './text.ts';
 import { makeRunView, type RunView } from './view.ts';
 import { describePromise } from '../system.ts';
@@ -71,8 +72,9 @@ export async function runVerb(
   argv: readonly string[],
   hooks: RunHooks = {},
 ): Promise<ExitCode> {
-  const config = await readRunConfig(flags);
+  const planned = await readRunConfig(flags);
   const expected = await expectationsOf(flags);
+  const config = await applyServerSettings(planned, flags, hooks.signals?.signal);
   const view = hooks.view ?? makeRunView(process.stderr, flags);
   const say = (text: string): void => view.say(text);
   // The command in it is there to be copied: only the terminal may break it.
