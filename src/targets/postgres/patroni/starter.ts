@@ -1,14 +1,41 @@
+/** The custom setting of PostgreSQL in which the starter publishes Patroni's version. */
+export const VERSION_SETTING = 'gong.patroni_version';
+
 /**
  * Runs etcd and Patroni: `python3 start.py HOME ANNOUNCED_HOST`. It is Python because two of its jobs are inside
  * Patroni's process. Patroni's helper that starts PostgreSQL imports it too.
  */
-export const STARTER = `
-import ctypes, os, signal, socket, sys
+export const STARTER: string = `
+import ctypes, http.client, json, os, signal, socket, ssl, sys, time
 
 # PostgreSQL stays in the node's process group, so that kill and pause reach it.
 os.setsid = lambda: None
 
+def is_etcd_ready(address):
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations('cert.pem')
+    context.load_cert_chain('key.pem')
+    connection = http.client.HTTPSConnection(address, timeout=5, context=context)
+    try:
+        connection.request('GET', '/version')
+        versions = json.load(connection.getresponse())
+    except (OSError, ValueError, http.client.HTTPException):
+        return False
+    finally:
+        connection.close()
+    # Patroni crashes on the cluster version "not_decided", which etcd reports before its first election.
+    # It picks a removed API for "3.0.0", which etcd reports until it has reached all members.
+    return versions['etcdcluster'].split('.')[:2] == versions['etcdserver'].split('.')[:2]
+
 def run_patroni(announced):
+    with open('patroni.json') as file:
+        config = json.load(file)
+    while not is_etcd_ready(config['etcd3']['hosts'][0]):
+        time.sleep(0.1)
+    from patroni.version import __version__
+    config['postgresql']['parameters']['${VERSION_SETTING}'] = __version__
+    with open('patroni.json', 'w') as file:
+        json.dump(config, file)
     # Requests to other nodes take the gateway, as PGHOSTADDR makes PostgreSQL's do.
     resolve, gateway = socket.getaddrinfo, os.environ['PGHOSTADDR']
     socket.getaddrinfo = lambda host, *rest, **named: resolve(
