@@ -6,6 +6,7 @@ import { formatSize, parseSize } from '../../lib/size.ts';
 import { usageError } from '../failure-message.ts';
 import { durationFlag, integerFlag, oneOf, rateFlag } from '../flag-values.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/config.ts';
+import { applyServerSettings } from '../run/server-settings.ts';
 import { USUAL_FLAGS } from '../run/usual-flags.ts';
 import { TARGETS } from '../built-in-targets.ts';
 import { CANARY_CLIENTS, canariesOf } from './canaries.ts';
@@ -71,7 +72,8 @@ const UNDER_WAY_BYTES_MAX = 128 * 2 ** 20;
  */
 export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   const runFlags = runFlagsOf(flags);
-  const config = await readRunConfig(runFlags);
+  const planned = await readRunConfig(runFlags);
+  const config = flags.dryRun === true ? planned : await applyServerSettings(planned, runFlags);
   const isOpen = flags.rate !== undefined || flags.knee !== undefined;
   const connections = (flags.connections ?? (isOpen ? OPEN_LOOP_CONNECTIONS : LADDER))
     .split(',')

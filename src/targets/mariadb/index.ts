@@ -1,11 +1,19 @@
+import type { Weakness } from '../../contracts/anomaly.ts';
 import type { Target } from '../../contracts/target.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { isOnAnyServer, type ServerSettings } from '../sql/server-settings.ts';
 import type { Tunables } from '../sql/settings.ts';
-import { type Documented, sqlTarget } from '../sql/target.ts';
-import { type Query, spelled } from '../sql/wire.ts';
+import {
+  AFTER_LOST_COMMITS,
+  CRASH_FAULTS,
+  type Deployment,
+  type Documented,
+  sqlTarget,
+} from '../sql/target.ts';
+import type { Query } from '../sql/wire.ts';
 import { mariadbNode } from './launch.ts';
+import { isEnabled, prepareMariadbSession, prepareSession, queryIfKnown } from './session.ts';
 import { MYSQL_WIRE } from './wire.ts';
-
-const UNKNOWN_VARIABLE = '1193';
 
 /** MariaDB: one server, or a Galera cluster in which every node takes writes. */
 export function makeMariadbTarget(): Target {
@@ -16,17 +24,11 @@ export function makeMariadbTarget(): Target {
     levels: ['read-uncommitted', 'read-committed', 'repeatable-read', 'serializable'],
     choices: { snapshotIsolation: ['false', 'true'] },
     readModes: ['sync-wait', 'local'],
-    documented: (tunables, { nodes, readMode }) =>
-      nodes === 1 ? alone(tunables) : withGalera(tunables, readMode),
-    async prepare(query, tunables, readMode) {
-      await prepareSession(query, tunables);
-      if (tunables['snapshotIsolation'] === 'true')
-        await query('SET SESSION innodb_snapshot_isolation = ON');
-      else await setIfKnown(query, 'innodb_snapshot_isolation = OFF');
-      // 7: reads, updates, deletes and inserts first wait for what the cluster has committed.
-      const wait = readMode === 'local' ? 0 : 7;
-      await setIfKnown(query, `wsrep_sync_wait = ${wait}, wsrep_retry_autocommit = 0`);
-    },
+    documented,
+    prepare: prepareMariadbSession,
+    // The packager's name follows the version: `10.11.18-MariaDB-0+deb12u1`.
+    readVersion: async (query) => (await readVersion(query))?.replace(/-MariaDB.*/, ''),
+    readSettings,
     launch: mariadbNode,
     remarks: (tunables, { nodes, isLaunched }) =>
       nodes === 1 ? [] : remarksOnGalera(tunables, isLaunched),
@@ -58,25 +60,82 @@ export function makeTidbTarget(): Target {
       // Read committed takes effect only in pessimistic transactions.
       const mode = tunables.isolation === 'read-committed' ? 'pessimistic' : tunables['txnMode'];
       await query(`SET SESSION tidb_txn_mode = '${mode}', tidb_retry_limit = 0`);
+      return undefined;
     },
+    // The version of MySQL that TiDB imitates comes first: `8.0.11-TiDB-v8.5.0`.
+    readVersion: async (query) => (await readVersion(query))?.replace(/.*-TiDB-v?/, ''),
   });
 }
 
+async function readVersion(query: Query): Promise<string | undefined> {
+  return (await query('SELECT VERSION()')).value;
+}
+
+/** @throws UserError (`usage`, GONG-E572) when the user asks for snapshot isolation and the server has none */
+async function readSettings(
+  query: Query,
+  _: Tunables,
+  { snapshotIsolation: requested }: ServerSettings,
+): Promise<ServerSettings> {
+  const hasSnapshotIsolation = await isEnabled(query, 'innodb_snapshot_isolation');
+  if (requested === 'true' && hasSnapshotIsolation === undefined) {
+    throw new UserError({
+      kind: 'usage',
+      code: 'GONG-E572',
+      what: 'mariadb.snapshotIsolation=true needs a newer server',
+      why: 'the server has no variable innodb_snapshot_isolation',
+      fix: 'upgrade the server, or leave the setting out',
+    });
+  }
+  const read = async (name: string): Promise<string> =>
+    (await queryIfKnown(query, `SELECT @@${name}`)) ?? '';
+  const hasBinlog = (await isEnabled(query, 'log_bin')) === true;
+  return {
+    snapshotIsolation: requested ?? String(hasSnapshotIsolation === true),
+    galera: String((await isEnabled(query, 'wsrep_on')) === true),
+    syncedBinlog: String(hasBinlog && (await read('sync_binlog')) === '1'),
+    innodb_flush_log_at_trx_commit: await read('innodb_flush_log_at_trx_commit'),
+  };
+}
+
+function documented(tunables: Tunables, { nodes, readMode, servers }: Deployment): Documented {
+  const single = { ...alone(tunables), weaknesses: crashWeaknesses(servers) };
+  // A single endpoint may be one node of a cluster, or a load balancer.
+  if (nodes === 1 && !isOnAnyServer(servers, 'galera', 'true')) return single;
+  // Galera's manual, "Isolation Levels": no weaker than on one server, but serializable holds only within a node.
+  const isolation = single.isolation === 'serializable' ? 'read-committed' : single.isolation;
+  // wsrep_sync_wait has no effect on a replica that is not a Galera node.
+  const mayLag = readMode === 'local' || isOnAnyServer(servers, 'galera', 'false');
+  if (!mayLag) return { ...single, isolation };
+  const { allows = [], note } = single.weaker ?? {};
+  const notes = ['a node answers from what it has applied', ...(note === undefined ? [] : [note])];
+  const weaker = { allows: ['stale-read' as const, ...allows], note: notes.join(', and ') };
+  return { ...single, isolation, weaker };
+}
+
 function alone({ isolation, snapshotIsolation }: Tunables): Documented {
-  if (isolation === 'read-uncommitted')
-    return { isolation, weakness: 'reads see writes that are not committed' };
+  if (isolation === 'read-uncommitted') {
+    const note = 'reads see writes that are not committed';
+    return { isolation, weaker: { allows: ['dirty-read', 'failed-write-visible'], note } };
+  }
   if (isolation !== 'repeatable-read') return { isolation };
   // Without innodb_snapshot_isolation a write sees the latest row and not the snapshot, so updates get lost.
   return { isolation: snapshotIsolation === 'true' ? 'snapshot-isolation' : 'read-committed' };
 }
 
-/** Galera's manual, "Isolation Levels": no weaker than on one server, but serializable holds only within a node. */
-function withGalera(tunables: Tunables, readMode: string): Documented {
-  const { isolation, weakness } = alone(tunables);
-  return {
-    isolation: isolation === 'serializable' ? 'read-committed' : isolation,
-    weakness: readMode === 'local' ? 'a node answers from what it has applied' : weakness,
-  };
+/** The weaknesses of servers of `--endpoints` that are less durable than those that Gong starts. */
+function crashWeaknesses(servers: ServerSettings): readonly Weakness[] {
+  const unsynced = ['0', '2'].find((value) =>
+    isOnAnyServer(servers, 'innodb_flush_log_at_trx_commit', value),
+  );
+  if (unsynced !== undefined) {
+    const note = `with innodb_flush_log_at_trx_commit=${unsynced} a crash may lose the latest commits`;
+    return [{ allows: AFTER_LOST_COMMITS, note, faults: CRASH_FAULTS }];
+  }
+  if (!isOnAnyServer(servers, 'syncedBinlog', 'false')) return [];
+  const note =
+    'without a synced binary log InnoDB shows a commit before it is durable, and a crash may undo it';
+  return [{ allows: ['dirty-read'], note, faults: CRASH_FAULTS }];
 }
 
 function remarksOnGalera({ isolation }: Tunables, isLaunched: boolean): readonly string[] {
@@ -89,18 +148,4 @@ function remarksOnGalera({ isolation }: Tunables, isLaunched: boolean): readonly
     ...(isolation === 'serializable' ? [weak] : []),
     ...(isLaunched && process.getuid?.() === 0 ? [open] : []),
   ];
-}
-
-async function prepareSession(query: Query, { isolation }: Tunables): Promise<void> {
-  await query('SET SESSION autocommit = 1');
-  await query(`SET SESSION TRANSACTION ISOLATION LEVEL ${spelled(isolation)}`);
-}
-
-/** Older servers, and those built without Galera, lack some variables. */
-async function setIfKnown(query: Query, assignments: string): Promise<void> {
-  try {
-    await query(`SET SESSION ${assignments}`);
-  } catch (error) {
-    if (MYSQL_WIRE.errorOf(error)?.code !== UNKNOWN_VARIABLE) throw error;
-  }
 }

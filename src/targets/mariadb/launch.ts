@@ -7,6 +7,19 @@ import { galeraNode, type GaleraNode } from './galera.ts';
 
 const KEEPER = fileURLToPath(new URL('./keeper.ts', import.meta.url));
 
+/**
+ * SAFETY: without a binary log InnoDB shows a commit to readers before it writes the redo log (`commit_in_memory`,
+ * MySQL bug 74303), so a kill can undo a write that a client has read. With one, the commit is durable first.
+ */
+const SYNCED_BINLOG = [
+  '--log-bin=binlog',
+  '--sync-binlog=1',
+  '--binlog-format=ROW',
+  // Only crash recovery reads the log.
+  '--max-binlog-size=16M',
+  '--binlog-expire-logs-seconds=1',
+];
+
 /** What `keeper.ts` is told. */
 export interface KeptMariadb {
   readonly command: string;
@@ -45,6 +58,7 @@ export function mariadbNode(request: LaunchRequest): LaunchSpec {
     '--log-warnings=1',
     '--innodb-flush-log-at-trx-commit=1',
     '--innodb-log-file-size=16M',
+    ...(request.peers.length === 0 ? SYNCED_BINLOG : []),
   ];
   const galera = request.peers.length === 0 ? undefined : galeraNode(request, base);
   const kept: KeptMariadb = { command, env, base, home, args, galera };

@@ -9,7 +9,7 @@ import { type ErrorKind, type LogIn, TABLE, type Wire } from '../sql/wire.ts';
  * undetermined") and 9001 to 9005 (PD or TiKV did not answer).
  */
 const KINDS: ReadonlyMap<number, ErrorKind> = new Map([
-  [1213, 'aborted'], // Deadlock, or a conflict in Galera: the server rolled back.
+  [1213, 'aborted'], // Deadlock: the server rolled back. For Galera, see `session.ts`.
   [1020, 'aborted'], // The row changed after the snapshot: the server rolled back.
   [1290, 'aborted'], // A read-only server refuses the write.
   [8002, 'aborted'], // TiDB: a conflict at commit, rolled back.
@@ -47,10 +47,14 @@ export const MYSQL_WIRE: Wire = {
 
 function logInBy(connect: typeof createConnection): LogIn {
   return async (socket, { hasTls, ...to }) => {
+    socket.connect(to.port, to.host);
+    // SAFETY: for an IP address mysql2 gives Node no name to verify. Node then takes the socket's `_host`, which it
+    // sets for DNS names only, or else "localhost". A check after the login would come after the password.
+    Object.assign(socket, { _host: to.host });
     const connection = await connect({
       ...to,
       ...(hasTls ? { ssl: { rejectUnauthorized: true, verifyIdentity: true } } : {}),
-      stream: socket.connect(to.port, to.host),
+      stream: socket,
       // The caller has a deadline.
       connectTimeout: 0,
       rowsAsArray: true,

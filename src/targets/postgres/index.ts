@@ -1,20 +1,35 @@
 import type { IsolationLevel } from '../../../checker/index.ts';
+import type { Weakness } from '../../contracts/anomaly.ts';
 import type { Target } from '../../contracts/target.ts';
+import { isOnAnyServer, type ServerSettings } from '../sql/server-settings.ts';
 import type { Tunables } from '../sql/settings.ts';
-import { type Documented, type SqlSystem, sqlTarget } from '../sql/target.ts';
-import { type Query, spelled, type SqlLevel } from '../sql/wire.ts';
+import {
+  AFTER_LOST_COMMITS,
+  CRASH_FAULTS,
+  type Documented,
+  type SqlSystem,
+  sqlTarget,
+} from '../sql/target.ts';
+import { type Query, type SqlLevel } from '../sql/wire.ts';
+import { COCKROACH_LEVELS, requireLevel, setLevel, YUGABYTE_LEVELS } from './isolation.ts';
 import { containerNode, localNode } from './launch.ts';
-import { POSTGRES_WIRE } from './wire.ts';
+import { isYugabyteOutcomeUnknown, POSTGRES_WIRE } from './wire.ts';
 
 /** What all systems on PostgreSQL's protocol share. */
-export const COMMON: Pick<SqlSystem, 'wire' | 'levels'> & {
-  readonly documented: (tunables: Tunables) => Documented;
-  readonly prepare: (query: Query, tunables: Tunables) => Promise<void>;
-} = {
-  wire: POSTGRES_WIRE,
-  levels: ['read-committed', 'repeatable-read', 'serializable'],
-  documented: ({ isolation }: Tunables): Documented => ({ isolation: meaningOf(isolation) }),
-  prepare: (query: Query, { isolation }: Tunables) => setLevel(query, isolation),
+export const COMMON: Pick<SqlSystem, 'wire' | 'levels' | 'documented' | 'prepare' | 'readVersion'> =
+  {
+    wire: POSTGRES_WIRE,
+    levels: ['read-committed', 'repeatable-read', 'serializable'],
+    documented: ({ isolation }) => ({ isolation: meaningOf(isolation) }),
+    prepare: (query, { isolation }) => setLevel(query, isolation),
+    // The packager's name follows the version: `15.18 (Debian 15.18-0+deb12u1)`.
+    readVersion: async (query) => (await query('SHOW server_version')).value?.split(' ')[0],
+  };
+
+/** A primary shows commits in the order in which they leave its process array, a standby in the order of the log. */
+const COMMIT_ORDER: Weakness = {
+  allows: ['long-fork'],
+  note: 'a standby may show concurrent commits in another order than the primary',
 };
 
 export const FATAL_PATTERNS: readonly RegExp[] = [/\bPANIC: /, /^TRAP: /];
@@ -26,11 +41,15 @@ export function makePostgresTarget(): Target {
     name: 'postgres',
     portDefault: 5432,
     choices: { replication: ['async', 'sync', 'apply'] },
-    documented: (tunables, { nodes }) =>
-      nodes === 1 ? COMMON.documented(tunables) : withStandbys(tunables),
-    async prepare(query, { isolation }) {
-      await setLevel(query, (await isStandby(query)) ? onStandby(isolation) : isolation);
+    documented(tunables, deployment) {
+      const weaknesses = durabilityWeaknesses(deployment.servers);
+      return deployment.nodes === 1
+        ? { ...COMMON.documented(tunables, deployment), weaknesses }
+        : { ...withStandbys(tunables), weaknesses: [COMMIT_ORDER, ...weaknesses] };
     },
+    prepare: async (query, { isolation }) =>
+      setLevel(query, (await isStandby(query)) ? onStandby(isolation) : isolation),
+    readSettings: readDurability,
     answersAlone: ({ replication }) => replication === 'async',
     isStandby,
     launch: localNode,
@@ -39,17 +58,42 @@ export function makePostgresTarget(): Target {
   });
 }
 
-/** CockroachDB. It documents linearizable keys and serializable transactions, but not strict ones. */
+/** CockroachDB documents linearizable keys and serializable transactions, but not strict ones. */
 export function makeCockroachTarget(): Target {
-  return sqlTarget({ ...COMMON, name: 'cockroachdb', portDefault: 26_257 });
+  return sqlTarget({
+    ...COMMON,
+    name: 'cockroachdb',
+    portDefault: 26_257,
+    async readVersion(query) {
+      // server_version is the version of PostgreSQL that CockroachDB imitates.
+      const { value } = await query('SELECT version()');
+      return /^CockroachDB \S+ v(\S+)/.exec(value ?? '')?.[1] ?? value;
+    },
+    async readSettings(query, { isolation }) {
+      await requireLevel(query, isolation, COCKROACH_LEVELS);
+      return {};
+    },
+  });
 }
 
 /** YugabyteDB, through YSQL. */
 export function makeYugabyteTarget(): Target {
-  return sqlTarget({ ...COMMON, name: 'yugabytedb', portDefault: 5433 });
+  return sqlTarget({
+    ...COMMON,
+    name: 'yugabytedb',
+    portDefault: 5433,
+    async prepare(query, { isolation }) {
+      await setLevel(query, isolation);
+      return async (error) => !isYugabyteOutcomeUnknown(error);
+    },
+    async readSettings(query, { isolation }) {
+      await requireLevel(query, isolation, YUGABYTE_LEVELS);
+      return {};
+    },
+  });
 }
 
-/** In all three, repeatable read is snapshot isolation (PostgreSQL's manual, §13.2.2). */
+/** Repeatable read is snapshot isolation (PostgreSQL's manual, §13.2.2), also in CockroachDB and YugabyteDB. */
 function meaningOf(level: SqlLevel): IsolationLevel {
   return level === 'repeatable-read' ? 'snapshot-isolation' : level;
 }
@@ -62,17 +106,35 @@ function onStandby(level: SqlLevel): SqlLevel {
 function withStandbys(tunables: Tunables): Documented {
   return {
     isolation: meaningOf(onStandby(tunables.isolation)),
-    weakness:
-      tunables['replication'] === 'apply'
-        ? 'a standby shows a write before the primary and other standbys do'
-        : 'a standby answers reads from what it has replayed',
+    weaker: {
+      allows: ['stale-read'],
+      note:
+        tunables['replication'] === 'apply'
+          ? 'a standby shows a write before the primary and other standbys do'
+          : 'a standby answers reads from what it has replayed',
+    },
   };
+}
+
+const DURABILITY_SETTINGS = ['fsync', 'synchronous_commit'];
+
+/** Reads the settings that decide whether a commit survives a crash. */
+export async function readDurability(query: Query): Promise<ServerSettings> {
+  const settings: Record<string, string> = {};
+  for (const name of DURABILITY_SETTINGS)
+    settings[name] = (await query(`SHOW ${name}`)).value ?? '';
+  return settings;
+}
+
+/** PostgreSQL's manual, "Non-Durable Settings". */
+export function durabilityWeaknesses(servers: ServerSettings): readonly Weakness[] {
+  return DURABILITY_SETTINGS.filter((name) => isOnAnyServer(servers, name, 'off')).map((name) => ({
+    allows: AFTER_LOST_COMMITS,
+    note: `with ${name}=off a crash loses the latest commits`,
+    faults: CRASH_FAULTS,
+  }));
 }
 
 export async function isStandby(query: Query): Promise<boolean> {
   return (await query('SELECT pg_is_in_recovery()::text')).value === 'true';
-}
-
-async function setLevel(query: Query, level: SqlLevel): Promise<void> {
-  await query(`SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ${spelled(level)}`);
 }

@@ -6,7 +6,8 @@ import { type ErrorKind, type LogIn, TABLE, type Wire } from '../sql/wire.ts';
  *
  * After every other one a commit may have happened. Among them are 40003 (CockroachDB's "result is ambiguous"),
  * XX000 (YugabyteDB's time-outs between nodes), class 08 (connections), and 57P01 and 57014 (a shutdown or a
- * cancellation, which may come while a finished commit waits for a standby).
+ * cancellation, which may come while a finished commit waits for a standby). YugabyteDB's 40001 can be
+ * ambiguous too: see `isYugabyteOutcomeUnknown`.
  */
 const KINDS: ReadonlyMap<string, ErrorKind> = new Map([
   ['40001', 'aborted'], // Serialization failure: the server rolled back.
@@ -44,6 +45,17 @@ export const POSTGRES_WIRE: Wire = {
     return { code, kind: kind === 'aborted' && error.severity === 'FATAL' ? 'other' : kind };
   },
 };
+
+/**
+ * YugabyteDB sends 40001 "expired or aborted" for every transaction that its coordinator no longer knows
+ * (`HandleTransactionNotFound` in transaction_coordinator.cc). That includes a committed transaction
+ * whose commit request a node has repeated. A participant calls such a transaction "unknown".
+ */
+export function isYugabyteOutcomeUnknown(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const detail = 'detail' in error ? String(error.detail) : '';
+  return /expired|unknown transaction/i.test(`${error.message} ${detail}`);
+}
 
 function logInBy(Driver: typeof Client): LogIn {
   return async (socket, { hasTls, password, ...to }) => {

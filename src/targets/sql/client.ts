@@ -4,12 +4,30 @@ import { type Operation, operationOf } from './operations.ts';
 import { Table } from './table.ts';
 import type { Query, Wire } from './wire.ts';
 
+/**
+ * Decides whether an error in response to a commit proves that the commit did not happen. It is called only for
+ * errors that prove this in most systems, and it may use the session. A rejection leaves the outcome unknown.
+ */
+export type RollbackCheck = (error: unknown, query: Query) => Promise<boolean>;
+
+export interface ClientOptions extends Omit<ConnectionOptions, 'prepare'> {
+  /** Sets up each new session. Returns a check if the server's abort errors can be ambiguous. */
+  readonly prepare?: (query: Query) => Promise<RollbackCheck | undefined>;
+}
+
 /** A client of one server. An operation on a register is one statement, which commits by itself. */
-export function connectTo(options: ConnectionOptions, model: string): Client {
-  const connection = new Connection(options);
+export function connectTo(options: ClientOptions, model: string): Client {
+  let check: RollbackCheck | undefined;
+  const connection = new Connection({
+    ...options,
+    async prepare(query) {
+      check = await options.prepare?.(query);
+    },
+  });
+  const isRolledBack: RollbackCheck = async (error, query) => (await check?.(error, query)) ?? true;
   return {
     async invoke(invocation, deadlineNs) {
-      const attempt = new Attempt(options.wire, operationOf(model, invocation));
+      const attempt = new Attempt(options.wire, operationOf(model, invocation), isRolledBack);
       try {
         return await connection.within(deadlineNs, (query) =>
           invocation.f === 'txn'
@@ -32,18 +50,26 @@ export function connectTo(options: ConnectionOptions, model: string): Client {
 class Attempt {
   /** The server may still hold its transaction. */
   isOpen = false;
-  #isCommitSent = false;
+  /** True from the moment that the commit is sent until a rollback is proven. */
+  #mayHaveCommitted = false;
   readonly #wire: Wire;
   readonly #operation: Operation;
+  readonly #isRolledBack: RollbackCheck;
 
-  constructor(wire: Wire, operation: Operation) {
+  constructor(wire: Wire, operation: Operation, isRolledBack: RollbackCheck) {
     this.#wire = wire;
     this.#operation = operation;
+    this.#isRolledBack = isRolledBack;
   }
 
-  asStatement(query: Query, isMutation: boolean): Promise<Completion> {
-    this.#isCommitSent = isMutation;
-    return this.#operation(new Table(this.#wire, query));
+  async asStatement(query: Query, isMutation: boolean): Promise<Completion> {
+    this.#mayHaveCommitted = isMutation;
+    try {
+      return await this.#operation(new Table(this.#wire, query));
+    } catch (error) {
+      if (this.#isAbort(error)) await this.#confirmRollback(error, query);
+      throw error;
+    }
   }
 
   async asTransaction(query: Query): Promise<Completion> {
@@ -52,11 +78,12 @@ class Attempt {
       await query('BEGIN');
       const completion = await this.#operation(new Table(this.#wire, query));
       // Commit reads, too: a level promises nothing of what an aborted transaction saw.
-      this.#isCommitSent = true;
+      this.#mayHaveCommitted = true;
       await query('COMMIT');
       return completion;
     } catch (error) {
-      if (this.#isCertain(error)) {
+      if (this.#isAbort(error)) {
+        await this.#confirmRollback(error, query);
         this.isOpen = await query('ROLLBACK').then(
           () => false,
           () => true,
@@ -66,13 +93,17 @@ class Attempt {
     }
   }
 
-  /** Nothing can take effect before the commit is sent. After that, only the server's word is proof. */
+  /** Nothing can take effect before the commit is sent. After that, only a proven rollback is a failure. */
   completionAfter(error: unknown): Completion {
-    const isUnknown = this.#isCommitSent && !this.#isCertain(error);
-    return { type: isUnknown ? 'info' : 'fail', error: describeError(this.#wire, error) };
+    const type = this.#mayHaveCommitted ? 'info' : 'fail';
+    return { type, error: describeError(this.#wire, error) };
   }
 
-  #isCertain(error: unknown): boolean {
+  async #confirmRollback(error: unknown, query: Query): Promise<void> {
+    this.#mayHaveCommitted &&= !(await this.#isRolledBack(error, query).catch(() => false));
+  }
+
+  #isAbort(error: unknown): boolean {
     return (this.#wire.errorOf(error)?.kind ?? 'other') !== 'other';
   }
 }

@@ -1,4 +1,5 @@
 import type { IsolationLevel } from '../../../checker/index.ts';
+import type { AnomalyKind, Weakness } from '../../contracts/anomaly.ts';
 import type {
   ConsistencyPromise,
   LaunchRequest,
@@ -10,9 +11,16 @@ import type {
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { connectTo } from './client.ts';
+import { connectTo, type RollbackCheck } from './client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
 import { FUNCTIONS, MODELS } from './operations.ts';
+import {
+  inspectServer,
+  loginDenied,
+  mergeServerSettings,
+  type ServerSettings,
+  stripPrefix,
+} from './server-settings.ts';
 import { parseTunables, requireOwnLogin, type SettingsOwner, type Tunables } from './settings.ts';
 import { Table } from './table.ts';
 import type { Query } from './wire.ts';
@@ -23,19 +31,55 @@ type Launch = (request: LaunchRequest, tunables: Tunables) => LaunchSpec;
 export interface Documented {
   readonly isolation: IsolationLevel;
   /** Why even single statements need not be linearizable; absent when they must be. */
-  readonly weakness?: string | undefined;
+  readonly weaker?: { readonly note: string; readonly allows: readonly AnomalyKind[] } | undefined;
+  /** Anomalies that the system admits beyond that, also in transactions. */
+  readonly weaknesses?: readonly Weakness[];
 }
+
+/** The facts of a run that decide a system's promise, beside its settings. */
+export interface Deployment {
+  readonly nodes: number;
+  readonly readMode: string;
+  /** The result of `SqlSystem.readSettings`. Empty for servers that Gong starts. */
+  readonly servers: ServerSettings;
+}
+
+/** The anomalies that clients can see when a server forgets commits and continues from the older state. */
+export const AFTER_LOST_COMMITS: readonly AnomalyKind[] = [
+  'lost-write',
+  'lost-update',
+  'dirty-read',
+];
+
+/** The faults that can crash a server or its machine. */
+export const CRASH_FAULTS: readonly string[] = ['kill', 'power', 'memory', 'exec'];
 
 /** What sets one SQL database apart from the others. */
 export interface SqlSystem extends SettingsOwner {
   readonly portDefault: number;
   readonly readModes?: readonly string[];
-  documented(
+  documented(tunables: Tunables, deployment: Deployment): Documented;
+  /**
+   * Sets up a client's session: its isolation level, at least.
+   *
+   * @param client - `endpoints` is the number of `--endpoints`, and 0 for servers that Gong starts
+   */
+  prepare(
+    query: Query,
     tunables: Tunables,
-    run: { readonly nodes: number; readonly readMode: string },
-  ): Documented;
-  /** Sets up a client's session: its isolation level, at least. */
-  prepare(query: Query, tunables: Tunables, readMode: string): Promise<void>;
+    client: { readonly readMode: string; readonly endpoints: number },
+  ): Promise<RollbackCheck | undefined>;
+  readVersion(query: Query): Promise<string | undefined>;
+  /**
+   * Reads one server of `--endpoints`: see `Target.readServerSettings`.
+   *
+   * @param explicit - the settings that the user passed
+   */
+  readSettings?(
+    query: Query,
+    tunables: Tunables,
+    explicit: ServerSettings,
+  ): Promise<ServerSettings>;
   /** See `Target.answersAlone`. */
   answersAlone?(tunables: Tunables): boolean;
   /** For a primary with standbys, which dial it. */
@@ -109,12 +153,25 @@ export function sqlTarget(
       } catch (error) {
         const failure = describeError(wire, error);
         const isDenied = wire.errorOf(error)?.kind === 'denied';
-        if (isDenied && !isLaunched && !admitted.has(url)) throw denied(system, url, failure);
+        if (isDenied && !isLaunched && !admitted.has(url)) throw loginDenied(system, url, failure);
         return { failure };
       }
     },
+    serverVersion: (url, timeoutNs) =>
+      inspectServer(name, { ...reach(url), timeoutNs }, (query) => system.readVersion(query)),
+    ...(system.readSettings && {
+      async readServerSettings({ endpoints: urls, explicitSettings, timeoutNs }) {
+        const read = async (query: Query): Promise<ServerSettings> =>
+          (await system.readSettings?.(query, tunables, stripPrefix(name, explicitSettings))) ?? {};
+        const servers = await Promise.all(
+          urls.map((url) => inspectServer(name, { ...reach(url), timeoutNs }, read)),
+        );
+        return mergeServerSettings(name, servers, Object.keys(tunables));
+      },
+    }),
     connect(url, { readMode, model }) {
-      const prepare = (query: Query): Promise<void> => system.prepare(query, tunables, readMode);
+      const client = { readMode, endpoints: endpoints?.length ?? 0 };
+      const prepare = (query: Query) => system.prepare(query, tunables, client);
       return connectTo({ ...reach(url), prepare }, model);
     },
   };
@@ -132,13 +189,14 @@ function leadershipOf(system: SqlSystem): Partial<Target> {
 }
 
 function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
-  const { settings, readMode, nodes = 1 } = context;
-  const tunables = parseTunables(system, settings);
-  const { isolation, weakness: note } = system.documented(tunables, { nodes, readMode });
-  const common = { models: MODELS, isolation };
-  return note === undefined
+  const { settings, readMode, nodes = 1, serverSettings = {} } = context;
+  const deployment = { nodes, readMode, servers: stripPrefix(system.name, serverSettings) };
+  const documented = system.documented(parseTunables(system, settings), deployment);
+  const { isolation, weaker, weaknesses = [] } = documented;
+  const common = { models: MODELS, isolation, ...(weaknesses.length > 0 && { weaknesses }) };
+  return weaker === undefined
     ? { consistency: 'linearizable', ...common }
-    : { consistency: 'weaker', note, ...common };
+    : { consistency: 'weaker', ...weaker, ...common };
 }
 
 /** A node serves when it has the table. The first probe of a node that takes writes creates it. */
@@ -167,17 +225,5 @@ function requireAddressOnly({ name, wire }: SqlSystem, url: string): void {
     what: `the endpoint ${host} has a path or a query`,
     why: 'Gong would ignore them, and store them in the run directory',
     fix: `name host and port only; use --set ${name}.database=NAME, --set ${name}.tls=true and ${wire.passwordVariable}`,
-  });
-}
-
-function denied({ name, wire }: SqlSystem, url: string, why: string): UserError {
-  return new UserError({
-    kind: 'usage',
-    code: 'GONG-E467',
-    what: `${url} refuses Gong's user or database`,
-    why,
-    fix:
-      `name a user who may create a table: --set ${name}.user=NAME --set ${name}.database=NAME, ` +
-      `with the password in the environment variable ${wire.passwordVariable}`,
   });
 }

@@ -33,7 +33,10 @@ export type LogIn = (
   to: Login & { readonly host: string; readonly port: number },
 ) => Promise<{ readonly query: Query; readonly logOut: () => void }>;
 
-/** What an error that the server sent means. After all but `other` the statement certainly had no effect. */
+/**
+ * The meaning of an error that the server sent. After all but `other` the statement had no effect, unless the
+ * session's `RollbackCheck` doubts it.
+ */
 export type ErrorKind = 'aborted' | 'duplicate' | 'no-table' | 'denied' | 'other';
 
 /** A wire protocol with its driver and its dialect of SQL. Statements have `?` for parameters. */

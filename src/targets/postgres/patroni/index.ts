@@ -1,10 +1,19 @@
+import type { Weakness } from '../../../contracts/anomaly.ts';
 import type { NodeStatus, Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import { sqlTarget } from '../../sql/target.ts';
+import { AFTER_LOST_COMMITS, sqlTarget } from '../../sql/target.ts';
 import type { Query } from '../../sql/wire.ts';
-import { COMMON, FATAL_PATTERNS, isStandby } from '../index.ts';
+import {
+  COMMON,
+  durabilityWeaknesses,
+  FATAL_PATTERNS,
+  isStandby,
+  readDurability,
+} from '../index.ts';
+import { setLevel } from '../isolation.ts';
 import { ttlSeconds } from './config.ts';
 import { patroniNode } from './launch.ts';
+import { VERSION_SETTING } from './starter.ts';
 
 /**
  * Patroni needs a few seconds to record a new standby as synchronous, and cannot promote it before. So a standby
@@ -14,6 +23,16 @@ const STREAMED_TIMELINE = `
 SELECT coalesce(received_tli::text, 'hidden') FROM pg_stat_wal_receiver, pg_stat_get_activity(pid)
 WHERE status IS NULL OR (status = 'streaming' AND backend_start < now() - interval '5 seconds')`;
 
+/** Both are from Patroni's manual, "Replication modes". */
+const ASYNC_FAILOVER: Weakness = {
+  allows: AFTER_LOST_COMMITS,
+  note: 'a failover loses the writes that the new primary has not received',
+};
+const SYNC_FAILOVER: Weakness = {
+  allows: ['dirty-read'],
+  note: 'a commit whose wait for the standby is cancelled becomes visible, and a failover may undo it',
+};
+
 /** PostgreSQL with failover by Patroni. Each node runs PostgreSQL, Patroni and a member of etcd. */
 export function makePatroniTarget(): Target {
   return sqlTarget({
@@ -22,18 +41,27 @@ export function makePatroniTarget(): Target {
     portDefault: 5432,
     readModes: ['primary'],
     choices: { replication: ['async', 'sync'], ttl: ['10s', '20s', '30s'] },
-    documented: (tunables) => ({
-      ...COMMON.documented(tunables),
-      weakness:
-        tunables['replication'] === 'async'
-          ? 'a failover loses the writes that the new primary has not received'
-          : 'a replaced primary answers reads until Patroni stops it',
+    documented: (tunables, deployment) => ({
+      ...COMMON.documented(tunables, deployment),
+      weaker: {
+        allows: ['stale-read'],
+        note: 'a replaced primary answers reads until Patroni stops it',
+      },
+      weaknesses: [
+        tunables['replication'] === 'async' ? ASYNC_FAILOVER : SYNC_FAILOVER,
+        ...durabilityWeaknesses(deployment.servers),
+      ],
     }),
-    async prepare(query, tunables) {
+    async prepare(query, { isolation }) {
       // One check is enough for a session: a primary must restart to become a standby.
       if (await isStandby(query)) throw new Error('not the primary');
-      await COMMON.prepare(query, tunables);
+      return setLevel(query, isolation);
     },
+    async readVersion(query) {
+      const { value } = await query(`SELECT current_setting('${VERSION_SETTING}', true)`);
+      return `${value ?? 'of unknown version'} with PostgreSQL ${await COMMON.readVersion(query)}`;
+    },
+    readSettings: readDurability,
     // Even a synchronous commit waits for one standby only, and not for a majority.
     answersAlone: () => true,
     // A new leader of etcd renews all leases, so the primary's may last twice.

@@ -1,0 +1,89 @@
+import type { RollbackCheck } from '../sql/client.ts';
+import type { Tunables } from '../sql/settings.ts';
+import { type Query, spelled } from '../sql/wire.ts';
+import { MYSQL_WIRE } from './wire.ts';
+
+const UNKNOWN_VARIABLE = '1193';
+const DEADLOCK = '1213';
+
+/** Reads, updates, deletes and inserts first wait for everything that the cluster has committed. */
+const SYNC_WAIT_ALL = 7;
+
+const PRIMARY_VIEW_ID = `
+SELECT id.VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS id, information_schema.GLOBAL_STATUS state
+WHERE id.VARIABLE_NAME = 'wsrep_cluster_conf_id'
+AND state.VARIABLE_NAME = 'wsrep_cluster_status' AND state.VARIABLE_VALUE = 'Primary'`;
+
+/** Sets autocommit and the isolation level, in MariaDB and in TiDB. */
+export async function prepareSession(query: Query, { isolation }: Tunables): Promise<void> {
+  await query('SET SESSION autocommit = 1');
+  await query(`SET SESSION TRANSACTION ISOLATION LEVEL ${spelled(isolation)}`);
+}
+
+/** Sets up a client's session in MariaDB. See `SqlSystem.prepare`. */
+export async function prepareMariadbSession(
+  query: Query,
+  tunables: Tunables,
+  { readMode, endpoints }: { readonly readMode: string; readonly endpoints: number },
+): Promise<RollbackCheck | undefined> {
+  await prepareSession(query, tunables);
+  if (tunables['snapshotIsolation'] === 'true')
+    await query('SET SESSION innodb_snapshot_isolation = ON');
+  else await queryIfKnown(query, 'SET SESSION innodb_snapshot_isolation = OFF');
+  await queryIfKnown(query, 'SET SESSION wsrep_sync_wait = 0, wsrep_retry_autocommit = 0');
+  const mayBeGalera = endpoints > 1 || (await isEnabled(query, 'wsrep_on')) === true;
+  const syncWait = readMode === 'local' ? 0 : SYNC_WAIT_ALL;
+  const check = mayBeGalera ? checkGaleraRollback(await readViewId(query), syncWait) : undefined;
+  await setSyncWait(query, syncWait);
+  return check;
+}
+
+/**
+ * Galera reports a deadlock for a failed certification, which is a rollback. It reports the same error when a
+ * node loses its group during a commit that a remote transaction has aborted (`certify_commit` in wsrep-lib's
+ * transaction.cpp), and the other nodes may then apply that commit.
+ *
+ * SAFETY: a read with `wsrep_sync_wait` goes through the group. If that read still finds the primary view in which
+ * the session began, the node has not lost its group in between.
+ */
+function checkGaleraRollback(viewId: string | undefined, syncWait: number): RollbackCheck {
+  return async (error, query) => {
+    if (MYSQL_WIRE.errorOf(error)?.code !== DEADLOCK) return true;
+    if (viewId === undefined) return false;
+    if (syncWait === SYNC_WAIT_ALL) return (await readViewId(query)) === viewId;
+    await setSyncWait(query, SYNC_WAIT_ALL);
+    const currentId = await readViewId(query);
+    await setSyncWait(query, syncWait);
+    return currentId === viewId;
+  };
+}
+
+/** Returns the number of Galera's current view; undefined outside a primary component. */
+async function readViewId(query: Query): Promise<string | undefined> {
+  try {
+    return (await query(PRIMARY_VIEW_ID)).value;
+  } catch (error) {
+    if (MYSQL_WIRE.errorOf(error) === undefined) throw error;
+    return undefined;
+  }
+}
+
+async function setSyncWait(query: Query, syncWait: number): Promise<void> {
+  await queryIfKnown(query, `SET SESSION wsrep_sync_wait = ${syncWait}`);
+}
+
+/** Reads a boolean variable; undefined when the server does not have it. */
+export async function isEnabled(query: Query, variable: string): Promise<boolean | undefined> {
+  const value = await queryIfKnown(query, `SELECT @@${variable}`);
+  return value === undefined ? undefined : value === '1' || value === 'ON';
+}
+
+/** Older servers, and those built without Galera, lack some variables. */
+export async function queryIfKnown(query: Query, sql: string): Promise<string | undefined> {
+  try {
+    return (await query(sql)).value;
+  } catch (error) {
+    if (MYSQL_WIRE.errorOf(error)?.code !== UNKNOWN_VARIABLE) throw error;
+    return undefined;
+  }
+}

@@ -1,0 +1,76 @@
+import { UserError } from '../../lib/user-error.ts';
+import { type Query, spelled, type SqlLevel } from '../sql/wire.ts';
+import { POSTGRES_WIRE } from './wire.ts';
+
+/** How a system that may replace a requested isolation level reports the level in force. */
+export interface LevelSource {
+  /** Gong uses the first query that the server knows. */
+  readonly queries: readonly string[];
+  /** How an administrator enables a level that is off by default. */
+  readonly remedies: Partial<Record<SqlLevel, string>>;
+}
+
+const SHOW_LEVEL = 'SHOW transaction_isolation';
+
+/** A disabled level runs as serializable. */
+export const COCKROACH_LEVELS: LevelSource = {
+  queries: [SHOW_LEVEL],
+  remedies: {
+    'read-committed': 'run SET CLUSTER SETTING sql.txn.read_committed_isolation.enabled = true',
+    'repeatable-read': 'run SET CLUSTER SETTING sql.txn.repeatable_read_isolation.enabled = true',
+  },
+};
+
+/** A disabled read committed runs as repeatable read. */
+export const YUGABYTE_LEVELS: LevelSource = {
+  queries: [
+    'SELECT yb_get_effective_transaction_isolation_level()',
+    'SHOW yb_effective_transaction_isolation_level',
+    // This repeats the requested level, but old versions have nothing better.
+    SHOW_LEVEL,
+  ],
+  remedies: {
+    'read-committed': 'start each yb-tserver with --yb_enable_read_committed_isolation=true',
+  },
+};
+
+/** SQLSTATEs for an unknown function and an unknown setting. */
+const UNDEFINED_NAME: ReadonlySet<string> = new Set(['42883', '42704']);
+
+export async function setLevel(query: Query, level: SqlLevel): Promise<undefined> {
+  await query(`SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ${spelled(level)}`);
+}
+
+/** @throws UserError (`usage`, GONG-E570) when the server would run transactions at another level */
+export async function requireLevel(
+  query: Query,
+  requested: SqlLevel,
+  { queries, remedies }: LevelSource,
+): Promise<void> {
+  await setLevel(query, requested);
+  const effective = await readLevel(query, queries);
+  if (effective === undefined || effective === requested) return;
+  const remedy = remedies[requested];
+  throw new UserError({
+    kind: 'usage',
+    code: 'GONG-E570',
+    what: `the server runs ${requested} transactions as ${effective}`,
+    why: `the run would not test ${requested}`,
+    fix: `${remedy === undefined ? '' : `${remedy}, or `}pass --isolation ${effective}`,
+  });
+}
+
+/** Returns the level of a new transaction, from the first query that the server knows. */
+async function readLevel(query: Query, queries: readonly string[]): Promise<string | undefined> {
+  for (const sql of queries) {
+    await query('BEGIN');
+    try {
+      return (await query(sql)).value?.toLowerCase().replace(' ', '-');
+    } catch (error) {
+      if (!UNDEFINED_NAME.has(POSTGRES_WIRE.errorOf(error)?.code ?? '')) throw error;
+    } finally {
+      await query('ROLLBACK');
+    }
+  }
+  return undefined;
+}
