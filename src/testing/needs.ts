@@ -19,6 +19,7 @@ export type Need =
   | 'valkey'
   | 'postgres'
   | 'mariadb'
+  | 'python'
   | 'docker'
   | 'chromium';
 
@@ -50,6 +51,10 @@ const PROBES: Readonly<Record<Need, () => string | undefined | Promise<string | 
   valkey: () => whyNoProgram('valkey'),
   postgres: () => whyNoProgram('postgres'),
   mariadb: () => whyNoProgram('mariadb'),
+  python: () =>
+    spawnSync('python3', ['-c', 'import ssl']).status === 0
+      ? undefined
+      : 'Python is not installed (Debian: python3)',
   docker: whyNoEngine,
   chromium: () =>
     chromiumPath() === undefined ? 'chromium is not installed (Debian: chromium)' : undefined,

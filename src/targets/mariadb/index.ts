@@ -15,6 +15,13 @@ import { mariadbNode } from './launch.ts';
 import { isEnabled, prepareMariadbSession, prepareSession, queryIfKnown } from './session.ts';
 import { MYSQL_WIRE } from './wire.ts';
 
+/** See `SYNCED_BINLOG` in `launch.ts`. */
+const EARLY_VISIBILITY: Weakness = {
+  allows: ['dirty-read'],
+  note: 'without a synced binary log InnoDB shows a commit before it is durable, and a crash may undo it',
+  faults: CRASH_FAULTS,
+};
+
 /** MariaDB: one server, or a Galera cluster in which every node takes writes. */
 export function makeMariadbTarget(): Target {
   return sqlTarget({
@@ -99,7 +106,12 @@ async function readSettings(
 }
 
 function documented(tunables: Tunables, { nodes, readMode, servers }: Deployment): Documented {
-  const single = { ...alone(tunables), weaknesses: crashWeaknesses(servers) };
+  const isOwnCluster = nodes > 1 && servers['syncedBinlog'] === undefined;
+  // Galera nodes that Gong starts have no binary log. A commit survives as long as one node does.
+  const weaknesses = isOwnCluster
+    ? [{ ...EARLY_VISIBILITY, faults: ['kill:all'] }]
+    : crashWeaknesses(servers);
+  const single = { ...alone(tunables), weaknesses };
   // A single endpoint may be one node of a cluster, or a load balancer.
   if (nodes === 1 && !isOnAnyServer(servers, 'galera', 'true')) return single;
   // Galera's manual, "Isolation Levels": no weaker than on one server, but serializable holds only within a node.
@@ -132,10 +144,7 @@ function crashWeaknesses(servers: ServerSettings): readonly Weakness[] {
     const note = `with innodb_flush_log_at_trx_commit=${unsynced} a crash may lose the latest commits`;
     return [{ allows: AFTER_LOST_COMMITS, note, faults: CRASH_FAULTS }];
   }
-  if (!isOnAnyServer(servers, 'syncedBinlog', 'false')) return [];
-  const note =
-    'without a synced binary log InnoDB shows a commit before it is durable, and a crash may undo it';
-  return [{ allows: ['dirty-read'], note, faults: CRASH_FAULTS }];
+  return isOnAnyServer(servers, 'syncedBinlog', 'false') ? [EARLY_VISIBILITY] : [];
 }
 
 function remarksOnGalera({ isolation }: Tunables, isLaunched: boolean): readonly string[] {

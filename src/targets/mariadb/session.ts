@@ -8,6 +8,8 @@ const DEADLOCK = '1213';
 
 /** Reads, updates, deletes and inserts first wait for everything that the cluster has committed. */
 const SYNC_WAIT_ALL = 7;
+/** Reads do not wait. Writes do, or a compare-and-set would compare with a stale value. */
+const SYNC_WAIT_WRITES = 6;
 
 const PRIMARY_VIEW_ID = `
 SELECT id.VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS id, information_schema.GLOBAL_STATUS state
@@ -32,7 +34,7 @@ export async function prepareMariadbSession(
   else await queryIfKnown(query, 'SET SESSION innodb_snapshot_isolation = OFF');
   await queryIfKnown(query, 'SET SESSION wsrep_sync_wait = 0, wsrep_retry_autocommit = 0');
   const mayBeGalera = endpoints > 1 || (await isEnabled(query, 'wsrep_on')) === true;
-  const syncWait = readMode === 'local' ? 0 : SYNC_WAIT_ALL;
+  const syncWait = readMode === 'local' ? SYNC_WAIT_WRITES : SYNC_WAIT_ALL;
   const check = mayBeGalera ? checkGaleraRollback(await readViewId(query), syncWait) : undefined;
   await setSyncWait(query, syncWait);
   return check;
@@ -43,8 +45,8 @@ export async function prepareMariadbSession(
  * node loses its group during a commit that a remote transaction has aborted (`certify_commit` in wsrep-lib's
  * transaction.cpp), and the other nodes may then apply that commit.
  *
- * SAFETY: a read with `wsrep_sync_wait` goes through the group. If that read still finds the primary view in which
- * the session began, the node has not lost its group in between.
+ * SAFETY: a read with `wsrep_sync_wait` runs after every view change that the node has seen. If that read still
+ * finds the primary view in which the session began, the node has not lost its group in between.
  */
 function checkGaleraRollback(viewId: string | undefined, syncWait: number): RollbackCheck {
   return async (error, query) => {

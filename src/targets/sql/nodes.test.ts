@@ -13,8 +13,9 @@ import type { LaunchableTarget, Target } from '../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { present } from '../../testing/present.ts';
 import { makeMariadbTarget } from '../mariadb/index.ts';
+import { prepareMariadbSession } from '../mariadb/session.ts';
 import { MYSQL_WIRE } from '../mariadb/wire.ts';
-import { makePostgresTarget } from '../postgres/index.ts';
+import { makeCockroachTarget, makePostgresTarget, makeYugabyteTarget } from '../postgres/index.ts';
 import { POSTGRES_WIRE } from '../postgres/wire.ts';
 import { startRudeServer } from '../testing/rude-server.ts';
 import { Connection } from './connection.ts';
@@ -77,7 +78,20 @@ const read = (key: string): Invocation => ({ f: 'read', key, value: null });
 const write = (key: string, value: Json): Invocation => ({ f: 'write', key, value });
 const txn = (...value: readonly Json[]): Invocation => ({ f: 'txn', value });
 
+/** Reads the settings of n1, as a run with `--endpoints` does. */
+function readSettings(its: Running, target: Target, explicitSettings = {}) {
+  const endpoints = [its.cluster().url(n1)];
+  const request = { endpoints, explicitSettings, readMode: '', timeoutNs: IN_TIME };
+  return target.configured?.(explicitSettings, endpoints).readServerSettings?.(request);
+}
+
 function testOperations(its: Running): void {
+  test('the server reports its version', async () => {
+    expect(await its.target.serverVersion?.(its.cluster().url(n1), IN_TIME)).toMatch(
+      /^\d+\.[\d.]+$/,
+    );
+  });
+
   test('a register compares and sets, whatever its key and its values hold', async () => {
     const [key, odd] = ["k'; -- \\ ? $1", "'ä\\?"];
     const steps = [
@@ -177,6 +191,43 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
   testOperations(its);
   testDrops(its);
 
+  test('the durability settings are read from the server', async () => {
+    expect(await readSettings(its, its.target)).toEqual({
+      'postgres.fsync': 'on',
+      'postgres.synchronous_commit': 'on',
+    });
+  });
+
+  test.each([makeCockroachTarget(), makeYugabyteTarget()])(
+    '$name accepts a server that runs the requested level',
+    async (target) => {
+      const settings = { [`${target.name}.isolation`]: 'repeatable-read' };
+      expect(await readSettings(its, target, settings)).toEqual({});
+    },
+  );
+
+  test('a commit that succeeds and gets "expired" from YugabyteDB has an unknown outcome', async () => {
+    const fields = 'SERROR\0C40001\0MTransaction 1 expired or aborted by a conflict\0\0';
+    const error = `E\0\0\0${String.fromCodePoint(4 + fields.length)}${fields}`;
+    await using proxy = await startRudeServer((socket) => {
+      const server = connect(Number(new URL(its.cluster().url(n1)).port), '127.0.0.1');
+      socket.on('close', () => server.destroy()).pipe(server);
+      server.on('error', () => socket.destroy());
+      server.on('data', (chunk: Buffer) =>
+        socket.write(chunk.toString('latin1').replace('C\0\0\0\x0BCOMMIT\0', error), 'latin1'),
+      );
+    });
+    const options = { readMode: 'default', model: 'list-append', inSessions: false };
+    await using client = makeYugabyteTarget().connect(proxy.url, options);
+    expect(await client.invoke(txn(['append', 'expired', 1]), IN_TIME)).toEqual({
+      type: 'info',
+      error: '40001 Transaction 1 expired or aborted by a conflict',
+    });
+    expect(await its.ask(n1, txn(['r', 'expired', null]), 'list-append')).toMatchObject({
+      value: [['r', 'expired', [1]]],
+    });
+  });
+
   test('a standby refuses writes, serves old data behind a cut, and catches up', async () => {
     expect(await its.ask(n2, write('cut', 2))).toMatchObject({ type: 'fail' });
     {
@@ -220,6 +271,16 @@ describe.runIf(await present('mariadb'))('a single MariaDB', () => {
   const its = running(makeMariadbTarget(), MYSQL_WIRE, 1);
   testOperations(its);
   testDrops(its);
+
+  test('a commit is durable before it is visible, because the binary log is synced', async () => {
+    expect(await readSettings(its, its.target)).toEqual({
+      'mariadb.snapshotIsolation': 'false',
+      'mariadb.galera': 'false',
+      'mariadb.syncedBinlog': 'true',
+      'mariadb.innodb_flush_log_at_trx_commit': '1',
+    });
+  });
+
   testKill(its);
 });
 
@@ -256,6 +317,34 @@ describe.runIf(await present('mariadb'))('two nodes of Galera', () => {
       }, WAIT);
     },
   );
+
+  test('a deadlock error proves a rollback only until the node loses its group', async () => {
+    const deadlock = Object.assign(new Error('Deadlock found'), { errno: 1213 });
+    const tunables = { isolation: 'serializable', user: '', database: '', tls: '' } as const;
+    using session = its.session(n1);
+    const check = await vi.waitFor(
+      () =>
+        session.within(IN_TIME, async (query) => {
+          const made = await prepareMariadbSession(query, tunables, {
+            readMode: 'local',
+            endpoints: 0,
+          });
+          expect(await made?.(deadlock, query)).toBe(true);
+          return made;
+        }),
+      WAIT,
+    );
+    const isProven = () => session.within(IN_TIME, async (query) => check?.(deadlock, query));
+    {
+      await using _cut = await its.cluster().links.cut([
+        { from: n1, to: n2 },
+        { from: n2, to: n1 },
+      ]);
+      await vi.waitFor(async () => expect(await isProven().catch(() => false)).toBe(false), WAIT);
+    }
+    await its.untilServing(n1);
+    expect(await isProven().catch(() => false)).toBe(false);
+  });
 
   test.each([
     { from: n1, to: n2 },

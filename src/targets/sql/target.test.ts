@@ -2,6 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { makeMariadbTarget, makeTidbTarget } from '../mariadb/index.ts';
 import { makeCockroachTarget, makePostgresTarget } from '../postgres/index.ts';
+import { makePatroniTarget } from '../postgres/patroni/index.ts';
 import { startAnswering } from '../testing/rude-server.ts';
 
 const TARGETS = {
@@ -9,6 +10,7 @@ const TARGETS = {
   cockroachdb: makeCockroachTarget(),
   mariadb: makeMariadbTarget(),
   tidb: makeTidbTarget(),
+  patroni: makePatroniTarget(),
 };
 const SNAPSHOTS = { 'mariadb.snapshotIsolation': 'true' };
 
@@ -34,6 +36,43 @@ test.each([
     });
   },
 );
+
+const LOST = ['lost-write', 'lost-update', 'dirty-read'];
+
+test.each([
+  ['postgres', 1, {}, undefined, []],
+  ['postgres', 2, { 'postgres.replication': 'sync' }, ['stale-read'], ['long-fork']],
+  ['patroni', 3, {}, ['stale-read'], LOST],
+  ['patroni', 3, { 'patroni.replication': 'sync' }, ['stale-read'], ['dirty-read']],
+  ['mariadb', 1, {}, undefined, []],
+  ['mariadb', 3, {}, undefined, ['dirty-read']],
+  [
+    'mariadb',
+    1,
+    { 'mariadb.isolation': 'read-uncommitted' },
+    ['dirty-read', 'failed-write-visible'],
+    [],
+  ],
+] as const)(
+  '%s with %i nodes and %j allows %j, and has the weaknesses %j',
+  (name, nodes, given, allows, weaknesses) => {
+    const target = TARGETS[name];
+    const settings = target.resolveSettings(given);
+    const promise = target.promises({ readMode: target.readModes[0] ?? '', settings, nodes });
+    expect(promise.consistency === 'weaker' ? promise.allows : undefined).toEqual(allows);
+    expect((promise.weaknesses ?? []).flatMap((weakness) => weakness.allows)).toEqual(weaknesses);
+  },
+);
+
+test('synchronous Patroni excuses a stale comparison only for registers, and only after a pause', () => {
+  const settings = TARGETS.patroni.resolveSettings({ 'patroni.replication': 'sync' });
+  const find = (model: string) =>
+    TARGETS.patroni
+      .promises({ readMode: 'primary', settings, nodes: 3, model })
+      .weaknesses?.find(({ allows }) => allows.includes('lost-update'));
+  expect(find('cas-register')?.faults).toEqual(['pause', 'exec']);
+  expect(find('list-append')).toBeUndefined();
+});
 
 test.each([
   ['postgres.password', 'secret'],

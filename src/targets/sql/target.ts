@@ -40,6 +40,8 @@ export interface Documented {
 export interface Deployment {
   readonly nodes: number;
   readonly readMode: string;
+  /** See `PromiseContext.model`. */
+  readonly model: string | undefined;
   /** The result of `SqlSystem.readSettings`. Empty for servers that Gong starts. */
   readonly servers: ServerSettings;
 }
@@ -189,8 +191,8 @@ function leadershipOf(system: SqlSystem): Partial<Target> {
 }
 
 function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
-  const { settings, readMode, nodes = 1, serverSettings = {} } = context;
-  const deployment = { nodes, readMode, servers: stripPrefix(system.name, serverSettings) };
+  const { settings, readMode, model, nodes = 1, serverSettings = {} } = context;
+  const deployment = { nodes, readMode, model, servers: stripPrefix(system.name, serverSettings) };
   const documented = system.documented(parseTunables(system, settings), deployment);
   const { isolation, weaker, weaknesses = [] } = documented;
   const common = { models: MODELS, isolation, ...(weaknesses.length > 0 && { weaknesses }) };

@@ -1,7 +1,8 @@
 import type { Weakness } from '../../../contracts/anomaly.ts';
 import type { NodeStatus, Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import { AFTER_LOST_COMMITS, sqlTarget } from '../../sql/target.ts';
+import type { Tunables } from '../../sql/settings.ts';
+import { AFTER_LOST_COMMITS, type Deployment, sqlTarget } from '../../sql/target.ts';
 import type { Query } from '../../sql/wire.ts';
 import {
   COMMON,
@@ -33,6 +34,18 @@ const SYNC_FAILOVER: Weakness = {
   note: 'a commit whose wait for the standby is cancelled becomes visible, and a failover may undo it',
 };
 
+/** An UPDATE that matches no row commits nothing, so it does not wait for the standby. */
+const STALE_COMPARISON: Weakness = {
+  allows: ['lost-update'],
+  note: 'a replaced primary may reject a compare-and-set because of a stale value',
+  faults: ['pause', 'exec'],
+};
+
+function failoverWeaknesses({ replication }: Tunables, { model }: Deployment): readonly Weakness[] {
+  if (replication === 'async') return [ASYNC_FAILOVER];
+  return model === 'cas-register' ? [SYNC_FAILOVER, STALE_COMPARISON] : [SYNC_FAILOVER];
+}
+
 /** PostgreSQL with failover by Patroni. Each node runs PostgreSQL, Patroni and a member of etcd. */
 export function makePatroniTarget(): Target {
   return sqlTarget({
@@ -48,7 +61,7 @@ export function makePatroniTarget(): Target {
         note: 'a replaced primary answers reads until Patroni stops it',
       },
       weaknesses: [
-        tunables['replication'] === 'async' ? ASYNC_FAILOVER : SYNC_FAILOVER,
+        ...failoverWeaknesses(tunables, deployment),
         ...durabilityWeaknesses(deployment.servers),
       ],
     }),

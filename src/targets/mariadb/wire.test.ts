@@ -1,0 +1,75 @@
+import { readFileSync } from 'node:fs';
+import { Socket } from 'node:net';
+import { duplexPair } from 'node:stream';
+import { getCACertificates, setDefaultCACertificates, TLSSocket } from 'node:tls';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { startRudeServer } from '../testing/rude-server.ts';
+import { MYSQL_WIRE } from './wire.ts';
+
+/** `n1.pem` is valid for the name n1 and the address 127.0.0.1. */
+const readPem = (name: string): string =>
+  readFileSync(new URL(`../../raft/node/testdata/tls/${name}`, import.meta.url), 'utf8');
+
+const SSL_REQUEST_BYTES = 36;
+
+function makePacket(sequence: number, payload: string): Buffer {
+  const header = Buffer.from([payload.length, 0, 0, sequence]);
+  return Buffer.concat([header, Buffer.from(payload, 'latin1')]);
+}
+
+/** A handshake of protocol 10 that offers TLS. */
+const GREETING = makePacket(
+  0,
+  `\x0A10.11.0\0\x01\0\0\0saltsalt\0\x08\x8A\x21\x02\0\x08\0\x15${'\0'.repeat(10)}saltsaltsalt\0mysql_native_password\0`,
+);
+
+/** Logs in to `host` with TLS. Whatever the host, the connection goes to a server on loopback. */
+async function logIn(host: string): Promise<{ error: unknown; hasSentLogin: boolean }> {
+  const authorities = getCACertificates();
+  setDefaultCACertificates([readPem('ca.pem')]);
+  onTestFinished(() => setDefaultCACertificates(authorities));
+  let hasSentLogin = false;
+  await using server = await startRudeServer((socket) => {
+    const [outer, inner] = duplexPair();
+    const identity = { key: readPem('n1.key'), cert: readPem('n1.pem') };
+    const secure = new TLSSocket(inner, { isServer: true, ...identity }).on('error', () => {});
+    secure.once('data', () => {
+      hasSentLogin = true;
+      secure.write(makePacket(3, '\0\0\0\x02\0\0\0'));
+    });
+    let received = 0;
+    socket.on('data', (chunk: Buffer) => {
+      const encrypted = chunk.subarray(Math.max(0, SSL_REQUEST_BYTES - received));
+      received += chunk.length;
+      if (encrypted.length > 0) outer.write(encrypted);
+    });
+    socket.write(GREETING);
+    outer.pipe(socket);
+  });
+  const port = Number(new URL(server.url).port);
+  const socket = new Socket().on('error', () => {});
+  const connect = socket.connect.bind(socket);
+  vi.spyOn(socket, 'connect').mockImplementation(() => connect(port, '127.0.0.1'));
+  const login = { host, port, user: 'gong', database: 'gong', password: 'secret', hasTls: true };
+  const error = await (
+    await MYSQL_WIRE.loadDriver()
+  )(socket, login).then(
+    () => undefined,
+    (reason: unknown) => reason,
+  );
+  socket.destroy();
+  return { error, hasSentLogin };
+}
+
+test.each(['127.0.0.1', 'n1'])('TLS accepts a certificate for %s', async (host) => {
+  expect(await logIn(host)).toEqual({ error: undefined, hasSentLogin: true });
+});
+
+test.each([
+  ['127.0.0.2', 'IP: 127.0.0.2 is not in'],
+  ['n2', 'Host: n2. is not in'],
+])('TLS verifies the host %s before the password is sent', async (host, message) => {
+  const { error, hasSentLogin } = await logIn(host);
+  expect(String(error)).toContain(message);
+  expect(hasSentLogin).toBe(false);
+});

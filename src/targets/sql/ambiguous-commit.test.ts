@@ -1,0 +1,94 @@
+import { describe, expect, test } from 'vitest';
+import type { Invocation } from '../../contracts/client.ts';
+import type { Target } from '../../contracts/target.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { makeMariadbTarget } from '../mariadb/index.ts';
+import { MYSQL_WIRE } from '../mariadb/wire.ts';
+import { makeCockroachTarget, makePostgresTarget, makeYugabyteTarget } from '../postgres/index.ts';
+import { POSTGRES_WIRE } from '../postgres/wire.ts';
+import { stubDriver } from './testing/stub-driver.ts';
+
+const APPEND: Invocation = { f: 'txn', value: [['append', 1, 1]] };
+const WRITE: Invocation = { f: 'write', key: 'k', value: 1 };
+
+async function invoke(target: Target, invocation: Invocation, readMode = ''): Promise<string> {
+  const model = invocation.f === 'txn' ? 'list-append' : 'register';
+  await using client = target.connect('sql://127.0.0.1:1', { readMode, model, inSessions: false });
+  return (await client.invoke(invocation, 600 * SECOND)).type;
+}
+
+describe('error 40001', () => {
+  const EXPIRED = 'Transaction 9f2c1f54 expired or aborted by a conflict';
+  const CONFLICT = 'could not serialize access due to concurrent update';
+
+  function failAt(word: string, message: string, detail?: string): void {
+    stubDriver(POSTGRES_WIRE, (sql) => {
+      if (!sql.startsWith(word)) return undefined;
+      throw Object.assign(new Error(message), { code: '40001', severity: 'ERROR', detail });
+    });
+  }
+
+  test.each([
+    ['COMMIT', APPEND, EXPIRED, undefined, 'info'],
+    ['COMMIT', APPEND, CONFLICT, `Heartbeat: ${EXPIRED}`, 'info'],
+    ['COMMIT', APPEND, 'Unknown transaction, could be recently aborted', undefined, 'info'],
+    ['INSERT', WRITE, EXPIRED, undefined, 'info'],
+    ['INSERT', APPEND, EXPIRED, undefined, 'fail'],
+    ['COMMIT', APPEND, CONFLICT, undefined, 'fail'],
+  ])('of YugabyteDB at %s of %j with "%s" and %s is %s', async (word, op, text, detail, type) => {
+    failAt(word, text, detail);
+    expect(await invoke(makeYugabyteTarget(), op)).toBe(type);
+  });
+
+  test('of PostgreSQL and CockroachDB proves a rollback, whatever its message', async () => {
+    failAt('COMMIT', EXPIRED);
+    expect(await invoke(makePostgresTarget(), APPEND)).toBe('fail');
+    expect(await invoke(makeCockroachTarget(), APPEND)).toBe('fail');
+  });
+});
+
+describe.each(['sync-wait', 'local'])('error 1213 with reads %s', (readMode) => {
+  /** A node in view 3 whose commit fails. Only a read that waits for the group sees `readViewId`. */
+  function failCommit(wsrepOn: string, readViewId: () => string | undefined, word = 'COMMIT') {
+    const session = { syncWait: '0', hasFailed: false };
+    stubDriver(MYSQL_WIRE, (sql) => {
+      session.syncWait = /wsrep_sync_wait = (\d+)/.exec(sql)?.[1] ?? session.syncWait;
+      if (sql === 'SELECT @@wsrep_on') return wsrepOn;
+      if (sql.includes('wsrep_cluster_conf_id'))
+        return session.hasFailed && session.syncWait === '7' ? readViewId() : '3';
+      if (!sql.startsWith(word)) return undefined;
+      session.hasFailed = true;
+      throw Object.assign(new Error('Deadlock found'), { errno: 1213 });
+    });
+    return session;
+  }
+  const throwError = (errno: number) => (): never => {
+    throw Object.assign(new Error('no response'), { errno });
+  };
+
+  test.each([
+    ['is still in the same view', () => '3', 'fail'],
+    ['has joined a new view', () => '5', 'info'],
+    ['is outside the primary component', () => undefined, 'info'],
+    ['cannot reach its group', throwError(1205), 'info'],
+    ['closes the connection', throwError(-104), 'info'],
+  ])('from a Galera node that %s', async (_, readViewId, type) => {
+    failCommit('1', readViewId);
+    expect(await invoke(makeMariadbTarget(), APPEND, readMode)).toBe(type);
+    failCommit('1', readViewId, 'INSERT');
+    expect(await invoke(makeMariadbTarget(), WRITE, readMode)).toBe(type);
+  });
+
+  test('leaves the session in its read mode', async () => {
+    const session = failCommit('1', () => '3');
+    await invoke(makeMariadbTarget(), APPEND, readMode);
+    expect(session.syncWait).toBe(readMode === 'local' ? '6' : '7');
+  });
+
+  test('is a failure before the commit, and on a single server', async () => {
+    failCommit('1', () => '5', 'INSERT');
+    expect(await invoke(makeMariadbTarget(), APPEND, readMode)).toBe('fail');
+    failCommit('0', () => undefined);
+    expect(await invoke(makeMariadbTarget(), APPEND, readMode)).toBe('fail');
+  });
+});

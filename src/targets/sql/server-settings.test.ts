@@ -1,0 +1,165 @@
+import { describe, expect, test } from 'vitest';
+import type { Target } from '../../contracts/target.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { makeMariadbTarget, makeTidbTarget } from '../mariadb/index.ts';
+import { MYSQL_WIRE } from '../mariadb/wire.ts';
+import { makeCockroachTarget, makePostgresTarget, makeYugabyteTarget } from '../postgres/index.ts';
+import { makePatroniTarget } from '../postgres/patroni/index.ts';
+import { POSTGRES_WIRE } from '../postgres/wire.ts';
+import { stubDriver } from './testing/stub-driver.ts';
+
+type Strings = Readonly<Record<string, string>>;
+
+const timeoutNs = 600 * SECOND;
+
+/** Reads the servers at the ports from 1 on, and returns the target's promise for them. */
+async function readPromise(target: Target, explicitSettings: Strings, nodes = 1) {
+  const endpoints = Array.from({ length: nodes }, (_, i) => `sql://127.0.0.1:${i + 1}`);
+  const readMode = target.readModes[0] ?? '';
+  const resolved = target.resolveSettings(explicitSettings);
+  const serverSettings = await target
+    .configured?.(resolved, endpoints)
+    .readServerSettings?.({ endpoints, explicitSettings, readMode, timeoutNs });
+  const settings = Object.fromEntries(
+    Object.entries(resolved).map(([name, value]) => [name, serverSettings?.[name] ?? value]),
+  );
+  return target.promises({ readMode, settings, nodes, serverSettings });
+}
+
+/** A server on PostgreSQL's protocol that knows only these queries. */
+function stubPostgres(responses: Strings): void {
+  stubDriver(POSTGRES_WIRE, (sql) => {
+    if (sql in responses || !/^(SELECT|SHOW)/.test(sql)) return responses[sql];
+    const code = sql.startsWith('SELECT') ? '42883' : '42704';
+    throw Object.assign(new Error('does not exist'), { code, severity: 'ERROR' });
+  });
+}
+
+describe('MariaDB', () => {
+  const mariadb = makeMariadbTarget();
+  const REPEATABLE_READ = { 'mariadb.isolation': 'repeatable-read' };
+  const ON = { innodb_snapshot_isolation: '1' };
+  const OFF = { innodb_snapshot_isolation: '0' };
+
+  function stubServers(...servers: readonly Strings[]): void {
+    const durable = { log_bin: '1', sync_binlog: '1', innodb_flush_log_at_trx_commit: '1' };
+    stubDriver(MYSQL_WIRE, (sql, port) => {
+      const variables: Strings = { ...durable, ...servers[port - 1] };
+      const value = variables[sql.replace('SELECT @@', '')];
+      if (value !== undefined) return value;
+      throw Object.assign(new Error('Unknown system variable'), { errno: 1193 });
+    });
+  }
+
+  test.each([
+    [ON, {}, 'snapshot-isolation'],
+    [OFF, {}, 'read-committed'],
+    [{}, {}, 'read-committed'],
+    [ON, { 'mariadb.snapshotIsolation': 'false' }, 'read-committed'],
+    [OFF, { 'mariadb.snapshotIsolation': 'true' }, 'snapshot-isolation'],
+  ])('repeatable read on a server with %j and --set %j is %s', async (server, set, isolation) => {
+    stubServers(server);
+    expect(await readPromise(mariadb, { ...REPEATABLE_READ, ...set })).toMatchObject({ isolation });
+  });
+
+  test('servers that differ in snapshot isolation need an explicit setting', async () => {
+    stubServers(ON, OFF);
+    await expect(readPromise(mariadb, {}, 2)).rejects.toMatchObject({ code: 'GONG-E571' });
+    const set = { ...REPEATABLE_READ, 'mariadb.snapshotIsolation': 'true' };
+    expect(await readPromise(mariadb, set, 2)).toMatchObject({ isolation: 'snapshot-isolation' });
+  });
+
+  test('snapshot isolation is refused on a server that lacks it', async () => {
+    stubServers({});
+    const promise = readPromise(mariadb, { 'mariadb.snapshotIsolation': 'true' });
+    await expect(promise).rejects.toMatchObject({ code: 'GONG-E572' });
+  });
+
+  test('a single endpoint of a Galera cluster is not held to serializability', async () => {
+    stubServers({ wsrep_on: '1' });
+    expect(await readPromise(mariadb, {})).toMatchObject({ isolation: 'read-committed' });
+  });
+
+  test.each([
+    ['1', { consistency: 'linearizable' }],
+    ['0', { consistency: 'weaker', allows: ['stale-read'] }],
+  ])('several servers with wsrep_on=%s promise %j', async (value, promise) => {
+    stubServers({ wsrep_on: value }, { wsrep_on: value });
+    expect(await readPromise(mariadb, {}, 2)).toMatchObject(promise);
+  });
+
+  test.each([
+    [{}, []],
+    [{ log_bin: '0' }, ['dirty-read']],
+    [{ sync_binlog: '0' }, ['dirty-read']],
+    [{ innodb_flush_log_at_trx_commit: '2' }, ['lost-write', 'lost-update', 'dirty-read']],
+  ])('a server with %j may show %j, but only after a crash', async (server, kinds) => {
+    stubServers(server);
+    const { weaknesses = [] } = await readPromise(mariadb, {});
+    expect(weaknesses.flatMap(({ allows }) => allows)).toEqual(kinds);
+    expect(weaknesses.filter(({ faults }) => faults?.includes('exec') !== true)).toEqual([]);
+  });
+
+  test('a denied login is a usage error, and another error names the server', async () => {
+    const failWith = (errno: number): void =>
+      stubDriver(MYSQL_WIRE, () => {
+        throw Object.assign(new Error('no'), { errno });
+      });
+    failWith(1045);
+    await expect(readPromise(mariadb, {})).rejects.toMatchObject({ code: 'GONG-E467' });
+    failWith(1053);
+    await expect(readPromise(mariadb, {})).rejects.toThrow('sql://127.0.0.1:1: 1053 no');
+  });
+});
+
+test.each([
+  ['on', undefined],
+  ['off', 'lost-write'],
+])('PostgreSQL with synchronous_commit=%s has the weakness %s', async (value, kind) => {
+  stubPostgres({ 'SHOW fsync': 'on', 'SHOW synchronous_commit': value });
+  const { weaknesses } = await readPromise(makePostgresTarget(), {});
+  expect(weaknesses?.[0]?.allows[0]).toBe(kind);
+});
+
+describe.each([
+  [makeCockroachTarget(), 'repeatable-read', 'SHOW transaction_isolation', 'serializable'],
+  [makeCockroachTarget(), 'read-committed', 'SHOW transaction_isolation', 'serializable'],
+  [
+    makeYugabyteTarget(),
+    'read-committed',
+    'SELECT yb_get_effective_transaction_isolation_level()',
+    'repeatable read',
+  ],
+  [
+    makeYugabyteTarget(),
+    'read-committed',
+    'SHOW yb_effective_transaction_isolation_level',
+    'repeatable read',
+  ],
+])('level read back, case %#', (target, level, sql, replacement) => {
+  const settings = { [`${target.name}.isolation`]: level };
+  const requested = level.replace('-', ' ');
+
+  test('is refused when the server replaces the level', async () => {
+    stubPostgres({ 'SHOW transaction_isolation': requested, [sql]: replacement });
+    const fix: unknown = expect.stringContaining(`--isolation ${replacement.replace(' ', '-')}`);
+    await expect(readPromise(target, settings)).rejects.toMatchObject({ code: 'GONG-E570', fix });
+  });
+
+  test('is accepted when the server runs the level', async () => {
+    stubPostgres({ [sql]: requested });
+    expect(await readPromise(target, settings)).toMatchObject({ consistency: 'linearizable' });
+  });
+});
+
+test.each([
+  [makeCockroachTarget(), 'CockroachDB CCL v24.3.1 (x86_64-pc-linux-gnu)', '24.3.1'],
+  [makeYugabyteTarget(), '11.2-YB-2.20.0.0-b0', '11.2-YB-2.20.0.0-b0'],
+  [makeTidbTarget(), '8.0.11-TiDB-v8.5.0', '8.5.0'],
+  [makeMariadbTarget(), '11.8.2-MariaDB-ubu2404-log', '11.8.2'],
+  [makePatroniTarget(), '15.18 (Debian)', 'of unknown version with PostgreSQL 15.18'],
+])('the version of $name is read from the server', async (target, response, version) => {
+  for (const wire of [POSTGRES_WIRE, MYSQL_WIRE])
+    stubDriver(wire, (sql) => (sql.includes('current_setting') ? undefined : response));
+  expect(await target.serverVersion?.('sql://127.0.0.1:1', timeoutNs)).toBe(version);
+});
