@@ -17,7 +17,8 @@ import { MYSQL_WIRE } from './wire.ts';
 
 /** See `SYNCED_BINLOG` in `launch.ts`. */
 const EARLY_VISIBILITY: Weakness = {
-  allows: ['dirty-read'],
+  // If the undone write overlapped the previous one, the history cannot show which read was wrong.
+  allows: ['dirty-read', 'stale-or-lost'],
   note: 'without a synced binary log InnoDB shows a commit before it is durable, and a crash may undo it',
   faults: CRASH_FAULTS,
 };

@@ -90,8 +90,8 @@ describe('MariaDB', () => {
 
   test.each([
     [{}, []],
-    [{ log_bin: '0' }, ['dirty-read']],
-    [{ sync_binlog: '0' }, ['dirty-read']],
+    [{ log_bin: '0' }, ['dirty-read', 'stale-or-lost']],
+    [{ sync_binlog: '0' }, ['dirty-read', 'stale-or-lost']],
     [{ innodb_flush_log_at_trx_commit: '2' }, ['lost-write', 'lost-update', 'dirty-read']],
   ])('a server with %j may show %j, but only after a crash', async (server, kinds) => {
     stubServers(server);

@@ -45,7 +45,7 @@ test.each([
   ['patroni', 3, {}, ['stale-read'], LOST],
   ['patroni', 3, { 'patroni.replication': 'sync' }, ['stale-read'], ['dirty-read']],
   ['mariadb', 1, {}, undefined, []],
-  ['mariadb', 3, {}, undefined, ['dirty-read']],
+  ['mariadb', 3, {}, undefined, ['dirty-read', 'stale-or-lost']],
   [
     'mariadb',
     1,
