@@ -145,6 +145,12 @@ export const CASES: readonly Case[] = [
     finding: STALE,
   },
   {
+    name: 'Patroni, `sync`',
+    target: 'patroni',
+    promise: 'a failover loses no write',
+    flags: '--set patroni.replication=sync --nemesis partition:leader --nemesis-interval 20s',
+  },
+  {
     name: 'MariaDB alone',
     target: 'mariadb',
     promise: 'linearizable',
