@@ -28,7 +28,8 @@ export async function applyServerSettings(
     ...config,
     target: { ...target, probe: () => Promise.reject(error) },
   });
-  while (signal?.aborted !== true) {
+  for (;;) {
+    if (signal?.aborted === true) return config;
     try {
       return await readRunConfig({ ...flags, seed }, await target.readServerSettings(request));
     } catch (error) {
@@ -37,7 +38,6 @@ export async function applyServerSettings(
     }
     await sleep(RETRY_PAUSE_MS);
   }
-  return config;
 }
 
 function noResponse(cause: unknown, waitedNs: number): UserError {

@@ -75,6 +75,16 @@ test('synchronous Patroni excuses a stale comparison only for registers, and onl
 });
 
 test.each([
+  ['read-committed', 'txn-kv', ['other']],
+  ['serializable', 'txn-kv', undefined],
+  ['read-committed', 'list-append', undefined],
+])('%s with the model %s excuses %j', (level, model, allows) => {
+  const settings = TARGETS.postgres.resolveSettings({ 'postgres.isolation': level });
+  const { weaknesses } = TARGETS.postgres.promises({ readMode: 'default', settings, model });
+  expect(weaknesses?.[0]?.allows).toEqual(allows);
+});
+
+test.each([
   ['postgres.password', 'secret'],
   ['postgres.user', 'me:secret'],
   ['postgres.isolation', 'secret'],

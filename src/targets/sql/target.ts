@@ -194,7 +194,15 @@ function promiseOf(system: SqlSystem, context: PromiseContext): ConsistencyPromi
   const { settings, readMode, model, nodes = 1, serverSettings = {} } = context;
   const deployment = { nodes, readMode, model, servers: stripPrefix(system.name, serverSettings) };
   const documented = system.documented(parseTunables(system, settings), deployment);
-  const { isolation, weaker, weaknesses = [] } = documented;
+  const { isolation, weaker } = documented;
+  const weaknesses = [...(documented.weaknesses ?? [])];
+  // This model is judged by linearizability, which has no names for the anomalies of a weak level.
+  if (model === 'txn-kv' && isolation !== 'serializable') {
+    weaknesses.push({
+      allows: ['other'],
+      note: `${isolation} allows results that no serial order has`,
+    });
+  }
   const common = { models: MODELS, isolation, ...(weaknesses.length > 0 && { weaknesses }) };
   return weaker === undefined
     ? { consistency: 'linearizable', ...common }
