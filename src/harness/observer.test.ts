@@ -86,6 +86,29 @@ test('an election counts only if it is new, in a higher term, and won by a node 
   expect(observer.election({ ...query, sinceNs: clock.now() })).toBeUndefined();
 });
 
+test.each([
+  ['two followers name it in one term', true, [2, 2]],
+  ['one follower names it', false, [2]],
+  ['its followers are in different terms', false, [2, 3]],
+])('a leader of five that does not respond is elected if %s: %s', async (_, isElected, terms) => {
+  const nodes = [n1, n2, n3, nodeId('n4'), nodeId('n5')];
+  let statuses: (NodeStatus | undefined)[] = nodes.map((node) => ({ id: `server-${node}` }));
+  const observer = new Observer({
+    clock: new SimulatedClock(),
+    nodes,
+    probe: async (node) => statuses[nodes.indexOf(node)],
+    record: () => {},
+  });
+  await observer.refresh();
+  const followers = terms.map((term) => ({ role: 'follower', term, leader: 'server-n2' }) as const);
+  statuses = [undefined, undefined, ...followers];
+  await observer.refresh();
+  await observer.refresh();
+  const query = { sinceNs: 0, termBefore: 1, victims: [n1] };
+  expect(observer.election(query)?.node).toBe(isElected ? n2 : undefined);
+  expect(observer.transitions.filter(({ node }) => node === n2)).toHaveLength(isElected ? 1 : 0);
+});
+
 test('waiting for a condition ends when it holds, when its time is up, or on abort', async () => {
   const { clock, observer } = observed();
   const never = new AbortController();

@@ -16,7 +16,7 @@ const FRESH_NS = SECOND;
 const WAIT_STEP_NS = 20 * MILLISECOND;
 const TRANSITIONS_MAX = 10_000;
 
-/** A node was seen in another role or term than before. */
+/** A node was seen in another role or term than before, or its followers reported that it leads. */
 export interface Transition {
   readonly atNs: number;
   readonly node: NodeId;
@@ -95,6 +95,8 @@ export interface ObserverOptions {
 export class Observer implements ClusterObservations {
   readonly #options: ObserverOptions;
   readonly #latest = new Map<NodeId, Sample>();
+  /** Nodes by the names that they use for themselves and for their leader. */
+  readonly #nodesById = new Map<string, NodeId>();
   #transitions: Transition[] = [];
   #termMax = 0;
   #members: Members | undefined;
@@ -248,6 +250,31 @@ export class Observer implements ClusterObservations {
     return this.#options.nodes.filter((node) => some.includes(node));
   }
 
+  #addTransition(transition: Transition): void {
+    this.#transitions.push(transition);
+    if (this.#transitions.length > TRANSITIONS_MAX) {
+      this.#transitions = this.#transitions.slice(TRANSITIONS_MAX / 2);
+    }
+  }
+
+  /**
+   * A leader may serve clients while its status request hangs. Its election is proven all the same when it
+   * forms a majority with the voters that follow it in one term.
+   */
+  #inferLeader({ leader, term }: NodeStatus, atNs: number): void {
+    if (leader === undefined || term === undefined) return;
+    const node = this.#nodesById.get(leader) ?? this.#options.nodes.find((one) => one === leader);
+    if (node === undefined || this.status(node) !== undefined) return;
+    const followers = this.#voters.filter((voter) => {
+      const status = this.status(voter);
+      return status?.role === 'follower' && status.leader === leader && status.term === term;
+    });
+    if (2 * (followers.length + 1) <= this.#voters.length) return;
+    const last = this.#transitions.findLast((one) => one.node === node);
+    if (last?.role === 'leader' && last.term >= term) return;
+    this.#addTransition({ atNs, node, term, role: 'leader' });
+  }
+
   async #sample(node: NodeId): Promise<void> {
     const { clock, probe, record } = this.#options;
     const askedNs = clock.now();
@@ -270,11 +297,10 @@ export class Observer implements ClusterObservations {
     const { role, term, leader, commitIndex, lastApplied, pid } = status;
     const isTold = role !== undefined && term !== undefined;
     if (isTold && (before?.role !== role || before.term !== term)) {
-      this.#transitions.push({ atNs: time, node, term, role });
-      if (this.#transitions.length > TRANSITIONS_MAX) {
-        this.#transitions = this.#transitions.slice(TRANSITIONS_MAX / 2);
-      }
+      this.#addTransition({ atNs: time, node, term, role });
     }
+    if (status.id !== undefined) this.#nodesById.set(status.id, node);
+    this.#inferLeader(status, time);
     // Ignore the terms of removed nodes. Such a node may campaign for ever, but nobody votes for
     // it.
     const counts = role === 'leader' || this.#voters.includes(node);
