@@ -16,6 +16,21 @@ type Answered =
   | { readonly type: 'answer'; readonly status: number; readonly body: string }
   | { readonly type: 'refused' | 'unknown'; readonly error: string };
 
+/** The result of a transaction: the entries that it returned, or the reason why it was rolled back. */
+type Transacted =
+  | { readonly type: 'committed'; readonly results: readonly TxnResult[] }
+  | { readonly type: 'rolled-back'; readonly error: string }
+  | Exclude<Answered, { readonly type: 'answer' }>;
+
+interface TxnResult {
+  readonly KV?: { readonly LockIndex?: unknown };
+}
+
+interface TxnResponse {
+  readonly Results?: unknown;
+  readonly Errors?: readonly { readonly What?: unknown }[];
+}
+
 /** The HTTP API of one server. No request is repeated. `endMs` is a deadline on `performance.now()`. */
 export class Api {
   readonly #connection: Connection;
@@ -34,6 +49,19 @@ export class Api {
     if (answer.type !== 'answer') return answer;
     if (answer.status === 404) return { value: null, modifyIndex: 0 };
     return entryIn(answer.body) ?? { type: 'unknown', error: 'an answer that holds no entry' };
+  }
+
+  /** Applies all of these key-value operations atomically, or none. */
+  async transact(operations: readonly object[], endMs: number): Promise<Transacted> {
+    const body = JSON.stringify(operations.map((KV) => ({ KV })));
+    const answer = await this.ask({ method: 'PUT', path: '/v1/txn', body }, endMs);
+    if (answer.type !== 'answer') return answer;
+    const response = parse(answer.body) as TxnResponse | null | undefined;
+    const error = response?.Errors?.[0]?.What;
+    if (typeof error === 'string') return { type: 'rolled-back', error };
+    const results = response?.Results;
+    if (answer.status !== 200 || results === undefined) return unexpected(answer.body);
+    return { type: 'committed', results: Array.isArray(results) ? results : [] };
   }
 
   async ask(request: HttpRequest, endMs: number): Promise<Answered> {
@@ -62,7 +90,7 @@ export function pathOf(key: string): string {
 }
 
 /** An answer that cannot be read leaves the outcome open. */
-export function unexpected(body: string): Attempted {
+export function unexpected(body: string): { readonly type: 'unknown'; readonly error: string } {
   return { type: 'unknown', error: `an unexpected answer: ${body.slice(0, 200)}` };
 }
 

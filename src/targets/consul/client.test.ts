@@ -119,6 +119,22 @@ test('compare-and-set certainly did nothing until its second request was sent', 
   expect(dropped.seen).toHaveLength(2);
 });
 
+test.each([
+  [answerText(200, '{"Results":[],"Errors":null}'), 'ok'],
+  [
+    answerText(409, '{"Errors":[{"What":"failed to check index, key \\"k\\" doesn\'t exist"}]}'),
+    'fail',
+  ],
+  [answerText(200, 'true'), 'info'],
+  [answerText(409, '{"Results":null}'), 'info'],
+])('compare-and-delete checks the index in a transaction: %j is %s', async (response, type) => {
+  const server = await answering(answerText(200, entry(5)), response);
+  expect(await invoke(server, { ...CAS, value: [5, null] })).toMatchObject({ type });
+  expect(server.seen[1]).toContain(
+    '[{"KV":{"Verb":"check-index","Key":"k","Index":42}},{"KV":{"Verb":"delete","Key":"k"}}]',
+  );
+});
+
 const ACQUIRE: Invocation = { f: 'acquire', key: 'k', value: 1_000 };
 const SESSION = answerText(200, '{"ID":"s"}');
 
@@ -130,6 +146,18 @@ test('an acquire may have happened only once the lock was asked for', async () =
   expect(late.seen).toHaveLength(2);
   // Gong did not start this server, so the usual minimum holds.
   expect(late.seen[0]).toContain('"TTL":"10s"');
+});
+
+test('a session belongs to a catalog node that the client registers when it is missing', async () => {
+  const server = await answering(
+    answerText(500, 'rpc error making call: apply failed: Missing node registration'),
+    answerText(200, 'true'),
+    SESSION,
+    answerText(200, '{"Results":[{"KV":{"LockIndex":1}}]}'),
+  );
+  expect(await invoke(server, ACQUIRE)).toEqual({ type: 'ok', value: 1 });
+  expect(server.seen[1]).toMatch(/^PUT \/v1\/catalog\/register .*"Node":"gong-sessions"/s);
+  expect(server.seen[2]).toMatch(/^PUT \/v1\/session\/create .*"Node":"gong-sessions"/s);
 });
 
 test.each([

@@ -7,6 +7,11 @@ import { Connection } from '../http/connection.ts';
 import { Api, done, pathOf, unexpected } from './api.ts';
 import { Locks } from './locks.ts';
 
+const CONFLICT: Attempted = {
+  type: 'refused',
+  error: 'somebody else changed the key after it was read',
+};
+
 /** What a client needs to know about its server. */
 export interface Server {
   /** Who answers stale reads. Any other request may be handed on to the leader. */
@@ -93,16 +98,28 @@ class Requests {
     // Only a read came to nothing: the key was not to be changed yet.
     if ('error' in read) return { type: 'refused', error: `not compared: ${read.error}` };
     if (read.value !== from) return done(false);
-    if (from === null && to === null) return done(true);
-    const request = to === null ? deletionOf(key) : putOf(key, to);
+    if (to === null)
+      return from === null ? done(true) : this.#deleteVersion(key, read.modifyIndex, endMs);
+    const request = putOf(key, to);
     const path = `${request.path}?cas=${read.modifyIndex}`;
     const answer = await this.#api.ask({ ...request, path }, endMs);
     if (answer.type !== 'answer') return answer;
     if (answer.body.trim() === 'true') return done(true);
-    if (answer.body.trim() === 'false') {
-      return { type: 'refused', error: 'somebody else changed the key after it was read' };
-    }
-    return unexpected(answer.body);
+    return answer.body.trim() === 'false' ? CONFLICT : unexpected(answer.body);
+  }
+
+  /**
+   * `DELETE ?cas=` also returns true when the key is already gone (`kvsDeleteCASTxn`), so two clients could
+   * both delete one version. `check-index` fails for a missing key.
+   */
+  async #deleteVersion(Key: string, Index: number, endMs: number): Promise<Attempted> {
+    const operations = [
+      { Verb: 'check-index', Key, Index },
+      { Verb: 'delete', Key },
+    ];
+    const result = await this.#api.transact(operations, endMs);
+    if (result.type === 'committed') return done(true);
+    return result.type === 'rolled-back' ? CONFLICT : result;
   }
 }
 

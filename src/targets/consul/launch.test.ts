@@ -1,6 +1,10 @@
-import { expect, test } from 'vitest';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import type { LaunchRequest } from '../../contracts/target.ts';
+import { makeConsulTarget } from './index.ts';
 import { consulNode, type KeptConsul } from './launch.ts';
 
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
@@ -69,5 +73,25 @@ test('a setting that consul does not have is refused, and so is a value out of b
     expect(() => launch({ ...REQUEST, settings })).toThrow(
       expect.objectContaining({ code: 'GONG-E403' }) as Error,
     );
+  }
+});
+
+test.each([
+  ['Consul v0.9.4', false],
+  ['Consul v1.8.7', false],
+  ['Consul v1.13.9+ent', false],
+  ['Consul v1.14.0', true],
+  ['Consul v1.21.5', true],
+  ['Consul v2.0.0', true],
+])('with %s in PATH, the port grpc_tls is turned off: %s', (output, isTurnedOff) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'gong-consul-'));
+  const script = `#!/bin/sh\n[ "$1" = version ] && echo '${output}'\n`;
+  writeFileSync(join(folder.path, 'consul'), script, { mode: 0o755 });
+  vi.stubEnv('PATH', folder.path);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const common = { proxy: 'socks5://n1:gong@127.0.0.1:7110', hosts: { n1: '', n2: '' } };
+  for (const request of [REQUEST, { ...REQUEST, common }]) {
+    const { args } = makeConsulTarget().launch(request);
+    expect(args.join(' ').includes('-hcl=ports { grpc_tls = -1 }')).toBe(isTurnedOff);
   }
 });

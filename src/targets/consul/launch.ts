@@ -1,10 +1,13 @@
+import { spawnSync } from 'node:child_process';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import type { FoundProgram } from '../../programs/find.ts';
-import { addressAt, addressesOf, type RelayPlan } from '../relay/announced.ts';
+import { addressesOf, directAddress, type RelayPlan } from '../relay/announced.ts';
 import type { KeptProgram } from '../relay/run-to-end.ts';
 import type { Place } from '../relay/tcp.ts';
 import { SESSION_SECONDS_MIN } from './locks.ts';
 import { parseTunables } from './settings.ts';
+
+const VERSION_TIMEOUT_MS = 30_000;
 
 /** What `keeper.ts` is told. */
 export interface KeptConsul extends KeptProgram {
@@ -13,6 +16,8 @@ export interface KeptConsul extends KeptProgram {
 
 export interface ConsulNodeParts {
   readonly program: FoundProgram;
+  /** True from Consul 1.14 on: see `hasGrpcTlsPort`. */
+  readonly hasGrpcTls?: boolean;
   /** The command for `keeper.ts`. */
   readonly keeper: readonly [command: string, program: string];
 }
@@ -28,16 +33,19 @@ export interface ConsulNodeParts {
  */
 export function consulNode(
   request: LaunchRequest,
-  { program, keeper }: ConsulNodeParts,
+  { program, keeper, hasGrpcTls = false }: ConsulNodeParts,
 ): LaunchSpec {
   const { peerPort, peers } = request;
   const { file: command, env } = program;
   const addresses = addressesOf(request);
+  // Older versions reject the unknown key.
+  const versionArgs = hasGrpcTls ? ['-hcl=ports { grpc_tls = -1 }'] : [];
   if (addresses === undefined) {
     // Nothing lies between the nodes, and each has a port of its own.
-    const own = { host: addressAt(peerPort, 1), port: peerPort };
-    const others = peers.map(({ port }) => gossipAt({ host: addressAt(port, 1), port }));
-    return { command, args: argsOf(request, { listens: own.host, announced: own, others }), env };
+    const own = directAddress(peerPort);
+    const others = peers.map(({ port }) => gossipAt(directAddress(port)));
+    const args = argsOf(request, { listens: own.host, announced: own, others });
+    return { command, args: [...args, ...versionArgs], env };
   }
   const { announcedBy, sourceOf, planFor } = addresses;
   const announced = announcedBy(request.node);
@@ -45,7 +53,7 @@ export function consulNode(
   const others = peers.map(({ id }) => gossipAt(announcedBy(id)));
   const kept: KeptConsul = {
     command,
-    args: argsOf(request, { listens, announced, others }),
+    args: [...argsOf(request, { listens, announced, others }), ...versionArgs],
     env,
     relay: planFor({ host: listens, port: announced.port }),
   };
@@ -59,8 +67,24 @@ export function consulInContainer(request: LaunchRequest): LaunchSpec {
   return { command: 'consul', args: argsOf(request, addresses), env: {} };
 }
 
+/**
+ * Since 1.14 a server also listens on `grpc_tls`, by default port 8503, and exits if that port is taken
+ * (`agent/config/builder.go`). A program that does not report its version counts as a recent one.
+ */
+export function hasGrpcTlsPort({ file, env }: FoundProgram): boolean {
+  const options = { env: { ...process.env, ...env }, timeout: VERSION_TIMEOUT_MS };
+  const { stdout } = spawnSync(file, ['version'], { ...options, encoding: 'utf8' });
+  const [, major, minor] = /^Consul v?(\d+)\.(\d+)/m.exec(stdout) ?? [];
+  return major === undefined || Number(major) > 1 || (major === '1' && Number(minor) >= 14);
+}
+
+/** Every node has an address of its own. The port below a server's port is still in the range of `--base-port`. */
+function gossipPort(serverPort: number): number {
+  return serverPort - 1;
+}
+
 function gossipAt({ host, port }: Place): string {
-  return `${host}:${port + 1}`;
+  return `${host}:${gossipPort(port)}`;
 }
 
 interface Addresses {
@@ -89,7 +113,7 @@ function argsOf(
     `-server-port=${port}`,
     `-advertise=${announced.host}`,
     `-serf-lan-bind=${announced.host}`,
-    `-serf-lan-port=${port + 1}`,
+    `-serf-lan-port=${gossipPort(port)}`,
     '-serf-wan-port=-1',
     '-dns-port=-1',
     '-grpc-port=-1',
@@ -98,6 +122,8 @@ function argsOf(
     `-hcl=performance { raft_multiplier = ${raftMultiplier} }`,
     // A server that was killed comes back, and is a member all the time.
     '-hcl=autopilot { cleanup_dead_servers = false }',
+    // All clients connect from one address. The default limit is 200 connections; 0 means no limit.
+    '-hcl=limits { http_max_conns_per_client = 0 }',
     // Locks expire within a short run.
     `-hcl=session_ttl_min = "${SESSION_SECONDS_MIN.launched}s"`,
     // It asks nobody outside of this machine for news.

@@ -9,10 +9,12 @@ type LockCommand = Extract<Command, { type: 'acquire' | 'renew' | 'release' }>;
 /** Consul refuses sessions with a shorter time to live, unless `session_ttl_min` is set. */
 export const SESSION_SECONDS_MIN = { usual: 10, launched: 1 } as const;
 
-interface TxnAnswer {
-  readonly Results?: readonly { readonly KV?: { readonly LockIndex?: unknown } }[];
-  readonly Errors?: readonly { readonly What?: unknown }[];
-}
+/**
+ * The catalog node that owns all sessions. Consul invalidates a session when its node is deregistered, which
+ * happens to an agent's node when the agent leaves or is reaped. No agent runs this node and it has no
+ * `serfHealth` check, so Consul never deregisters it (`reconcileReaped` in `agent/consul/leader.go`).
+ */
+const SESSION_NODE = { Node: 'gong-sessions', Address: '127.0.0.1' };
 
 /**
  * Consul's locks. Each acquire has a session of its own. The fencing token is the key's `LockIndex`,
@@ -42,16 +44,7 @@ export class Locks {
   }
 
   async #acquire(key: string, ttlMs: number, endMs: number): Promise<Attempted> {
-    const seconds = Math.max(this.#secondsMin, Math.ceil(ttlMs / 1000));
-    const created = await this.#put('/v1/session/create', endMs, {
-      Name: 'gong',
-      // With health checks a session would end when its node fails, even one without a time limit.
-      Checks: [],
-      NodeChecks: [],
-      // During a delay Consul refuses a lock that is free.
-      LockDelay: '0s',
-      ...(ttlMs >= EXPIRY_MS_MAX ? {} : { TTL: `${seconds}s` }),
-    });
+    const created = await this.#createSession(ttlMs, endMs);
     // The session may exist, but nobody asked for the lock.
     if (created.type !== 'answer')
       return { type: 'refused', error: `no session: ${created.error}` };
@@ -59,17 +52,38 @@ export class Locks {
     if (typeof session !== 'string') return { type: 'refused', error: 'no session in the answer' };
 
     // Unlike `?acquire`, a transaction returns the token in the same step.
-    const lock = { KV: { Verb: 'lock', Key: key, Session: session } };
-    const answer = await this.#put('/v1/txn', endMs, [lock]);
-    if (answer.type !== 'answer') return answer;
-    const told = parse(answer.body) as TxnAnswer | undefined;
-    const token = told?.Results?.[0]?.KV?.LockIndex;
-    if (typeof token === 'number') return { type: 'ok', value: token, applied: true, served: {} };
-    const error = told?.Errors?.[0]?.What;
-    if (typeof error !== 'string') return unexpected(answer.body);
+    const result = await this.#api.transact([{ Verb: 'lock', Key: key, Session: session }], endMs);
+    if (result.type === 'committed') {
+      const token = result.results[0]?.KV?.LockIndex;
+      if (typeof token !== 'number') return unexpected(JSON.stringify(result.results));
+      return { type: 'ok', value: token, applied: true, served: {} };
+    }
+    if (result.type !== 'rolled-back') return result;
     await this.#destroy(session, endMs);
-    // The transaction was rolled back. Other reasons, such as an expired session, say nothing about the lock.
+    // Other reasons, such as an expired session, say nothing about the lock.
+    const { error } = result;
     return error.endsWith('lock is already held') ? done(false) : { type: 'refused', error };
+  }
+
+  /** Registers the node of the sessions if the catalog does not have it yet. */
+  async #createSession(ttlMs: number, endMs: number): ReturnType<Api['ask']> {
+    const seconds = Math.max(this.#secondsMin, Math.ceil(ttlMs / 1000));
+    const session = {
+      Name: 'gong',
+      Node: SESSION_NODE.Node,
+      // The default is the check `serfHealth`, which only the node of an agent has.
+      Checks: [],
+      NodeChecks: [],
+      // During a delay Consul refuses a lock that is free.
+      LockDelay: '0s',
+      ...(ttlMs >= EXPIRY_MS_MAX ? {} : { TTL: `${seconds}s` }),
+    };
+    const created = await this.#put('/v1/session/create', endMs, session);
+    if (created.type === 'answer' || !/missing node registration/i.test(created.error))
+      return created;
+    const registered = await this.#put('/v1/catalog/register', endMs, SESSION_NODE);
+    if (registered.type !== 'answer') return registered;
+    return this.#put('/v1/session/create', endMs, session);
   }
 
   async #renew(session: string, ttlMs: number, endMs: number): Promise<Attempted> {

@@ -10,6 +10,7 @@ import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { present } from '../../testing/present.ts';
+import { Connection } from '../http/connection.ts';
 import { makeConsulTarget } from './index.ts';
 
 // Generous: a busy machine is no bug.
@@ -78,10 +79,10 @@ describe.runIf(await present('consul'))('three servers of Consul', () => {
     expect(await ask(n2, 'read')).toMatchObject({ value: null });
   });
 
-  async function lock(at: number, f: string, value: Json): Promise<Completion> {
+  async function lock(at: number, f: string, value: Json, key = 'a/lock'): Promise<Completion> {
     const options = { readMode: 'default', model: 'lease-lock', inSessions: false };
     await using client = target.connect(cluster.url(defined(NODES[at], 'a node')), options);
-    return await client.invoke({ f, key: 'a/lock', value }, 30 * SECOND);
+    return await client.invoke({ f, key, value }, 30 * SECOND);
   }
 
   test('a lock has one holder, its tokens grow, and it ends with its session', async () => {
@@ -100,6 +101,49 @@ describe.runIf(await present('consul'))('three servers of Consul', () => {
       );
     }
     expect(await lock(0, 'release', 2)).toMatchObject({ applied: false });
+  });
+
+  test('a lock survives when Consul deregisters the server that granted it', async () => {
+    let key = '';
+    await vi.waitFor(async () => {
+      key += 'k';
+      expect(await lock(0, 'acquire', null, key)).toEqual({ type: 'ok', value: 1 });
+    }, WAIT);
+    // The leader does the same when a server leaves, or when autopilot removes it.
+    await using connection = new Connection(cluster.url(nodeId('n1')));
+    const body = '{"Node":"n1"}';
+    await vi.waitFor(async () => {
+      const request = { method: 'PUT', path: '/v1/catalog/deregister', body } as const;
+      expect(await connection.exchange(request, 30 * SECOND)).toMatchObject({ status: 200 });
+    }, WAIT);
+    const second = await vi.waitFor(async () => {
+      const completion = await lock(1, 'acquire', null, key);
+      expect(completion.type).toBe('ok');
+      return completion;
+    }, WAIT);
+    expect(second).toMatchObject({ applied: false });
+  });
+
+  test('at most one of several clients deletes a value by compare-and-set', async () => {
+    for (let value = 10; value < 15; value++) {
+      await ask(nodeId('n1'), 'write', value);
+      const all = await Promise.all(NODES.map((node) => ask(node, 'cas', [value, null])));
+      const applied = all.filter((one) => one.type === 'ok' && one.applied !== false);
+      expect(applied.length).toBeLessThanOrEqual(1);
+    }
+  });
+
+  test('a server accepts more than 200 connections from one address, and reports its version', async () => {
+    const url = cluster.url(nodeId('n1'));
+    await using open = new AsyncDisposableStack();
+    for (let i = 0; i < 210; i++) {
+      const request = { method: 'GET', path: '/v1/status/leader' } as const;
+      const response = await open.use(new Connection(url)).exchange(request, 30 * SECOND);
+      expect(response).toMatchObject({ status: 200 });
+    }
+    expect(await target.probe(url, 30 * SECOND)).toMatchObject({
+      version: expect.stringMatching(/^\d+\.\d+/),
+    });
   });
 
   test('a leader behind a cut is replaced, and serves what it has to stale reads alone', async () => {

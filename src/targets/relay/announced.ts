@@ -66,6 +66,12 @@ export function addressAt(port: number, last: number): string {
   return `127.${64 + (port >> 9)}.${(port >> 1) & 255}.${last}`;
 }
 
+/** A loopback address for the node with this peer port alone, in a cluster without links. */
+export function directAddress(peerPort: number): Place {
+  // Two neighbouring ports differ only in the last byte of the address.
+  return { host: addressAt(peerPort, 1 + (peerPort % 2)), port: peerPort };
+}
+
 /** Listens in place of the server. Rejects when a port is taken. */
 export async function startRelay(plan: RelayPlan): Promise<void> {
   await relay(plan.announced, async (socket) => {
