@@ -1,5 +1,5 @@
 import type { LaunchRequest } from '../../contracts/target.ts';
-import { addressAt, addressesOf } from '../relay/announced.ts';
+import { addressesOf, directAddress } from '../relay/announced.ts';
 import type { Place } from '../relay/tcp.ts';
 import type { Member, RelayPlan } from './relay.ts';
 
@@ -32,7 +32,7 @@ export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
   } = placesOf(request);
   const provider = [
     `gmcast.listen_addr=tcp://${host}:${port}`,
-    `ist.recv_addr=${host}:${port + 1}`,
+    `ist.recv_addr=${host}:${port - 1}`,
     'gcache.size=32M',
     // A node that starts during a fault waits for the others.
     'pc.wait_prim_timeout=PT1H',
@@ -47,7 +47,7 @@ export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
     `--wsrep-node-name=${request.node}`,
     `--wsrep-node-address=${host}:${port}`,
     '--wsrep-sst-method=rsync',
-    `--wsrep-sst-receive-address=${host}:${port + 2}`,
+    `--wsrep-sst-receive-address=${host}:${port - 2}`,
     '--binlog-format=ROW',
     '--innodb-autoinc-lock-mode=2',
   ];
@@ -60,13 +60,13 @@ interface Places {
   readonly relay: RelayPlan | undefined;
 }
 
-/** Each node gets loopback addresses of its own, so that it has room for three ports. */
+/** Each node gets loopback addresses of its own, so that it can use three of the cluster's ports. */
 function placesOf(request: LaunchRequest): Places {
   const { node, common, peerPort, peers } = request;
   const addresses = addressesOf(request);
   if (addresses === undefined) {
-    const at = (port: number): Place => ({ host: addressAt(port, 1 + (port % 2)), port });
-    return { listens: at(peerPort), others: peers.map(({ port }) => at(port)), relay: undefined };
+    const others = peers.map(({ port }) => directAddress(port));
+    return { listens: directAddress(peerPort), others, relay: undefined };
   }
   const { announcedBy, sourceOf, planFor } = addresses;
   const memberOf = (name: string): Member => ({

@@ -4,7 +4,7 @@ import type { LaunchRequest } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import type { FoundProgram } from '../../programs/find.ts';
 import type { KeptProgram } from '../relay/run-to-end.ts';
-import { ELECTION_PORT, QUORUM_PORT, type RelayPlan } from './relay.ts';
+import { type RelayPlan, type ServerPorts } from './relay.ts';
 import { SESSION_TIMEOUT_MS } from './session.ts';
 import { INIT_LIMIT, SYNC_LIMIT, tickTimeMs } from './settings.ts';
 
@@ -84,7 +84,9 @@ export function zooKeeperNode(request: LaunchRequest, program: FoundProgram): Ke
       hosts: [`${server} ${node}`, ...peers.map((peer) => `${peer.host} ${peer.name}`)],
       'zoo.cfg': configOf(request),
     },
-    relay: isDirect ? undefined : { server, behindLinks: { host, port: peerPort }, peers },
+    relay: isDirect
+      ? undefined
+      : { server, ports: serverPorts(request, node), behindLinks: { host, port: peerPort }, peers },
   };
 }
 
@@ -93,7 +95,20 @@ export function addressAt(port: number, id: number): string {
   return `127.${128 + (port >> 8)}.${port & 255}.${id}`;
 }
 
-function configOf({ host, clientPort, initial, settings }: LaunchRequest): readonly string[] {
+/**
+ * A server listens on an address of its own, so it can use two port numbers of the cluster's range. Behind
+ * links all servers use the last two. Otherwise each uses its peer port and the port below.
+ */
+function serverPorts({ common, peers, peerPort }: LaunchRequest, node: NodeId): ServerPorts {
+  const quorum =
+    common === undefined
+      ? (peers.find(({ id }) => id === node)?.port ?? peerPort)
+      : Number(new URL(common.proxy).port);
+  return { quorum, election: quorum - 1 };
+}
+
+function configOf(request: LaunchRequest): readonly string[] {
+  const { host, clientPort, initial, settings } = request;
   const tickMs = tickTimeMs(settings);
   return [
     'dataDir=./data',
@@ -111,6 +126,9 @@ function configOf({ host, clientPort, initial, settings }: LaunchRequest): reado
     'preAllocSize=1024',
     // By default a server without a leader waits up to a minute before it asks again.
     `fastleader.maxNotificationInterval=${SYNC_LIMIT * tickMs}`,
-    ...initial.map((name, i) => `server.${i + 1}=${name}:${QUORUM_PORT}:${ELECTION_PORT}`),
+    ...initial.map((name, i) => {
+      const { quorum, election } = serverPorts(request, name);
+      return `server.${i + 1}=${name}:${quorum}:${election}`;
+    }),
   ];
 }

@@ -3,14 +3,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { open, type Place, relay } from '../relay/tcp.ts';
 import { bytesOf } from './jute.ts';
 
-/** The same for all servers, since each has its own address. Not the usual ones, which may be in use. */
-export const QUORUM_PORT = 9288;
-export const ELECTION_PORT = 9388;
+/** The ports on which a server listens for the other servers. */
+export interface ServerPorts {
+  readonly quorum: number;
+  readonly election: number;
+}
 
 /** Leads both kinds of traffic between two servers through their one link. */
 export interface RelayPlan {
   /** The address that this node's server listens on. */
   readonly server: string;
+  /** The same for all servers, since each has its own address. */
+  readonly ports: ServerPorts;
   /** Where connections arrive that came through a link. */
   readonly behindLinks: Place;
   /** For each other node: its server id, the address that this server dials, and the link to it. */
@@ -27,7 +31,7 @@ const LEADER_DIAL_PAUSE_MS = 50;
 /** Rejects when a port is taken. */
 export function startRelay(plan: RelayPlan): Promise<Server[]> {
   const outgoing = plan.peers.flatMap(({ host, link }) =>
-    [QUORUM_PORT, ELECTION_PORT].map((port) =>
+    [plan.ports.quorum, plan.ports.election].map((port) =>
       relay({ host, port }, (socket) => {
         socket.setNoDelay();
         return open(link);
@@ -39,15 +43,17 @@ export function startRelay(plan: RelayPlan): Promise<Server[]> {
 }
 
 /** Dials the port of the server that a connection from a link is meant for. */
-async function toServer(socket: Socket, { server, peers }: RelayPlan): Promise<Socket> {
+async function toServer(socket: Socket, { server, ports, peers }: RelayPlan): Promise<Socket> {
   const start = await take(socket, GREETING_BYTES);
-  if (start[0] !== ELECTION_FIRST_BYTE) return beginWith(await openLeader(server), start);
+  if (start[0] !== ELECTION_FIRST_BYTE) {
+    return beginWith(await openLeader({ host: server, port: ports.quorum }), start);
+  }
   // A server dials back to the address in the greeting. The caller's real one would lead around the link.
   await take(socket, (await take(socket, 4)).readUInt32BE());
   const caller = peers.find(({ id }) => id === Number(start.readBigInt64BE(8)));
   if (caller === undefined) throw new Error('the caller is no member');
-  const address = bytesOf(`${caller.host}:${ELECTION_PORT}`);
-  const election = await open({ host: server, port: ELECTION_PORT });
+  const address = bytesOf(`${caller.host}:${ports.election}`);
+  const election = await open({ host: server, port: ports.election });
   return beginWith(election, Buffer.concat([start, address]));
 }
 
@@ -76,10 +82,10 @@ function take(socket: Socket, count: number): Promise<Buffer> {
  * A leader opens its port only after it has won, and followers dial again when they are refused. Behind a
  * link they are never refused, so the relay dials again for them.
  */
-async function openLeader(host: string): Promise<Socket> {
+async function openLeader(place: Place): Promise<Socket> {
   for (let dials = 1; ; dials++) {
     try {
-      return await open({ host, port: QUORUM_PORT });
+      return await open(place);
     } catch (error) {
       if (dials === LEADER_DIALS_MAX) throw error;
       await sleep(LEADER_DIAL_PAUSE_MS);
