@@ -97,7 +97,7 @@ export interface NodeStatus {
   readonly commitIndex?: number | undefined;
   readonly lastApplied?: number | undefined;
   readonly pid?: number | undefined;
-  /** The version of its program. An upgrade counts only if this changes. */
+  /** The version of its program, which results name. An upgrade counts only if this changes. */
   readonly version?: string | undefined;
 }
 
@@ -126,6 +126,21 @@ export interface PromiseContext {
   readonly nodes?: number;
   /** The model of the workload. Absent until the workload is chosen. */
   readonly model?: string;
+  /**
+   * With `--endpoints`: the result of `Target.readServerSettings`. Empty until the servers are read, as in
+   * `--dry-run`. Absent when Gong starts the nodes.
+   */
+  readonly serverSettings?: Readonly<Record<string, string>> | undefined;
+}
+
+/** The arguments of `Target.readServerSettings`. */
+export interface ServerSettingsRequest {
+  readonly endpoints: readonly string[];
+  /** The settings that the user passed, without defaults. */
+  readonly explicitSettings: Readonly<Record<string, string>>;
+  readonly readMode: string;
+  /** The time limit for each server. */
+  readonly timeoutNs: number;
 }
 
 /**
@@ -259,6 +274,14 @@ export interface Target {
   needsLeader?(f: string, readMode: string): boolean;
   /** The target for one run, where its members depend on the resolved settings or on `--endpoints`. */
   configured?(settings: Readonly<Record<string, string>>, endpoints?: readonly string[]): Target;
+  /**
+   * With `--endpoints`: reads the configuration of the running servers before the run starts. The result goes
+   * to `promises` and into the manifest. An entry with the name of a resolved setting replaces that setting.
+   * Gong retries after a rejection, for as long as it waits for a cluster to come up.
+   *
+   * @throws UserError when the servers cannot do what the run asks for; this is not retried
+   */
+  readServerSettings?(request: ServerSettingsRequest): Promise<Readonly<Record<string, string>>>;
   /** True when its clients can do what `ConnectOptions.inSessions` asks. */
   readonly hasSessions?: boolean;
   /** Absent: its transactions have one level, the one that it promises. */
@@ -294,6 +317,11 @@ export interface Target {
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
   /** Undefined when the node does not answer within `timeoutNs`. Never rejects for what a node did. */
   probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined>;
+  /**
+   * The server's own version, such as `15.14`, for the results. Gong requests it from every node once the
+   * cluster is up. Undefined or a rejection means unknown. Without this method, Gong uses `version` of `probe`.
+   */
+  serverVersion?(url: string, timeoutNs: number): Promise<string | undefined>;
   connect(url: string, options: ConnectOptions): Client;
   /** Absent: only its clients know how to talk to it. */
   readonly requests?: TargetRequests;
