@@ -15,6 +15,7 @@ import { checkerLadder } from './scenarios/checker-ladder.ts';
 import { compare } from './scenarios/compare.ts';
 import { corpus } from './scenarios/corpus.ts';
 import { counterexamples } from './scenarios/counterexamples.ts';
+import { defaultRuns } from './scenarios/default-runs.ts';
 import { docker } from './scenarios/docker.ts';
 import { dockerKilled } from './scenarios/docker-killed.ts';
 import { durability } from './scenarios/durability.ts';
@@ -126,6 +127,7 @@ const SCENARIOS: readonly Scenario[] = [
   isolation,
   upgrade,
   patroni,
+  defaultRuns,
   systems,
   systemsDocker,
   gates,

@@ -10,6 +10,7 @@ import type { RunPaths } from '../rundir/paths.ts';
 import { culprits, type JudgeVerdict } from '../rundir/verdict.ts';
 import { classifyKey, strictModel } from './classify-key.ts';
 import type { InjectedFault } from './excuses.ts';
+import { makeLeaderKillTest } from './leader-kills.ts';
 import { isLinearizable, type SearchLimits } from './relaxation.ts';
 import { classifyIsolation, classifyTransactions } from './transactions.ts';
 import { KeyEvidence, type Violation } from './violation.ts';
@@ -39,7 +40,11 @@ export async function classifyRun(
   const finalReads = events.find(
     (event) => event.type === 'stage' && event.stage === 'final-reads',
   );
-  const run = { ...options, finalReadsNs: finalReads?.time ?? Infinity };
+  const run = {
+    ...options,
+    finalReadsNs: finalReads?.time ?? Infinity,
+    followsLeaderKill: makeLeaderKillTest(events),
+  };
   return {
     violations: await classifyHistory(paths.history, verdict, run),
     faults: events.filter((event) => event.type === 'inject'),

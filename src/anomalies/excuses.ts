@@ -72,7 +72,11 @@ export function summarizeViolations(
   for (const violation of violations) {
     const { kind, count, explanation } = violation;
     const entry = entries.find((each) => covers(each, violation, context));
-    const weakness = weaknesses.find(({ allows }) => allowsKind(allows, kind));
+    const weakness = weaknesses.find(
+      ({ allows, needsOldLeader }) =>
+        allowsKind(allows, kind) &&
+        !(needsOldLeader === true && violation.followsLeaderKill === true),
+    );
     const excusedBy = entry ? 'expectation' : weakness ? 'promise' : null;
     const excuse = entry?.reason ?? weakness?.note;
     const id = `${kind} ${excusedBy}`;

@@ -1,5 +1,6 @@
 import type { Operation } from '../../checker/index.ts';
 import { canonicalJson } from '../../checker/internal.ts';
+import { RunningMaximum } from './running-maximum.ts';
 import type { KeyEvidence } from './violation.ts';
 
 /** Finds the duplicate and the lost elements of a queue whose elements are unique. */
@@ -33,7 +34,29 @@ export function checkQueue(
     evidence.add('lost-write', drained, () => predicate, lost);
     for (const enqueue of missing) explained.add(elementOf(enqueue));
   }
-  return operations.filter((each) => !explained.has(elementOf(each)));
+  const rest = operations.filter((each) => !explained.has(elementOf(each)));
+  return checkEmptyDequeues(rest, deliveries, evidence);
+}
+
+/** A dequeue that finds nothing only reads. It is stale if it missed an element that was delivered later. */
+function checkEmptyDequeues(
+  operations: readonly Operation[],
+  deliveries: ReadonlyMap<string, readonly Operation[]>,
+  evidence: KeyEvidence,
+): readonly Operation[] {
+  const isEmpty = ({ f, outcome, output }: Operation): boolean =>
+    f === 'dequeue' && outcome === 'ok' && output === null;
+  const deliveredAt = (enqueue: Operation): number =>
+    deliveries.get(elementOf(enqueue))?.[0]?.invoke ?? -1;
+  const enqueues = operations.filter(({ f, outcome }) => f === 'enqueue' && outcome === 'ok');
+  const longestWaiting = new RunningMaximum(enqueues, (each) => each.return, deliveredAt);
+  for (const dequeue of operations.filter(isEmpty)) {
+    const missed = longestWaiting.before(dequeue.invoke);
+    if (missed === undefined || deliveredAt(missed) < dequeue.return) continue;
+    evidence.add('stale-read', dequeue, () => `missed ${evidence.describe(missed)}`);
+  }
+  if (!evidence.has('stale-read')) return operations;
+  return operations.filter((each) => !isEmpty(each) || evidence.isFinal(each));
 }
 
 function elementOf({ f, input, output }: Operation): string {

@@ -1,5 +1,6 @@
 import type { Model, Operation } from '../../checker/index.ts';
 import type { AnomalyKind } from '../contracts/anomaly.ts';
+import type { LeaderKillTest } from './leader-kills.ts';
 
 /** The violations of one kind that one function observed on one key. */
 export interface Violation {
@@ -11,6 +12,8 @@ export interface Violation {
   readonly count: number;
   /** Describes the first one. */
   readonly explanation: string;
+  /** Present if the violations were observed after a fault had killed the leader. */
+  readonly followsLeaderKill?: true;
 }
 
 /** The history of a key that is not linearizable, and the violations that were found in it so far. */
@@ -22,12 +25,14 @@ export class KeyEvidence {
   /** Whether the target admits that its reads may be stale. */
   readonly hasWeakReads: boolean;
   readonly #finalReadsNs: number;
+  readonly #followsLeaderKill: LeaderKillTest | undefined;
   readonly #violations = new Map<string, Violation>();
 
   /** @param options.finalReadsNs - when the final reads began; Infinity if the run had none */
   constructor(
     options: Pick<KeyEvidence, 'model' | 'key' | 'failed' | 'hasWeakReads'> & {
       readonly finalReadsNs: number;
+      readonly followsLeaderKill?: LeaderKillTest;
     },
   ) {
     this.model = options.model;
@@ -35,6 +40,7 @@ export class KeyEvidence {
     this.failed = options.failed;
     this.hasWeakReads = options.hasWeakReads;
     this.#finalReadsNs = options.finalReadsNs;
+    this.#followsLeaderKill = options.followsLeaderKill;
   }
 
   get violations(): readonly Violation[] {
@@ -55,7 +61,8 @@ export class KeyEvidence {
 
   /** Counts violations that `observer` shows. `predicate` completes a sentence about it. */
   add(kind: AnomalyKind, observer: Operation, predicate: () => string, count: number = 1): void {
-    this.#count(kind, observer.f, () => `${this.describe(observer)} ${predicate()}`, count);
+    const explain = (): string => `${this.describe(observer)} ${predicate()}`;
+    this.#count(kind, observer.f, explain, count, this.#followsLeaderKill?.(observer));
   }
 
   /** Counts one violation that the search proved without naming an operation. */
@@ -64,14 +71,21 @@ export class KeyEvidence {
     this.#count(kind, f, () => `${subject} ${predicate}`, 1);
   }
 
-  #count(kind: AnomalyKind, f: string | null, explain: () => string, count: number): void {
-    const id = `${kind} ${f}`;
+  #count(
+    kind: AnomalyKind,
+    f: string | null,
+    explain: () => string,
+    count: number,
+    followsLeaderKill: boolean = false,
+  ): void {
+    const id = `${kind} ${f} ${followsLeaderKill}`;
     const known = this.#violations.get(id) ?? {
       kind,
       key: this.key,
       f,
       count: 0,
       explanation: explain(),
+      ...(followsLeaderKill && { followsLeaderKill }),
     };
     this.#violations.set(id, { ...known, count: known.count + count });
   }

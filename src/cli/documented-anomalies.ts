@@ -25,7 +25,8 @@ export function documentedAnomalies(
 
 function weakerSetting(promise: ConsistencyPromise): readonly Weakness[] {
   if (promise.consistency === 'linearizable') return [];
-  return [{ allows: promise.allows ?? ['stale-read'], note: promise.note }];
+  const { allows = ['stale-read'], note, needsOldLeader } = promise;
+  return [{ allows, note, ...(needsOldLeader === true && { needsOldLeader }) }];
 }
 
 /** @returns why this is neither a kind of fault nor a kind with a shape; undefined if it is one */

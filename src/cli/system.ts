@@ -302,7 +302,9 @@ export function describePromise({
   const isMeasured = modelOf(workload, promise) !== workload.model;
   const sentences = weaknesses.map((weakness) => {
     const { allows, note, faults } = weakness;
-    const allowed = `that allows only ${allows.join(', ')}`;
+    const exception =
+      weakness.needsOldLeader === true ? ', and not after the leader was killed' : '';
+    const allowed = `that allows only ${allows.join(', ')}${exception}`;
     if (promise.weaknesses?.includes(weakness) === true) {
       const scope = faults === undefined ? '' : ` with the fault ${faults.join(' or ')}`;
       return `this target has a documented weakness${scope}: ${note}; ${allowed}`;

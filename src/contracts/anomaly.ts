@@ -43,4 +43,6 @@ export interface Weakness {
   readonly note: string;
   /** The weakness applies only to runs with a fault of one of these kinds, such as `kill`. */
   readonly faults?: readonly string[] | undefined;
+  /** True if the anomaly needs a replaced leader that still runs. It then cannot follow a kill of the leader. */
+  readonly needsOldLeader?: boolean | undefined;
 }

@@ -158,6 +158,8 @@ export type ConsistencyPromise = (
        * violation of the promise. `stale-read` and `lost-write` each include `stale-or-lost`.
        */
       readonly allows?: readonly AnomalyKind[] | undefined;
+      /** See `Weakness.needsOldLeader`. */
+      readonly needsOldLeader?: boolean | undefined;
     }
 ) & {
   /** Models of the checker that describe it; by default every one whose operations its clients know. */

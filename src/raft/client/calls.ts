@@ -249,6 +249,11 @@ const DIALECTS: ReadonlyMap<string, Dialect> = new Map([
 /** Models whose operations the store can do. */
 export const MODELS_KNOWN: readonly string[] = [...DIALECTS.keys()];
 
+/** Whether a read mode applies to the model. Queues, locks and transactions consist of commands only. */
+export function hasReads(model: string): boolean {
+  return DIALECTS.get(model)?.functions.some((f) => f === 'read' || f === 'get') ?? true;
+}
+
 /** Every `f` of theirs. */
 export const FUNCTIONS_KNOWN: readonly string[] = [
   ...new Set([...DIALECTS.values()].flatMap(({ functions }) => functions)),

@@ -54,9 +54,9 @@ const MODELS = ['register', 'cas-register', 'lease-lock'];
 /** As Consul documents its consistency modes. */
 function promises(readMode: string): ConsistencyPromise {
   if (readMode === 'consistent') return { consistency: 'linearizable', models: MODELS };
-  const note =
-    readMode === 'stale'
-      ? 'a server answers reads from what it has, without asking the others'
-      : 'a leader that was just replaced answers reads until its lease has run out';
-  return { consistency: 'weaker', models: MODELS, note };
+  const needsOldLeader = readMode === 'default';
+  const note = needsOldLeader
+    ? 'a leader that was just replaced answers reads until its lease has run out'
+    : 'a server answers reads from what it has, without asking the others';
+  return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note, needsOldLeader };
 }

@@ -43,7 +43,8 @@ export function makeEtcdTarget(): EtcdTarget {
     functions: FUNCTIONS_KNOWN,
     hasLeader: true,
     fatalPatterns: FATAL_PATTERNS,
-    promises: ({ readMode }) => promises(readMode),
+    // The read mode also applies to read-only transactions, but to no operation of a lock.
+    promises: ({ readMode, model }) => promises(model === 'lease-lock' ? 'linearizable' : readMode),
     launch(request) {
       const found = requireEtcd(request.version);
       const spec = etcdNode(request, { nodes, keeper: [process.execPath, KEEPER] });
@@ -111,6 +112,7 @@ function promises(readMode: string): ConsistencyPromise {
   return {
     consistency: 'weaker',
     models: MODELS_KNOWN,
+    allows: ['stale-read'],
     note: 'a member answers reads from what it has, without asking the others',
   };
 }

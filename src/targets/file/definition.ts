@@ -173,7 +173,7 @@ export function findWeaknessProblem(promise: ConsistencyPromise): string | undef
   for (const [i, weakness] of weaknesses.entries()) {
     const place = `weaknesses[${i}]`;
     if (!isRecord(weakness)) return `${place} must be an object with allows and note`;
-    const { allows: kinds, note, faults, ...rest } = weakness;
+    const { allows: kinds, note, faults, needsOldLeader: _, ...rest } = weakness;
     const [unknown] = Object.keys(rest);
     if (unknown !== undefined) return `${place}.${unknown} is none of allows, note and faults`;
     if (!areKinds(kinds)) return `${place}.allows ${MUST_BE_KINDS}`;

@@ -37,6 +37,9 @@ export async function write(
 /**
  * NATS compares revisions. So the value is read first, from the leader in every read mode. A new revision may
  * hold the same value, so a wrong revision is only `fail`.
+ *
+ * A replaced leader may return an old value. So a mismatch counts only after Raft has confirmed the revision,
+ * by an update that writes the same value again.
  */
 export async function compareAndSet(
   ask: Ask,
@@ -44,7 +47,15 @@ export async function compareAndSet(
   { from, to }: { readonly from: string | null; readonly to: string | null },
 ): Promise<Attempted> {
   const found = await last(ask, key);
-  return valueOf(found?.text) === from ? write(ask, key, to, found?.sequence ?? 0) : NOT_APPLIED;
+  const [value, revision] = [valueOf(found?.text), found?.sequence ?? 0];
+  if (value === from) return write(ask, key, to, revision);
+  try {
+    await write(ask, key, value, revision);
+    return NOT_APPLIED;
+  } catch (error) {
+    // The value stays the same whether or not this update is applied.
+    throw error instanceof StepError ? new StepError('fail', error.message) : error;
+  }
 }
 
 function last(ask: Ask, key: string): Promise<Stored | undefined> {

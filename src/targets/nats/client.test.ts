@@ -94,6 +94,16 @@ test('compare-and-set names the revision that it read from the leader', async ()
   expect(server.seen.join('')).toContain('Nats-Expected-Last-Subject-Sequence: 17\r\n');
 });
 
+test.each<[string, Answer, object]>([
+  ['confirms the revision', json({ seq: 18 }), { type: 'ok', applied: false }],
+  ['knows a later revision', error(10_071), { type: 'fail' }],
+  ['does not respond', drop, { type: 'fail' }],
+])('compare-and-set finds another value, and the stream %s', async (_, answer, completion) => {
+  const server = await serving(stored(17, '3'), answer);
+  expect(await clientOf(server)('cas', [1, 2])).toMatchObject(completion);
+  expect(server.seen.join('')).toContain('Nats-Expected-Last-Subject-Sequence: 17\r\n\r\n3\r\n');
+});
+
 test('a read takes only "not found" for an absent key', async () => {
   const fromLeader = clientOf(await serving(error(10_037), error(10_059)));
   const direct = clientOf(await serving(status(404), status(408)), 'register', 'direct');

@@ -1,4 +1,9 @@
-import type { LaunchableTarget, Target } from '../../contracts/target.ts';
+import type {
+  ConsistencyPromise,
+  LaunchableTarget,
+  PromiseContext,
+  Target,
+} from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { requireProgram } from '../../programs/find.ts';
@@ -19,14 +24,7 @@ export function makeNatsTarget(): Target & LaunchableTarget {
     nodesDefault: () => 3,
     versions: debianVersions('nats'),
     fatalPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
-    promises: ({ readMode }) => ({
-      consistency: 'weaker',
-      models: MODELS,
-      note:
-        readMode === 'direct'
-          ? 'any replica answers reads from its own copy, which may be behind'
-          : 'the leader asks no quorum before a read, so it may answer with old data when leaders change',
-    }),
+    promises,
     launch(request) {
       // All commands are made before a cluster starts, and a new cluster has no streams.
       streams = new StreamProbe();
@@ -41,6 +39,20 @@ export function makeNatsTarget(): Target & LaunchableTarget {
       return connectTo(url, options);
     },
   };
+}
+
+/** NATS orders all writes through Raft. It serves reads without asking a quorum. */
+function promises({ readMode, model }: PromiseContext): ConsistencyPromise {
+  if (model === 'queue') {
+    const note = 'the leader asks no quorum before it reports an empty queue';
+    const weaknesses = [{ allows: ['stale-read'], note }] as const;
+    return { consistency: 'linearizable', models: MODELS, weaknesses };
+  }
+  const note =
+    readMode === 'direct'
+      ? 'any replica answers reads from its own copy, which may be behind'
+      : 'the leader asks no quorum before a read, so it may answer with old data when leaders change';
+  return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note };
 }
 
 function refuseSettings(settings: Readonly<Record<string, string>>): Record<string, string> {

@@ -16,7 +16,7 @@ import {
   resolveSettings,
   RUNTIME_FLAGS,
 } from '../../raft/node/config.ts';
-import { callOf, FUNCTIONS_KNOWN, MODELS_KNOWN } from '../../raft/client/calls.ts';
+import { callOf, FUNCTIONS_KNOWN, hasReads, MODELS_KNOWN } from '../../raft/client/calls.ts';
 import { connectTo } from './client.ts';
 import { raftAdmin } from './admin.ts';
 import { chooseDamage } from './damage.ts';
@@ -60,7 +60,8 @@ export function makeRaftTarget(
     functions: FUNCTIONS_KNOWN,
     hasLeader: true,
     hasSessions: true,
-    promises: ({ readMode }) => promises(readMode),
+    promises: ({ readMode, model = 'register' }) =>
+      promises(hasReads(model) ? readMode : 'linearizable'),
     launch: (request) => ({
       command: process.execPath,
       args: [...RUNTIME_FLAGS, built.get(request.version) ?? entry, ...words, ...argsOf(request)],
@@ -129,6 +130,7 @@ function promises(readMode: string): ConsistencyPromise {
   return {
     consistency: 'weaker',
     models: MODELS_KNOWN,
+    allows: ['stale-read'],
     note: 'a node answers reads from what it has, however old that is',
   };
 }

@@ -1,5 +1,4 @@
 import type {
-  ConsistencyPromise,
   LaunchableTarget,
   LaunchRequest,
   LaunchSpec,
@@ -7,7 +6,7 @@ import type {
 } from '../../contracts/target.ts';
 import { debianVersions } from '../../programs/versions.ts';
 import { connectTo } from './client.ts';
-import { FUNCTIONS, MODELS } from './commands.ts';
+import { FUNCTIONS } from './commands.ts';
 import {
   announcedBy,
   FATAL_PATTERNS,
@@ -17,8 +16,10 @@ import {
   type RedisNodeParts,
 } from './launch.ts';
 import { Prober } from './probe.ts';
+import { promises } from './promises.ts';
 import { electionTimeoutNsMax, rolesOf } from './sentinel.ts';
-import { parseTunables, type RedisTunables, resolveSettings, type Settings } from './settings.ts';
+import { readServerSettings } from './server-settings.ts';
+import { parseTunables, resolveSettings, type Settings } from './settings.ts';
 
 /** Redis or Valkey: a primary, its replicas, and perhaps Sentinels that replace the primary. */
 export function makeRedisTarget(
@@ -47,7 +48,8 @@ export function makeRedisTarget(
       const { sentinels } = parseTunables(flavor, settings);
       return flavor === 'redis' && sentinels === 0 ? 5 : 3 + sentinels;
     },
-    promises: ({ readMode, settings }) => promises(readMode, parseTunables(flavor, settings)),
+    promises: (context) => promises(flavor, context),
+    readServerSettings: (request) => readServerSettings(flavor, request),
     launch: (request) => launch(request, onThisMachine(flavor, request)),
     ...(flavor === 'redis' && {
       versions: {
@@ -62,18 +64,4 @@ export function makeRedisTarget(
     probe: (url, timeoutNs) => prober.probe(url, timeoutNs),
     connect: (url, options) => connectTo(url, options, tunables.wait),
   };
-}
-
-function promises(readMode: string, { fsync, sentinels, wait }: RedisTunables): ConsistencyPromise {
-  const failover =
-    wait === 0
-      ? 'a failover loses the writes that had not reached the new primary'
-      : 'a replaced primary may still answer reads, and WAIT only makes lost writes less likely';
-  const notes = [
-    ...(readMode === 'any' ? ['a replica answers reads from what has reached it'] : []),
-    ...(fsync === 'always' ? [] : ['a primary that was killed may have lost what it acknowledged']),
-    ...(sentinels === 0 ? [] : [failover]),
-  ];
-  if (notes.length === 0) return { consistency: 'linearizable', models: MODELS };
-  return { consistency: 'weaker', models: MODELS, note: notes.join(', and ') };
 }

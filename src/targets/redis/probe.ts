@@ -82,7 +82,7 @@ export class Prober {
 }
 
 /** Reads a list of names and values in turn. */
-function fieldsOf(reply: Reply): Fields {
+export function fieldsOf(reply: Reply): Fields {
   const words = Array.isArray(reply) ? reply.map(String) : [];
   return new Map(words.flatMap((name, i) => (i % 2 === 0 ? [[name, words[i + 1] ?? '']] : [])));
 }

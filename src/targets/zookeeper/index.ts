@@ -43,9 +43,9 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
 /** Source: "Consistency Guarantees" in ZooKeeper Internals. */
 function promises(readMode: string): ConsistencyPromise {
   if (readMode === 'quorum') return { consistency: 'linearizable', models: MODELS };
-  const note =
-    readMode === 'sync'
-      ? 'sync asks no quorum, so a leader that was just replaced may answer with old data'
-      : 'a server answers reads from its own copy, which may be behind';
-  return { consistency: 'weaker', models: MODELS, note };
+  const needsOldLeader = readMode === 'sync';
+  const note = needsOldLeader
+    ? 'sync asks no quorum, so a leader that was just replaced may answer with old data'
+    : 'a server answers reads from its own copy, which may be behind';
+  return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note, needsOldLeader };
 }

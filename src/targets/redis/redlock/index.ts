@@ -1,8 +1,16 @@
-import type { LaunchableTarget, Target } from '../../../contracts/target.ts';
+import { createRequire } from 'node:module';
+import type {
+  ConsistencyPromise,
+  LaunchableTarget,
+  PromiseContext,
+  Target,
+} from '../../../contracts/target.ts';
 import { defined } from '../../../lib/assert.ts';
 import { FATAL_PATTERNS, onThisMachine, redisNode } from '../launch.ts';
 import { Prober } from '../probe.ts';
-import { parseTunables, resolveSettings } from '../settings.ts';
+import { restartWeaknesses } from '../promises.ts';
+import { readServerSettings } from '../server-settings.ts';
+import { resolveSettings } from '../settings.ts';
 import { LockClient } from './client.ts';
 import { Grants } from './grants.ts';
 
@@ -21,10 +29,8 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
     fatalPatterns: FATAL_PATTERNS,
     configured: (_, urls) => makeRedlockTarget(urls),
     nodesDefault: () => 3,
-    promises: ({ settings }) =>
-      parseTunables('redlock', settings).fsync === 'always'
-        ? { consistency: 'linearizable', models }
-        : { consistency: 'weaker', models, note: 'a server that restarts may forget its locks' },
+    promises,
+    readServerSettings: (request) => readServerSettings('redlock', request),
     launch(request) {
       const links = request.peers.map(({ host, port }) => `redis://${host}:${port}`);
       others.set(`http://${request.host}:${request.clientPort}`, links);
@@ -38,7 +44,21 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
         ? {}
         : { failure: 'it is a replica: Redlock needs independent servers' };
     },
+    async serverVersion(url, timeoutNs) {
+      const status = await prober.probe(url, timeoutNs);
+      const redis = status === undefined || 'failure' in status ? undefined : status.version;
+      const { version } = createRequire(import.meta.url)('redlock/package.json');
+      return `${version} on Redis ${redis ?? 'of unknown version'}`;
+    },
     connect: (url) =>
       new LockClient(url, defined(others.get(url), 'a node was launched or named'), grants),
   };
+}
+
+function promises(context: PromiseContext): ConsistencyPromise {
+  const note = 'a server that restarts may forget its locks';
+  const weaknesses = restartWeaknesses('redlock', context, ['two-holders'], note);
+  if (weaknesses.length === 0) return { consistency: 'linearizable', models };
+  // Only the weakness allows an anomaly.
+  return { consistency: 'weaker', models, allows: [], note, weaknesses };
 }

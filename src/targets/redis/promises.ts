@@ -1,0 +1,61 @@
+import type { AnomalyKind, Weakness } from '../../contracts/anomaly.ts';
+import type { ConsistencyPromise, PromiseContext } from '../../contracts/target.ts';
+import { hasReads } from '../../raft/client/calls.ts';
+import { MODELS } from './commands.ts';
+import { type Flavor, parseTunables } from './settings.ts';
+
+/** The kinds of fault that can restart a server. */
+const RESTARTS = ['kill', 'power', 'rolling', 'memory', 'disk', 'exec'];
+
+/** Sources: the pages on replication, persistence and Sentinel in Redis's documentation. */
+export function promises(flavor: Flavor, context: PromiseContext): ConsistencyPromise {
+  const { readMode, settings, serverSettings, model = 'register' } = context;
+  const { sentinels, wait } = parseTunables(flavor, settings);
+  // A write may be read before it is lost. An element whose removal is lost is delivered again.
+  const loss: readonly AnomalyKind[] = ['lost-write', hasReads(model) ? 'dirty-read' : 'duplicate'];
+  const weaknesses = [
+    ...restartWeaknesses(flavor, context, loss, 'a primary that restarts may lose writes'),
+  ];
+  if (sentinels > 0 || serverSettings?.[`${flavor}.hasSentinels`] === 'true') {
+    const note =
+      wait === 0
+        ? 'a replaced primary may still serve clients, and a failover loses its unreplicated writes'
+        : 'a replaced primary may still serve clients, and WAIT only makes lost writes less likely';
+    weaknesses.push({ allows: [...loss, 'stale-read'], note });
+  }
+  const common = { models: MODELS, ...(weaknesses.length > 0 && { weaknesses }) };
+  if (readMode === 'any' && hasReads(model)) {
+    const note = 'a replica answers reads from what has reached it';
+    return { ...common, consistency: 'weaker', allows: ['stale-read'], note };
+  }
+  if (weaknesses.length === 0) return { ...common, consistency: 'linearizable' };
+  // Only the weaknesses allow anomalies.
+  const note = weaknesses.map((weakness) => weakness.note).join(', and ');
+  return { ...common, consistency: 'weaker', allows: [], note };
+}
+
+/**
+ * The weakness of servers that acknowledge writes before they sync them; empty if they sync first. Servers of
+ * `--endpoints` have Redis's default, no append-only file, until they report another setting.
+ *
+ * @param consequence - a clause: the effect of a restart
+ */
+export function restartWeaknesses(
+  flavor: Flavor,
+  { settings, serverSettings }: PromiseContext,
+  allows: readonly AnomalyKind[],
+  consequence: string,
+): readonly Weakness[] {
+  if (serverSettings === undefined) {
+    const isSynced = parseTunables(flavor, settings).fsync === 'always';
+    return isSynced ? [] : [{ allows, note: consequence, faults: RESTARTS }];
+  }
+  if (serverSettings[`${flavor}.fsync`] === 'always') return [];
+  // These servers may also restart without a fault of the run.
+  return [
+    {
+      allows,
+      note: `${consequence} unless all servers have appendonly yes and appendfsync always`,
+    },
+  ];
+}

@@ -1,0 +1,56 @@
+import { describe, expect, test } from 'vitest';
+import { defined } from '../../lib/assert.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { present } from '../../testing/present.ts';
+import { startAnswering } from '../testing/rude-server.ts';
+import { Connection } from './connection.ts';
+import { makeRedlockTarget } from './redlock/index.ts';
+import { readServerSettings } from './server-settings.ts';
+import { startCluster } from './testing/cluster.ts';
+
+const REQUEST = { explicitSettings: {}, readMode: 'primary', timeoutNs: 60 * SECOND };
+
+test.each([
+  [{}, 'never'],
+  [{ 'redis.fsync': 'always' }, 'always'],
+])(
+  'a server that refuses CONFIG, with the settings %j, counts as %s',
+  async (explicitSettings, fsync) => {
+    const refusal = '-ERR unknown command\r\n';
+    await using server = await startAnswering([refusal, refusal]);
+    const request = { ...REQUEST, explicitSettings, endpoints: [server.url] };
+    expect(await readServerSettings('redis', request)).toMatchObject({ 'redis.fsync': fsync });
+  },
+);
+
+test('a server that does not respond has no settings', async () => {
+  await using server = await startAnswering([]);
+  const request = { ...REQUEST, endpoints: [server.url] };
+  await expect(readServerSettings('redis', request)).rejects.toThrow(new URL(server.url).host);
+});
+
+describe.runIf(await present('redis'))('two running servers', () => {
+  test(
+    'report the least durable setting, Sentinels and versions',
+    { timeout: 120_000 },
+    async () => {
+      await using closing = new AsyncDisposableStack();
+      const target = makeRedlockTarget();
+      const cluster = await startCluster(closing, target, 2);
+      const endpoints = cluster.nodes.map((node) => cluster.url(node));
+      const url = defined(endpoints[1], 'there are two');
+      const connection = closing.use(new Connection(url));
+      const readAfter = async (command: string) => {
+        await connection.exchange(command.split(' '), REQUEST.timeoutNs);
+        return Object.values((await target.readServerSettings?.({ ...REQUEST, endpoints })) ?? {});
+      };
+      expect(await readAfter('PING')).toEqual(['always', 'false']);
+      expect(await readAfter('CONFIG SET appendfsync everysec')).toEqual(['everysec', 'false']);
+      expect(await readAfter('CONFIG SET appendonly no')).toEqual(['never', 'false']);
+      expect(await readAfter('SUBSCRIBE __sentinel__:hello')).toEqual(['never', 'true']);
+      expect(await target.serverVersion?.(url, REQUEST.timeoutNs)).toMatch(
+        /^4\.[\d.]+ on Redis \d/,
+      );
+    },
+  );
+});

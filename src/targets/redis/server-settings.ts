@@ -1,0 +1,56 @@
+import type { ServerSettingsRequest } from '../../contracts/target.ts';
+import { Connection, countdown } from './connection.ts';
+import { fieldsOf } from './probe.ts';
+import type { Reply } from './reply.ts';
+import type { Flavor, RedisTunables, Settings } from './settings.ts';
+
+type Fsync = RedisTunables['fsync'];
+
+/** From the least to the most durable. */
+const FSYNC_LEVELS: readonly Fsync[] = ['never', 'everysec', 'always'];
+
+/** Every Sentinel subscribes to this channel on each server that it monitors. */
+const SENTINEL_CHANNEL = '__sentinel__:hello';
+
+/**
+ * Reads the durability of running servers, and whether Sentinels monitor them. The least durable server
+ * decides. A server that refuses `CONFIG GET` counts as having the user's setting, or else Redis's default,
+ * which is no append-only file.
+ *
+ * @throws Error when a server does not respond
+ */
+export async function readServerSettings(
+  flavor: Flavor,
+  { endpoints, explicitSettings, timeoutNs }: ServerSettingsRequest,
+): Promise<Settings> {
+  const servers = await Promise.all(endpoints.map((url) => readServer(url, timeoutNs)));
+  const levels = servers.map(
+    ({ fsync }) => fsync ?? explicitSettings[`${flavor}.fsync`] ?? 'never',
+  );
+  return {
+    [`${flavor}.fsync`]: FSYNC_LEVELS.find((level) => levels.includes(level)) ?? 'never',
+    [`${flavor}.hasSentinels`]: String(servers.some(({ hasSentinels }) => hasSentinels)),
+  };
+}
+
+async function readServer(
+  url: string,
+  timeoutNs: number,
+): Promise<{ readonly fsync: Fsync | undefined; readonly hasSentinels: boolean }> {
+  await using connection = new Connection(url);
+  const leftNs = countdown(timeoutNs);
+  const request = async (...args: readonly string[]): Promise<Reply> => {
+    const result = await connection.exchange(args, leftNs());
+    if (result.type === 'reply') return result.reply;
+    throw new Error(`${new URL(url).host}: ${result.error}`);
+  };
+  const config = fieldsOf(await request('CONFIG', 'GET', 'append*'));
+  const subscribers = fieldsOf(await request('PUBSUB', 'NUMSUB', SENTINEL_CHANNEL));
+  return { fsync: parseFsync(config), hasSentinels: Number(subscribers.get(SENTINEL_CHANNEL)) > 0 };
+}
+
+function parseFsync(config: ReadonlyMap<string, string>): Fsync | undefined {
+  if (!config.has('appendonly')) return undefined;
+  if (config.get('appendonly') !== 'yes') return 'never';
+  return FSYNC_LEVELS.find((level) => level === config.get('appendfsync')) ?? 'never';
+}
