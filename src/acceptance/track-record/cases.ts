@@ -101,6 +101,12 @@ export const CASES: readonly Case[] = [
     flags: FOLLOWERS,
   },
   {
+    name: 'ZooKeeper, `quorum`',
+    target: 'zookeeper',
+    promise: 'linearizable',
+    flags: '--read-mode quorum --nemesis partition:leader,kill:leader --nemesis-interval 8s',
+  },
+  {
     name: 'ZooKeeper without `sync`',
     target: 'zookeeper',
     promise: OLD,
@@ -112,6 +118,13 @@ export const CASES: readonly Case[] = [
     target: 'nats',
     promise: 'current under one leader',
     flags: FOLLOWERS,
+  },
+  {
+    name: 'NATS, leader killed',
+    target: 'nats',
+    promise: 'no write is lost',
+    // An election takes up to nine seconds.
+    flags: '--workload queue --nemesis kill:leader --nemesis-interval 20s',
   },
   {
     name: 'NATS, direct get',
