@@ -4,8 +4,8 @@ import { promisify } from 'node:util';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { PlannedFault } from '../contracts/nemesis.ts';
 import { UserError } from '../lib/user-error.ts';
-import type { DocumentedAnomalies } from './anomalies.ts';
 import type { TestedProgram } from './program.ts';
+import type { DocumentedAnomalies } from './anomalies.ts';
 import { writeJson } from './whole-file.ts';
 
 export const MANIFEST_SCHEMA = 1;
