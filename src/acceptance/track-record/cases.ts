@@ -8,6 +8,8 @@ export interface Case {
   readonly promise: string;
   /** More words for `gong run`. */
   readonly flags: string;
+  /** Operations per second; by default 300. */
+  readonly rate?: number;
   /** What every run must find. Absent: every run must pass. */
   readonly finding?: Finding;
 }
@@ -105,6 +107,8 @@ export const CASES: readonly Case[] = [
     target: 'zookeeper',
     promise: 'linearizable',
     flags: '--read-mode quorum --nemesis partition:leader,kill:leader --nemesis-interval 8s',
+    // The clients must catch up with their rate after each election.
+    rate: 50,
   },
   {
     name: 'ZooKeeper without `sync`',
@@ -174,7 +178,7 @@ export const CASES: readonly Case[] = [
 ];
 
 /** The words after `gong` that run a case. */
-export function argsOf({ target, flags, finding }: Case): readonly string[] {
+export function argsOf({ target, flags, rate = 300, finding }: Case): readonly string[] {
   const end = finding === undefined ? '--duration 20s' : '--stop-on-violation';
-  return `run --target ${target} ${flags} --rate 300/s ${end}`.split(' ');
+  return `run --target ${target} ${flags} --rate ${rate}/s ${end}`.split(' ');
 }
