@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import {
   explain,
   meaningOfExit,
@@ -5,6 +6,7 @@ import {
   reportJson,
   writeReports,
 } from '../report/index.ts';
+import { wasHistoryRemoved } from '../report/record.ts';
 import { describePlantedBug } from '../rundir/planted-bug.ts';
 import { coloured } from './coloured.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -29,11 +31,15 @@ export interface ReportFlags {
 export async function reportVerb(directory: string, flags: ReportFlags): Promise<ExitCode> {
   const record = await readRunRecord(directory);
   const { paths, outcome, verdict } = record;
-  const { files, problems } = await writeReports(record, {
-    opsCsvHistoryBytesMax: Infinity,
-    html: flags.html !== false,
-    usualSettings: await usualSettings(record.manifest),
-  });
+  // Reports that were made from the history are better than any that can be made without it.
+  const keepsReports = wasHistoryRemoved(paths) && existsSync(paths.summaryMarkdown);
+  const { files, problems } = keepsReports
+    ? { files: [], problems: [] }
+    : await writeReports(record, {
+        opsCsvHistoryBytesMax: Infinity,
+        html: flags.html !== false,
+        usualSettings: await usualSettings(record.manifest),
+      });
   const written = [...files];
   let explained = '';
   if (verdict !== undefined) {
@@ -65,6 +71,7 @@ export async function reportVerb(directory: string, flags: ReportFlags): Promise
     outcome === undefined
       ? 'the run did not reach its end'
       : `the run ended with ${outcome.exit} (${meaningOfExit(outcome.exit)})`;
-  process.stderr.write(`\n${exit}; written: ${written.join(', ')} in ${directory}\n`);
+  const saved = keepsReports ? 'the reports are unchanged' : `written: ${written.join(', ')}`;
+  process.stderr.write(`\n${exit}; ${saved} in ${directory}\n`);
   return EXIT.pass;
 }

@@ -11,6 +11,8 @@ export interface Cell {
   readonly options: CellOptions;
   /** Of what `gong sim` runs; undefined: real processes do. */
   readonly simulated?: SimulatedAmount;
+  /** The planted bugs that can have an effect on this combination. */
+  readonly plantedBugs?: readonly string[];
 }
 
 export type CellOptions = Readonly<Record<string, string | readonly string[]>>;

@@ -17,11 +17,16 @@ export function whyBlind(tonight: Caught, earlier: Caught): string | undefined {
   if (tonight.found === 0) {
     return `none of ${tonight.planted} planted bugs was found: whatever else was there would not have been seen either`;
   }
-  if (chanceOfFewer(tonight, earlier) >= LEVEL) return undefined;
+  if (!isSignificantlyFewer(tonight, earlier)) return undefined;
   return (
     `only ${tonight.found} of ${tonight.planted} planted bugs were found, and ${earlier.found} of ${earlier.planted} in ` +
     'earlier nights: something has made the tests weaker'
   );
+}
+
+/** Whether a night found a significantly smaller share of its planted bugs than earlier nights. */
+export function isSignificantlyFewer(tonight: Caught, earlier: Caught): boolean {
+  return chanceOfFewer(tonight, earlier) < LEVEL;
 }
 
 /**

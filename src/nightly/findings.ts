@@ -1,30 +1,46 @@
 import type { PastRun } from './night-log.ts';
 
-/** One defect, as far as anybody can tell from outside: whatever fails in the same way on one target. */
+/** Runs that failed in the same way: one target, workload and kind of anomaly, or one fatal line. */
 export interface Finding {
-  /** `store: not linearizable`. */
+  /** `store: not linearizable (register, stale-read)`. */
   readonly name: string;
   readonly runs: readonly PastRun[];
 }
 
-/** By their names, the one with most runs first. */
+const FATAL_LINE_MAX = 120;
+
+/** Groups the search runs by finding. The finding with the most runs comes first. */
 export function findingsOf(runs: readonly PastRun[]): readonly Finding[] {
-  const searched = runs.filter(({ purpose }) => purpose === 'search');
-  const grouped = Map.groupBy(searched, ({ finding }) => finding);
+  const searches = runs.filter(({ purpose }) => purpose === 'search');
+  const grouped = Map.groupBy(searches, (run) => (moreSpecific(run, searches) ?? run).finding);
   return [...grouped]
     .flatMap(([name, own]) => (name === undefined ? [] : [{ name, runs: own }]))
     .toSorted((a, b) => b.runs.length - a.runs.length);
 }
 
-/**
- * What a run found, in words that are the same for the same defect: ten seeds that fail alike are one finding.
- *
- * @param lastWords - of the node that crashed
- */
-export function nameFinding(target: string, exit: number, lastWords = ''): string | undefined {
-  if (exit === 1) return `${target}: not linearizable`;
-  if (exit !== 6) return undefined;
-  // Addresses, times and numbers of lines differ from crash to crash.
-  const said = lastWords.replaceAll(/0x[\da-f]+|\d+/gi, '#').trim();
-  return `${target}: a node crashed${said === '' ? '' : `: ${said.slice(0, 120)}`}`;
+/** One defect yields `stale-or-lost` in some runs of a combination, and a definite kind in others. */
+function moreSpecific(run: PastRun, searches: readonly PastRun[]): PastRun | undefined {
+  if (run.anomaly !== 'stale-or-lost') return undefined;
+  return searches.find(
+    ({ cell, anomaly }) =>
+      cell === run.cell && (anomaly === 'lost-write' || anomaly === 'stale-read'),
+  );
+}
+
+/** @param violation.isolation - the broken level; undefined for a violation of linearizability */
+export function nameViolation(violation: {
+  readonly target: string;
+  readonly workload: string;
+  readonly kind: string;
+  readonly isolation?: string | undefined;
+}): string {
+  const { target, workload, kind, isolation } = violation;
+  const broken = isolation === undefined ? 'not linearizable' : `breaks ${isolation}`;
+  return `${target}: ${broken} (${workload}, ${kind})`;
+}
+
+/** The name omits addresses, timestamps and line numbers, which differ from crash to crash. */
+export function nameCrash(target: string, fatalLine: string = ''): string {
+  const pattern = fatalLine.replaceAll(/0x[\da-f]+|\d+/gi, '#').trim();
+  return `${target}: a node crashed${pattern === '' ? '' : `: ${pattern.slice(0, FATAL_LINE_MAX)}`}`;
 }

@@ -1,4 +1,5 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import type { AnomalyKind } from '../contracts/anomaly.ts';
 import { cannotWrite } from '../rundir/write-error.ts';
 
 /** One run of a night, as all later nights know it. */
@@ -20,12 +21,19 @@ export interface PastRun {
   readonly exit: number | null;
   /** What it found, by the finding's name. */
   readonly finding?: string;
-  /** What the store did wrong, in a sentence. */
+  /** The most serious kind of violation that `--expect` does not cover. */
+  readonly anomaly?: AnomalyKind;
+  /** The violations that `--expect` covers. */
+  readonly excused?: readonly { readonly kind: AnomalyKind; readonly count: number }[];
+  /** The name of the target that was given up after this run. */
+  readonly abandoned?: string;
+  /** Why the run did not pass. */
   readonly sentence?: string;
   /** Of a repeat: which way to see the violation again it tried. */
   readonly attempt?: string;
   /** Of a control: the planted bug. */
   readonly plantedBug?: string;
+  readonly plantedIn?: 'client' | 'node' | 'simulator';
   readonly directory?: string;
   /** Of a simulated run: the seeds that it was to search, such as `1..10`. */
   readonly seeds?: string;
@@ -44,6 +52,8 @@ export interface NightMark {
   readonly suite: string;
   readonly shard: string;
   readonly at: string;
+  /** Of an `end`: the exit code of the night. Logs of earlier versions lack it. */
+  readonly exit?: number;
   /** Of a night that was merged: what it was called on its own machine. */
   readonly shardNight?: string;
 }
@@ -116,6 +126,11 @@ export class NightLog {
       return { ...line, type: 'end', night, shardNight: line.night };
     });
   }
+}
+
+/** The lines of a log as they were written: a merge does not rename the nights. Empty without a log. */
+export function readLogLines(path: string): readonly NightLine[] {
+  return textLinesOf(path).flatMap(readLine);
 }
 
 function textLinesOf(path: string): readonly string[] {

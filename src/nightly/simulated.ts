@@ -12,7 +12,7 @@ const TIMES_BUDGET = 5;
 /** Simulated seconds in each real one, on a slow machine. */
 const SPEED = 40;
 /** Seeds for a planted bug, which the first ones mostly find. */
-const CONTROL_SEEDS = 100;
+export const CONTROL_SEEDS = 100;
 
 /** How much of a simulated combination one night runs. */
 export interface SimulatedAmount {

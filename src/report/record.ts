@@ -79,7 +79,13 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     ({ size }) => size,
     () => undefined,
   );
-  if (historyBytes === undefined) missing.push('there is no history.jsonl: no client ever began');
+  if (historyBytes === undefined) {
+    missing.push(
+      wasHistoryRemoved(paths)
+        ? 'the history was removed after the run: gong nightly does not keep history.jsonl of a run that passed'
+        : 'there is no history.jsonl: no client ever began',
+    );
+  }
   const verdict = await readVerdict(paths);
   const statistics = await readStatistics(paths);
   for (const each of [verdict, statistics])
@@ -94,6 +100,11 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     ...log,
     missing,
   };
+}
+
+/** A run writes a verdict only if it has a history. */
+export function wasHistoryRemoved({ history, verdict }: RunPaths): boolean {
+  return !existsSync(history) && existsSync(verdict);
 }
 
 function measuredOf(stored: StoredStatistics | undefined): Pick<RunFacts, 'statistics' | 'load'> {

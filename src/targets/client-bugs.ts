@@ -55,8 +55,8 @@ function isSame(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
 
-const READS: ReadonlySet<string> = new Set(['read', 'get']);
-const WRITES: ReadonlySet<string> = new Set(['write', 'put', 'add', 'append', 'enqueue']);
+export const READS: ReadonlySet<string> = new Set(['read', 'get']);
+export const WRITES: ReadonlySet<string> = new Set(['write', 'put', 'add', 'append', 'enqueue']);
 
 const losesWrites: ClientBug = {
   name: 'client-loses-writes',

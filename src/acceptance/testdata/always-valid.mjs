@@ -4,7 +4,7 @@ import { registerHooks } from 'node:module';
 registerHooks({
   load(url, context, next) {
     const loaded = next(url, context);
-    if (!url.endsWith('/src/cli/check/check.ts')) return loaded;
+    if (!url.endsWith('/src/cli/verdict-exit.ts')) return loaded;
     return { ...loaded, source: String(loaded.source).replaceAll('EXIT.violation', 'EXIT.pass') };
   },
 });

@@ -5,6 +5,7 @@ import { onOneLine } from '../../lib/one-line.ts';
 import type { RunJson } from '../../report/json.ts';
 import type { RunError } from '../../rundir/cluster-log.ts';
 import { SEND_ERRORS } from '../print-failure.ts';
+import { DEFECT_ALONE } from '../run/defect-words.ts';
 
 export interface ChildRun<Result = RunJson> {
   /** Null: it was killed. */
@@ -32,7 +33,14 @@ export async function runChild<Result = RunJson>(
     // The IPC channel carries the child's errors. It closes when this process is killed, and the child then ends.
     stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
     // What one run says to CI would be said once for every run.
-    env: { ...process.env, GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '', [SEND_ERRORS]: '1' },
+    env: {
+      ...process.env,
+      GITHUB_ACTIONS: '',
+      GITHUB_STEP_SUMMARY: '',
+      [SEND_ERRORS]: '1',
+      // A self-test run has the options of the suite, and no others.
+      [DEFECT_ALONE]: '1',
+    },
   });
   const interrupt = (): void => void child.kill('SIGINT');
   signal.addEventListener('abort', interrupt);
@@ -67,9 +75,12 @@ function isRunError(message: unknown): message is RunError {
   return typeof code === 'string' && typeof what === 'string';
 }
 
+/** The document is the last line: a target file may print to standard output before it. */
 function parsed(stdout: string): unknown {
   try {
-    return JSON.parse(stdout);
+    return JSON.parse(
+      stdout.split('\n').findLast((line) => line.startsWith('{"schema":')) ?? stdout,
+    );
   } catch {
     return undefined;
   }

@@ -25,6 +25,8 @@ const NIGHT: NightResult = {
   controls: { planted: 12, found: 11 },
   earlierControls: { planted: 0, found: 0 },
   blind: null,
+  reasons: [],
+  excused: [],
   cells: [{ cell: 'store register', runs: 30, exit: 1, why: null, lastAt: null }],
   problems: ['the disk was full'],
 };

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
@@ -10,10 +11,11 @@ import {
   nextAttempt,
   type Tried,
 } from '../../nightly/repeats.ts';
-import { readRunRecord, reportJson } from '../../report/index.ts';
+import { reportJson } from '../../report/index.ts';
 import { cannotWrite } from '../../rundir/write-error.ts';
 import { culprits } from '../../rundir/verdict.ts';
 import { EXIT } from '../exit-codes.ts';
+import { readRecord } from './run-facts.ts';
 
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
@@ -92,10 +94,12 @@ export class FindingRepeats {
     if (known !== undefined) return known;
     const searches = this.#runs().filter(({ purpose }) => purpose === 'search');
     const findings = new Set(searches.flatMap((run) => run.finding ?? []));
-    const run = searches.find((one) => one.finding === finding && one.directory !== undefined);
+    // A CI cache may have restored the log without the run directories.
+    const run = searches.find((one) => one.finding === finding && existsSync(one.directory ?? ''));
     const cell = this.#cells.find(({ id }) => id === run?.cell);
-    if (run?.directory === undefined || cell === undefined) return undefined;
-    const { faults, verdict } = reportJson(await readRunRecord(run.directory), []);
+    const record = await readRecord(run?.directory);
+    if (run === undefined || cell === undefined || record === undefined) return undefined;
+    const { faults, verdict } = reportJson(record, []);
     const injected = faults.flatMap((fault) => (fault.outcome === 'injected' ? [fault] : []));
     const [culprit] = verdict === null ? [] : culprits(verdict);
     const isInForce = (fault: InjectedFault): boolean =>
@@ -103,14 +107,17 @@ export class FindingRepeats {
         ({ kind, startTime }) =>
           kind === fault.kind && Math.abs(startTime - fault.startedNs) < SAME_NS,
       );
-    const { nemesis: _nemesis, ...rest } = cell.options;
+    const { nemesis: _nemesis, expect, ...rest } = cell.options;
+    // Without `--expect` a run stops at its first violation, but a known one would pass for the finding.
+    const hasKnown = searches.some((one) => one.cell === cell.id && one.excused !== undefined);
+    const options = hasKnown && expect !== undefined ? { ...rest, expect } : rest;
     const failed = {
       faults: injected,
       known: {
         count: injected.length,
         inForce: injected.flatMap((fault, i) => (isInForce(fault) ? [i + 1] : [])),
       },
-      words: [...wordsOf(rest), '--seed', run.seed],
+      words: [...wordsOf(options), '--seed', run.seed],
       prefix: path.join(this.#folder, `finding-${[...findings].indexOf(finding) + 1}`),
     };
     this.#failed.set(finding, failed);

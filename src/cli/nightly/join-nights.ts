@@ -1,12 +1,10 @@
-import { EXIT, worstExit } from '../exit-codes.ts';
-import type { NightFinding, NightResult, Shard } from './night-result.ts';
-
-/** A night of one machine, with what only later versions write. */
-export type ShardResult = NightResult &
-  Required<Pick<NightResult, 'shard' | 'combinations' | 'simulated'>>;
+import type { Caught } from '../../nightly/controls.ts';
+import { decideOutcome, type Reason } from '../outcome/outcome.ts';
+import { infrastructureReason } from './night-outcome.ts';
+import type { NightFinding, Shard, ShardResult } from './night-result.ts';
 
 /**
- * What one machine would have said, had it done all of this.
+ * Combines shards into the result that one machine would have reported.
  *
  * @param shards - of one suite, each once; at least one
  * @param night - its name
@@ -14,45 +12,45 @@ export type ShardResult = NightResult &
 export function joinNights(shards: readonly ShardResult[], night: string): ShardResult {
   const [first] = shards;
   if (first === undefined) throw new Error('there is one shard at least');
-  const { suite, combinations, shard } = first;
-  const missing = missingShards(shards, shard);
+  const { suite, shard } = first;
+  const combinations = shards.find((each) => each.combinations.length > 0)?.combinations ?? [];
+  const missing = missingShards(shards, shard).map(
+    (each) => `shard ${nameOf(each)} is missing, with all that it ran`,
+  );
+  const { exit, reasons } = decideOutcome(
+    [],
+    [...shards.flatMap(reasonsWithShard), ...missing.map(infrastructureReason)],
+  );
   const cells = new Map(shards.flatMap((each) => each.cells).map((cell) => [cell.cell, cell]));
+  const names = [...new Set([...combinations, ...cells.keys()])];
   const findings = joinFindings(shards.flatMap((each) => each.findings));
   const blind = shards.flatMap((each) =>
     each.blind === null ? [] : [`on shard ${nameOf(each.shard)} ${each.blind}`],
   );
-  const sum = (of: (each: ShardResult) => number): number =>
-    shards.reduce((total, each) => total + of(each), 0);
   return {
     schema: 1,
     night,
     suite,
     startedAt: shards.map(({ startedAt }) => startedAt).toSorted()[0] ?? '',
-    exit: worstExit([
-      ...shards.map(({ exit }) => exit),
-      ...(missing.length === 0 ? [] : [EXIT.infrastructure]),
-    ]),
-    seconds: sum(({ seconds }) => seconds),
+    exit,
+    reasons,
+    excused: shards.flatMap(({ excused }) => excused),
+    seconds: shards.reduce((sum, { seconds }) => sum + seconds, 0),
     findings,
-    controls: {
-      planted: sum(({ controls }) => controls.planted),
-      found: sum(({ controls }) => controls.found),
-    },
+    controls: addCaught(shards.map(({ controls }) => controls)),
+    clientControls: addCaught(shards.flatMap(({ clientControls }) => clientControls ?? [])),
     // All shards plan from one log, so the one that knows most knows all.
     earlierControls: shards
       .map(({ earlierControls }) => earlierControls)
       .reduce((a, b) => (b.planted > a.planted ? b : a)),
     blind: blind.length === 0 || findings.length > 0 ? null : blind.join('; '),
-    cells: combinations.map(
+    cells: names.map(
       (cell) => cells.get(cell) ?? { cell, runs: 0, exit: null, why: null, lastAt: null },
     ),
-    problems: [
-      ...missing.map((each) => `shard ${nameOf(each)} is missing, with all that it ran`),
-      ...new Set(shards.flatMap(({ problems }) => problems)),
-    ],
+    problems: [...missing, ...new Set(shards.flatMap(({ problems }) => problems))],
     shard: { index: 1, count: 1 },
-    combinations,
-    simulated: combinations.flatMap((id) =>
+    combinations: names,
+    simulated: names.flatMap((id) =>
       shards.flatMap(({ simulated }) => simulated.filter(({ cell }) => cell === id)),
     ),
   };
@@ -60,6 +58,19 @@ export function joinNights(shards: readonly ShardResult[], night: string): Shard
 
 export function nameOf({ index, count }: Shard): string {
   return `${index}/${count}`;
+}
+
+/** A reason that concerned the whole night of a shard now names that shard. */
+function reasonsWithShard({ reasons, shard }: ShardResult): readonly Reason[] {
+  const name = `shard ${nameOf(shard)}`;
+  return reasons.map((reason) => ({ ...reason, subject: reason.subject ?? name }));
+}
+
+function addCaught(all: readonly Caught[]): Caught {
+  return {
+    planted: all.reduce((sum, { planted }) => sum + planted, 0),
+    found: all.reduce((sum, { found }) => sum + found, 0),
+  };
 }
 
 function missingShards(shards: readonly ShardResult[], { count }: Shard): readonly Shard[] {

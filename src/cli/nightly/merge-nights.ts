@@ -1,109 +1,125 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { NightLog } from '../../nightly/night-log.ts';
 import { quoted } from '../../report/index.ts';
-import { makeDirectories } from '../../rundir/make-directories.ts';
 import { cannotWrite } from '../../rundir/write-error.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { usageError } from '../failure-message.ts';
-import { joinNights, nameOf, type ShardResult } from './join-nights.ts';
-import type { NightFinding, NightResult } from './night-result.ts';
-import { saveNight, tellNight } from './save-night.ts';
+import { appendToJobSummary } from '../run/results.ts';
+import { findNights, LOG, NIGHTS, RESULT } from './find-nights.ts';
+import { joinNights, nameOf } from './join-nights.ts';
+import { infrastructureReason, withReasons } from './night-outcome.ts';
+import type { NightFinding, ShardResult } from './night-result.ts';
+import { isOutdated } from './outdated-shards.ts';
+import { noNight, readShard, type ShardNight } from './read-shard.ts';
+import { makeNightDirectory, type SavedNight, saveNight, tellNight } from './save-night.ts';
 
-const RESULT = 'night.json';
-const LOG = 'log.jsonl';
-const NIGHTS = 'nights';
-
-interface ShardNight {
-  /** The directory of the night. */
-  readonly folder: string;
-  readonly result: ShardResult;
+interface MergeOptions {
+  readonly resultsDir: string;
+  /** Accepts shards that look outdated. */
+  readonly force?: boolean;
 }
 
-/**
- * The night in a directory: the directory itself, or the newest of a results directory.
- *
- * @returns undefined when there is none
- */
+/** @returns the directory of the first night in or below a directory; undefined if there is none */
 export function findNight(directory: string): string | undefined {
-  if (existsSync(path.join(directory, RESULT))) return directory;
-  const nights = path.join(directory, NIGHTS);
-  if (!existsSync(nights)) return undefined;
-  // Their names begin with the time.
-  const newest = readdirSync(nights)
-    .toSorted()
-    .findLast((name) => existsSync(path.join(nights, name, RESULT)));
-  return newest === undefined ? undefined : path.join(nights, newest);
+  const [source] = findNights(directory);
+  return source && path.join(source.nights, source.night ?? '');
+}
+
+/** `gong merge` for nights. @throws as `mergeShards` */
+export async function mergeNights(
+  directories: readonly string[],
+  flags: MergeOptions & { readonly json?: boolean },
+): Promise<ExitCode> {
+  const { folder, result } = await mergeShards(directories, flags);
+  return tellNight(folder, result, flags.json === true);
 }
 
 /**
- * `gong merge` for nights: what `gong nightly --shard` left on several machines becomes one night.
+ * Makes one night of the results that `gong nightly --shard` left on several machines, and saves it.
  *
- * @returns the worst of what the shards ended with
  * @throws UserError (`usage`): GONG-E411 a directory without a night, GONG-E412 shards of different suites, GONG-E413 one
  *   that is there twice; (`infrastructure`, GONG-E041)
  */
-export async function mergeNights(
+export async function mergeShards(
   directories: readonly string[],
-  { resultsDir, json }: { readonly resultsDir: string; readonly json?: boolean },
-): Promise<ExitCode> {
-  const shards = directories.map(readShard).toSorted(bySharedOrder);
+  { resultsDir, force = false }: MergeOptions,
+): Promise<SavedNight> {
+  const shards = readShards(directories).toSorted(bySharedOrder);
+  const outdated = new Set(force ? [] : shards.filter((shard) => isOutdated(shard, shards)));
   refuseOthers(shards);
-  const names = shards.map(({ result }) => result.night);
-  const earliest = names.toSorted()[0] ?? '';
-  const night = earliest.replace(/-\d+-of-\d+$/, '');
+  const current = shards.filter((shard) => !outdated.has(shard)).map(({ result }) => result);
+  const names = current.map(({ night }) => night);
+  const night = (names.toSorted()[0] ?? '').replace(/-\d+-of-\d+$/, '');
+  const startedAt = current.map((result) => result.startedAt).toSorted()[0] ?? '';
   const nights = path.join(resultsDir, NIGHTS);
   const folder = path.join(nights, night);
-  await makeDirectories(folder);
+  await makeNightDirectory(folder);
   const moved = [];
-  for (const shard of shards) moved.push(await movedTo(folder, shard));
-  const result = joinNights(moved, night);
+  for (const shard of shards) {
+    const result = await movedTo(folder, shard);
+    moved.push(outdated.has(shard) ? asOutdated(result) : result);
+  }
+  const result = { ...joinNights(moved, night), startedAt };
   const log = new NightLog(path.join(nights, LOG));
   log.takeFrom(shards.map((shard) => path.join(shard.folder, '..', LOG)));
   log.add({ type: 'merged', night, shards: names });
   await saveNight(folder, result, log);
-  return tellNight(folder, result, json === true);
+  await appendToJobSummary(path.join(folder, 'summary.md'));
+  return { folder, result };
+}
+
+/** A machine that has a log and began no night yields no shard, which is then reported as missing. */
+function readShards(directories: readonly string[]): readonly ShardNight[] {
+  const found = directories.map((directory) => ({ directory, sources: findNights(directory) }));
+  const sources = found.flatMap((each) => each.sources);
+  // With a single unpacked results directory, `parts/*` also names the siblings of `nights`.
+  const roots = new Set(sources.map(({ nights }) => path.resolve(nights, '..')));
+  const empty = found.find(
+    (each) => each.sources.length === 0 && !roots.has(path.resolve(each.directory, '..')),
+  );
+  if (empty !== undefined) {
+    throw noNight(empty.directory, `neither ${RESULT} nor ${NIGHTS}/${LOG} is in or below it`);
+  }
+  const shards = sources.flatMap(({ night, ...source }) =>
+    night === undefined ? [] : [readShard({ ...source, night })],
+  );
+  if (shards.length > 0) return shards;
+  throw noNight(directories.join(', '), 'the log lists only nights that were merged before');
+}
+
+/** The failures of an outdated shard still count. Its passes do not. */
+function asOutdated(result: ShardResult): ShardResult {
+  const { night, problems, cells, reasons } = result;
+  const text = `the shard is outdated: its latest night is ${night}, and another shard has run again since; --force accepts it`;
+  const none = { planted: 0, found: 0 };
+  return {
+    ...withReasons(result, [infrastructureReason(text)]),
+    seconds: 0,
+    controls: none,
+    clientControls: none,
+    cells: cells.filter(({ cell }) => reasons.some(({ subject }) => subject === cell)),
+    problems: [text, ...problems],
+    simulated: [],
+  };
 }
 
 function bySharedOrder(a: ShardNight, b: ShardNight): number {
   return a.result.shard.index - b.result.shard.index;
 }
 
-function readShard(directory: string): ShardNight {
-  const folder = findNight(directory);
-  let why = `it has neither ${RESULT} nor a folder ${NIGHTS} with one`;
-  if (folder !== undefined) {
-    const file = path.join(folder, RESULT);
-    try {
-      const result = JSON.parse(readFileSync(file, 'utf8')) as Partial<NightResult> | null;
-      if (isShard(result)) return { folder, result };
-      why = `${file} is of a version that could not be merged`;
-    } catch (error) {
-      why = `${file}: ${error instanceof Error ? error.message : String(error)}`;
-    }
-  }
-  throw usageError({
-    code: 'GONG-E411',
-    what: `${directory} has no night that can be merged`,
-    why,
-    fix: 'name results directories of gong nightly --shard, or directories of nights in them',
-  });
-}
-
-function isShard(result: Partial<NightResult> | null): result is ShardResult {
-  const { schema, night = '', shard, combinations, simulated, cells } = result ?? {};
-  const isName = /^\d{8}T\d{6}Z-/.test(night) && path.basename(night) === night;
-  const hasLists = [combinations, simulated, cells].every((list) => Array.isArray(list));
-  return schema === 1 && isName && hasLists && Number.isSafeInteger(shard?.count);
-}
-
 function refuseOthers(shards: readonly ShardNight[]): void {
-  const [first] = shards;
-  if (first === undefined) throw new Error('the parser asks for one directory at least');
-  const whole = ({ result: { suite, shard, combinations } }: ShardNight): string =>
-    JSON.stringify([suite, shard.count, combinations]);
-  const other = shards.find((shard) => whole(shard) !== whole(first));
+  const first = shards.find(({ result }) => result.combinations.length > 0) ?? shards[0];
+  if (first === undefined) throw new Error('there is one shard at least');
+  const { suite, shard: part, combinations } = first.result;
+  const other = shards.find(
+    ({ result }) =>
+      result.suite !== suite ||
+      result.shard.count !== part.count ||
+      (result.combinations.length > 0 && !isDeepStrictEqual(result.combinations, combinations)),
+  );
   if (other !== undefined) {
     throw usageError({
       code: 'GONG-E412',
@@ -126,12 +142,16 @@ function refuseOthers(shards: readonly ShardNight[]): void {
 
 /** With paths that lead to the same files from here: other machines had theirs elsewhere. */
 async function movedTo(folder: string, { folder: from, result }: ShardNight): Promise<ShardResult> {
+  const relocate = <Located extends { readonly directory?: string }>(located: Located): Located => {
+    const { directory = '', ...rest } = located;
+    const place = path.join(from, '../..', ...directory.split(/[/\\]/).slice(-2));
+    return directory !== '' && existsSync(place)
+      ? { ...located, directory: place }
+      : (rest as Located);
+  };
   const findings: NightFinding[] = [];
   for (const finding of result.findings) {
-    const runs = finding.runs.map(({ directory = '', ...run }) => {
-      const place = path.join(from, '../..', ...directory.split(/[/\\]/).slice(-2));
-      return directory !== '' && existsSync(place) ? { ...run, directory: place } : run;
-    });
+    const runs = finding.runs.map(relocate);
     const again = finding.again && {
       ...finding.again,
       command: await withSchedule(finding.again.command, async (name) => {
@@ -142,7 +162,8 @@ async function movedTo(folder: string, { folder: from, result }: ShardNight): Pr
     };
     findings.push({ ...finding, runs, again });
   }
-  return { ...result, findings };
+  const { reasons, excused } = result;
+  return { ...result, findings, reasons: reasons.map(relocate), excused: excused.map(relocate) };
 }
 
 const SCHEDULE = /(?<=--schedule )(?:'[^']*'|\S+)/;

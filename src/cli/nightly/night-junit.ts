@@ -1,10 +1,10 @@
 import { meaningOfExit } from '../../report/index.ts';
 import { type Suite, suiteElement, type TestCase } from '../../report/junit-elements.ts';
 import { writeXml } from '../../report/xml.ts';
-import { EXIT } from '../exit-codes.ts';
+import { outcomeSuite } from '../outcome/render.ts';
 import type { NightResult } from './night-result.ts';
 
-/** For CI: a test for each finding, each combination, and whether the night could have seen anything. */
+/** For CI: a test for each reason, each finding, each combination, and whether the night could have seen anything. */
 export function nightJunit(result: NightResult): string {
   const { suite, startedAt, night, exit } = result;
   const facts = {
@@ -12,7 +12,7 @@ export function nightJunit(result: NightResult): string {
     startedAt,
     properties: { night, exit: `${exit} ${meaningOfExit(exit)}` },
   };
-  const suites = [findings(result), cells(result), controls(result)].filter(
+  const suites = [outcomeSuite(result), findings(result), cells(result), controls(result)].filter(
     ({ cases }) => cases.length > 0,
   );
   return writeXml({
@@ -32,22 +32,17 @@ function findings({ findings: all }: NightResult): Suite {
   return { name: 'findings', seconds: 0, cases };
 }
 
-function cells({ cells: all, seconds }: NightResult): Suite {
-  const cases = all.map(({ cell, runs, exit, why }): TestCase => {
-    if (runs === 0) {
-      return {
-        name: cell,
-        result: { type: 'skipped', message: 'there was no time for it tonight' },
-      };
+/** A combination has the result of its worst reason. */
+function cells(result: NightResult): Suite {
+  const cases = result.cells.map(({ cell: name, runs }): TestCase => {
+    const reasons = result.reasons.filter(({ subject }) => subject === name);
+    if (runs === 0 && reasons.length === 0) {
+      return { name, result: { type: 'skipped', message: 'the combination did not run' } };
     }
-    // What the store did wrong is told as a finding, once.
-    const isOwn = exit === EXIT.violation || exit === EXIT.nodeCrashed || exit === EXIT.pass;
-    if (isOwn) return { name: cell, result: { type: 'passed' } };
-    const ended = exit === null ? 'it was killed' : `exit ${exit}, ${meaningOfExit(exit)}`;
-    const message = why === null ? ended : `${ended}: ${why}`;
-    return { name: cell, result: { type: 'error', kind: 'run', message } };
+    const [worst] = outcomeSuite({ exit: result.exit, reasons, excused: [] }).cases;
+    return { name, result: worst?.result ?? { type: 'passed' } };
   });
-  return { name: 'combinations', seconds, cases };
+  return { name: 'combinations', seconds: result.seconds, cases };
 }
 
 function controls({ controls: { planted, found }, blind }: NightResult): Suite {

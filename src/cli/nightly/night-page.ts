@@ -4,6 +4,8 @@ import type { NightLog, PastRun } from '../../nightly/night-log.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { html, Html } from '../../serve/html.ts';
 import { STYLE } from '../../serve/style.ts';
+import { outcomeHtml } from '../outcome/render.ts';
+import { measurePower } from './night-power.ts';
 import type { NightFinding, NightResult } from './night-result.ts';
 import { describePower } from './night-text.ts';
 
@@ -33,7 +35,8 @@ export function nightPage(result: NightResult, log: NightLog, folder: string): s
       <body>
         <h1>${title}: ${findings.length === 0 ? 'nothing found' : `${findings.length} found`}</h1>
         <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describePower(result)}</p>
-        ${findings.map((finding) => findingPart(finding, folder))} ${list('Not run', problems)}
+        ${outcomeHtml(result)} ${findings.map((finding) => findingPart(finding, folder))}
+        ${list('Not run', problems)}
         <h2>Earlier nights</h2>
         ${trend(log, suite)}
         <h2>Combinations</h2>
@@ -41,7 +44,7 @@ export function nightPage(result: NightResult, log: NightLog, folder: string): s
           <tr>
             <th>combination</th>
             <th class="number">runs</th>
-            <th>last exit</th>
+            <th>worst exit</th>
             <th>last run</th>
           </tr>
           ${cells.map(
@@ -106,7 +109,7 @@ function trend({ runs, marks }: NightLog, suite: string): Html {
     .map((night) => {
       const own = byNight.get(night) ?? [];
       const searches = own.filter(({ purpose }) => purpose === 'search');
-      const controls = own.filter(({ purpose }) => purpose === 'control');
+      const { controls } = measurePower(own, []);
       const found = new Set(searches.flatMap(({ finding }) => finding ?? []));
       return html`<tr>
         <td>${night}</td>
@@ -114,9 +117,7 @@ function trend({ runs, marks }: NightLog, suite: string): Html {
         <td class="${found.size > 0 ? 'invalid' : ''}">
           ${found.size === 0 ? 'nothing found' : [...found].join(', ')}
         </td>
-        <td class="number">
-          ${controls.filter(({ exit }) => exit === 1).length} of ${controls.length}
-        </td>
+        <td class="number">${controls.found} of ${controls.planted}</td>
       </tr>`;
     });
   return html`<table>

@@ -35,11 +35,17 @@ const GREEN: NightResult = {
   blind: null,
   cells: [{ cell: 'store register', runs: 3, exit: 0, why: null, lastAt: RUN.at }],
   problems: [],
+  reasons: [],
+  excused: [],
 };
 
 const RED: NightResult = {
   ...GREEN,
   exit: EXIT.violation,
+  reasons: [
+    { exit: EXIT.violation, subject: RUN.cell, text: NASTY },
+    { exit: EXIT.infrastructure, subject: 'store kv', text: NASTY },
+  ],
   findings: [
     {
       name: `store: ${NASTY}`,
@@ -68,11 +74,40 @@ test('a green night says what it would have seen', () => {
   );
 });
 
+test('a night that did not pass is never called green', () => {
+  expect(nightMarkdown({ ...GREEN, exit: EXIT.thresholdBroken })).not.toContain('Green');
+});
+
+test('a night states the limits of bugs that were planted in the client', () => {
+  expect(nightMarkdown({ ...GREEN, clientControls: { planted: 4, found: 4 } })).toContain(
+    '4 of the 12 were planted in the client: this tests recording and checking, and says ' +
+      "nothing about the store's failover.",
+  );
+});
+
+test("a node's last line is neither a workflow command nor Markdown", () => {
+  const line = '::error title=x::![x](http://a.invalid/t.png) **bold** ##[error]y';
+  const again = {
+    command: 'npx gong run --set "a=\n```\n::error::z"',
+    how: '',
+    failed: 0,
+    runs: 0,
+  };
+  const text = nightMarkdown({
+    ...RED,
+    findings: [{ name: line, sentence: line, runs: [{ ...RUN, cell: line }], again }],
+    reasons: [{ exit: EXIT.nodeCrashed, subject: 'store', text: line }],
+    problems: [line],
+  });
+  expect(text).toContain('t.png');
+  expect(text).not.toMatch(/^\s*::|^```$[^]*^```$|!\[x\]|\*\*bold|##\[/m);
+});
+
 test('a finding is told with the command that shows it again', () => {
   const text = nightMarkdown(RED);
   expect(text).toContain('This shows it again, in 3 of 4 runs without faults:');
   expect(text).toContain('npx gong run --seed 7');
-  expect(text).not.toContain('<b>');
+  expect(text).not.toMatch(/(?<!\\)<b>/);
 });
 
 test.each([
@@ -83,7 +118,8 @@ test.each([
   async (_, night) => {
     const xml = nightJunit(night);
     expect(await objections(xml)).toEqual([]);
-    expect(xml.match(/<failure/g) ?? []).toHaveLength(night.findings.length);
+    // A violation fails its reason, its finding and its combination.
+    expect(xml.match(/<failure/g) ?? []).toHaveLength(3 * night.findings.length);
   },
 );
 

@@ -1,27 +1,18 @@
-import { UserError } from '../../lib/user-error.ts';
-import { type Caught, whyBlind } from '../../nightly/controls.ts';
 import { findingsOf } from '../../nightly/findings.ts';
-import type { NightLog, PastRun } from '../../nightly/night-log.ts';
-import { quoted } from '../../report/index.ts';
-import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../exit-codes.ts';
-import { hasTested } from './has-tested.ts';
-import type { Night } from './night.ts';
-import type { ReadSuite } from './suite.ts';
+import type { NightLog, NightMark, PastRun } from '../../nightly/night-log.ts';
+import { EXIT } from '../exit-codes.ts';
+import type { Reason, SetOutcome } from '../outcome/outcome.ts';
+import { decideNight, listAbandoned } from './night-outcome.ts';
+import { measurePower, type NightPower } from './night-power.ts';
 
 /** What `gong nightly --json` prints, and `night.json` holds. */
-export interface NightResult {
+export interface NightResult extends SetOutcome, NightPower {
   readonly schema: 1;
   readonly night: string;
   readonly suite: string;
   readonly startedAt: string;
-  readonly exit: ExitCode;
   readonly seconds: number;
   readonly findings: readonly NightFinding[];
-  /** Planted bugs that were run, and found. */
-  readonly controls: Caught;
-  readonly earlierControls: Caught;
-  /** Why the night proved nothing; null when it did. */
-  readonly blind: string | null;
   readonly cells: readonly NightCell[];
   /** Combinations that cannot be run, and targets of which nothing more was run: a sentence each. */
   readonly problems: readonly string[];
@@ -69,70 +60,75 @@ export interface NightCell {
   readonly cell: string;
   /** Of this night's search. */
   readonly runs: number;
-  /** Of the last one; null when there was none tonight, or it did not say. */
+  /** Of its worst run; null when there was none tonight. */
   readonly exit: number | null;
-  /** Why that one was no pass; null when it was, or a finding tells it. */
+  /** Why that run did not pass; null if it did, or if a finding explains it. */
   readonly why: string | null;
   readonly lastAt: string | null;
 }
 
-export async function resultOf(
-  night: Night,
-  parts: {
-    readonly name: string;
-    readonly startedAt: string;
-    readonly log: NightLog;
-    readonly read: ReadSuite;
-    readonly shard: Shard;
-    readonly combinations: readonly string[];
-    readonly interrupted: ExitCode | undefined;
-  },
-): Promise<NightResult> {
-  const { name, startedAt, log, read, shard, combinations, interrupted } = parts;
-  const runs = night.runs;
+/** The facts of a night that its log does not record. */
+export interface NightContext {
+  readonly mark: Pick<NightMark, 'night' | 'suite' | 'at'>;
+  readonly shard: Shard;
+  /** The names of the combinations of this shard, and of the whole suite. */
+  readonly cells: readonly string[];
+  readonly combinations: readonly string[];
+  /** Combinations that cannot be run, each with the cause. */
+  readonly leftOut: readonly string[];
+  /** Why the night ended before its budget was spent. */
+  readonly problems: readonly Reason[];
+  /** By the name of the finding. */
+  readonly repeats: ReadonlyMap<string, NightFinding['again']>;
+}
+
+/** A result with the fields that `gong merge` needs. */
+export type ShardResult = NightResult &
+  Required<Pick<NightResult, 'shard' | 'combinations' | 'simulated'>>;
+
+/** Derives the result of a night from its log. */
+export function summarizeNight(
+  log: Pick<NightLog, 'runs' | 'marks'>,
+  context: NightContext,
+): ShardResult {
+  const { mark, shard, cells, combinations, leftOut, problems, repeats } = context;
+  const { night, suite } = mark;
+  const { runs: all, marks } = log;
+  const runs = all.filter((run) => run.night === night);
   const searches = runs.filter(({ purpose }) => purpose === 'search');
-  const controls = caught(runs);
-  const nights = new Set(
-    log.marks.filter(({ suite }) => suite === read.name).map((mark) => mark.night),
+  const nights = new Set(marks.flatMap((each) => (each.suite === suite ? [each.night] : [])));
+  const power = measurePower(
+    runs,
+    all.filter((run) => run.night !== night && nights.has(run.night)),
   );
-  const earlier = log.runs.filter((run) => run.night !== name && nights.has(run.night));
-  const last = new Map(searches.map((run) => [run.cell, run]));
-  const codes = [...last.values()].map(({ exit }) => exitOfProcess(exit));
-  const found = searches.filter(({ finding }) => finding !== undefined);
-  // What it found shows that it can see.
-  const blind = found.length > 0 ? null : (whyBlindOf(runs, earlier) ?? null);
+  // With more shards than combinations, some shards have nothing to run.
+  const isIdle = cells.length > 0 && searches.length === 0;
+  const unproved = isIdle ? 'no run was completed' : power.blind;
+  const outcome = decideNight(runs, [
+    ...problems,
+    ...(unproved === null ? [] : [{ exit: EXIT.provedNothing, subject: null, text: unproved }]),
+  ]);
+  const lastRuns = new Map(all.map((run) => [run.cell, run]));
   return {
     schema: 1,
-    night: name,
-    suite: read.name,
-    startedAt,
-    exit: worstExit([
-      ...codes,
-      // A later run of the same combination that passed takes nothing back.
-      ...found.map(({ exit }) => exitOfProcess(exit)),
-      // Where there are more machines than combinations, the others do them all.
-      ...(read.cells.length === 0 || (blind === null && searches.length > 0)
-        ? []
-        : [EXIT.provedNothing]),
-      ...(night.ended === undefined ? [] : [EXIT.infrastructure]),
-      ...(interrupted === undefined ? [] : [interrupted]),
-    ]),
+    night,
+    suite,
+    startedAt: mark.at,
+    ...outcome,
     seconds: Math.round(runs.reduce((sum, { seconds }) => sum + seconds, 0)),
-    findings: await findings(night),
-    controls,
-    earlierControls: caught(earlier),
-    blind,
-    cells: read.cells.map(({ id }) => ({
-      cell: id,
-      runs: searches.filter(({ cell }) => cell === id).length,
-      exit: last.get(id)?.exit ?? null,
-      why: whyOf(last.get(id)),
-      lastAt: last.get(id)?.at ?? log.runs.findLast(({ cell }) => cell === id)?.at ?? null,
-    })),
+    findings: listFindings(runs, repeats),
+    ...power,
+    // A resumed night may have run combinations that the suite no longer has.
+    cells: [...new Set([...cells, ...searches.map(({ cell }) => cell)])].map((cell) => {
+      const own = searches.filter((run) => run.cell === cell);
+      const lastAt = (own.at(-1) ?? lastRuns.get(cell))?.at ?? null;
+      return withWorstRun({ cell, runs: own.length, exit: null, why: null, lastAt }, outcome);
+    }),
     problems: [
-      ...(night.ended === undefined ? [] : [`the night ended early: ${night.ended}`]),
-      ...Array.from(night.broken, ([target, why]) => `${target} was given up: ${why}`),
-      ...read.leftOut,
+      ...[...problems, ...listAbandoned(runs)].flatMap(({ exit, text }) =>
+        exit === EXIT.interrupted || exit === EXIT.terminated ? [] : [text],
+      ),
+      ...leftOut,
     ],
     shard,
     combinations,
@@ -140,14 +136,13 @@ export async function resultOf(
   };
 }
 
-/** Real processes and simulated ones are judged by other means: one may be blind, and the other not. */
-function whyBlindOf(tonight: readonly PastRun[], earlier: readonly PastRun[]): string | undefined {
-  const isReal = ({ seeds }: PastRun): boolean => seeds === undefined;
-  const isSimulated = (run: PastRun): boolean => !isReal(run);
-  return (
-    whyBlind(caught(tonight.filter(isReal)), caught(earlier.filter(isReal))) ??
-    whyBlind(caught(tonight.filter(isSimulated)), caught(earlier.filter(isSimulated)))
-  );
+/** Sets `exit` and `why` of a combination from the reasons of its night. */
+export function withWorstRun(cell: NightCell, { reasons }: SetOutcome): NightCell {
+  const worst = reasons.find(({ subject }) => subject === cell.cell);
+  if (worst === undefined) return { ...cell, exit: cell.runs === 0 ? null : EXIT.pass, why: null };
+  const { exit, text } = worst;
+  const isFinding = exit === EXIT.violation || exit === EXIT.nodeCrashed;
+  return { ...cell, exit, why: isFinding || text === '' ? null : text };
 }
 
 /** In the order of the suite, so that it does not tell in which order they ran. */
@@ -164,39 +159,17 @@ function simulatedRuns(
   );
 }
 
-function whyOf(run: PastRun | undefined): string | null {
-  return run?.finding === undefined ? (run?.sentence ?? null) : null;
-}
-
-function caught(runs: readonly PastRun[]): Caught {
-  const planted = runs.filter(({ purpose, exit }) => purpose === 'control' && hasTested(exit));
-  const found = planted.filter(({ exit }) => exit === EXIT.violation);
-  return { planted: planted.length, found: found.length };
-}
-
-async function findings(night: Night): Promise<readonly NightFinding[]> {
-  const told: NightFinding[] = [];
-  for (const { name, runs } of findingsOf(night.runs)) {
+function listFindings(
+  all: readonly PastRun[],
+  repeats: NightContext['repeats'],
+): readonly NightFinding[] {
+  return findingsOf(all).map(({ name, runs }) => {
     const command = runs.find(({ again }) => again !== undefined)?.again;
-    if (command !== undefined) {
-      const again = { command, how: 'in simulated time', failed: 1, runs: 1 };
-      told.push({ name, sentence: runs[0]?.sentence ?? null, runs, again });
-      continue;
-    }
-    const repeat = await night.repeatOf(name).catch((error: unknown) => {
-      // Its schedule cannot be written: what was found is still told.
-      if (error instanceof UserError) return undefined;
-      throw error;
-    });
     const again =
-      repeat !== undefined
-        ? {
-            command: ['npx gong run', ...repeat.words.map(quoted)].join(' '),
-            how: repeat.name,
-            ...repeat.tried,
-          }
-        : null;
-    told.push({ name, sentence: runs[0]?.sentence ?? null, runs, again });
-  }
-  return told;
+      command === undefined
+        ? (repeats.get(name) ?? null)
+        : { command, how: 'in simulated time', failed: 1, runs: 1 };
+    const sentence = runs.find(({ finding }) => finding === name)?.sentence ?? null;
+    return { name, sentence, runs, again };
+  });
 }

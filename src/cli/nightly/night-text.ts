@@ -1,6 +1,9 @@
+import { CONTROL_SEEDS } from '../../nightly/simulated.ts';
 import { meaningOfExit } from '../../report/index.ts';
-import { printable, shortened } from '../../report/markdown.ts';
+import { fenced, plain } from '../../report/markdown.ts';
 import { shareInterval } from '../../statistics/proportion.ts';
+import { EXIT } from '../exit-codes.ts';
+import { outcomeMarkdown } from '../outcome/render.ts';
 import type { NightFinding, NightResult } from './night-result.ts';
 
 const RUNS_TOLD = 5;
@@ -24,24 +27,21 @@ function headline(result: NightResult): readonly string[] {
   const ran = all.filter((cell) => cell.runs > 0).length;
   const found = findings.length === 0 ? 'nothing found' : count(findings.length, 'finding');
   return [
-    `# ${suite}, ${startedAt.slice(0, 10)}: ${found}`,
+    `# ${plain(`${suite}, ${startedAt.slice(0, 10)}`)}: ${found}`,
     '',
     `${count(runs, 'run')} of ${ran} of ${count(all.length, 'combination')} in ${minutes(seconds)}; ` +
       `exit ${exit}, ${meaningOfExit(exit)}.`,
     '',
+    ...outcomeMarkdown(result),
     describePower(result),
   ];
 }
 
-/** What a green night is worth. */
-export function describePower({
-  controls,
-  earlierControls: earlier,
-  findings,
-  blind,
-  cells: own,
-}: NightResult): string {
-  if (own.length === 0) return 'Nothing to do: the suite has fewer combinations than machines.';
+/** States which planted bugs the night found, and the limits of that self-test. */
+export function describePower(result: NightResult): string {
+  const { exit, controls, earlierControls: earlier, findings, blind, cells: own } = result;
+  if (own.length === 0 && exit === EXIT.pass)
+    return 'Nothing to do: the suite has fewer combinations than machines.';
   if (blind !== null) return `This night proved nothing: ${blind}.`;
   const { planted, found } = controls;
   if (planted === 0) {
@@ -49,28 +49,45 @@ export function describePower({
       ? 'What it found shows that it can see something.'
       : 'No bug was planted, so nobody knows what this night would have seen.';
   }
-  const green = findings.length === 0 ? 'Green, and it ' : 'It ';
+  const green = exit === EXIT.pass ? 'Green, and it ' : 'It ';
   const all = { count: found + earlier.found, of: planted + earlier.planted };
   const over = earlier.planted === 0 ? '' : `; over all nights ${all.count} of ${all.of}`;
   const { low, high } = shareInterval(all);
   const interval = `${Math.round(low * 100)} to ${Math.round(high * 100)} % of such bugs, with 95 % confidence`;
-  return `${green}would have seen ${found} of ${count(planted, 'planted bug')}${over} (${interval}).`;
+  return [
+    `${green}would have seen ${found} of ${count(planted, 'planted bug')}${over} (${interval}).`,
+    ...describeLimits(result),
+  ].join(' ');
+}
+
+function describeLimits({ controls, clientControls, simulated = [] }: NightResult): string[] {
+  const inClient = clientControls?.planted ?? 0;
+  const which =
+    inClient === controls.planted
+      ? 'Every bug was'
+      : `${inClient} of the ${controls.planted} ${inClient === 1 ? 'was' : 'were'}`;
+  const client = `${which} planted in the client: this tests recording and checking, and says nothing about the store's failover.`;
+  const simulator = `In simulated time, the search for a planted bug takes up to ${CONTROL_SEEDS} seeds.`;
+  return [
+    ...(inClient > 0 ? [client] : []),
+    ...(simulated.length > 0 && inClient < controls.planted ? [simulator] : []),
+  ];
 }
 
 function finding({ name, sentence, runs, again }: NightFinding): readonly string[] {
   const seen = runs
     .slice(0, RUNS_TOLD)
-    .map(
-      ({ cell, seed, directory }) =>
-        `\`${plain(cell)}\`, seed ${seed}: ${directory ?? 'no directory'}`,
+    .map(({ cell, seed, directory }) =>
+      plain(`${cell}, seed ${seed}: ${directory ?? 'no directory'}`),
     );
   const more = runs.length > RUNS_TOLD ? [`- and ${runs.length - RUNS_TOLD} more`] : [];
   return [
     `## ${plain(name)}`,
     '',
-    ...(sentence === null ? [] : [`${plain(sentence)}.`, '']),
+    // At the start of a line, the store's text could be a workflow command or a heading.
+    ...(sentence === null ? [] : [`First occurrence: ${plain(sentence)}.`, '']),
     ...(again === null
-      ? ['Nothing of its run is left that could be repeated.']
+      ? ['No command to reproduce this finding is available.']
       : [
           again.runs === 0
             ? 'There was no time to run it again. This does:'
@@ -78,9 +95,7 @@ function finding({ name, sentence, runs, again }: NightFinding): readonly string
               ? `This shows it again, in ${again.failed} of ${again.runs} runs ${again.how}:`
               : `It did not come again in ${count(again.runs, 'run')} ${again.how}:`,
           '',
-          '```sh',
-          again.command,
-          '```',
+          ...fenced([again.command], 'sh'),
         ]),
     '',
     ...seen.map((line) => `- ${line}`),
@@ -88,29 +103,18 @@ function finding({ name, sentence, runs, again }: NightFinding): readonly string
   ];
 }
 
-function problems({ problems: notRun, cells: all }: NightResult): readonly string[] {
-  const unproved = all.flatMap(({ cell, why }) => (why === null ? [] : [`${cell}: ${why}`]));
-  const list = (title: string, lines: readonly string[]): readonly string[] =>
-    lines.length === 0
-      ? []
-      : [title, '', ...lines.slice(0, PROBLEMS_TOLD).map((line) => `- ${plain(line)}`), ''];
-  return [
-    ...list('## Runs that say nothing of the store', unproved),
-    ...list('## Not run', notRun),
-  ].slice(0, -1);
+function problems({ problems: notRun }: NightResult): readonly string[] {
+  const items = notRun.slice(0, PROBLEMS_TOLD).map((line) => `- ${plain(line)}`);
+  return items.length === 0 ? [] : ['## Not run', '', ...items];
 }
 
 function cells({ cells: all }: NightResult): readonly string[] {
   const rows = all.slice(0, CELLS_TOLD).map(({ cell, runs, exit, lastAt }) => {
     const ended = exit === null ? '' : `${exit} ${meaningOfExit(exit)}`;
-    return `| ${plain(cell).replaceAll('|', String.raw`\|`)} | ${runs} | ${ended} | ${lastAt?.slice(0, 16) ?? 'never'} |`;
+    return `| ${plain(cell)} | ${runs} | ${ended} | ${lastAt?.slice(0, 16) ?? 'never'} |`;
   });
-  const head = ['| combination | runs | last exit | last run |', '| --- | ---: | --- | --- |'];
+  const head = ['| combination | runs | worst exit | last run |', '| --- | ---: | --- | --- |'];
   return ['## Combinations', '', ...head, ...rows];
-}
-
-function plain(text: string): string {
-  return printable(shortened(text, 500)).replaceAll(/[<>`]/g, ' ');
 }
 
 function count(number: number, what: string): string {

@@ -1,36 +1,35 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
 import { type Cell, wordsOf } from '../../nightly/cells.ts';
 import { chooseRun } from '../../nightly/choose.ts';
 import { isControlDue } from '../../nightly/controls.ts';
 import { findingsOf } from '../../nightly/findings.ts';
 import type { NightLog, PastRun } from '../../nightly/night-log.ts';
-import { EXIT } from '../exit-codes.ts';
-import type { HuntJson } from '../sim/text.ts';
-import { type ChildRun, describeFirstError, runChild } from './child-run.ts';
+import { quoted } from '../../report/index.ts';
+import { EXIT, type ExitCode, exitOfProcess } from '../exit-codes.ts';
 import { chooseControl } from './control-runs.ts';
 import { FindingRepeats } from './finding-repeats.ts';
 import { hasTested } from './has-tested.ts';
-import { secondsOf } from './suite.ts';
+import type { NightContext, NightFinding } from './night-result.ts';
+import { CANNOT_WRITE, type Job, type RunJob } from './run-job.ts';
 import { shrinkPassed } from './shrink-passed.ts';
-import { findingIn, whyNot } from './said-by-run.ts';
-import { nextSeeds, simulatedMarks, simulatedWords } from './simulated-runs.ts';
+import { nextSeeds, simulatedWords } from './simulated-runs.ts';
+import { secondsOf } from './suite.ts';
 
 /** Of the whole night, what finding out how to see violations again may take. */
 const REPEATS_SHARE = 0.6;
 /** The same, once it is known: then it is about fewer faults. */
 const FEWER_FAULTS_SHARE = 0.3;
-/** The disk is full, for example: every run would fail from now on. */
-const CANNOT_WRITE = 'GONG-E041';
+/** The exit codes of a run that a signal ended before the run had a result. */
+const CUT_SHORT: ReadonlySet<ExitCode> = new Set([
+  EXIT.interrupted,
+  EXIT.terminated,
+  EXIT.infrastructure,
+]);
 
 export interface NightParts {
   /** Name of its directory. */
   readonly name: string;
   readonly folder: string;
-  readonly suite: string;
-  readonly resultsDir: string;
   readonly cells: readonly Cell[];
   readonly versionOf: (cell: Cell) => string;
   /** Begins the seeds of this night's own runs: the date, and the shard. */
@@ -39,28 +38,17 @@ export interface NightParts {
   readonly simulatedSeeds: string;
   readonly budgetS: number;
   readonly log: NightLog;
+  readonly runJob: RunJob;
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
 }
-
-/** One run that is to be done. */
-interface Job {
-  readonly cell: Cell;
-  readonly seed: string;
-  readonly purpose: PastRun['purpose'];
-  /** Of `gong run` or `gong sim`, but for the seed and where its directory goes. */
-  readonly words: readonly string[];
-  readonly why: string;
-  readonly marks?: Pick<PastRun, 'finding' | 'attempt' | 'plantedBug'>;
-}
-
-type Ended = Omit<ChildRun, 'result'>;
 
 /** One night: it does run after run until its time is up, and knows what it did from its log alone. */
 export class Night {
   readonly #parts: NightParts;
   readonly #repeats: FindingRepeats;
-  readonly #broken = new Map<string, string>();
+  /** A resumed night tries these targets again. The log keeps the failure. */
+  readonly #abandoned = new Set<string>();
   /** Why it ended early. */
   #ended: string | undefined;
 
@@ -68,11 +56,6 @@ export class Night {
     this.#parts = parts;
     const { cells, folder } = parts;
     this.#repeats = new FindingRepeats({ cells, folder, runs: () => this.runs });
-  }
-
-  /** Why nothing more of a target was run, by its name. */
-  get broken(): ReadonlyMap<string, string> {
-    return this.#broken;
   }
 
   get ended(): string | undefined {
@@ -99,9 +82,21 @@ export class Night {
     }
   }
 
-  /** How to see a finding again, as far as that is known; undefined when nothing of its run is left. */
-  async repeatOf(finding: string): ReturnType<FindingRepeats['best']> {
-    return this.#repeats.best(finding);
+  /** The best known command to reproduce each finding whose run directory still exists. */
+  async listRepeats(): Promise<NightContext['repeats']> {
+    const repeats = new Map<string, NightFinding['again']>();
+    for (const { name, runs } of findingsOf(this.runs)) {
+      if (runs.some(({ seeds }) => seeds !== undefined)) continue;
+      const repeat = await this.#repeats.best(name).catch((error: unknown) => {
+        // The schedule cannot be written. The finding is reported without a command.
+        if (error instanceof UserError) return undefined;
+        throw error;
+      });
+      if (repeat === undefined) continue;
+      const command = ['npx gong run', ...repeat.words.map(quoted)].join(' ');
+      repeats.set(name, { command, how: repeat.name, ...repeat.tried });
+    }
+    return repeats;
   }
 
   #spentS(): number {
@@ -119,30 +114,17 @@ export class Night {
 
   async #next(): Promise<Job | undefined> {
     const { cells: all, log, name, seeds, simulatedSeeds, versionOf } = this.#parts;
-    const cells = all.filter(({ target }) => !this.#broken.has(target));
+    const cells = all.filter(({ target }) => !this.#abandoned.has(target));
     if (cells.length === 0) return undefined;
-    const repeat = await this.#nextRepeat(cells);
-    if (repeat !== undefined) return repeat;
+    const urgent = this.#pendingRetry(cells) ?? (await this.#nextRepeat(cells));
+    if (urgent !== undefined) return urgent;
     const tonight = this.runs;
     const count = (purpose: PastRun['purpose']): number =>
       tonight.filter((run) => run.purpose === purpose).length;
     const fresh = `${seeds}-${tonight.length + 1}`;
-    if (isControlDue(count('search'), count('control'))) {
-      // What is broken anyway fails with any bug.
-      const found = new Set(tonight.filter(({ finding }) => finding).map(({ cell }) => cell));
-      const broken = new Set(cells.filter(({ id }) => found.has(id)).map(({ target }) => target));
-      const sound = cells.filter(({ target }) => !broken.has(target));
-      // It is planted where the last search was: that one is to have been worth something.
-      const last = tonight.findLast(({ purpose }) => purpose === 'search');
-      const wasSimulated = last?.seeds !== undefined;
-      const alike = sound.filter(({ simulated }) => (simulated !== undefined) === wasSimulated);
-      const control = chooseControl(alike, log.runs, fresh);
-      if (control !== undefined) {
-        const { cell, words, plantedBug } = control;
-        const why = `a planted bug that it must find: ${plantedBug}`;
-        return { cell, seed: fresh, purpose: 'control', words, why, marks: { plantedBug } };
-      }
-    }
+    const isDue = isControlDue(count('search'), count('control'));
+    const control = isDue ? this.#nextControl(cells, fresh) : undefined;
+    if (control !== undefined) return control;
     const open = cells.filter(
       (cell) =>
         cell.simulated === undefined || nextSeeds(cell, simulatedSeeds, tonight) !== undefined,
@@ -150,11 +132,41 @@ export class Night {
     const chosen = chooseRun(open, log.runs, { night: name, versionOf, fresh });
     if (chosen === undefined) return undefined;
     const { cell, seed, why } = chosen;
-    if (cell.simulated !== undefined) {
-      const own = seed === fresh ? (nextSeeds(cell, simulatedSeeds, tonight) ?? seed) : seed;
-      return { cell, seed: own, purpose: 'search', words: simulatedWords(cell, own), why };
-    }
-    return { cell, seed, purpose: 'search', words: wordsOf(cell.options), why };
+    const range = cell.simulated && nextSeeds(cell, simulatedSeeds, tonight);
+    return searchJob(cell, seed === fresh ? (range ?? seed) : seed, why);
+  }
+
+  /** An interruption may have come between an infrastructure error and its retry. */
+  #pendingRetry(cells: readonly Cell[]): Job | undefined {
+    const last = this.runs.at(-1);
+    if (last?.purpose !== 'search' || last.abandoned !== undefined) return undefined;
+    const cell = cells.find(({ id }) => id === last.cell);
+    if (cell === undefined || exitOfProcess(last.exit) !== EXIT.infrastructure) return undefined;
+    return searchJob(cell, last.seeds ?? last.seed, 'retry after an infrastructure error');
+  }
+
+  /** Plants a bug in a combination that ran tonight, and that has no violation of its own. */
+  #nextControl(cells: readonly Cell[], seed: string): Job | undefined {
+    const { log, name } = this.#parts;
+    const searches = this.runs.filter(({ purpose }) => purpose === 'search');
+    const byCell = Map.groupBy(searches, ({ cell }) => cell);
+    const has = ({ id }: Cell, isSuch: (run: PastRun) => boolean): boolean =>
+      byCell.get(id)?.some(isSuch) === true;
+    // A target with a finding would fail with any bug.
+    const failing = cells.filter((cell) => has(cell, ({ finding }) => finding !== undefined));
+    const wasSimulated = searches.at(-1)?.seeds !== undefined;
+    const candidates = cells.filter(
+      (cell) =>
+        (cell.simulated !== undefined) === wasSimulated &&
+        has(cell, ({ exit }) => hasTested(exit)) &&
+        !has(cell, ({ excused }) => excused !== undefined) &&
+        !failing.some(({ target }) => target === cell.target),
+    );
+    const control = chooseControl(candidates, log.runs, { night: name, seed });
+    if (control === undefined) return undefined;
+    const { cell, words, ...marks } = control;
+    const why = `self-test with the planted bug ${marks.plantedBug}`;
+    return { cell, seed, purpose: 'control', words, why, marks };
   }
 
   /** What was found tonight is worth most when somebody can see it again. */
@@ -179,58 +191,29 @@ export class Night {
     return undefined;
   }
 
+  /** Runs a job, and retries it once if it could not test the store. */
   async #do(job: Job): Promise<void> {
-    const { say } = this.#parts;
+    const { say, signal } = this.#parts;
     say(`${job.cell.id}   ${job.why}\n`);
-    const first = await this.#start(job);
-    if (first === undefined) return;
-    if (!saysNothing(first) || this.#ended !== undefined) return;
-    say('  it says nothing of the store: once more\n');
-    const second = await this.#start(job);
-    if (second === undefined || !saysNothing(second)) return;
-    const why = describeFirstError(second) ?? 'it did not say why';
-    this.#broken.set(job.cell.target, why);
-    say(`  nothing more of ${job.cell.target} tonight: ${why}\n`);
+    const first = await this.#attempt(job, { isLast: false });
+    if (first === undefined || hasTested(first.exit)) return;
+    if (this.#ended !== undefined || signal.aborted) return;
+    say('  the run did not test the store: retrying\n');
+    const second = await this.#attempt(job, { isLast: true });
+    if (second?.abandoned === undefined) return;
+    this.#abandoned.add(second.abandoned);
+    say(`  giving up ${second.abandoned}: ${second.sentence ?? 'the run reported no error'}\n`);
   }
 
-  /** @returns undefined when the night was interrupted meanwhile: the run does not count */
-  async #start(job: Job): Promise<Ended | undefined> {
-    const { cell, seed, purpose, words } = job;
-    const { resultsDir, suite, signal } = this.#parts;
-    const isSearch = purpose === 'search';
-    // Only what the night is for stays: repeats and controls tell nobody anything new.
-    const scratch = isSearch ? undefined : await mkdtemp(path.join(tmpdir(), 'gong-night-'));
-    const place = ['--results-dir', scratch ?? resultsDir];
-    try {
-      if (cell.simulated !== undefined) {
-        const run = await runChild<HuntJson>(['sim', ...words, ...place], signal);
-        if (!signal.aborted) this.#note(job, run, simulatedMarks(job, run));
-        return signal.aborted ? undefined : run;
-      }
-      const more = isSearch ? ['--suite', suite] : ['--stop-on-violation', '--no-html'];
-      const seeded = words.includes('--seed') ? [] : ['--seed', seed];
-      const run = await runChild(['run', ...words, ...seeded, ...place, ...more], signal);
-      if (signal.aborted) return undefined;
-      const { exit, result } = run;
-      const found = isSearch ? findingIn(cell, run) : undefined;
-      this.#note(job, run, {
-        ...found,
-        ...(isSearch && found === undefined ? whyNot(run) : undefined),
-        ...(isSearch && result !== undefined ? { directory: result.directory } : undefined),
-      });
-      if (isSearch && exit === EXIT.pass && result !== undefined) {
-        await shrinkPassed(result.directory);
-      }
-      return run;
-    } finally {
-      if (scratch !== undefined) await rm(scratch, { recursive: true, force: true });
-    }
-  }
-
-  #note({ cell, seed, purpose, marks }: Job, run: Ended, told: Partial<PastRun>): void {
-    const { log, name, versionOf, say } = this.#parts;
-    const { exit, seconds, errors } = run;
-    log.add({
+  /** @returns the line of the log; undefined if a signal ended the run before it had a result */
+  async #attempt(job: Job, { isLast }: { readonly isLast: boolean }): Promise<PastRun | undefined> {
+    const { cell, seed, purpose, marks } = job;
+    const { log, name, versionOf, say, runJob, signal } = this.#parts;
+    const { facts, seconds, writeError } = await runJob(job, signal);
+    const { exit, finding, excused, directory } = facts;
+    // An interrupted run that has found a violation or a crash still counts.
+    if (signal.aborted && CUT_SHORT.has(exitOfProcess(exit))) return undefined;
+    const run: PastRun = {
       type: 'run',
       night: name,
       cell: cell.id,
@@ -238,22 +221,22 @@ export class Night {
       purpose,
       at: new Date().toISOString(),
       seconds: Math.round(seconds * 10) / 10,
-      exit,
       version: versionOf(cell),
-      ...told,
+      ...facts,
       ...marks,
-    });
-    say(`  exit ${exit ?? 'unknown'} after ${seconds.toFixed(0)} s${saidOf(told)}\n`);
-    const problem = errors.find(({ code }) => code === CANNOT_WRITE);
-    if (problem !== undefined) this.#ended = problem.what;
+      ...(isLast && !hasTested(exit) && { abandoned: cell.target }),
+    };
+    log.add(run);
+    const found = finding === undefined ? '' : `: ${finding}`;
+    say(`  exit ${exit ?? 'unknown'} after ${seconds.toFixed(0)} s${found}\n`);
+    this.#ended ??= writeError;
+    const isClean = exit === EXIT.pass && excused === undefined && cell.simulated === undefined;
+    if (isClean && directory !== undefined) await shrinkPassed(directory);
+    return run;
   }
 }
 
-/** Such a run ends at once, and would be begun again all night. */
-function saysNothing({ exit }: Ended): boolean {
-  return !hasTested(exit);
-}
-
-function saidOf(found: Partial<PastRun>): string {
-  return found.finding === undefined ? '' : `: ${found.finding}`;
+function searchJob(cell: Cell, seed: string, why: string): Job {
+  const words = cell.simulated === undefined ? wordsOf(cell.options) : simulatedWords(cell, seed);
+  return { cell, seed, purpose: 'search', words, why };
 }

@@ -1,12 +1,29 @@
 import path from 'node:path';
 import type { NightLog } from '../../nightly/night-log.ts';
+import { makeDirectories } from '../../rundir/make-directories.ts';
 import { writeWhole } from '../../rundir/whole-file.ts';
+import { cannotWrite } from '../../rundir/write-error.ts';
 import type { ExitCode } from '../exit-codes.ts';
-import { appendToJobSummary } from '../run/results.ts';
+import { outcomeText } from '../outcome/render.ts';
 import { nightJunit } from './night-junit.ts';
 import { nightPage } from './night-page.ts';
 import type { NightResult } from './night-result.ts';
 import { nightMarkdown } from './night-text.ts';
+
+/** A night, and the directory of its reports. */
+export interface SavedNight {
+  readonly folder: string;
+  readonly result: NightResult;
+}
+
+/** @throws UserError (`infrastructure`, GONG-E041) */
+export async function makeNightDirectory(directory: string): Promise<void> {
+  try {
+    await makeDirectories(directory);
+  } catch (cause) {
+    throw cannotWrite(directory, cause);
+  }
+}
 
 /**
  * All that people and CI read of a night.
@@ -23,16 +40,20 @@ export async function saveNight(folder: string, result: NightResult, log: NightL
     'index.html': nightPage(result, log, folder),
   };
   for (const [name, text] of Object.entries(files)) await writeWhole(path.join(folder, name), text);
-  await appendToJobSummary(path.join(folder, 'summary.md'));
 }
 
 function jsonText(value: unknown): string {
   return `${JSON.stringify(value, null, 2)}\n`;
 }
 
+/** Writes to standard error. GitHub's runner obeys `##[command]` anywhere in a line. */
+export function printProgress(text: string): void {
+  process.stderr.write(text.replaceAll('##[', '## ['));
+}
+
 /** Prints it. @returns what the program ends with */
 export function tellNight(folder: string, result: NightResult, isJson: boolean): ExitCode {
   process.stdout.write(isJson ? `${JSON.stringify(result)}\n` : nightMarkdown(result));
-  process.stderr.write(`\nexit ${result.exit}   ${folder}\n`);
+  printProgress(`\n${outcomeText(result)}exit ${result.exit}   ${folder}\n`);
   return result.exit;
 }

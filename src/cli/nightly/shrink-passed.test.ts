@@ -1,8 +1,10 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { readListed } from '../../report/index.ts';
+import { sampleRun } from '../../report/testing/sample-run.ts';
+import { ScratchProject } from '../testing/scratch-project.ts';
 import { shrinkPassed } from './shrink-passed.ts';
 
 test('a run that passed loses its history, and lists still say how it ended', async () => {
@@ -19,4 +21,18 @@ test('a run that passed loses its history, and lists still say how it ended', as
   await shrinkPassed(directory);
   expect(readdirSync(directory)).toEqual(['cluster.jsonl']);
   expect(await readListed(directory)).toMatchObject({ exit: 0, meaning: 'pass' });
+});
+
+test('gong report says that the history was removed, and leaves the reports as they are', async () => {
+  using run = await sampleRun({ isStale: false });
+  using project = new ScratchProject();
+  const { root } = run.paths;
+  expect(project.gong('report', root, '--no-html').status).toBe(0);
+  await shrinkPassed(root);
+  const contents = () =>
+    readdirSync(root).map((name) => [name, readFileSync(path.join(root, name), 'utf8')]);
+  const before = contents();
+  const { status, stderr } = project.gong('report', root);
+  expect([status, stderr]).toEqual([0, expect.stringContaining('history was removed')]);
+  expect(contents()).toEqual(before);
 });

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import type { GongConfig, SuiteConfig } from '../../config/config.ts';
 import { readConfig } from '../../config/read.ts';
 import { formatDuration, parseDuration, SECOND } from '../../lib/duration.ts';
@@ -17,8 +18,9 @@ import { workloads } from '../../../workloads/index.ts';
 import { expectationsOf } from '../expectations.ts';
 import { usageError } from '../failure-message.ts';
 import { durationFlag, oneOf } from '../flag-values.ts';
-import { readRunConfig, type RunFlags } from '../run/config.ts';
+import { readRunConfig, type RunConfig, type RunFlags } from '../run/config.ts';
 import { USUAL_FLAGS } from '../run/usual-flags.ts';
+import { listPlantedBugs, listSimulatedBugs } from './control-runs.ts';
 
 /** Suites without a file, so that the first night needs none. */
 const USUAL: GongConfig = { suites: { nightly: {} } };
@@ -51,7 +53,8 @@ export interface ReadSuite {
  * @param named - undefined: `nightly`, or the only one
  * @param flags - `only`: a part of the names of those combinations that are wanted
  * @throws UserError (`usage`): as `readConfig` and `gong run`; GONG-E382 when there is no such suite, GONG-E383 when
- *   nothing of it can be run, GONG-E385 when the time is too short for a single run, GONG-E410 when `only` leaves nothing
+ *   nothing of it can be run, GONG-E385 when the time is too short for a single run, GONG-E410 when `only` leaves nothing,
+ *   GONG-E560 when two combinations have the same name
  */
 export async function readSuite(
   named: string | undefined,
@@ -72,13 +75,13 @@ export async function readSuite(
   }
   for (const workload of suite.workloads ?? []) oneOf('workload', workload, workloads.keys());
   const budgetNs = durationFlag('--budget', budget ?? suite.budget ?? BUDGET);
-  const all = await cellsOf(withDuration(suite, budgetNs), defaultsOf);
+  const all = distinctCells(await cellsOf(withDuration(suite, budgetNs), defaultsOf));
   const cells: Cell[] = [];
   const leftOut: string[] = [];
   for (const cell of all) {
-    const problem = await whyImpossible(cell.options);
-    if (problem === undefined) cells.push(cell);
-    else leftOut.push(`${cell.id}: ${problem.message}`);
+    const run = await checkOptions(cell.options);
+    if (run instanceof UserError) leftOut.push(`${cell.id}: ${run.message}`);
+    else cells.push({ ...cell, plantedBugs: listPlantedBugs(cell.options, run) });
   }
   const least = Math.min(...cells.map(secondsOf));
   if (cells.length > 0 && least * SECOND > budgetNs) {
@@ -92,7 +95,11 @@ export async function readSuite(
   if (cells.length > 0) {
     if (isSimulatedInVain(suite)) leftOut.push('simulated time: only the target raft can have it');
     const amountS = simulatedS(suite, budgetNs);
-    const whole = [...cells, ...simulatedCells(suite, amountS, [...simulated.keys()])];
+    const simulations = simulatedCells(suite, amountS, [...simulated.keys()]).map((cell) => ({
+      ...cell,
+      plantedBugs: listSimulatedBugs(simulated.get(String(cell.options['workload']))),
+    }));
+    const whole = [...cells, ...simulations];
     return { name, file, budgetNs, cells: chosenOf(whole, only), leftOut };
   }
   throw usageError({
@@ -101,6 +108,27 @@ export async function readSuite(
     why: leftOut[0] ?? 'it has no combination',
     fix: 'choose workloads and faults that its targets can do: gong workloads, gong nemeses',
   });
+}
+
+/**
+ * The log and the reports identify a combination by its name. Exact duplicates count once.
+ *
+ * @throws UserError (`usage`, GONG-E560) if two different combinations have the same name
+ */
+function distinctCells(cells: readonly Cell[]): readonly Cell[] {
+  const byName = new Map<string, Cell>();
+  for (const cell of cells) {
+    const { options } = byName.get(cell.id) ?? cell;
+    byName.set(cell.id, cell);
+    if (isDeepStrictEqual(options, cell.options)) continue;
+    throw usageError({
+      code: 'GONG-E560',
+      what: `two combinations of the suite are named "${cell.id}"`,
+      why: `${cell.target} appears twice in targets, and the log and the reports could not distinguish its runs`,
+      fix: `give each entry its own name, such as { "target": ${JSON.stringify(cell.options['target'])}, "name": "second" }`,
+    });
+  }
+  return [...byName.values()];
 }
 
 function simulatedS({ simulated: amount }: SuiteConfig, budgetNs: number): number {
@@ -138,13 +166,16 @@ export function secondsOf({
   return (parseDuration(String(duration)) ?? 0) / SECOND + OVERHEAD_S;
 }
 
-/** @throws UserError (`usage`) for whatever is wrong everywhere */
-async function whyImpossible(options: CellOptions): Promise<UserError | undefined> {
+/**
+ * @returns the error if the target cannot run this workload or fault
+ * @throws UserError (`usage`) for any other mistake in the options
+ */
+async function checkOptions(options: CellOptions): Promise<RunConfig | UserError> {
   try {
     const flags = flagsOf(options);
-    await readRunConfig(flags);
+    const config = await readRunConfig(flags);
     await expectationsOf(flags);
-    return undefined;
+    return config;
   } catch (error) {
     if (error instanceof UserError && CANNOT.has(error.code)) return error;
     throw error;

@@ -1,5 +1,8 @@
 import { oneOf } from '../flag-values.ts';
 
+/** With this environment variable set to 1, `--defect` adds no flags. `gong nightly` sets it. */
+export const DEFECT_ALONE = 'GONG_DEFECT_ALONE';
+
 /**
  * The command line with the flags under which clients see its planted bug written out before the user's own:
  * of two the last one counts. Any other command line stays as it is.
@@ -9,7 +12,7 @@ import { oneOf } from '../flag-values.ts';
 export async function withDefectWords(argv: readonly string[]): Promise<readonly string[]> {
   const [verb, ...words] = argv;
   const name = verb === 'run' ? defectIn(words) : undefined;
-  if (name === undefined) return argv;
+  if (name === undefined || process.env[DEFECT_ALONE] === '1') return argv;
   // Most command lines need none of them.
   const { DEFECTS } = await import('../../raft/defects/index.ts');
   const { CLIENT_BUGS } = await import('../../targets/client-bugs.ts');

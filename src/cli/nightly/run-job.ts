@@ -1,0 +1,81 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import type { Cell } from '../../nightly/cells.ts';
+import type { PastRun } from '../../nightly/night-log.ts';
+import type { HuntJson } from '../sim/text.ts';
+import { type ChildRun, describeFirstError, runChild } from './child-run.ts';
+import { hasTested } from './has-tested.ts';
+import { readSearchFacts, type RunFacts, sentenceField } from './run-facts.ts';
+import { simulatedMarks } from './simulated-runs.ts';
+
+/** The disk is full, for example: every further run would fail. */
+export const CANNOT_WRITE = 'GONG-E041';
+
+/** One run that a night schedules. */
+export interface Job {
+  readonly cell: Cell;
+  readonly seed: string;
+  readonly purpose: PastRun['purpose'];
+  /** Arguments of `gong run` or `gong sim`, without the results directory. */
+  readonly words: readonly string[];
+  readonly why: string;
+  readonly marks?: Pick<PastRun, 'finding' | 'attempt' | 'plantedBug' | 'plantedIn'>;
+}
+
+export interface JobResult {
+  readonly facts: RunFacts;
+  readonly seconds: number;
+  /** The run could not write its results. */
+  readonly writeError?: string | undefined;
+}
+
+/** Executes a job. The signal interrupts the run, which still reports its result. */
+export type RunJob = (job: Job, signal: AbortSignal) => Promise<JobResult>;
+
+/** Executes each job in a child process. Only search runs keep their directories. */
+export function childRunner(where: {
+  readonly resultsDir: string;
+  readonly suite: string;
+}): RunJob {
+  return async (job, signal) => {
+    if (job.purpose === 'search') return runIn(job, where, signal);
+    const resultsDir = await mkdtemp(path.join(tmpdir(), 'gong-night-'));
+    try {
+      return await runIn(job, { ...where, resultsDir }, signal);
+    } finally {
+      await rm(resultsDir, { recursive: true, force: true });
+    }
+  };
+}
+
+async function runIn(
+  job: Job,
+  { resultsDir, suite }: { readonly resultsDir: string; readonly suite: string },
+  signal: AbortSignal,
+): Promise<JobResult> {
+  const { cell, seed, purpose, words } = job;
+  const args = [...words, '--results-dir', resultsDir];
+  if (cell.simulated !== undefined) {
+    const run = await runChild<HuntJson>(['sim', ...args], signal);
+    return toResult(run, { ...exitFacts(run), ...simulatedMarks(job, run) });
+  }
+  if (!words.includes('--seed')) args.push('--seed', seed);
+  if (purpose === 'search') {
+    const run = await runChild(['run', ...args, '--suite', suite], signal);
+    return toResult(run, await readSearchFacts(cell, run));
+  }
+  // With known failures, the first violation need not be the one that the run looks for.
+  if (!words.includes('--expect')) args.push('--stop-on-violation');
+  const run = await runChild(['run', ...args, '--no-html'], signal);
+  return toResult(run, exitFacts(run));
+}
+
+function exitFacts(run: ChildRun<unknown>): RunFacts {
+  const { exit } = run;
+  return { exit, ...(!hasTested(exit) && sentenceField(describeFirstError(run))) };
+}
+
+function toResult({ seconds, errors }: ChildRun<unknown>, facts: RunFacts): JobResult {
+  return { facts, seconds, writeError: errors.find(({ code }) => code === CANNOT_WRITE)?.what };
+}
