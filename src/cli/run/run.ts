@@ -15,11 +15,12 @@ import { nemeses } from '../../../nemesis/index.ts';
 import type { NodeExit } from '../../rundir/cluster-log.ts';
 import type { AppliedExpectations } from '../../rundir/expectations.ts';
 import { diskUse } from '../../rundir/disk-use.ts';
-import { createRunDir } from '../../rundir/run-dir.ts';
-import { writeManifest } from '../../rundir/manifest.ts';
+import { createDiscardableRunDir, type DiscardableRunDir } from '../../rundir/run-dir.ts';
+import { readManifest, writeManifest } from '../../rundir/manifest.ts';
 import type { RunPaths } from '../../rundir/paths.ts';
 
 import { describePlantedBug } from '../../rundir/planted-bug.ts';
+import { formatProgram, type TestedProgram } from '../../rundir/program.ts';
 import { RunLog } from '../../rundir/run-log.ts';
 import { withVersions } from '../../rundir/served-versions.ts';
 import { writeJson } from '../../rundir/whole-file.ts';
@@ -34,6 +35,7 @@ import { readRunConfig, type RunConfig, type RunFlags } from './config.ts';
 import { describeDoubts, describeResult } from '../../report/text/result.ts';
 import { manifestOf, type RunIdentity } from './manifest-of.ts';
 import { factsOf, saveReports } from './results.ts';
+import { isMissingProgram, recordVersions } from './tested-program.ts';
 import { describeDefect, describePlan } from './text.ts';
 import { makeRunView, type RunView } from './view.ts';
 import { describePromise } from '../system.ts';
@@ -99,12 +101,18 @@ export async function runVerb(
   return await report({ ...parts, flags, outcome, expectations });
 }
 
-/** Makes the run directory, with its manifest. */
-export async function openRunDir(config: RunConfig, run: RunIdentity): Promise<RunPaths> {
+/** Makes the run directory, with its manifest. @throws UserError before that when the program is not installed */
+export async function openRunDir(config: RunConfig, run: RunIdentity): Promise<DiscardableRunDir> {
   const { flags, startedAt, suite } = run;
   const { seed } = config;
-  const paths = await createRunDir({ resultsDir: flags.resultsDir, suite, seed, startedAt });
-  await writeManifest(paths.manifest, await manifestOf(config, run));
+  const manifest = await manifestOf(config, run);
+  const paths = await createDiscardableRunDir({
+    resultsDir: flags.resultsDir,
+    suite,
+    seed,
+    startedAt,
+  });
+  await writeManifest(paths.manifest, manifest);
   if (config.defect !== undefined) markLogs(paths, config.defect.name, config.scripts);
   return paths;
 }
@@ -121,6 +129,8 @@ function markLogs(paths: RunPaths, plantedBug: string, scripts: readonly string[
 export interface Outcome {
   readonly result: RunResult | undefined;
   readonly verdict: (JudgeVerdict & Pick<JudgeVerdict, 'nodeCrashes'>) | undefined;
+  /** Null when the manifest cannot be read. */
+  readonly program: TestedProgram | null;
   /** Nodes that ended by themselves, also in a run that has no result. */
   readonly exits: readonly NodeExit[];
   /** What was thrown on the way, in order. The verdict of what was recorded counts all the same. */
@@ -131,7 +141,7 @@ export interface Outcome {
 
 export interface Parts {
   readonly config: RunConfig;
-  readonly paths: RunPaths;
+  readonly paths: DiscardableRunDir;
   readonly signals: Signals;
   readonly hooks: RunHooks;
   readonly view: RunView;
@@ -139,7 +149,11 @@ export interface Parts {
   readonly clock: Clock;
 }
 
-/** Never rejects for what the run came to: its errors are part of the outcome. */
+/**
+ * Runs and judges. Errors of the run are part of the outcome.
+ *
+ * @throws UserError when the program is missing. No node has started then, and the run directory is removed
+ */
 export async function runAndJudge(parts: Parts): Promise<Outcome> {
   const errors: unknown[] = [];
   const notes: string[] = [];
@@ -162,6 +176,10 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
     const isBack = result.settledAgain || !isAsked;
     if (endpoints !== undefined && !isBack) errors.push(notBack(result.silentNodes));
   } catch (error) {
+    if (isMissingProgram(error)) {
+      await parts.paths.discard();
+      throw error;
+    }
     errors.push(error);
   }
   const escaped = parts.config.escaped();
@@ -188,7 +206,8 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
       errors.push(error);
     }
   }
-  return { result, verdict, exits, errors, notes };
+  const manifest = await readManifest(parts.paths.manifest).catch(() => undefined);
+  return { result, verdict, program: manifest?.program ?? null, exits, errors, notes };
 }
 
 function startJudge({ config, paths, clock }: Parts, note: (text: string) => void): RunJudge {
@@ -205,7 +224,8 @@ async function runOnce(
   judge: RunJudge,
   onNodeExit: (exit: NodeExit) => void,
 ): Promise<RunResult> {
-  const { maxDiskBytes } = config;
+  const { maxDiskBytes, target, versions } = config;
+  let cluster: Cluster | undefined;
   const isOnThisMachine = config.endpoints === undefined && !config.isInContainers;
   const dataDir = isOnThisMachine ? await makeDataDir() : undefined;
   const places = [paths.root, ...(dataDir === undefined ? [] : [dataDir])];
@@ -230,12 +250,18 @@ async function runOnce(
       onNodeExit,
       onProgress: (progress) => view.progress(progress),
       progressIntervalNs: view.progressIntervalNs,
-      onStage: (stage) => {
+      onStage: async (stage) => {
+        if (cluster !== undefined && !signals.signal.aborted) {
+          await recordVersions(stage, { manifest: paths.manifest, target, cluster, versions });
+        }
         view.stage(stage);
         hooks.onStage?.(stage);
       },
-      up: (signal) =>
-        bringUp({ config, paths, dataDir, clock, signal, say: (text) => view.say(text) }),
+      up: async (signal) => {
+        const say = (text: string): void => view.say(text);
+        cluster = await bringUp({ config, paths, dataDir, clock, signal, say });
+        return cluster;
+      },
     });
   } finally {
     // What is left of it goes when the process ends; it must not cost the result.
@@ -286,7 +312,7 @@ async function report(
   },
 ): Promise<ExitCode> {
   const { flags, config, paths, signals, outcome, expectations, clock, hooks } = parts;
-  const { result, verdict, exits, errors, notes } = outcome;
+  const { result, verdict, program, exits, errors, notes } = outcome;
   const promise = describePromise(config);
   const known = exitOfRun(outcome, { signals, expectations });
   const isInterrupted = signals.exit !== undefined;
@@ -303,6 +329,7 @@ async function report(
   const text = [
     plantedBug === undefined ? '' : `${describePlantedBug(plantedBug)}\n`,
     describeResult(facts),
+    `tested  ${formatProgram({ target: config.target.name, program })}\n`,
     describeThresholds(config.thresholds, result),
     verdict === undefined ? '' : explain(verdict),
     verdict === undefined || promise === undefined ? '' : `  ${promise}\n`,
@@ -330,7 +357,7 @@ async function report(
   hooks.onReported?.(paths.root);
   if (isJson) {
     const { seed, nodes, target, workload } = config;
-    const names = { target: target.name, workload: workload.name };
+    const names = { target: target.name, program, workload: workload.name };
     const identity = { seed, nodes, plantedBug: plantedBug ?? null, ...names };
     const said = { ...facts, outcome: facts.outcome && { ...facts.outcome, exit } };
     const json = runJson(said, { directory: paths.root, ...identity });
