@@ -1,6 +1,10 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { AnomalyKind } from '../contracts/anomaly.ts';
+import type { TestedProgram } from '../rundir/program.ts';
 import { cannotWrite } from '../rundir/write-error.ts';
+
+/** A program, and the name of its target in the suite. */
+export type TargetProgram = TestedProgram & { readonly target: string };
 
 /** One run of a night, as all later nights know it. */
 export interface PastRun {
@@ -35,6 +39,8 @@ export interface PastRun {
   readonly plantedBug?: string;
   readonly plantedIn?: 'client' | 'node' | 'simulator';
   readonly directory?: string;
+  /** Of a search run with real processes. */
+  readonly program?: TargetProgram;
   /** Of a simulated run: the seeds that it was to search, such as `1..10`. */
   readonly seeds?: string;
   /** Of a simulated run: of all that happened in it. The same seeds have the same. */

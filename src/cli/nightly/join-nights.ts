@@ -1,7 +1,12 @@
 import type { Caught } from '../../nightly/controls.ts';
 import { decideOutcome, type Reason } from '../outcome/outcome.ts';
 import { infrastructureReason } from './night-outcome.ts';
-import type { NightFinding, Shard, ShardResult } from './night-result.ts';
+import {
+  distinctPrograms,
+  type NightFinding,
+  type Shard,
+  type ShardResult,
+} from './night-result.ts';
 
 /**
  * Combines shards into the result that one machine would have reported.
@@ -49,6 +54,7 @@ export function joinNights(shards: readonly ShardResult[], night: string): Shard
     ),
     problems: [...missing, ...new Set(shards.flatMap(({ problems }) => problems))],
     shard: { index: 1, count: 1 },
+    programs: distinctPrograms(shards.flatMap(({ programs = [] }) => programs)),
     combinations: names,
     simulated: names.flatMap((id) =>
       shards.flatMap(({ simulated }) => simulated.filter(({ cell }) => cell === id)),

@@ -3,6 +3,7 @@ import { type Suite, suiteElement, type TestCase } from '../../report/junit-elem
 import { writeXml } from '../../report/xml.ts';
 import { outcomeSuite } from '../outcome/render.ts';
 import type { NightResult } from './night-result.ts';
+import { describePrograms } from './night-text.ts';
 
 /** For CI: a test for each reason, each finding, each combination, and whether the night could have seen anything. */
 export function nightJunit(result: NightResult): string {
@@ -10,7 +11,11 @@ export function nightJunit(result: NightResult): string {
   const facts = {
     packageName: `gong.${suite}`,
     startedAt,
-    properties: { night, exit: `${exit} ${meaningOfExit(exit)}` },
+    properties: {
+      night,
+      exit: `${exit} ${meaningOfExit(exit)}`,
+      programs: describePrograms(result).join('; ') || undefined,
+    },
   };
   const suites = [outcomeSuite(result), findings(result), cells(result), controls(result)].filter(
     ({ cases }) => cases.length > 0,

@@ -7,7 +7,7 @@ import { STYLE } from '../../serve/style.ts';
 import { outcomeHtml } from '../outcome/render.ts';
 import { measurePower } from './night-power.ts';
 import type { NightFinding, NightResult } from './night-result.ts';
-import { describePower } from './night-text.ts';
+import { describePower, describePrograms } from './night-text.ts';
 
 /** Earlier nights in the trend. */
 const NIGHTS_SHOWN = 60;
@@ -36,7 +36,7 @@ export function nightPage(result: NightResult, log: NightLog, folder: string): s
         <h1>${title}: ${findings.length === 0 ? 'nothing found' : `${findings.length} found`}</h1>
         <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describePower(result)}</p>
         ${outcomeHtml(result)} ${findings.map((finding) => findingPart(finding, folder))}
-        ${list('Not run', problems)}
+        ${list('Not run', problems)} ${list('Systems tested', describePrograms(result))}
         <h2>Earlier nights</h2>
         ${trend(log, suite)}
         <h2>Combinations</h2>

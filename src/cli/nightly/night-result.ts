@@ -1,5 +1,5 @@
 import { findingsOf } from '../../nightly/findings.ts';
-import type { NightLog, NightMark, PastRun } from '../../nightly/night-log.ts';
+import type { NightLog, NightMark, PastRun, TargetProgram } from '../../nightly/night-log.ts';
 import { EXIT } from '../exit-codes.ts';
 import type { Reason, SetOutcome } from '../outcome/outcome.ts';
 import { decideNight, listAbandoned } from './night-outcome.ts';
@@ -21,6 +21,8 @@ export interface NightResult extends SetOutcome, NightPower {
   /** All of the suite, those of other shards as well. */
   readonly combinations?: readonly string[];
   readonly simulated?: readonly SimulatedRun[];
+  /** The version of each system that was tested. */
+  readonly programs?: readonly TargetProgram[];
 }
 
 /** From 1. */
@@ -133,7 +135,15 @@ export function summarizeNight(
     shard,
     combinations,
     simulated: simulatedRuns(searches, combinations),
+    programs: distinctPrograms(searches.flatMap(({ program }) => program ?? [])),
   };
+}
+
+/** A run that did not start reports no version. It is listed only if no run of its target did. */
+export function distinctPrograms(all: readonly TargetProgram[]): readonly TargetProgram[] {
+  const known = new Set(all.flatMap(({ target, version }) => (version === null ? [] : [target])));
+  const listed = all.filter(({ target, version }) => version !== null || !known.has(target));
+  return [...new Map(listed.map((program) => [JSON.stringify(program), program])).values()];
 }
 
 /** Sets `exit` and `why` of a combination from the reasons of its night. */

@@ -1,6 +1,7 @@
 import { CONTROL_SEEDS } from '../../nightly/simulated.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { fenced, plain } from '../../report/markdown.ts';
+import { formatProgram } from '../../rundir/program.ts';
 import { shareInterval } from '../../statistics/proportion.ts';
 import { EXIT } from '../exit-codes.ts';
 import { outcomeMarkdown } from '../outcome/render.ts';
@@ -34,7 +35,15 @@ function headline(result: NightResult): readonly string[] {
     '',
     ...outcomeMarkdown(result),
     describePower(result),
+    ...describePrograms(result).flatMap((line) => ['', plain(line)]),
   ];
+}
+
+/** One line for each system that was tested, with its version. */
+export function describePrograms({ programs = [] }: NightResult): readonly string[] {
+  return programs.map(
+    (program) => `Target ${program.target}: ${formatProgram({ target: program.target, program })}`,
+  );
 }
 
 /** States which planted bugs the night found, and the limits of that self-test. */

@@ -24,8 +24,10 @@ export async function readSearchFacts(cell: Cell, run: ChildRun): Promise<RunFac
     worstExit([summary.exit, exitOfProcess(run.exit)]) !== exitOfProcess(run.exit);
   const exit = isWorse ? summary.exit : run.exit;
   const { excused = [], anomalies = [], why } = summary ?? {};
+  const program = record?.manifest?.program;
   const facts = {
     exit,
+    ...(program && { program: { target: cell.target, ...program } }),
     ...(record && { directory: record.paths.root }),
     ...(excused.length > 0 && { excused }),
   };

@@ -48,7 +48,7 @@ export function addSweep(
     .command('merge')
     .description('put the shards of a sweep, or of a night, together')
     .argument('<dirs...>', 'what gong sweep --shard or gong nightly --shard has written')
-    .option('--force', 'also of machines of different kinds, or of different nights')
+    .option('--force', 'also of machines of different kinds')
     .option('--results-dir <dir>', 'where the whole goes', USUAL_FLAGS.resultsDir)
     .option('--json', 'the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')
