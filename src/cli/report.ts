@@ -4,9 +4,11 @@ import {
   meaningOfExit,
   readRunRecord,
   reportJson,
+  withAnomalies,
   writeReports,
 } from '../report/index.ts';
 import { wasHistoryRemoved } from '../report/record.ts';
+import { describeAnomalies } from '../report/text/anomalies.ts';
 import { describePlantedBug } from '../rundir/planted-bug.ts';
 import { coloured } from './coloured.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -29,7 +31,7 @@ export interface ReportFlags {
  * @throws UserError (`usage`, GONG-E181; `infrastructure`, GONG-E041)
  */
 export async function reportVerb(directory: string, flags: ReportFlags): Promise<ExitCode> {
-  const record = await readRunRecord(directory);
+  const record = await withAnomalies(await readRunRecord(directory));
   const { paths, outcome, verdict } = record;
   // Reports that were made from the history are better than any that can be made without it.
   const keepsReports = wasHistoryRemoved(paths) && existsSync(paths.summaryMarkdown);
@@ -43,7 +45,7 @@ export async function reportVerb(directory: string, flags: ReportFlags): Promise
   const written = [...files];
   let explained = '';
   if (verdict !== undefined) {
-    explained = explain(verdict);
+    explained = explain(verdict) + describeAnomalies(outcome?.anomalies);
     if (verdict.valid === false && record.historyBytes !== undefined) {
       await writeFailure(paths, verdict);
       written.push('failure/');

@@ -5,6 +5,7 @@ import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { PlannedFault } from '../contracts/nemesis.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { TestedProgram } from './program.ts';
+import type { DocumentedAnomalies } from './anomalies.ts';
 import { writeJson } from './whole-file.ts';
 
 export const MANIFEST_SCHEMA = 1;
@@ -40,6 +41,8 @@ export interface Manifest {
   readonly model: string;
   /** The level that judges its transactions; absent where linearizability judges the run. */
   readonly isolation?: IsolationLevel;
+  /** Absent in manifests of older runs. */
+  readonly documented?: DocumentedAnomalies;
   /** Every option with its final value, defaults included. */
   readonly config: { readonly [key: string]: Json };
   readonly plan: readonly PlannedFault[];
