@@ -38,6 +38,8 @@ export interface PastRun {
   /** Of a control: the planted bug. */
   readonly plantedBug?: string;
   readonly plantedIn?: 'client' | 'node' | 'simulator';
+  /** Of a control: `--expect` excused all of its violations. */
+  readonly isMasked?: boolean;
   readonly directory?: string;
   /** Of a search run with real processes. */
   readonly program?: TargetProgram;

@@ -101,7 +101,11 @@ export const WALLS: readonly Wall[] = [
     isShell: true,
   },
   // What a night does next, and what it found.
-  { room: 'src/nightly', imports: ['src/config', 'src/rundir', 'src/lib'], isShell: true },
+  {
+    room: 'src/nightly',
+    imports: ['src/config', 'src/contracts', 'src/rundir', 'src/lib'],
+    isShell: true,
+  },
   // Writes the package that is published.
   { room: 'src/build', imports: ['src/rundir', 'src/report/page/bundle.ts'], isShell: true },
   // Finds, unpacks and reads histories that anybody recorded.

@@ -57,7 +57,7 @@ test('a self-test run has the workload, faults and options of its combination', 
   expect(chooseControl(cells, [], NOW)).toMatchObject({ plantedIn: 'client' });
   const { words = [] } = chooseControl(cells, [control('client-loses-writes', 1)], NOW) ?? {};
   expect(words.join(' ')).toBe(
-    '--nodes 5 --rate 70/s --nemesis partition --workload kv --defect stale-leader-read',
+    '--nodes 5 --rate 70/s --nemesis partition --workload kv --expect k --defect stale-leader-read',
   );
   process.env[DEFECT_ALONE] = '1';
   try {
@@ -75,6 +75,15 @@ test('bugs of nodes and of clients are each compared with their own earlier resu
     measurePower([found, ...repeat(5, control(missed, 0))], earlier).blind;
   expect(blindWith('stale-leader-read')).toBeNull();
   expect(blindWith('client-reads-old-values')).toContain('only 1 of 6');
+});
+
+test('a planted bug that the known failures excuse is neither seen nor missed', () => {
+  const masked = { ...control('client-reads-old-values', 0), isMasked: true };
+  expect(measurePower([masked], [])).toMatchObject({
+    controls: { planted: 0, found: 0 },
+    maskedControls: 1,
+    blind: null,
+  });
 });
 
 test('two different combinations with one name are refused, and exact duplicates count once', async () => {

@@ -129,13 +129,11 @@ export function chooseControl(
   if (next === undefined) return undefined;
   const { cell, plantedBug } = next;
   const isSimulated = cell.simulated !== undefined;
-  // `--defect` stops at the first violation, which `--expect` does not allow.
-  const { expect: _expect, ...options } = cell.options;
   const seeds = isSimulated ? ['--seeds', controlRange(seed), '--no-shrink'] : [];
   return {
     cell,
     plantedBug,
     plantedIn: isSimulated ? 'simulator' : CLIENT_BUGS.has(plantedBug) ? 'client' : 'node',
-    words: [...wordsOf(options), ...seeds, '--defect', plantedBug],
+    words: [...wordsOf(cell.options), ...seeds, '--defect', plantedBug],
   };
 }

@@ -41,23 +41,11 @@ test('a violation that needs its fault is shown again by a schedule in which any
 });
 
 test('a finding whose run directory is gone has nothing to repeat', async () => {
-  const repeats = repeatsOf({ directory: path.join(tmpdir(), 'gong-no-such-run') });
+  const base = { night: 'n', cell: 'c', seed: '7', at: '', seconds: 1, exit: 1, version: 'v' };
+  const directory = path.join(tmpdir(), 'gong-no-such-run');
+  const run: PastRun = { ...base, type: 'run', purpose: 'search', finding: FINDING, directory };
+  const cells = [{ id: 'c', target: 'raft', options: { target: 'raft' } }];
+  const repeats = new FindingRepeats({ cells, folder: tmpdir(), runs: () => [run] });
   expect(await repeats.next(FINDING)).toBeUndefined();
   expect(await repeats.best(FINDING)).toBeUndefined();
 });
-
-test('a repeat keeps --expect only if its combination has known violations', async () => {
-  using run = await sampleRun({ isStale: true });
-  const directory = run.paths.root;
-  const excused = [{ kind: 'stale-read', count: 1 }] as const;
-  const plain = await repeatsOf({ directory }).next(FINDING);
-  const known = await repeatsOf({ directory, excused }).next(FINDING);
-  expect([plain, known].map((repeat) => repeat?.words.includes('--expect'))).toEqual([false, true]);
-});
-
-function repeatsOf(facts: Partial<PastRun>): FindingRepeats {
-  const base = { night: 'n', cell: 'c', seed: '7', at: '', seconds: 1, exit: 1, version: 'v' };
-  const run: PastRun = { ...base, type: 'run', purpose: 'search', finding: FINDING, ...facts };
-  const cells = [{ id: 'c', target: 'raft', options: { target: 'raft', expect: 'known.json' } }];
-  return new FindingRepeats({ cells, folder: tmpdir(), runs: () => [run] });
-}

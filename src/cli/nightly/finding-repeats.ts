@@ -107,17 +107,14 @@ export class FindingRepeats {
         ({ kind, startTime }) =>
           kind === fault.kind && Math.abs(startTime - fault.startedNs) < SAME_NS,
       );
-    const { nemesis: _nemesis, expect, ...rest } = cell.options;
-    // Without `--expect` a run stops at its first violation, but a known one would pass for the finding.
-    const hasKnown = searches.some((one) => one.cell === cell.id && one.excused !== undefined);
-    const options = hasKnown && expect !== undefined ? { ...rest, expect } : rest;
+    const { nemesis: _nemesis, ...rest } = cell.options;
     const failed = {
       faults: injected,
       known: {
         count: injected.length,
         inForce: injected.flatMap((fault, i) => (isInForce(fault) ? [i + 1] : [])),
       },
-      words: [...wordsOf(options), '--seed', run.seed],
+      words: [...wordsOf(rest), '--seed', run.seed],
       prefix: path.join(this.#folder, `finding-${[...findings].indexOf(finding) + 1}`),
     };
     this.#failed.set(finding, failed);

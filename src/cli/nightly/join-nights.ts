@@ -44,6 +44,7 @@ export function joinNights(shards: readonly ShardResult[], night: string): Shard
     findings,
     controls: addCaught(shards.map(({ controls }) => controls)),
     clientControls: addCaught(shards.flatMap(({ clientControls }) => clientControls ?? [])),
+    maskedControls: shards.reduce((sum, { maskedControls = 0 }) => sum + maskedControls, 0),
     // All shards plan from one log, so the one that knows most knows all.
     earlierControls: shards
       .map(({ earlierControls }) => earlierControls)

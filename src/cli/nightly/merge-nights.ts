@@ -101,7 +101,7 @@ function asOutdated(result: ShardResult): ShardResult {
     controls: none,
     clientControls: none,
     cells: cells.filter(({ cell }) => reasons.some(({ subject }) => subject === cell)),
-    problems: [text, ...problems],
+    problems: [`shard ${nameOf(result.shard)} is outdated`, ...problems],
     simulated: [],
   };
 }

@@ -10,6 +10,8 @@ export interface NightPower {
   readonly controls: Caught;
   /** The part of `controls` that was planted in the client. Results of earlier versions lack it. */
   readonly clientControls?: Caught;
+  /** Self-test runs whose violations `--expect` excused. They are not in `controls`. */
+  readonly maskedControls?: number;
   readonly earlierControls: Caught;
   /** Why the night proved nothing; null if it did not fail its self-test. */
   readonly blind: string | null;
@@ -25,6 +27,7 @@ export function measurePower(tonight: readonly PastRun[], earlier: readonly Past
   return {
     controls: countCaught(tonight),
     clientControls: countCaught(tonight.filter(isInClient)),
+    maskedControls: tonight.filter(({ isMasked }) => isMasked === true).length,
     earlierControls: countCaught(comparable),
     // A finding shows that the night can detect something.
     blind: hasFinding ? null : (explainBlindness(tonight, comparable) ?? null),
@@ -56,7 +59,9 @@ function isInClient({ plantedBug = '' }: PastRun): boolean {
 }
 
 function countCaught(runs: readonly PastRun[]): Caught {
-  const planted = runs.filter(({ purpose, exit }) => purpose === 'control' && hasTested(exit));
+  const planted = runs.filter(
+    ({ purpose, exit, isMasked }) => purpose === 'control' && hasTested(exit) && isMasked !== true,
+  );
   const found = planted.filter(({ exit }) => exit === EXIT.violation);
   return { planted: planted.length, found: found.length };
 }

@@ -54,9 +54,10 @@ export function describePower(result: NightResult): string {
   if (blind !== null) return `This night proved nothing: ${blind}.`;
   const { planted, found } = controls;
   if (planted === 0) {
-    return findings.length > 0
-      ? 'What it found shows that it can see something.'
-      : 'No bug was planted, so nobody knows what this night would have seen.';
+    const limits = describeLimits(result);
+    if (findings.length > 0)
+      return ['The findings show that the suite can detect a bug.', ...limits].join(' ');
+    return limits[0] ?? 'No bug was planted, so the detection power of this night is unknown.';
   }
   const green = exit === EXIT.pass ? 'Green, and it ' : 'It ';
   const all = { count: found + earlier.found, of: planted + earlier.planted };
@@ -69,7 +70,8 @@ export function describePower(result: NightResult): string {
   ].join(' ');
 }
 
-function describeLimits({ controls, clientControls, simulated = [] }: NightResult): string[] {
+function describeLimits(result: NightResult): readonly string[] {
+  const { controls, clientControls, maskedControls = 0, simulated = [] } = result;
   const inClient = clientControls?.planted ?? 0;
   const which =
     inClient === controls.planted
@@ -77,9 +79,11 @@ function describeLimits({ controls, clientControls, simulated = [] }: NightResul
       : `${inClient} of the ${controls.planted} ${inClient === 1 ? 'was' : 'were'}`;
   const client = `${which} planted in the client: this tests recording and checking, and says nothing about the store's failover.`;
   const simulator = `In simulated time, the search for a planted bug takes up to ${CONTROL_SEEDS} seeds.`;
+  const masked = `Not counted: ${count(maskedControls, 'self-test run')} whose violations the known failures excused. Such a bug would not fail this suite.`;
   return [
     ...(inClient > 0 ? [client] : []),
     ...(simulated.length > 0 && inClient < controls.planted ? [simulator] : []),
+    ...(maskedControls > 0 ? [masked] : []),
   ];
 }
 

@@ -9,6 +9,7 @@ import { EXIT, type ExitCode, exitOfProcess } from '../exit-codes.ts';
 import { chooseControl } from './control-runs.ts';
 import { FindingRepeats } from './finding-repeats.ts';
 import { hasTested } from './has-tested.ts';
+import { measurePower } from './night-power.ts';
 import type { NightContext, NightFinding } from './night-result.ts';
 import { CANNOT_WRITE, type Job, type RunJob } from './run-job.ts';
 import { shrinkPassed } from './shrink-passed.ts';
@@ -19,6 +20,8 @@ import { secondsOf } from './suite.ts';
 const REPEATS_SHARE = 0.6;
 /** The same, once it is known: then it is about fewer faults. */
 const FEWER_FAULTS_SHARE = 0.3;
+/** A night that has found no planted bug plants this many, even beyond its budget. */
+const MISSES_UNTIL_BLIND = 3;
 /** The exit codes of a run that a signal ended before the run had a result. */
 const CUT_SHORT: ReadonlySet<ExitCode> = new Set([
   EXIT.interrupted,
@@ -71,9 +74,10 @@ export class Night {
     const { signal, budgetS } = this.#parts;
     try {
       while (!signal.aborted && this.#ended === undefined) {
-        const job = await this.#next();
+        const confirmation = this.#confirmBlindness();
+        const job = confirmation ?? (await this.#next());
         if (job === undefined) return;
-        if (this.#spentS() + this.#expectedS(job) > budgetS) return;
+        if (job !== confirmation && this.#spentS() + this.#expectedS(job) > budgetS) return;
         await this.#do(job);
       }
     } catch (error) {
@@ -113,17 +117,17 @@ export class Night {
   }
 
   async #next(): Promise<Job | undefined> {
-    const { cells: all, log, name, seeds, simulatedSeeds, versionOf } = this.#parts;
-    const cells = all.filter(({ target }) => !this.#abandoned.has(target));
+    const { log, name, simulatedSeeds, versionOf } = this.#parts;
+    const cells = this.#activeCells();
     if (cells.length === 0) return undefined;
     const urgent = this.#pendingRetry(cells) ?? (await this.#nextRepeat(cells));
     if (urgent !== undefined) return urgent;
     const tonight = this.runs;
     const count = (purpose: PastRun['purpose']): number =>
       tonight.filter((run) => run.purpose === purpose).length;
-    const fresh = `${seeds}-${tonight.length + 1}`;
+    const fresh = this.#freshSeed();
     const isDue = isControlDue(count('search'), count('control'));
-    const control = isDue ? this.#nextControl(cells, fresh) : undefined;
+    const control = isDue ? this.#nextControl(cells) : undefined;
     if (control !== undefined) return control;
     const open = cells.filter(
       (cell) =>
@@ -136,6 +140,24 @@ export class Night {
     return searchJob(cell, seed === fresh ? (range ?? seed) : seed, why);
   }
 
+  #activeCells(): readonly Cell[] {
+    return this.#parts.cells.filter(({ target }) => !this.#abandoned.has(target));
+  }
+
+  #freshSeed(): string {
+    return `${this.#parts.seeds}-${this.runs.length + 1}`;
+  }
+
+  /** A sound suite can miss one planted bug by chance, so the night tries more before it fails. */
+  #confirmBlindness(): Job | undefined {
+    const real = this.runs.filter(({ seeds }) => seeds === undefined);
+    const { blind } = measurePower(real, []);
+    const attempts = real.filter(({ purpose }) => purpose === 'control').length;
+    const isInDoubt = blind !== null && attempts < MISSES_UNTIL_BLIND;
+    const isNext = isInDoubt && this.runs.at(-1)?.seeds === undefined;
+    return isNext ? this.#nextControl(this.#activeCells()) : undefined;
+  }
+
   /** An interruption may have come between an infrastructure error and its retry. */
   #pendingRetry(cells: readonly Cell[]): Job | undefined {
     const last = this.runs.at(-1);
@@ -145,8 +167,9 @@ export class Night {
     return searchJob(cell, last.seeds ?? last.seed, 'retry after an infrastructure error');
   }
 
-  /** Plants a bug in a combination that ran tonight, and that has no violation of its own. */
-  #nextControl(cells: readonly Cell[], seed: string): Job | undefined {
+  /** Plants a bug in a combination that ran tonight. */
+  #nextControl(cells: readonly Cell[]): Job | undefined {
+    const seed = this.#freshSeed();
     const { log, name } = this.#parts;
     const searches = this.runs.filter(({ purpose }) => purpose === 'search');
     const byCell = Map.groupBy(searches, ({ cell }) => cell);
@@ -159,7 +182,6 @@ export class Night {
       (cell) =>
         (cell.simulated !== undefined) === wasSimulated &&
         has(cell, ({ exit }) => hasTested(exit)) &&
-        !has(cell, ({ excused }) => excused !== undefined) &&
         !failing.some(({ target }) => target === cell.target),
     );
     const control = chooseControl(candidates, log.runs, { night: name, seed });

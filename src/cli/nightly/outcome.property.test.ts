@@ -2,10 +2,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import fc from 'fast-check';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { beforeAll, expect, test, vi } from 'vitest';
+import { runs } from '../../../checker/testing/runs.ts';
 import type { Cell } from '../../nightly/cells.ts';
 import { plain } from '../../report/markdown.ts';
 import { outcomeLines } from '../outcome/render.ts';
+import { ScratchProject } from '../testing/scratch-project.ts';
 import { conductNight } from './conduct-night.ts';
 import { mergeShards } from './merge-nights.ts';
 import type { Shard } from './night-result.ts';
@@ -57,6 +59,11 @@ interface Ran {
   readonly isExcused: boolean;
 }
 
+beforeAll(() => {
+  vi.stubEnv('GITHUB_STEP_SUMMARY', '');
+  return () => void vi.unstubAllEnvs();
+});
+
 class Killed extends Error {}
 
 /** The exit codes that rule 1 demands for these runs, each with its combination if it has one. */
@@ -85,7 +92,12 @@ function worstOf(exits: readonly number[]): number {
 }
 
 /** Runs one shard through its interruptions, and checks each report. @returns its runs and exit code */
-async function runMachine({ steps, starts }: Machine, shard: Shard, resultsDir: string) {
+async function runMachine(
+  { steps, starts }: Machine,
+  shard: Shard,
+  resultsDir: string,
+  budgetRuns: number = RUNS_PER_NIGHT,
+) {
   const ran: Ran[] = [];
   const pending = [...steps];
   let exit = 0;
@@ -117,7 +129,7 @@ async function runMachine({ steps, starts }: Machine, shard: Shard, resultsDir: 
       };
       return { facts, seconds: RUN_SECONDS };
     };
-    const budgetNs = RUNS_PER_NIGHT * RUN_SECONDS * 1e9;
+    const budgetNs = budgetRuns * RUN_SECONDS * 1e9;
     const suite = { name: 's', file: undefined, budgetNs, cells: CELLS, leftOut: [] };
     const options = { suite, shard, resultsDir, runJob, signals, seed: undefined };
     const rest = { keptMs: Infinity, versionOf: () => 'v', say: () => {} };
@@ -145,7 +157,7 @@ function checkReports({ folder, result }: SavedNight, exit: number, ran: readonl
   const terminal = captureTerminal(() => expect(tellNight(folder, result, false)).toBe(exit));
   expect(JSON.parse(read('night.json'))).toEqual(result);
   expect(result.reasons[0]?.exit ?? 0).toBe(exit);
-  const excused = result.excused.reduce((sum, { runs }) => sum + runs.count, 0);
+  const excused = result.excused.reduce((sum, each) => sum + each.runs.count, 0);
   expect(excused).toBe(ran.filter(({ isExcused }) => isExcused).length);
 
   const lines = outcomeLines(result);
@@ -171,8 +183,6 @@ function captureTerminal(print: () => void): string {
 }
 
 test('nightly and merge exit with the worst run, and all report formats list the same reasons', async () => {
-  vi.stubEnv('GITHUB_STEP_SUMMARY', '');
-  onTestFinished(() => void vi.unstubAllEnvs());
   const machines = fc.array(machine, { minLength: 1, maxLength: 3 });
   const property = fc.asyncProperty(machines, async (all) => {
     const root = mkdtempSync(path.join(tmpdir(), 'gong-nights-'));
@@ -195,5 +205,17 @@ test('nightly and merge exit with the worst run, and all report formats list the
       rmSync(root, { recursive: true, force: true });
     }
   });
-  await fc.assert(property, { numRuns: 80, seed: 1 });
+  await fc.assert(property, { numRuns: runs(240), seed: 1 });
 }, 300_000);
+
+test.each([
+  [[0, 0, 1], 0],
+  [[0, 0, 0], 5],
+])('self-test runs that exit with %j end a night with %i', async (controls, exit) => {
+  const usual = { search: 0, control: 0, isExcused: false, event: 'none' } as const;
+  const steps = [usual, ...controls.map((control) => ({ ...usual, control }))];
+  using project = new ScratchProject();
+  const shard = { index: 1, count: 1 };
+  const night = await runMachine({ steps, starts: 1, isUploaded: true }, shard, project.root, 1);
+  expect([night.exit, night.ran.length]).toEqual([exit, 4]);
+});

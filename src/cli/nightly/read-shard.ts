@@ -7,7 +7,7 @@ import { usageError } from '../failure-message.ts';
 import type { Reason } from '../outcome/outcome.ts';
 import { LOG, type NightSource, RESULT } from './find-nights.ts';
 import { hasTested } from './has-tested.ts';
-import { decideNight, infrastructureReason, withReasons } from './night-outcome.ts';
+import { decideNight, infrastructureReason, listAbandoned, withReasons } from './night-outcome.ts';
 import { type ShardResult, summarizeNight, withWorstRun } from './night-result.ts';
 
 /** The night of one machine, ready to be merged. */
@@ -123,7 +123,9 @@ function rebuild(mark: NightMark, runs: readonly PastRun[]): ShardResult {
       repeats: new Map(),
     },
   );
-  return { ...result, combinations: [] };
+  const abandoned = listAbandoned(runs).map((reason) => reason.text);
+  const problems = [`shard ${mark.shard} is incomplete`, ...abandoned];
+  return { ...result, problems, combinations: [] };
 }
 
 /** Earlier versions judged only the last run of each combination, so the log decides again. */

@@ -68,7 +68,8 @@ async function runIn(
   // With known failures, the first violation need not be the one that the run looks for.
   if (!words.includes('--expect')) args.push('--stop-on-violation');
   const run = await runChild(['run', ...args, '--no-html'], signal);
-  return toResult(run, exitFacts(run));
+  const isMasked = purpose === 'control' && run.result?.expectations?.excuses === true;
+  return toResult(run, { ...exitFacts(run), ...(isMasked && { isMasked }) });
 }
 
 function exitFacts(run: ChildRun<unknown>): RunFacts {
