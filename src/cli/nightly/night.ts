@@ -108,7 +108,7 @@ export class Night {
   }
 
   /** As long as the longest of its kind tonight, or as the clients' time tells. */
-  #expectedS({ cell, purpose }: Job): number {
+  #expectedS({ cell, purpose }: Pick<Job, 'cell' | 'purpose'>): number {
     const isSimulated = cell.simulated !== undefined;
     const known = this.runs
       .filter((run) => run.purpose === purpose && (run.seeds !== undefined) === isSimulated)
@@ -197,7 +197,7 @@ export class Night {
       .filter(({ purpose }) => purpose === 'repeat')
       .reduce((sum, { seconds }) => sum + seconds, 0);
     const { budgetS } = this.#parts;
-    if (spentS > REPEATS_SHARE * budgetS) return undefined;
+    if (spentS > REPEATS_SHARE * budgetS || this.#isLastChanceToCover(cells)) return undefined;
     for (const { name: finding, runs } of findingsOf(this.runs)) {
       const cell = cells.find(({ id }) => id === runs[0]?.cell);
       // What was simulated comes again each time.
@@ -211,6 +211,15 @@ export class Night {
       return { cell, seed, purpose: 'repeat', words, why, marks: { finding, attempt } };
     }
     return undefined;
+  }
+
+  /** Whether the combinations that have not run tonight fit the budget now, but not after one more run. */
+  #isLastChanceToCover(cells: readonly Cell[]): boolean {
+    const ran = new Set(this.runs.map(({ cell }) => cell));
+    const waiting = cells.filter(({ id }) => !ran.has(id));
+    const times = waiting.map((cell) => this.#expectedS({ cell, purpose: 'search' }));
+    const spareS = this.#parts.budgetS - this.#spentS() - times.reduce((sum, s) => sum + s, 0);
+    return spareS >= 0 && spareS < Math.max(0, ...times);
   }
 
   /** Runs a job, and retries it once if it could not test the store. */

@@ -168,7 +168,7 @@ function checkReports({ folder, result }: SavedNight, exit: number, ran: readonl
   expect(find(page, /<li>((?:exit|excused:) .*?)<\/li>/g)).toEqual(lines);
   expect(find(outcomeSuite, /(?:message="|<skipped>)([^"<]*)/g)).toEqual(lines);
   expect(/<(failure|error) /.test(junit)).toBe(exit !== 0);
-  if (exit !== 0) expect(markdown + page).not.toContain('Green');
+  expect(exit !== 0 && (markdown + page).includes('Green')).toBe(false);
   for (const { cell } of demandedBy(ran)) {
     if (cell === undefined) continue;
     expect(junit).toMatch(new RegExp(`<testcase name="${cell}"[^>]*[^/]>\\s*<(failure|error) `));
