@@ -60,6 +60,13 @@ const SIMULATED_BUGS = [
 ];
 const SIMULATED_READ_BUGS = ['read-by-earlier-round', 'read-before-own-commit'];
 
+/** A sound combination can miss these: they need a well-timed fault, or many seeds. */
+const ELUSIVE_BUGS: ReadonlySet<string> = new Set([
+  ...Object.keys(FAULT_BUGS),
+  'leader-counts-unsynced',
+  'truncate-on-old-append',
+]);
+
 /** The planted bugs that can have an effect with the workload, faults and options of a combination. */
 export function listPlantedBugs(options: CellOptions, config: RunConfig): readonly string[] {
   const { workload, nodes, readMode, readFrom, target, endpoints, isInContainers } = config;
@@ -113,15 +120,15 @@ export function chooseControl(
   const lastOfPair = new Map(controls.map((run, i) => [`${run.cell} ${run.plantedBug}`, i]));
   const lastOfBug = new Map(controls.map(({ plantedBug }, i) => [plantedBug, i]));
   // A night that finds no planted bug fails, so it starts with one that does not depend on luck.
-  const hasFoundOne = controls.some(
-    (run) => run.night === night && run.seeds === undefined && run.exit === 1,
-  );
+  const found = controls.filter((run) => run.night === night && run.exit === 1);
+  const hasFoundOne = ({ simulated }: Cell): boolean =>
+    found.some(({ seeds }) => (seeds === undefined) === (simulated === undefined));
   const [next] = cells
     .flatMap((cell) => (cell.plantedBugs ?? []).map((plantedBug) => ({ cell, plantedBug })))
     .map(({ cell, plantedBug }) => ({
       cell,
       plantedBug,
-      rank: !hasFoundOne && Object.hasOwn(FAULT_BUGS, plantedBug) ? 1 : 0,
+      rank: ELUSIVE_BUGS.has(plantedBug) && !hasFoundOne(cell) ? 1 : 0,
       pairAt: lastOfPair.get(`${cell.id} ${plantedBug}`) ?? -1,
       bugAt: lastOfBug.get(plantedBug) ?? -1,
     }))
