@@ -1,5 +1,10 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import type { AnomalyKind } from '../contracts/anomaly.ts';
+import type { TestedProgram } from '../rundir/program.ts';
 import { cannotWrite } from '../rundir/write-error.ts';
+
+/** A program, and the name of its target in the suite. */
+export type TargetProgram = TestedProgram & { readonly target: string };
 
 /** One run of a night, as all later nights know it. */
 export interface PastRun {
@@ -20,13 +25,24 @@ export interface PastRun {
   readonly exit: number | null;
   /** What it found, by the finding's name. */
   readonly finding?: string;
-  /** What the store did wrong, in a sentence. */
+  /** The most serious kind of violation that `--expect` does not cover. */
+  readonly anomaly?: AnomalyKind;
+  /** The violations that `--expect` covers. */
+  readonly excused?: readonly { readonly kind: AnomalyKind; readonly count: number }[];
+  /** The name of the target that was given up after this run. */
+  readonly abandoned?: string;
+  /** Why the run did not pass. */
   readonly sentence?: string;
   /** Of a repeat: which way to see the violation again it tried. */
   readonly attempt?: string;
   /** Of a control: the planted bug. */
   readonly plantedBug?: string;
+  readonly plantedIn?: 'client' | 'node' | 'simulator';
+  /** Of a control: `--expect` excused all of its violations. */
+  readonly isMasked?: boolean;
   readonly directory?: string;
+  /** Of a search run with real processes. */
+  readonly program?: TargetProgram;
   /** Of a simulated run: the seeds that it was to search, such as `1..10`. */
   readonly seeds?: string;
   /** Of a simulated run: of all that happened in it. The same seeds have the same. */
@@ -44,6 +60,8 @@ export interface NightMark {
   readonly suite: string;
   readonly shard: string;
   readonly at: string;
+  /** Of an `end`: the exit code of the night. Logs of earlier versions lack it. */
+  readonly exit?: number;
   /** Of a night that was merged: what it was called on its own machine. */
   readonly shardNight?: string;
 }
@@ -116,6 +134,11 @@ export class NightLog {
       return { ...line, type: 'end', night, shardNight: line.night };
     });
   }
+}
+
+/** The lines of a log as they were written: a merge does not rename the nights. Empty without a log. */
+export function readLogLines(path: string): readonly NightLine[] {
+  return textLinesOf(path).flatMap(readLine);
 }
 
 function textLinesOf(path: string): readonly string[] {

@@ -39,3 +39,13 @@ test('a violation that needs its fault is shown again by a schedule in which any
   expect(await repeats.next(FINDING)).toBeUndefined();
   expect(await repeats.best(FINDING)).toMatchObject({ tried: { runs: 3, failed: 3 } });
 });
+
+test('a finding whose run directory is gone has nothing to repeat', async () => {
+  const base = { night: 'n', cell: 'c', seed: '7', at: '', seconds: 1, exit: 1, version: 'v' };
+  const directory = path.join(tmpdir(), 'gong-no-such-run');
+  const run: PastRun = { ...base, type: 'run', purpose: 'search', finding: FINDING, directory };
+  const cells = [{ id: 'c', target: 'raft', options: { target: 'raft' } }];
+  const repeats = new FindingRepeats({ cells, folder: tmpdir(), runs: () => [run] });
+  expect(await repeats.next(FINDING)).toBeUndefined();
+  expect(await repeats.best(FINDING)).toBeUndefined();
+});

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
@@ -10,10 +11,11 @@ import {
   nextAttempt,
   type Tried,
 } from '../../nightly/repeats.ts';
-import { readRunRecord, reportJson } from '../../report/index.ts';
+import { reportJson } from '../../report/index.ts';
 import { cannotWrite } from '../../rundir/write-error.ts';
 import { culprits } from '../../rundir/verdict.ts';
 import { EXIT } from '../exit-codes.ts';
+import { readRecord } from './run-facts.ts';
 
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
@@ -92,10 +94,12 @@ export class FindingRepeats {
     if (known !== undefined) return known;
     const searches = this.#runs().filter(({ purpose }) => purpose === 'search');
     const findings = new Set(searches.flatMap((run) => run.finding ?? []));
-    const run = searches.find((one) => one.finding === finding && one.directory !== undefined);
+    // A CI cache may have restored the log without the run directories.
+    const run = searches.find((one) => one.finding === finding && existsSync(one.directory ?? ''));
     const cell = this.#cells.find(({ id }) => id === run?.cell);
-    if (run?.directory === undefined || cell === undefined) return undefined;
-    const { faults, verdict } = reportJson(await readRunRecord(run.directory), []);
+    const record = await readRecord(run?.directory);
+    if (run === undefined || cell === undefined || record === undefined) return undefined;
+    const { faults, verdict } = reportJson(record, []);
     const injected = faults.flatMap((fault) => (fault.outcome === 'injected' ? [fault] : []));
     const [culprit] = verdict === null ? [] : culprits(verdict);
     const isInForce = (fault: InjectedFault): boolean =>
