@@ -7,16 +7,8 @@ import {
   smallestPValue,
 } from '../statistics/comparison.ts';
 import { adjustHolm } from '../statistics/holm.ts';
+import type { OperationCounts } from '../statistics/operation-counts.ts';
 import { type ComparedMetric, floorOf } from './metrics.ts';
-
-/** All operations of a run. Every one that was started succeeded, failed or stayed unanswered. */
-export interface OperationCounts {
-  readonly succeeded: number;
-  readonly failed: number;
-  readonly unanswered: number;
-  /** Due in an open loop, but no client was free before the end. */
-  readonly notStarted: number;
-}
 
 /** A run as it counts in a comparison: a row of `runs.csv`. */
 export interface MeasuredRun {

@@ -1,5 +1,5 @@
 import type { MeasuredRun } from './comparison-report.ts';
-import { errorRateOf, failsMoreOften, showErrorRate } from './error-rate.ts';
+import { sumOperations, failsMoreOften, showErrorRate } from './error-rate.ts';
 
 /** Exit codes of a run that count against the variant itself, with the words for them. */
 const FAILURES: ReadonlyMap<number, string> = new Map([
@@ -30,6 +30,6 @@ export function describeHigherErrorRate(
   runs: readonly MeasuredRun[],
   rival: readonly MeasuredRun[],
 ): string {
-  const [own, other] = [runs, rival].map((each) => showErrorRate(errorRateOf(each)));
+  const [own, other] = [runs, rival].map((each) => showErrorRate(sumOperations(each)));
   return `fail more often (${own} against ${other})`;
 }

@@ -1,3 +1,4 @@
+import { summarizeErrors } from '../statistics/operation-counts.ts';
 import { assertNever } from '../lib/assert.ts';
 import { type Answer, answerOf, describeAnswer } from './answer.ts';
 import {
@@ -9,7 +10,7 @@ import {
 } from './comparison-report.ts';
 import { correctnessOf, describeCorrectness } from './correctness.ts';
 import { findDisqualification } from './disqualify.ts';
-import { describeErrors, errorRateOf } from './error-rate.ts';
+import { sumOperations } from './error-rate.ts';
 
 /** Why no more runs are done. */
 export type Ending =
@@ -61,7 +62,7 @@ export function describeResult(result: ComparisonResult): {
     headline: `${other} against ${base}: ${answer}`,
     ending: describeEnding(result),
     correctness: perVariant((variant) => describeCorrectness(correctnessOf(runs, variant))),
-    errors: perVariant((variant) => describeErrors(errorRateOf(runsOfVariant(runs, variant)))),
+    errors: perVariant((variant) => summarizeErrors(sumOperations(runsOfVariant(runs, variant)))),
     programs: (programs.length > 1
       ? perVariant((variant) => programsOf(runsOfVariant(runs, variant)).join('; '))
       : programs

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { MeasuredRun } from './comparison-report.ts';
 import { usualMetrics } from './metrics.ts';
 import { combinationOf, reportSweep } from './sweep-report.ts';
+import { refusing } from './testing/compared.ts';
 
 /** What the front weighs, in milliseconds; undefined for a run that failed. */
 function run(
@@ -47,15 +48,9 @@ test('settings compete under one load: that the store is quicker without faults 
 });
 
 test('a combination that refuses operations, proved nothing or broke a threshold is never best', () => {
-  const operations = (failed: number) => ({
-    succeeded: 300 - failed,
-    failed,
-    unanswered: 0,
-    notStarted: 0,
-  });
   const runs = [
-    { ...run(0, [0, 9, 30]), operations: operations(0) },
-    { ...run(1, [0, 1, 3]), operations: operations(180) },
+    { ...run(0, [0, 9, 30]), ...refusing(0) },
+    { ...run(1, [0, 1, 3]), ...refusing(600) },
     { ...run(2, [0, 1, 3]), exit: 5 },
     { ...run(3, [0, 1, 3]), exit: 3 },
   ];
@@ -63,7 +58,7 @@ test('a combination that refuses operations, proved nothing or broke a threshold
   const report = reportSweep(names, runs, usualMetrics(true));
   expect(report.map(({ isBest, disqualified }) => isBest || disqualified)).toEqual([
     true,
-    'its operations fail more often (60.0 % against 0 %)',
+    'its operations fail more often (60 % against 0 %)',
     'a run proved nothing',
     'it broke a threshold',
   ]);

@@ -1,7 +1,8 @@
+import type { OperationCounts } from '../statistics/operation-counts.ts';
 import { isMeasured, type MeasuredRun, median, runsOfVariant } from './comparison-report.ts';
 import { type Correctness, correctnessOf } from './correctness.ts';
 import { findDisqualification } from './disqualify.ts';
-import { type ErrorRate, errorRateOf } from './error-rate.ts';
+import { sumOperations } from './error-rate.ts';
 import { frontOf } from './front.ts';
 import type { ComparedMetric } from './metrics.ts';
 import type { Variant } from './variants.ts';
@@ -29,7 +30,7 @@ export interface CombinationReport extends Combination {
   readonly failed: number;
   /** In the order of the metrics; null where nothing was measured. */
   readonly spreads: readonly (Spread | null)[];
-  readonly errorRate: ErrorRate | null;
+  readonly operations: OperationCounts | null;
   /** Why it is never best; null if nothing speaks against it. */
   readonly disqualified: string | null;
   /** Nothing else beats it in what is weighed, among those with the same load. */
@@ -62,7 +63,7 @@ export function reportSweep(
       correctness: correctnessOf(its, variant),
       failed: its.filter((run) => !isMeasured(run)).length,
       spreads: metrics.map((metric) => spreadOf(its, metric)),
-      errorRate: errorRateOf(its),
+      operations: sumOperations(its),
       disqualified: findDisqualification(its, rivals.filter(isSound)) ?? null,
       isBest: false,
     };

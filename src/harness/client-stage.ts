@@ -4,7 +4,8 @@ import type { FaultRecord } from '../contracts/fault-record.ts';
 import { withClients } from '../lib/roles.ts';
 import type { ClusterEvent } from '../rundir/cluster-log.ts';
 import { type FaultStretch, PhaseTracker } from '../statistics/phase.ts';
-import type { LoadReport } from '../statistics/load.ts';
+import { countUnsent, type LoadReport } from '../statistics/load.ts';
+import { NEVER_SENT, type OperationCounts, Tally } from '../statistics/operation-counts.ts';
 import { RunStatistics, type RunStatisticsSnapshot } from '../statistics/run-statistics.ts';
 import { StalenessWatch } from '../statistics/staleness.ts';
 import { Contention } from './contention.ts';
@@ -63,6 +64,7 @@ export class ClientStage {
   readonly #meter: ProgressMeter;
   readonly #pace: Pace;
   readonly #load: LoadMeter;
+  readonly #tally: Tally;
   readonly #mutations: ReadonlySet<string>;
   /** For each operation type `f`: the error of the last operation that did not succeed. */
   readonly #lastErrors = new Map<string, string>();
@@ -85,6 +87,7 @@ export class ClientStage {
       nodesCpuNs: () => nodesCpu.usedNs(),
     });
     this.#statistics = new RunStatistics({ startNs: this.#beganNs, phases: this.#phases });
+    this.#tally = new Tally(parts.limits.operationNs);
     this.#contention = new Contention(workload);
     this.#transactions = isolation === undefined ? undefined : new TransactionContention(workload);
     this.#staleness = workload.countsUp === true ? new StalenessWatch() : undefined;
@@ -162,7 +165,11 @@ export class ClientStage {
       intendedNs,
       completedNs,
     });
-    if (completion.type !== 'ok') this.#lastErrors.set(invocation.f, completion.error);
+    if (completion.type === 'ok') this.#tally.recordSuccess();
+    else {
+      this.#tally.recordError(completion.error, completedNs - operation.invokedNs);
+      this.#lastErrors.set(invocation.f, completion.error);
+    }
     this.#victimOperations.record(operation);
     this.#contention.record(operation);
     this.#transactions?.record(operation);
@@ -264,9 +271,17 @@ export class ClientStage {
   }
 
   snapshot(): RunStatisticsSnapshot {
-    const snapshot = this.#statistics.snapshot(this.#endNs());
+    const snapshot = { ...this.#statistics.snapshot(this.#endNs()), counts: this.#counts() };
     const staleness = this.#staleness?.rows(this.#parts.options.readMode);
     return staleness === undefined ? snapshot : { ...snapshot, staleness };
+  }
+
+  #counts(): OperationCounts {
+    const all = new Tally(Infinity);
+    all.add(this.#tally.counts());
+    const count = countUnsent(this.loadReport());
+    if (count > 0) all.recordErrors({ outcome: 'unanswered', kind: NEVER_SENT, count, maxNs: 0 });
+    return all.counts();
   }
 
   #endNs(): number {

@@ -58,6 +58,8 @@ export function printable(text: string): string {
   return (
     text
       .toWellFormed()
+      // GitHub's runner obeys `##[command]` anywhere in a line.
+      .replaceAll('##[', '## [')
       .replaceAll(/\r\n|[\n\r\u2028\u2029]/g, ' ')
       // oxlint-disable-next-line no-control-regex -- control characters are what it is about
       .replaceAll(/[\u0000-\u001F\u007F-\u009F\u202A-\u202E\u2066-\u2069]/g, '\uFFFD')

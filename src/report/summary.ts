@@ -1,5 +1,6 @@
 import { formatDuration, formatInstant } from '../lib/duration.ts';
 import type { StalenessReport } from '../staleness/report.ts';
+import { summarizeErrors } from '../statistics/operation-counts.ts';
 import type { LatencyRow } from '../statistics/snapshot.ts';
 import { describeEarlyEnd } from './text/early-end.ts';
 import { meaningOfExit } from './text/exit.ts';
@@ -184,6 +185,7 @@ function problems({ exits, outcome, verdict }: RunRecord): readonly string[] {
 function measured({ statistics, load }: RunRecord): readonly string[] {
   if (statistics === undefined) return [];
   const { operations, okPerSecond, unavailability } = statistics;
+  const errors = summarizeErrors(statistics.counts);
   return [
     '## What was measured',
     '',
@@ -196,6 +198,7 @@ function measured({ statistics, load }: RunRecord): readonly string[] {
       `${Math.round(okPerSecond)} ok/s. Nothing succeeded for ` +
       `${formatDuration(unavailability.durationNs)} at most, from ` +
       `${formatInstant(unavailability.startNs)}.`,
+    ...(errors === undefined ? [] : [`Errors: ${plain(errors)}.`]),
     ...describeLoad(load),
   ];
 }

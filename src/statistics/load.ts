@@ -26,3 +26,11 @@ export interface LoadReport {
 
 /** `stats.json`: what was measured, and under which load. */
 export type StatsFile = RunStatisticsSnapshot & { readonly load: LoadReport };
+
+/** Operations that are due in the last moment wait for their timer, and are no shortfall. */
+const LAST_MOMENT_SECONDS = 0.02;
+
+/** How many due operations were never sent because all clients were busy. */
+export function countUnsent({ askedPerSecond, neverStarted }: LoadReport): number {
+  return neverStarted > Math.max(1, (askedPerSecond ?? 0) * LAST_MOMENT_SECONDS) ? neverStarted : 0;
+}

@@ -1,4 +1,5 @@
 import type { LatencySummary } from './latency.ts';
+import type { OperationCounts } from './operation-counts.ts';
 import type { Outcome, OutcomeCounts } from './outcome.ts';
 import type { FaultStretch, Phase, PhaseLengths } from './phase.ts';
 import type { SeriesSnapshot } from './series.ts';
@@ -62,6 +63,8 @@ export interface RunStatisticsSnapshot {
   readonly okPerSecond: number;
   /** Share of ok among all that completed, 0 … 1; null when none did. */
   readonly okRatio: number | null;
+  /** Every operation by what the client saw, with the errors by kind. Absent in older runs. */
+  readonly counts?: OperationCounts;
   readonly functions: readonly FunctionSummary[];
   readonly rows: readonly LatencyRow[];
   /** The same operations, told apart by phase. */

@@ -23,7 +23,7 @@ export const WALLS: readonly Wall[] = [
   { room: 'src/lib', imports: [], isShell: false },
   {
     room: 'src/statistics',
-    imports: [],
+    imports: ['src/lib'],
     isShell: false,
     packages: ['hdr-histogram-js'],
   },

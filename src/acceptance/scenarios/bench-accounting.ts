@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { type OperationCounts, sumCounts } from '../../bench/load/counts.ts';
+import { type OperationCounts, sumCounts } from '../../statistics/operation-counts.ts';
 import type { Figures } from '../../bench/load/figures.ts';
 import type { BenchJson } from '../../cli/bench/document.ts';
 import { LEAD_IN_MS } from '../../cli/bench/load.ts';

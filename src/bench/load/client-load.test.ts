@@ -4,7 +4,7 @@ import type { Clock } from '../../contracts/clock.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import { loadByClients, performAll } from './client-load.ts';
-import { Tally } from './counts.ts';
+import { Tally } from '../../statistics/operation-counts.ts';
 import { TIMEOUT_NS } from './ledger.ts';
 
 const READ = { f: 'read', key: 'k', value: null };

@@ -7,7 +7,7 @@ import { closedLoop, type Pace } from '../../harness/interpreter/pace.ts';
 import type { OperationRecorder, StartedOperation } from '../../harness/interpreter/ports.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { type CountedTime, passTime } from './counted-time.ts';
-import type { Tally } from './counts.ts';
+import type { Tally } from '../../statistics/operation-counts.ts';
 import { Ledger, type LoadSeen, TIMEOUT_NS } from './ledger.ts';
 import { Schedule } from './schedule.ts';
 

@@ -1,5 +1,5 @@
 import type { LatencySummary } from '../../statistics/latency.ts';
-import type { OperationCounts } from './counts.ts';
+import type { OperationCounts } from '../../statistics/operation-counts.ts';
 
 /** What a process used while the load was measured. */
 export interface Used {

@@ -3,7 +3,7 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { sumCounts } from './counts.ts';
+import { sumCounts } from '../../statistics/operation-counts.ts';
 import { loadByHttp } from './http-load.ts';
 
 async function serve(answer: http.RequestListener): Promise<string> {

@@ -1,4 +1,4 @@
-import type { Tally } from './counts.ts';
+import type { Tally } from '../../statistics/operation-counts.ts';
 import type { Figures } from './figures.ts';
 import { type Bound, type Knee, KneeSearch } from './knee.ts';
 import { type Cell, measure, type MeasureOptions } from './measure.ts';

@@ -1,7 +1,7 @@
 import { assert } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { LatencyHistogram } from '../../statistics/latency.ts';
-import { type OperationCounts, Tally } from './counts.ts';
+import { NEVER_SENT, type OperationCounts, Tally } from '../../statistics/operation-counts.ts';
 
 /** How long a load generator waits for the response to one operation. */
 export const TIMEOUT_NS: number = 10 * SECOND;
@@ -89,8 +89,12 @@ export class Ledger {
 
   /** Counts operations of an open loop that were due and that no client became free to send. */
   recordUnsent(count: number, maxNs: number): void {
-    const kind = 'never sent: all connections were busy';
-    this.#measured.recordErrors({ outcome: 'unanswered', kind, count, maxNs: Math.round(maxNs) });
+    this.#measured.recordErrors({
+      outcome: 'unanswered',
+      kind: NEVER_SENT,
+      count,
+      maxNs: Math.round(maxNs),
+    });
   }
 
   /** @throws InvariantError if an operation has no outcome */

@@ -4,7 +4,7 @@ import type { HttpRequest } from '../../contracts/target.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { loadByClients } from './client-load.ts';
 import type { CountedTime } from './counted-time.ts';
-import { errorRateOf } from './counts.ts';
+import { errorRateOf } from '../../statistics/operation-counts.ts';
 import type { Figures } from './figures.ts';
 import type { LoadSeen } from './ledger.ts';
 import type { LoadProcess } from './load-process.ts';

@@ -5,7 +5,7 @@ import { makeRandom } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { Answers } from './ceiling.ts';
 import { performAll } from './client-load.ts';
-import { Tally } from './counts.ts';
+import { Tally } from '../../statistics/operation-counts.ts';
 import { TIMEOUT_NS } from './ledger.ts';
 import { type Data, firstWrites, type Operation, operationDrawer } from './operations.ts';
 import type { Store } from './store.ts';

@@ -1,4 +1,4 @@
-import { Tally } from '../../bench/load/counts.ts';
+import { Tally } from '../../statistics/operation-counts.ts';
 import type { Figures } from '../../bench/load/figures.ts';
 import type { Knee } from '../../bench/load/knee.ts';
 import { TIMEOUT_NS } from '../../bench/load/ledger.ts';

@@ -1,4 +1,4 @@
-import type { Tally } from '../../bench/load/counts.ts';
+import type { Tally } from '../../statistics/operation-counts.ts';
 import type { Generator, Workload } from '../../contracts/workload.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 

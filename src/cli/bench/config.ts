@@ -1,4 +1,4 @@
-import { type OperationCounts, Tally } from '../../bench/load/counts.ts';
+import { type OperationCounts, Tally } from '../../statistics/operation-counts.ts';
 import { type Distribution, DISTRIBUTIONS } from '../../bench/load/keys.ts';
 import { type Bound, QUANTILES } from '../../bench/load/knee.ts';
 import type { Data, Operation } from '../../bench/load/operations.ts';

@@ -1,5 +1,5 @@
 import { stringify } from 'csv-stringify/sync';
-import type { OperationCounts } from '../../bench/load/counts.ts';
+import type { OperationCounts } from '../../statistics/operation-counts.ts';
 import type { Figures } from '../../bench/load/figures.ts';
 import type { Knee } from '../../bench/load/knee.ts';
 import { meaningOfExit } from '../../report/index.ts';

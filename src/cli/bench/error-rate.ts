@@ -1,8 +1,9 @@
 import { type Figures, hasTooManyErrors } from '../../bench/load/figures.ts';
 import type { GateFailure } from '../../rundir/cluster-log.ts';
+import { describeCounts, formatPercent } from '../../statistics/operation-counts.ts';
 import { usageError } from '../failure-message.ts';
 import type { Measured } from './document.ts';
-import { describeCounts, describeMeasurement, formatPercent } from './error-text.ts';
+import { describeMeasurement } from './error-text.ts';
 
 /** `5%`. @returns a share from 0 to 1. @throws UserError (`usage`, GONG-E540) */
 export function maxErrorRateFlag(text: string): number {

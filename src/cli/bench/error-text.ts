@@ -1,24 +1,12 @@
-import { errorRateOf, type OperationCounts } from '../../bench/load/counts.ts';
+import { describeCounts, type OperationCounts } from '../../statistics/operation-counts.ts';
 import type { Figures } from '../../bench/load/figures.ts';
 import { SLOW_ERROR_NS } from '../../bench/load/ledger.ts';
 import { formatDuration } from '../../lib/duration.ts';
-
-/** Three significant digits, so that a few errors are never shown as 0 %. */
-export function formatPercent(share: number): string {
-  return `${Number((100 * share).toPrecision(3))} %`;
-}
 
 /** `write, connections 64, 200/s`. */
 export function describeMeasurement({ operation, connections, askedPerSecond }: Figures): string {
   const rate = askedPerSecond === null ? '' : `, ${askedPerSecond}/s`;
   return `${operation}, connections ${connections}${rate}`;
-}
-
-/** `400 started, 390 succeeded, 8 failed, 2 unanswered (error rate 2.5 %)`. */
-export function describeCounts(counts: OperationCounts): string {
-  const { started, succeeded, failed, unanswered } = counts;
-  const rate = formatPercent(errorRateOf(counts));
-  return `${started} started, ${succeeded} succeeded, ${failed} failed, ${unanswered} unanswered (error rate ${rate})`;
 }
 
 /** One line for each kind of error, below a heading. No lines if all operations succeeded. */

@@ -1,5 +1,5 @@
 import { type Ceiling, startCeiling } from '../../bench/load/ceiling.ts';
-import type { Tally } from '../../bench/load/counts.ts';
+import type { Tally } from '../../statistics/operation-counts.ts';
 import type { Figures } from '../../bench/load/figures.ts';
 import type { Knee } from '../../bench/load/knee.ts';
 import { measureLadder } from '../../bench/load/ladder.ts';

@@ -1,16 +1,11 @@
-import { sumCounts } from '../../bench/load/counts.ts';
+import { formatPercent, sumCounts } from '../../statistics/operation-counts.ts';
 import type { Figures, Used } from '../../bench/load/figures.ts';
 import type { Knee, KneeReason } from '../../bench/load/knee.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
 import type { Measured } from './document.ts';
-import {
-  describeErrors,
-  describeMeasurement,
-  findHiddenStallNs,
-  formatPercent,
-} from './error-text.ts';
+import { describeErrors, describeMeasurement, findHiddenStallNs } from './error-text.ts';
 import { describeLimits, describeOthers } from './limit-text.ts';
 
 const LATENCIES = ['p50', 'p90', 'p99', 'p999', 'max'] as const;

@@ -70,7 +70,12 @@ test('runs that exist already are compared, and one of each cannot tell', async 
 
 test('a promise of stale reads does not excuse lost writes', () => {
   using project = new ScratchProject();
-  const variants = ['--variant', 'safe: x=1', '--variant', 'cached: cache=on loseEvery=2'];
+  const variants = [
+    '--variant',
+    'safe: x=1',
+    '--variant',
+    'cached: cache=on loseEvery=2 refuseTenths=1',
+  ];
   const { status, stdout } = project.gong(
     'compare',
     ...FLAWED_RUN,
@@ -79,5 +84,6 @@ test('a promise of stale reads does not excuse lost writes', () => {
     '1ms',
   );
   expect(stdout).toMatch(/^exit 1 \(violation\): cached, 1 of 1 run: /m);
+  expect(stdout).toMatch(/^cached: \d+ started, .*: \d+ × overloaded/m);
   expect(status).toBe(1);
 });

@@ -1,3 +1,4 @@
+import type { OperationCounts } from '../../statistics/operation-counts.ts';
 import type { Answer } from '../../compare/answer.ts';
 import {
   type MeasuredRun,
@@ -6,7 +7,7 @@ import {
   runsOfVariant,
 } from '../../compare/comparison-report.ts';
 import { type Correctness, correctnessOf } from '../../compare/correctness.ts';
-import { type ErrorRate, errorRateOf } from '../../compare/error-rate.ts';
+import { sumOperations } from '../../compare/error-rate.ts';
 import {
   type ComparisonResult,
   describeResult,
@@ -33,7 +34,7 @@ interface MetricDocument {
 
 interface VariantDocument extends Correctness {
   readonly name: string;
-  readonly errorRate: ErrorRate | null;
+  readonly operations: OperationCounts | null;
   readonly programs: readonly string[];
 }
 
@@ -69,7 +70,7 @@ export function comparisonDocument(
     variants: names.map((name, variant) => ({
       name,
       ...correctnessOf(runs, variant),
-      errorRate: errorRateOf(runsOfVariant(runs, variant)),
+      operations: sumOperations(runsOfVariant(runs, variant)),
       programs: programsOf(runsOfVariant(runs, variant)),
     })),
     primary: metricDocument(result, report.primary),

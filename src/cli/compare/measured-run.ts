@@ -1,9 +1,11 @@
 import { leadershipOf } from '../../compare/elections.ts';
-import type { MeasuredRun, OperationCounts } from '../../compare/comparison-report.ts';
+import type { MeasuredRun } from '../../compare/comparison-report.ts';
 import type { ComparedMetric } from '../../compare/metrics.ts';
 import { readRunRecord, type RunRecord } from '../../report/index.ts';
 import { parseClusterLog } from '../../rundir/cluster-log.ts';
 import { formatProgram } from '../../rundir/program.ts';
+import { countUnsent } from '../../statistics/load.ts';
+import { NEVER_SENT, type OperationCounts, Tally } from '../../statistics/operation-counts.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { summarizeRun } from '../outcome/count-run.ts';
 
@@ -51,8 +53,18 @@ export async function readMeasuredRun(
 
 function countOperations({ statistics, load }: RunRecord): OperationCounts | null {
   if (statistics === undefined) return null;
-  const { ok: succeeded, fail: failed, info: unanswered } = statistics.operations;
-  return { succeeded, failed, unanswered, notStarted: load?.neverStarted ?? 0 };
+  if (statistics.counts !== undefined) return statistics.counts;
+  // Older runs record only the types of the completions.
+  const { ok, fail, info } = statistics.operations;
+  const errors = [
+    { outcome: 'failed', kind: 'fail', count: fail },
+    { outcome: 'unanswered', kind: 'info', count: info },
+    { outcome: 'unanswered', kind: NEVER_SENT, count: load === undefined ? 0 : countUnsent(load) },
+  ] as const;
+  const tally = new Tally(Infinity);
+  const errorKinds = errors.filter(({ count }) => count > 0).map((one) => ({ ...one, maxNs: 0 }));
+  tally.add({ succeeded: ok, errorKinds });
+  return tally.counts();
 }
 
 /** A run that did not come to its end may have broken its promise, and cannot have kept it. */

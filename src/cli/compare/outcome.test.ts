@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { MeasuredRun } from '../../compare/comparison-report.ts';
-import { compared } from '../../compare/testing/compared.ts';
+import { compared, refusing } from '../../compare/testing/compared.ts';
 import { comparisonDocument } from './document.ts';
 import { decideComparison } from './outcome.ts';
 import { comparisonText } from './text.ts';
@@ -12,10 +12,6 @@ function decide(times: number, change: (run: MeasuredRun) => Partial<MeasuredRun
   const { answer } = comparisonDocument(result, { directory: null, outcome }).primary;
   return { exit: outcome.exit, answer, text: comparisonText(result, outcome) };
 }
-
-const failing = (failed: number) => ({
-  operations: { succeeded: 1000 - failed, failed, unanswered: 0, notStarted: 0 },
-});
 
 test('a worse second variant ends with 4, and a better one with 0', () => {
   expect(decide(2)).toMatchObject({ exit: 4, answer: 'worse' });
@@ -33,21 +29,22 @@ test.each([1, 2, 3, 5, 6])(
 );
 
 test('a variant that refuses more operations is a regression, however fast the others are', () => {
-  const { exit, answer, text } = decide(0.5, ({ variant }) => failing(600 * variant));
+  const { exit, answer, text } = decide(0.5, ({ variant }) => refusing(600 * variant));
   expect([exit, answer]).toEqual([4, 'cannot tell']);
-  expect(text).toContain('disqualified: its operations fail more often (60.0 % against 0 %)');
-  expect(text).toMatch(/error rate of all runs +0 % +60.0 % +clearly higher/);
-  expect(decide(1, ({ variant }) => failing(20 * variant)).exit).toBe(4);
+  expect(text).toContain('disqualified: its operations fail more often (60 % against 0 %)');
+  expect(text).toMatch(/error rate of all runs +0 % +60 % +clearly higher/);
+  expect(text).toContain('12000 failed, 0 unanswered (error rate 60 %): 12000 × overloaded');
+  expect(decide(1, ({ variant }) => refusing(20 * variant)).exit).toBe(4);
 });
 
 test('a first variant that is fast because it refuses operations proves no regression', () => {
-  const { exit, answer } = decide(2, ({ variant }) => failing(600 * (1 - variant)));
+  const { exit, answer } = decide(2, ({ variant }) => refusing(600 * (1 - variant)));
   expect([exit, answer]).toEqual([2, 'cannot tell']);
 });
 
 test('similar error rates, or one disturbed run, disqualify nothing', () => {
-  expect(decide(0.5, ({ variant }) => failing(100 + 5 * variant)).answer).toBe('better');
-  const disturbed = decide(0.5, ({ variant, pair }) => failing(pair === 4 ? 300 * variant : 0));
+  expect(decide(0.5, ({ variant }) => refusing(100 + 5 * variant)).answer).toBe('better');
+  const disturbed = decide(0.5, ({ variant, pair }) => refusing(pair === 4 ? 300 * variant : 0));
   expect(disturbed).toMatchObject({ exit: 0, answer: 'better' });
 });
 

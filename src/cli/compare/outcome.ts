@@ -6,6 +6,9 @@ import { type ComparisonResult, findVeto } from '../../compare/result.ts';
 import { EXIT } from '../exit-codes.ts';
 import { decideOutcome, type Reason, type SetOutcome } from '../outcome/outcome.ts';
 
+/** Fewer runs do not show how much an error rate scatters. Such a comparison is undecided anyway. */
+const RUNS_MIN = 3;
+
 /**
  * The outcome of a comparison: 4 if the second variant is worse or fails more often, 2 if the
  * comparison is undecided, and any exit code of a run that takes precedence.
@@ -25,7 +28,7 @@ export function decideComparison(
 
 function reasonsOfErrorRates({ runs, names }: ComparisonResult): readonly Reason[] {
   const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
-  if (!failsMoreOften(other, base)) return [];
+  if (Math.min(base.length, other.length) < RUNS_MIN || !failsMoreOften(other, base)) return [];
   const text = `operations ${describeHigherErrorRate(other, base)}`;
   return [{ exit: EXIT.regression, subject: names[1], text }];
 }

@@ -20,7 +20,7 @@ test('a spreadsheet takes the name of a variant for a text, and never for a form
   const metrics = [result.report.primary.metric];
   const [header, first, second] = runsCsv(result.names, metrics, result.runs).split('\n');
   expect(header).toBe(
-    'variant,pair,seed,started_at,exit,violated,directory,p50_ns,succeeded,failed,unanswered,not_started',
+    'variant,pair,seed,started_at,exit,violated,directory,p50_ns,started,succeeded,failed,unanswered',
   );
   expect(first).toBe('old,1,7,,0,false,,10000000,,,,');
   expect(second).toMatch(/^"'=k/);

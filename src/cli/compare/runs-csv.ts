@@ -27,13 +27,13 @@ export function runsCsv(
 
 /** The last columns of `runs.csv`. */
 export const OPERATION_COLUMNS: readonly string[] = [
+  'started',
   'succeeded',
   'failed',
   'unanswered',
-  'not_started',
 ];
 
 export function operationCells({ operations }: MeasuredRun): readonly (number | '')[] {
-  const { succeeded, failed, unanswered, notStarted } = operations ?? {};
-  return [succeeded, failed, unanswered, notStarted].map((count) => count ?? '');
+  const { started, succeeded, failed, unanswered } = operations ?? {};
+  return [started, succeeded, failed, unanswered].map((count) => count ?? '');
 }

@@ -1,6 +1,6 @@
 import { describeDifference, showValue } from '../../compare/answer.ts';
 import { runsOfVariant } from '../../compare/comparison-report.ts';
-import { errorRateOf, failsMoreOften, showErrorRate } from '../../compare/error-rate.ts';
+import { sumOperations, failsMoreOften, showErrorRate } from '../../compare/error-rate.ts';
 import { type ComparisonResult, describeResult } from '../../compare/result.ts';
 import { fenced, plain, table } from '../../report/markdown.ts';
 import { formatDuration } from '../../lib/duration.ts';
@@ -75,7 +75,7 @@ function rowsOf({ report, runs }: ComparisonResult): readonly (readonly string[]
     ]),
     [
       'error rate of all runs',
-      ...[base, other].map((each) => showErrorRate(errorRateOf(each))),
+      ...[base, other].map((each) => showErrorRate(sumOperations(each))),
       failsMoreOften(other, base) ? 'clearly higher' : lower,
     ],
   ];

@@ -51,10 +51,7 @@ export function addSweep(
     .command('merge')
     .description('put the shards of a sweep, or of a night, together')
     .argument('<dirs...>', 'what gong sweep --shard or gong nightly --shard has written')
-    .option(
-      '--force',
-      'also shards of different kinds of machine, or different builds of the store',
-    )
+    .option('--force', 'also shards of different machines, builds of the store, or nights')
     .option('--results-dir <dir>', 'where the whole goes', USUAL_FLAGS.resultsDir)
     .option('--json', 'the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')

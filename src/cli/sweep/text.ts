@@ -1,5 +1,6 @@
+import { summarizeErrors } from '../../statistics/operation-counts.ts';
 import { showValue } from '../../compare/answer.ts';
-import { describeErrors, showErrorRate } from '../../compare/error-rate.ts';
+import { showErrorRate } from '../../compare/error-rate.ts';
 import type { ComparedMetric } from '../../compare/metrics.ts';
 import { type CombinationReport, type Spread, weighedIn } from '../../compare/sweep-report.ts';
 import { fenced, plain, table } from '../../report/markdown.ts';
@@ -46,7 +47,7 @@ function headerOf({ metrics }: SweepResult): readonly string[] {
 }
 
 function rowsOf({ metrics, combinations }: SweepResult): readonly (readonly string[])[] {
-  return combinations.map(({ name, correctness, failed, spreads, errorRate, isBest }) => {
+  return combinations.map(({ name, correctness, failed, spreads, operations, isBest }) => {
     const { runs, violated } = correctness;
     const marks = [
       ...(violated === 0 ? [] : [`${violated} VIOLATED`]),
@@ -56,7 +57,7 @@ function rowsOf({ metrics, combinations }: SweepResult): readonly (readonly stri
     return [
       `${isBest ? '* ' : '  '}${name}`,
       [String(runs), ...marks].join(', '),
-      showErrorRate(errorRate),
+      showErrorRate(operations),
       ...cells,
     ];
   });
@@ -86,8 +87,8 @@ export function sentencesOf(result: SweepResult): readonly string[] {
     ...combinations.flatMap(({ name, disqualified }) =>
       disqualified === null ? [] : [`never best: ${name}, because ${disqualified}`],
     ),
-    ...combinations.flatMap(({ name, errorRate }) => {
-      const errors = describeErrors(errorRate);
+    ...combinations.flatMap(({ name, operations }) => {
+      const errors = summarizeErrors(operations);
       return errors === undefined ? [] : [`errors of ${name}: ${errors}`];
     }),
     ...programs.map((program) => `tested ${program}`),

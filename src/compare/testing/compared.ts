@@ -1,3 +1,4 @@
+import type { OperationCounts } from '../../statistics/operation-counts.ts';
 import { compareRuns, type MeasuredRun } from '../comparison-report.ts';
 import { usualMetrics } from '../metrics.ts';
 import type { ComparisonResult } from '../result.ts';
@@ -31,5 +32,14 @@ export function compared(parts: {
     precision: 0.05,
     ending: { type: 'time', maxTime: '10m' },
     pairNs: 20e9,
+  };
+}
+
+/** The counts of a run in which the store refused so many of 1000 operations. */
+export function refusing(failed: number): { readonly operations: OperationCounts } {
+  const refused = { outcome: 'failed', kind: 'overloaded', count: failed, maxNs: 0 } as const;
+  const errorKinds = failed === 0 ? [] : [refused];
+  return {
+    operations: { started: 1000, succeeded: 1000 - failed, failed, unanswered: 0, errorKinds },
   };
 }

@@ -1,13 +1,11 @@
 import { formatDuration } from '../../lib/duration.ts';
-import type { LoadReport } from '../../statistics/load.ts';
+import { countUnsent, type LoadReport } from '../../statistics/load.ts';
 
 /** From here on the process that makes the load is what limits it. */
 const CPU_SHARE_LIMIT = 0.9;
 const BUSY_SHARE_LIMIT = 0.9;
 /** A rate that was missed by less is kept. */
 const SHORTFALL_SHARE = 0.01;
-/** Starts that are due in the last moment wait for their timer. */
-const LAST_MOMENT_SECONDS = 0.02;
 
 /** The load that was made, and where it fell short of what was asked for: lines for people. */
 export function describeLoad(load: LoadReport): string[] {
@@ -27,10 +25,8 @@ export function describeLoad(load: LoadReport): string[] {
   ];
 }
 
-function isFallingShort({ askedPerSecond, due, neverStarted }: LoadReport): boolean {
-  if (askedPerSecond === null || due === null) return false;
-  const isMuch = neverStarted > due * SHORTFALL_SHARE;
-  return isMuch && neverStarted > askedPerSecond * LAST_MOMENT_SECONDS;
+function isFallingShort(load: LoadReport): boolean {
+  return load.due !== null && countUnsent(load) > load.due * SHORTFALL_SHARE;
 }
 
 function describeShortfall(load: LoadReport): string {

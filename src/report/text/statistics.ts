@@ -1,5 +1,6 @@
 import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { describeStaleness } from '../index.ts';
+import { summarizeErrors } from '../../statistics/operation-counts.ts';
 import { PHASES, type Phase } from '../../statistics/phase.ts';
 import type { FunctionSummary, RunStatisticsSnapshot } from '../../statistics/snapshot.ts';
 import type {
@@ -15,10 +16,12 @@ const MUCH = 1.1;
 export function describeStatistics(statistics: RunStatisticsSnapshot): string[] {
   const { operations, okPerSecond, unavailabilityWindows, staleness = [] } = statistics;
   const { all, mutations } = unavailabilityWindows;
+  const errors = summarizeErrors(statistics.counts);
   return [
     `operations  ${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ` +
       `${Math.round(okPerSecond)} ok/s`,
     ...latencyTable(statistics),
+    ...(errors === undefined ? [] : [`errors  ${errors}`]),
     ...describeUnavailability('unavailable', all),
     // Where only operations that change the object were refused, the first lines do not show it.
     ...(mutations === null || mutations.longest.durationNs <= MUCH * all.longest.durationNs

@@ -1,5 +1,10 @@
 import { LatencyHistogram } from '../../../statistics/latency.ts';
-import { errorRateOf, type ErrorKind, type OperationCounts, Tally } from '../counts.ts';
+import {
+  errorRateOf,
+  type ErrorKind,
+  type OperationCounts,
+  Tally,
+} from '../../../statistics/operation-counts.ts';
 import type { Figures } from '../figures.ts';
 import { TIMEOUT_NS } from '../ledger.ts';
 

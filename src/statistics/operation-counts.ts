@@ -1,4 +1,4 @@
-import { onOneLine } from '../../lib/one-line.ts';
+import { onOneLine } from '../lib/one-line.ts';
 
 /** Errors with the same outcome and the same message, apart from the numbers in it. */
 export interface ErrorKind {
@@ -26,6 +26,31 @@ export interface OperationCounts {
 export function errorRateOf({ started, succeeded }: OperationCounts): number {
   return started === 0 ? 0 : (started - succeeded) / started;
 }
+
+/** Three significant digits, so that a few errors are never shown as 0 %. */
+export function formatPercent(share: number): string {
+  return `${Number((100 * share).toPrecision(3))} %`;
+}
+
+/** `400 started, 390 succeeded, 8 failed, 2 unanswered (error rate 2.5 %)`. */
+export function describeCounts(counts: OperationCounts): string {
+  const { started, succeeded, failed, unanswered } = counts;
+  const rate = formatPercent(errorRateOf(counts));
+  return `${started} started, ${succeeded} succeeded, ${failed} failed, ${unanswered} unanswered (error rate ${rate})`;
+}
+
+const KINDS_LISTED = 3;
+
+/** The counts and the most frequent kinds of error in one line; undefined without errors. */
+export function summarizeErrors(counts: OperationCounts | null | undefined): string | undefined {
+  if (!counts || counts.errorKinds.length === 0) return undefined;
+  const kinds = counts.errorKinds.map(({ count, kind }) => `${count} × ${kind}`);
+  const more = kinds.length > KINDS_LISTED ? ['…'] : [];
+  return `${describeCounts(counts)}: ${[...kinds.slice(0, KINDS_LISTED), ...more].join('; ')}`;
+}
+
+/** The kind of operations of an open loop that were due while every client was busy. */
+export const NEVER_SENT = 'never sent: all connections were busy';
 
 /** A client's timer starts before ours and may fire early, so a timeout can look a little short. */
 const TIMEOUT_SHARE = 0.95;
@@ -91,7 +116,7 @@ export class Tally {
     });
   }
 
-  add({ succeeded, errorKinds }: OperationCounts): void {
+  add({ succeeded, errorKinds }: Pick<OperationCounts, 'succeeded' | 'errorKinds'>): void {
     this.#succeeded += succeeded;
     for (const errors of errorKinds) this.recordErrors(errors);
   }

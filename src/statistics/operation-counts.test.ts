@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { errorRateOf, sumCounts, Tally } from './counts.ts';
+import { errorRateOf, sumCounts, Tally } from './operation-counts.ts';
 
 function countErrors(messages: readonly string[]) {
   const tally = new Tally(1000);
