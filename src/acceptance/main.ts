@@ -23,6 +23,7 @@ import { durability } from './scenarios/durability.ts';
 import { errors } from './scenarios/errors.ts';
 import { etcd } from './scenarios/etcd.ts';
 import { etcdRate } from './scenarios/etcd-rate.ts';
+import { falseGreens } from './scenarios/false-greens.ts';
 import { faults } from './scenarios/faults.ts';
 import { gates } from './scenarios/gates.ts';
 import { histories } from './scenarios/histories.ts';
@@ -82,6 +83,7 @@ const SCENARIOS: readonly Scenario[] = [
   nightly,
   nightShards,
   blindNight,
+  falseGreens,
   corpus,
   transactions,
   counterexamples,

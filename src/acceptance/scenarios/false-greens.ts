@@ -1,0 +1,107 @@
+import { readdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { CASES, isPresent } from '../../testing/needs.ts';
+import { DOOR, start, temporary } from '../gong.ts';
+import { must, type Scenario } from '../scenario.ts';
+
+const SCRIPTS = path.join(CASES, '../measuring');
+
+interface Expected {
+  /** The exit codes that the script prints, in order. */
+  readonly exits: readonly number[];
+  readonly shows?: readonly RegExp[];
+  readonly lacks?: RegExp;
+}
+
+/** The right result of each script in `shared/cases/measuring`. */
+const EXPECTED: Readonly<Record<string, Expected>> = {
+  'bench-errors': { exits: [5, 5], shows: [/error rate [45]\d/, /has errors/] },
+  'bench-hang': { exits: [0], shows: [/\b8\d{3}\b|\b8\.\d+ s/] },
+  'bench-paused': { exits: [0], shows: [/\b7\d{3}\b|\b7\.\d+ s/] },
+  'compare-baseline': {
+    exits: [0, 5, 5],
+    shows: [/warning: a comparison needs 8/, /--update-baseline adds/],
+  },
+  'compare-errors': {
+    exits: [5],
+    shows: [/fail more often/],
+    lacks: /against sound: better|not significant/,
+  },
+  'compare-tail': {
+    exits: [0],
+    shows: [/in median latency/, /p99 latency.*(too few pairs|higher)/],
+  },
+  'compare-threshold': {
+    exits: [3],
+    shows: [/p99 < 400ms is broken/],
+    lacks: /against old: better/,
+  },
+  'compare-weaker': { exits: [1], shows: [/lost-write/, /comparison\.html/, /runs\.csv/] },
+  'init-start': { exits: [0], shows: [/gong\.config\.json/] },
+  'known-hides': { exits: [1, 1], shows: [/value-never-written/, /history\.jsonl/] },
+  'merge-yesterday': { exits: [1], shows: [/incomplete/] },
+  'nightly-blind': {
+    exits: [0, 64, 0],
+    shows: [/history was removed/],
+    lacks: /no client ever began|differ$/m,
+  },
+  'nightly-expect': { exits: [1], lacks: /given up|giving up/ },
+  'nightly-last-wins': { exits: [3], shows: [/^[1-9]\d*$/m] },
+  'nightly-merged': { exits: [1], shows: [/value-never-written/, /stale/, /index out of range/] },
+  // The script only shows why a self-test must use the options of its suite.
+  'nightly-raft-controls': { exits: [1, 0] },
+  'nightly-resume': { exits: [1, 1, 1], lacks: /GONG-E181/ },
+  'nightly-text': { exits: [6], lacks: /^\s*::error title=from the store|(?<!\\)!\[x\]\(/m },
+  'nightly-twice': { exits: [64, 1], shows: [/GONG-E560/] },
+  'sweep-best': { exits: [5, 75, 0], shows: [/never best: refuses/] },
+  'sweep-crash': { exits: [6, 6], lacks: /crash: 0/ },
+  'sweep-stale': { exits: [1], shows: [/not reused: changed: .*mock\.ts/] },
+};
+
+/** The scripts depend on random flaws and on timing, so CI relies on their regression tests instead. */
+export const falseGreens: Scenario = {
+  name: 'false-greens',
+  promise:
+    'nightly, compare, sweep, merge and bench give the right result for stores with known flaws',
+  async run({ isShort, id, say }) {
+    if (!(await isPresent('cases', say))) return;
+    const names = readdirSync(SCRIPTS).flatMap(
+      (file) => /^(?!lib\.)(.*)\.sh$/.exec(file)?.[1] ?? [],
+    );
+    await using folder = await temporary();
+    // Some scripts ask for a nightly run of an hour.
+    const shim = `#!/bin/bash\nexec '${process.execPath}' '${DOOR}' "\${@/#1h/45s}"\n`;
+    writeFileSync(path.join(folder.path, 'gong'), shim, { mode: 0o755 });
+    const env = { PATH: `${folder.path}${path.delimiter}${process.env['PATH']}` };
+    const failures: string[] = [];
+    for (const [name, expected] of Object.entries(EXPECTED)) {
+      if (isShort) break;
+      const options = { id, command: 'bash', cwd: folder.path, env };
+      const { stdout, stderr, seconds } = await start([path.join(SCRIPTS, `${name}.sh`)], options)
+        .ended;
+      const problems = findProblems(expected, stdout, stderr);
+      say(`${name}: ${problems.join('; ') || 'right'} (${seconds.toFixed(0)} s)`);
+      if (problems.length > 0) failures.push(`${name}:\n${stdout}${stderr}`);
+    }
+    must(failures.length === 0, failures.join('\n'));
+    const unknown = names.filter((name) => !(name in EXPECTED));
+    must(unknown.length === 0, `no result is expected of ${unknown.join(', ')}`);
+    if (isShort)
+      say(`${names.length} scripts have an expected result; only the long form runs them`);
+  },
+};
+
+function findProblems(
+  { exits, shows = [], lacks }: Expected,
+  stdout: string,
+  stderr: string,
+): string[] {
+  const printed = Array.from(stdout.matchAll(/(?:^|: )exit (\d+)$/gm), ([, code]) => Number(code));
+  return [
+    ...(printed.join() === exits.join()
+      ? []
+      : [`exit ${printed.join(', ')}, not ${exits.join(', ')}`]),
+    ...shows.filter((pattern) => !pattern.test(stdout + stderr)).map((pattern) => `no ${pattern}`),
+    ...(lacks?.test(stdout) === true ? [`shows ${lacks}`] : []),
+  ];
+}
