@@ -24,6 +24,7 @@ export class StreamProbe {
   /** Streams that were seen with a leader. One that vanishes later is not created again: that would hide the loss. */
   readonly #seen = new Set<Stream>();
   readonly #createdAtMs = new Map<Stream, number>();
+  #creationError: NonNullable<Reply['error']> | undefined;
 
   /** A server serves when the stream's leader answers through it. */
   async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure> {
@@ -55,6 +56,10 @@ export class StreamProbe {
       const body = configOf(stream, Math.min(this.#urls.size, REPLICAS_MAX));
       const subject = `$JS.API.STREAM.CREATE.${stream.name}`;
       reply = await askApi(ask, { subject, body, isChange: false });
+      this.#creationError = reply.error;
+    } else if (reply.error?.err_code === STREAM_NOT_FOUND) {
+      // The error of the last creation says why the stream is missing.
+      reply = { error: this.#creationError ?? reply.error };
     }
     requireLeader(stream, reply);
     this.#seen.add(stream);
