@@ -176,7 +176,7 @@ test('the judge is told of every complete key, and no operation on that key foll
   const { judge, finished } = fakeJudge();
   await scene({ judge }).go();
   const events = lines<HistoryEvent>(paths.history);
-  expect(finished.length).toBeGreaterThan(100);
+  expect(finished.length).toBeGreaterThan(50);
   expect(new Set(finished.map(({ key }) => key)).size).toBe(finished.length);
   const told = new Map(finished.map(({ key, line }) => [key, line]));
   expect(events.filter(({ key = '', index }) => index >= (told.get(key) ?? Infinity))).toEqual([]);
