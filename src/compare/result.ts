@@ -9,8 +9,8 @@ import {
   runsOfVariant,
 } from './comparison-report.ts';
 import { correctnessOf, describeCorrectness } from './correctness.ts';
-import { findDisqualification } from './disqualify.ts';
-import { sumOperations } from './error-rate.ts';
+import { describeHigherErrorRate, findDisqualification } from './disqualify.ts';
+import { failsMoreOften, sumOperations } from './error-rate.ts';
 
 /** Why no more runs are done. */
 export type Ending =
@@ -48,10 +48,14 @@ export function describeResult(result: ComparisonResult): {
   const { names, runs, report, pairNs } = result;
   const [base, other] = names;
   const veto = findVeto(result, report.primary);
+  const isDecided = ['better', 'worse'].includes(answerOf(report.primary));
+  const regression = isDecided ? undefined : describeErrorRegression(result);
   const answer =
-    veto === undefined
-      ? describeAnswer(report.primary, pairNs)
-      : `${names[veto.variant]} leads in ${report.primary.metric.title}, but is disqualified: ${veto.why}`;
+    veto !== undefined
+      ? `${names[veto.variant]} leads in ${report.primary.metric.title}, but is disqualified: ${veto.why}`
+      : regression === undefined
+        ? describeAnswer(report.primary, pairNs)
+        : `worse: ${regression}`;
   const perVariant = (describe: (variant: number) => string | undefined): readonly string[] =>
     names.flatMap((name, variant) => {
       const text = describe(variant);
@@ -68,6 +72,17 @@ export function describeResult(result: ComparisonResult): {
       : programs
     ).map((program) => `tested ${program}`),
   };
+}
+
+/** Fewer runs do not show how much an error rate scatters. */
+const RUNS_MIN = 3;
+
+/** `operations fail more often (60 % against 0 %)`, if that holds of the second variant. */
+export function describeErrorRegression({ runs }: ComparisonResult): string | undefined {
+  const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
+  if (Math.min(base.length, other.length) < RUNS_MIN || !failsMoreOften(other, base))
+    return undefined;
+  return `operations ${describeHigherErrorRate(other, base)}`;
 }
 
 /** The variant that leads in this metric but is disqualified, if there is one. */

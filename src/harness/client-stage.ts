@@ -79,7 +79,11 @@ export class ClientStage {
     // It takes some milliseconds, which are not the clients'.
     const nodesCpu = new GroupCpu(nodes.flatMap((node) => processes?.pid(node) ?? []));
     this.#beganNs = clock.now();
-    this.#pace = ratePerSecond === undefined ? closedLoop() : openLoop(clock, ratePerSecond);
+    const isPaired = (): boolean =>
+      parts.options.seeksOverlap === true &&
+      !(this.#transactions?.hasOverlap ?? this.#contention.overlaps > 0);
+    this.#pace =
+      ratePerSecond === undefined ? closedLoop() : openLoop(clock, ratePerSecond, isPaired);
     this.#load = new LoadMeter({
       ...load,
       pace: this.#pace,

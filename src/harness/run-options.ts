@@ -108,6 +108,11 @@ export interface RunOptions {
    * after `durationNs`. When the signal aborts, the run ends early, and this should too.
    */
   readonly beside?: ((cluster: Cluster, signal: AbortSignal) => Promise<void>) | undefined;
+  /**
+   * An open loop starts its operations in pairs until two of them have overlapped on a key. Otherwise a
+   * store that responds faster than the interval between operations passes the overlap gate only by chance.
+   */
+  readonly seeksOverlap?: boolean | undefined;
   /** Paths in the run directory. The caller has created it and written the manifest. */
   readonly paths: RunPaths;
   /**

@@ -23,7 +23,7 @@ const EXPECTED: Readonly<Record<string, Expected>> = {
     shows: [/warning: a comparison needs 8/, /--update-baseline adds/],
   },
   'compare-errors': {
-    exits: [5],
+    exits: [4],
     shows: [/fail more often/],
     lacks: /against sound: better|not significant/,
   },

@@ -34,7 +34,7 @@ export async function doRun(run: RunToDo): Promise<MeasuredRun> {
     exit = await run.perform(
       { ...run.readRunWords(words), seed, resultsDir },
       ['run', ...words, '--seed', seed],
-      { onReported: (root) => (directory = root), view, signals },
+      { onReported: (root) => (directory = root), view, signals, seeksOverlap: true },
     );
     if (directory !== undefined) return await readMeasuredRun(directory, place, metrics, exit);
   } catch (error) {

@@ -65,3 +65,12 @@ test('a sevenfold p99 is "too few pairs" at 8 pairs, and significant at 12', () 
   expect(rowAt(12, 7)).toMatch(/600 % higher/);
   expect(rowAt(12, 1)).toMatch(/not significant \(.* to .* %\)$/);
 });
+
+test('a higher error rate decides a comparison that has too few pairs for its metric', () => {
+  const result = compared({ times: 1, pairs: 4, change: ({ variant }) => refusing(300 * variant) });
+  const outcome = decideComparison(result, []);
+  expect(outcome.exit).toBe(4);
+  expect(comparisonText(result, outcome)).toMatch(
+    /^new against old: worse: operations fail more often/,
+  );
+});

@@ -79,7 +79,7 @@ function describeLimits(result: NightResult): readonly string[] {
       : `${inClient} of the ${controls.planted} ${inClient === 1 ? 'was' : 'were'}`;
   const client = `${which} planted in the client: this tests recording and checking, and says nothing about the store's failover.`;
   const simulator = `In simulated time, the search for a planted bug takes up to ${CONTROL_SEEDS} seeds.`;
-  const masked = `Not counted: ${count(maskedControls, 'self-test run')} whose violations the known failures excused. Such a bug would not fail this suite.`;
+  const masked = `Not counted: ${count(maskedControls, 'self-test run')} whose violations the known failures excused. Such a bug can pass this suite.`;
   return [
     ...(inClient > 0 ? [client] : []),
     ...(simulated.length > 0 && inClient < controls.planted ? [simulator] : []),

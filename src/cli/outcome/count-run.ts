@@ -21,7 +21,11 @@ export async function summarizeRun(
   record: RunRecord,
   options: { readonly honorsPromise: boolean; readonly exit?: ExitCode | undefined },
 ): Promise<RunSummary> {
-  const anomalies = await findAnomalies(record);
+  const hint = explainUnusedEntries(record);
+  const anomalies = (await findAnomalies(record)).map((anomaly) => ({
+    ...anomaly,
+    explanation: `${anomaly.explanation}${hint}`,
+  }));
   const isExcused = ({ excusedBy }: FoundAnomaly): boolean =>
     excusedBy === 'expectation' || (excusedBy === 'promise' && options.honorsPromise);
   const unexcused = anomalies.find((anomaly) => !isExcused(anomaly));
@@ -37,8 +41,20 @@ export async function summarizeRun(
     exit === EXIT.violation && unexcused !== undefined
       ? `${unexcused.kind}: ${unexcused.explanation}`
       : (failures.find((failure) => failure.exit === exit)?.why ?? record.outcome?.errors[0]?.what);
-  const excused = anomalies.filter(isExcused).map(({ kind, count }) => ({ kind, count }));
+  const excused = anomalies
+    .filter(isExcused)
+    .map(({ kind, count, excuse }) => ({ kind, count, excuse }));
   return { exit, why: exit === EXIT.pass ? null : (why ?? null), excused, anomalies };
+}
+
+/** Why the file of `--expect` does not excuse a violation that its author may have meant; else empty. */
+function explainUnusedEntries({ outcome, manifest }: RunRecord): string {
+  if (!outcome?.expectations || manifest === undefined) return '';
+  const { file, entries, others } = outcome.expectations;
+  const expired = entries.find((entry) => entry.outcome === 'expired')?.expectation;
+  if (expired !== undefined) return ` (its entry in ${file} expired on ${expired.expires})`;
+  if (entries.length > 0 || others === 0) return '';
+  return ` (${file} has no entry with the target "${manifest.target}" and the workload "${manifest.workload}")`;
 }
 
 /** Every failure of a run other than a violation, with the exit code that it causes. */

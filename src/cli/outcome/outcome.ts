@@ -5,6 +5,8 @@ import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../exit-codes.ts'
 export interface ExcusedAnomaly {
   readonly kind: AnomalyKind;
   readonly count: number;
+  /** The reason of the known violation, or the note of the promise. */
+  readonly excuse?: string | undefined;
 }
 
 /** One run of a set, as far as the outcome of the set depends on it. */
@@ -134,6 +136,7 @@ function excusedOfSubject(subject: string, runs: readonly CountedRun[]): readonl
   const anomalies = Array.from(byKind, ([kind, each]) => ({
     kind,
     count: each.reduce((sum, { count }) => sum + count, 0),
+    excuse: each[0]?.excuse,
   }));
   const counts = { count: affected.length, of: runs.length };
   return [{ subject, runs: counts, anomalies, ...directoryOf(affected[0]) }];

@@ -20,10 +20,12 @@ export function describeReason(reason: Reason): string {
   return oneLine(parts.filter((part) => part !== '').join(': '));
 }
 
-/** `excused: cached, 8 of 8 runs: 412 × stale-read`. */
+/** `excused: cached, 8 of 8 runs: 412 × stale-read (a cache serves reads)`. */
 export function describeExcused(excused: Excused): string {
   const kinds = excused.anomalies.map(({ kind, count }) => `${count} × ${kind}`).join(', ');
-  return oneLine(`excused: ${describeScope(excused)}: ${kinds}`);
+  const excuses = [...new Set(excused.anomalies.flatMap(({ excuse }) => excuse ?? []))];
+  const why = excuses.length === 0 ? '' : ` (${excuses.join('; ')})`;
+  return oneLine(`excused: ${describeScope(excused)}: ${kinds}${why}`);
 }
 
 /** The list that every report format prints: the reasons, then the excused violations. */

@@ -64,6 +64,8 @@ export interface RunHooks {
   readonly nemeses?: typeof nemeses;
   /** Works beside the clients, which end with it: see `RunOptions`. */
   readonly beside?: (cluster: Cluster, signal: AbortSignal) => Promise<void>;
+  /** See `RunOptions`. */
+  readonly seeksOverlap?: boolean;
   /** Takes the run directory in place of standard output: for who does several runs, and tells of them together. */
   readonly onReported?: (directory: string) => void;
   /** Sees the run in place of the terminal, which then hears of nothing but errors. */
@@ -273,6 +275,7 @@ async function runOnce(
       plantedBug: config.defect?.name,
       nemeses: hooks.nemeses ?? nemeses,
       beside: hooks.beside,
+      seeksOverlap: hooks.seeksOverlap,
       paths,
       clock,
       signal: signals.signal,

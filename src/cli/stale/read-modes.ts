@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { readRunRecord, type RunRecord } from '../../report/index.ts';
+import { meaningOfExit, readRunRecord, type RunRecord } from '../../report/index.ts';
 import { measuredRun } from '../../report/run-staleness.ts';
 import { lateness, share } from '../../report/text/stale-reads.ts';
 import { formatDuration } from '../../lib/duration.ts';
@@ -97,6 +97,9 @@ export async function compareReadModes(
     flags.json === true
       ? `${JSON.stringify({ schema: 1, seed, ...outcome, programs: [...programs], readModes: results })}\n`
       : coloured(`${lines.join('\n')}\n${outcomeText(outcome)}`, process.stdout),
+  );
+  process.stderr.write(
+    `\nexit ${outcome.exit} (${meaningOfExit(outcome.exit)})   all read modes\n`,
   );
   return outcome.exit;
 }

@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { existsSync, globSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import type { MeasuredRun } from '../../compare/comparison-report.ts';
 import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../exit-codes.ts';
 import { usageError } from '../failure-message.ts';
@@ -30,11 +30,15 @@ export async function mergeVerb(
   argv: readonly string[],
 ): Promise<ExitCode> {
   const shards = [];
-  for (const root of directories) shards.push({ root, definition: await readDefinition(root) });
+  for (const root of directories.flatMap(findSweeps))
+    shards.push({ root, definition: await readDefinition(root) });
   const [first] = shards;
   if (first === undefined) throw new Error('the parser asks for one directory at least');
   const definitions = shards.map(({ definition }) => definition);
-  refuseOthers(definitions, directories);
+  refuseOthers(
+    definitions,
+    shards.map(({ root }) => root),
+  );
   refuseUnequal(definitions, flags.force === true);
   const isVerified = definitions.every(({ inputs }) => inputs !== undefined);
   const inputs = isVerified ? first.definition.inputs : undefined;
@@ -56,6 +60,14 @@ export async function mergeVerb(
     isJson: flags.json === true,
     problems: done.size < cells ? [missingRuns(cells - done.size, cells)] : [],
   });
+}
+
+/** The directory itself, or else the sweeps in the results directories and CI artifacts below it. */
+function findSweeps(directory: string): readonly string[] {
+  const below = ['sweep.json', '*/sweep.json', '{sweep,*/sweep,*/*/sweep}/*/sweep.json']
+    .map((pattern) => globSync(pattern, { cwd: directory }).toSorted())
+    .find((files) => files.length > 0);
+  return below?.map((file) => join(directory, dirname(file))) ?? [directory];
 }
 
 /** Of two runs of one cell the worse one counts, but a retry replaces an infrastructure error. */

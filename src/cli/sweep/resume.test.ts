@@ -129,6 +129,8 @@ test('an earlier merge neither replaces a missing shard nor hides a new failure'
   ]);
   await sweep(project, ['violation'], '--shard', '2/2', '--fresh');
   expect((await merge(1, 2)).exit).toBe(1);
+  const below = ['merge', `${project.root}/results`, '--results-dir', `${project.root}/all`];
+  expect((await runCaptured(below, scripted.perform)).exit, 'a results directory').toBe(1);
   appendFileSync(path.join(project.root, 'server/engine.py'), '0');
   await sweep(project, [], '--shard', '2/2');
   expect(await merge(1, 2)).toMatchObject({

@@ -88,6 +88,6 @@ test('shards of other sweeps and other machines are not merged', async () => {
   expect([other.status, other.stderr]).toEqual([64, expect.stringContaining('GONG-E365')]);
   const foreign = gong('merge', first, await shard('foreign', 2, { machine: 'two' }));
   expect([foreign.status, foreign.stderr]).toEqual([64, expect.stringContaining('GONG-E366')]);
-  const none = gong('merge', place);
+  const none = gong('merge', import.meta.dirname);
   expect([none.status, none.stderr]).toEqual([64, expect.stringContaining('GONG-E363')]);
 });

@@ -136,3 +136,13 @@ test('the 99th percentile of a closed loop does not show the stalls of the serve
   expect(p99(latencies)).toBeLessThanOrEqual(10.1 * MILLISECOND);
   expect(Math.max(...latencies)).toBeGreaterThan(2 * SECOND);
 });
+
+test('a paired open loop keeps its rate, and returns to even intervals', async () => {
+  const clock = { now: () => 0, sleep: async () => {} };
+  const dueMs: number[] = [];
+  const pace = openLoop(clock, 100, () => dueMs.length < 4);
+  while (dueMs.length < 7) {
+    dueMs.push(((await pace.turn(new AbortController().signal)) ?? NaN) / MILLISECOND);
+  }
+  expect(dueMs).toEqual([0, 0, 20, 20, 40, 50, 60]);
+});

@@ -45,23 +45,28 @@ export function closedLoop(): Pace {
  * together, so even a high rate is kept. The lateness is part of the latency, and runs report it.
  *
  * @param ratePerSecond - of all clients together, above 0
+ * @param isPaired - while this is true, every second operation is due together with the one before it
  */
-export function openLoop(clock: Clock, ratePerSecond: number): Pace {
+export function openLoop(
+  clock: Clock,
+  ratePerSecond: number,
+  isPaired: () => boolean = () => false,
+): Pace {
   const intervalNs = SECOND / ratePerSecond;
   let beganNs = clock.now();
   let due = 0;
   // Multiply instead of adding up, so that rounding does not change the rate.
-  const dueNs = (): number => Math.round(beganNs + due * intervalNs);
+  const dueNs = (index: number): number => Math.round(beganNs + index * intervalNs);
   return {
     async turn(signal) {
-      const intendedNs = dueNs();
+      const intendedNs = dueNs(due % 2 === 1 && isPaired() ? due - 1 : due);
       due++;
       const waitNs = intendedNs - clock.now();
       if (waitNs > 0) await clock.sleep(waitNs, signal);
       return intendedNs;
     },
     heldUntil(ns) {
-      beganNs += Math.max(0, ns - dueNs());
+      beganNs += Math.max(0, ns - dueNs(due));
     },
     dueBy: (ns) => Math.max(0, Math.ceil((ns - beganNs) / intervalNs)),
   };
