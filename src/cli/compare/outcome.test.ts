@@ -74,3 +74,11 @@ test('a higher error rate decides a comparison that has too few pairs for its me
     /^new against old: worse: operations fail more often/,
   );
 });
+
+test.each([
+  ['a few very bad runs', (pair: number) => (pair <= 2 ? 800 : 0)],
+  ['errors in every run, in very different numbers', (pair: number) => (pair === 1 ? 400 : 5)],
+])('%s disqualify a variant', (_, failed) => {
+  const found = decide(0.5, ({ variant, pair }) => refusing(variant * failed(pair)));
+  expect(found).toMatchObject({ exit: 4, answer: 'cannot tell' });
+});

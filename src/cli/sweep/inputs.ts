@@ -23,6 +23,20 @@ const SCRIPT = /\.(?:[cm]?[jt]s|py|rb|pl|lua|php|(?:ba)?sh)$/i;
 /** Other files count only if they are executable. A store may rewrite its logs and data at any time. */
 const STATIC = /\.(?:jar|wasm|go|json|ya?ml|toml|conf|cfg|ini|xml|properties|edn)$/i;
 const FILES_MAX = 2000;
+/** These tools select the files of the program themselves. */
+const LAUNCHER =
+  /(?:^|[\s/;&|])(?:npm|npx|pnpm|yarn|bun run|deno task|go run|cargo|make|mvnw?|gradlew?|sbt|lein|mix|dotnet|docker|podman|uv|poetry|bundle|python[\d.]* -m)(?:\s|$)/m;
+/** These programs are not the store, so their arguments must name it. */
+const INTERPRETER =
+  /^(?:node|bun|deno|tsx|python[\d.]*|ruby|perl|php|lua|java|env|(?:ba|da|z)?sh)$/;
+const SHELL_SCRIPT = /\.(?:ba)?sh$/i;
+/** An input of this name means that a change of the program may go unnoticed. */
+const UNSEEN = 'a program that Gong cannot locate';
+
+/** Whether the inputs cover the store's program. They do not for `--endpoints` or `npm start`. */
+export function coversProgram(inputs: Inputs): boolean {
+  return !(UNSEEN in inputs);
+}
 
 /**
  * Digests the settings, the files that the command lines name (target file, schedule, fault scripts),
@@ -31,10 +45,12 @@ const FILES_MAX = 2000;
  * @throws UserError (`infrastructure`) if the program is not installed
  */
 export async function digestInputs(runs: readonly PlannedRun[]): Promise<Inputs> {
-  const files = new Set(runs.flatMap(namedFiles));
+  const named = runs.map(namedFiles);
+  const files = new Set(named.flatMap((each) => each.files));
   const inputs: Record<string, string> = {
     settings: digest(JSON.stringify(runs.map(({ config }) => config.settings))),
   };
+  if (named.some(({ hasProgram }) => !hasProgram)) inputs[UNSEEN] = digest(UNSEEN);
   // Gong builds its images, and the node in them, from its own sources.
   if (runs.some(({ config }) => config.isInContainers)) {
     inputs['the revision of Gong'] = digest(String(await gongRevision()));
@@ -44,22 +60,33 @@ export async function digestInputs(runs: readonly PlannedRun[]): Promise<Inputs>
     const content = file === process.execPath ? Buffer.from(process.version) : readFileSync(file);
     inputs[path.relative('.', file)] = digest(content);
     const isScript = SCRIPT.test(file) || content.toString('latin1', 0, 2) === '#!';
-    if (!isScript || files.size > FILES_MAX) continue;
+    if (!isScript) continue;
+    const launches =
+      SHELL_SCRIPT.test(file) && LAUNCHER.test(content.toString().replaceAll(/^\s*#.*/gm, ''));
+    if (launches || files.size > FILES_MAX) inputs[UNSEEN] = digest(UNSEEN);
+    if (files.size > FILES_MAX) continue;
     for (const each of mentionedFiles(file, content.toString())) files.add(each);
   }
   return inputs;
 }
 
-/** The names of the inputs that differ. Paths are ignored, because they differ between machines. */
+/** The names of the inputs that differ. A file may have moved, as it does between machines. */
 export function changedInputs(before: Inputs, now: Inputs): readonly string[] {
   const missingFrom = (inputs: Inputs, others: Inputs): readonly string[] => {
-    const known = new Set(Object.values(others));
-    return Object.keys(inputs).filter((name) => !known.has(inputs[name] ?? ''));
+    const moved = new Set(
+      Object.entries(others).flatMap(([name, hash]) => (name in inputs ? [] : [hash])),
+    );
+    return Object.entries(inputs)
+      .filter(([name, hash]) => (name in others ? others[name] !== hash : !moved.has(hash)))
+      .map(([name]) => name);
   };
   return [...new Set([...missingFrom(now, before), ...missingFrom(before, now)])];
 }
 
-function namedFiles({ config, words }: PlannedRun): readonly string[] {
+function namedFiles({ config, words }: PlannedRun): {
+  readonly files: readonly string[];
+  readonly hasProgram: boolean;
+} {
   const isLocal = config.endpoints === undefined && !config.isInContainers;
   const installed = locateProgram(config).path;
   // The launchers of the other built-in targets prepare data directories, and `installed` is their program.
@@ -68,11 +95,17 @@ function namedFiles({ config, words }: PlannedRun): readonly string[] {
   const { command = '', args = [], cwd = '.' } = launch ?? {};
   const candidates = (texts: readonly string[], from: string): readonly string[] =>
     texts.flatMap((text) => [text, ...tokens(text)]).map((name) => path.resolve(from, name));
-  return [
-    ...candidates(words, '.'),
-    ...candidates([command, ...args], cwd),
-    ...[launch && requireCommand(launch), installed].flatMap((file) => file ?? []),
-  ].filter(isInput);
+  const ofLaunch = candidates(args, cwd).filter(isInput);
+  const isInterpreted = INTERPRETER.test(path.basename(command));
+  const isIndirect =
+    LAUNCHER.test([command, ...args].join(' ')) ||
+    (isInterpreted && ofLaunch.every((file) => STATIC.test(file) && !file.endsWith('.jar')));
+  const programs = [launch && requireCommand(launch), installed].flatMap((file) => file ?? []);
+  return {
+    files: [...candidates(words, '.').filter(isInput), ...ofLaunch, ...programs],
+    hasProgram:
+      config.endpoints === undefined && (!isAsked || (launch !== undefined && !isIndirect)),
+  };
 }
 
 /** The command of a single node; undefined if the target refuses the request. */

@@ -7,6 +7,7 @@ import { isRetried, type Reason } from '../outcome/outcome.ts';
 import { readDefinition, SweepCells, type SweepDefinition, sweepFolder } from './folder.ts';
 import { changedInputs } from './inputs.ts';
 import { allCells, publishSweep } from './results.ts';
+import { readResults } from './resume.ts';
 
 type Cells = Map<number, MeasuredRun>;
 
@@ -46,7 +47,8 @@ export async function mergeVerb(
   const root = sweepFolder(flags.resultsDir, definition);
   const folder = new SweepCells(root);
   const done: Cells = new Map();
-  for (const shard of shards) addCells(done, await new SweepCells(shard.root).read());
+  for (const shard of shards)
+    addCells(done, await readResults(new SweepCells(shard.root), shard.definition));
   const isInput = shards.some((shard) => resolve(shard.root) === resolve(root));
   if (!isInput && existsSync(root)) await handleEarlierResults(folder, definition, done);
   await folder.begin(definition);

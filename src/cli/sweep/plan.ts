@@ -37,8 +37,6 @@ export interface SweepPlan extends Matrix {
   /** How long one run takes, as far as anybody knows before the first one. */
   readonly runNs: number;
   readonly inputs: Inputs;
-  /** Gong does not start the servers, so `inputs` lacks their program. */
-  readonly hasEndpoints: boolean;
 }
 
 /** @throws UserError (`usage`) before anything starts, for whatever `gong run` refuses in any combination, too */
@@ -66,7 +64,6 @@ export async function planSweep(
   const configs = planned.map(({ config }) => config);
   const runNs =
     configs.reduce((max, { durationNs }) => Math.max(max, durationNs), 0) + AROUND_RUN_NS;
-  const hasEndpoints = configs.some(({ endpoints }) => endpoints !== undefined);
   // A dry run needs no installed program.
   const inputs = await digestInputs(planned).catch((error: unknown) => {
     if (flags.dryRun === true) return {};
@@ -76,7 +73,7 @@ export async function planSweep(
   const all = cellsOf(matrix, seed);
   const cells = shard === undefined ? all : cellsInShard(all, shard);
   const metrics = usualMetrics(configs.some(({ plan }) => plan.length > 0));
-  return { ...matrix, words: shared, seed, shard, cells, metrics, runNs, inputs, hasEndpoints };
+  return { ...matrix, words: shared, seed, shard, cells, metrics, runNs, inputs };
 }
 
 /** What a combination adds to the command line. */

@@ -47,6 +47,7 @@ export async function publishSweep(
     readonly done: Cells;
     /** The runs that an earlier command performed. */
     readonly reused: readonly MeasuredRun[];
+    readonly warning?: string | undefined;
     readonly cells: number;
     /** Without `gong`. */
     readonly argv: readonly string[];
@@ -55,8 +56,9 @@ export async function publishSweep(
   },
 ): Promise<ExitCode> {
   const { cells, argv, isJson, problems } = options;
+  const notes = [describeAge(options.reused), options.warning].flatMap((note) => note ?? []);
   const done = new Map([...options.done].toSorted(([a], [b]) => a - b));
-  const result = { ...resultOf(definition, done, cells), age: describeAge(options.reused) };
+  const result = { ...resultOf(definition, done, cells), notes };
   const { metrics, combinations, programs } = result;
   const runs = [...done].map(([cell, { variant, pair, ...run }]) => ({
     cell,
@@ -75,6 +77,7 @@ export async function publishSweep(
     ...outcome,
     cells,
     programs,
+    notes,
     metrics: named,
     combinations,
     runs,

@@ -1,9 +1,10 @@
-import { appendFileSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { runCaptured } from '../testing/captured.ts';
 import { FLAWED_RUN, ScratchProject } from '../testing/scratch-project.ts';
 import { ScriptedRuns } from '../testing/scripted-runs.ts';
+import { changedInputs } from './inputs.ts';
 
 const scripted = new ScriptedRuns();
 afterAll(() => scripted[Symbol.dispose]());
@@ -137,4 +138,33 @@ test('an earlier merge neither replaces a missing shard nor hides a new failure'
     exit: 64,
     stderr: expect.stringContaining('engine.py differs'),
   });
+});
+
+test('passes are not reused if a launcher hides the program, or if sweep.json is damaged', async () => {
+  using project = projectWithStore();
+  await sweep(project, []);
+  writeFileSync(globSync(`${project.root}/results/sweep/*/sweep.json`).join(), '{"sche');
+  expect(await sweep(project, [])).toMatchObject({ exit: 0, runs: 2 });
+  writeFileSync(path.join(project.root, 'server/serve.sh'), 'cd app && npm start');
+  await sweep(project, []);
+  expect(await sweep(project, ['crash'])).toMatchObject({ exit: 6, runs: 2 });
+  const kept = await sweep(project, []);
+  expect(kept).toMatchObject({
+    exit: 6,
+    runs: 0,
+    stdout: expect.stringContaining('cannot verify'),
+  });
+});
+
+test('two files that swap their contents have changed, and a file that moved has not', () => {
+  expect(changedInputs({ a: '1', b: '2' }, { a: '2', b: '1' })).toEqual(['a', 'b']);
+  expect(changedInputs({ 'here/a': '1' }, { 'there/a': '1' })).toEqual([]);
+});
+
+test('a merge finds a violation whose cell file is missing', async () => {
+  using project = projectWithStore();
+  await sweep(project, ['violation'], '--shard', '1/2');
+  rmSync(globSync(`${project.root}/results/sweep/*/cells/*`).join());
+  const args = ['merge', `${project.root}/results`, '--results-dir', `${project.root}/all`];
+  expect((await runCaptured(args, scripted.perform)).exit).toBe(1);
 });

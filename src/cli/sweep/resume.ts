@@ -1,11 +1,13 @@
 import { existsSync } from 'node:fs';
 import type { MeasuredRun } from '../../compare/comparison-report.ts';
+import { cellsOf } from '../../compare/matrix.ts';
+import { usualMetrics } from '../../compare/metrics.ts';
 import { runDirectoriesIn } from '../compare/directories.ts';
 import { readMeasuredRun } from '../compare/measured-run.ts';
 import { EXIT } from '../exit-codes.ts';
 import { isRetried } from '../outcome/outcome.ts';
 import { readDefinition, type SweepCells, type SweepDefinition } from './folder.ts';
-import { changedInputs } from './inputs.ts';
+import { changedInputs, coversProgram } from './inputs.ts';
 import type { SweepPlan } from './plan.ts';
 
 const NAMES_MAX = 5;
@@ -36,11 +38,15 @@ export async function findResumption(
   if (before !== undefined && before.machine !== definition.machine) {
     return { ...none, outdated: `they are from another kind of machine: ${before.machine}` };
   }
-  const done = await readFinished(folder, plan);
-  if (done.size === 0 || (changed !== undefined && !plan.hasEndpoints)) return { ...none, done };
+  const stored = await readResults(folder, definition);
+  const done = new Map([...stored].filter(([, { exit }]) => !isRetried(exit)));
+  const isVerified = changed !== undefined && coversProgram(plan.inputs);
+  if (done.size === 0 || isVerified) return { ...none, done };
+  // A sweep of an earlier version recorded no inputs. Its results still open.
+  const isLegacy = before !== undefined && before.inputs === undefined;
   const hasPassed = [...done.values()].every(({ exit }) => exit === EXIT.pass);
-  if (plan.hasEndpoints && hasPassed && done.size === plan.cells.length) {
-    return { ...none, outdated: 'the servers of --endpoints may have changed' };
+  if (!isLegacy && hasPassed && done.size === plan.cells.length) {
+    return { ...none, outdated: 'Gong cannot verify that the store is unchanged' };
   }
   const warning =
     'Gong cannot verify that the store is unchanged since the stored runs; --fresh starts again';
@@ -48,25 +54,25 @@ export async function findResumption(
 }
 
 /**
- * The runs that are not repeated: all but those that ended with an infrastructure error. A run whose
- * cell file is missing or damaged is repeated, unless its directory records a failure.
+ * The stored run of each cell. A run whose cell file is missing or damaged is left out, unless its
+ * directory records a failure.
  */
-async function readFinished(
+export async function readResults(
   folder: SweepCells,
-  plan: SweepPlan,
-): Promise<Map<number, MeasuredRun>> {
-  const stored = await folder.read();
-  const done = new Map<number, MeasuredRun>();
-  for (const { number, combination: variant, repetition: pair } of plan.cells) {
-    const run = stored.get(number);
-    if (run !== undefined && !isRetried(run.exit)) {
-      done.set(number, run);
-      continue;
-    }
+  definition: SweepDefinition,
+): Promise<ReadonlyMap<number, MeasuredRun>> {
+  const results = new Map(await folder.read());
+  const metrics = usualMetrics(definition.hasFaults);
+  for (const { number, combination: variant, repetition: pair } of cellsOf(
+    definition,
+    definition.seed,
+  )) {
+    const run = results.get(number);
+    if (run !== undefined && !isRetried(run.exit)) continue;
     for (const directory of await runDirectoriesIn(folder.runFolder(number))) {
-      const found = await readMeasuredRun(directory, { variant, pair }, plan.metrics);
-      if (found.exit !== EXIT.pass && !isRetried(found.exit)) done.set(number, found);
+      const found = await readMeasuredRun(directory, { variant, pair }, metrics);
+      if (found.exit !== EXIT.pass && !isRetried(found.exit)) results.set(number, found);
     }
   }
-  return done;
+  return results;
 }

@@ -49,14 +49,10 @@ export interface SweepRequest {
 export async function sweepVerb(request: SweepRequest): Promise<ExitCode> {
   const { flags, words, readRunWords, argv, perform = runVerb } = request;
   const plan = await planSweep(flags, words, readRunWords);
-  const planned = definitionOf(plan);
-  const root = sweepFolder(flags.resultsDir, planned);
+  const definition = definitionOf(plan);
+  const root = sweepFolder(flags.resultsDir, definition);
   const folder = new SweepCells(root);
-  const resumption = await findResumption(
-    folder,
-    { plan, definition: planned },
-    flags.fresh === true,
-  );
+  const resumption = await findResumption(folder, { plan, definition }, flags.fresh === true);
   const { done, outdated, warning } = resumption;
   const view = new ComparisonView(process.stderr, flags);
   const { cells, runNs } = plan;
@@ -70,9 +66,6 @@ export async function sweepVerb(request: SweepRequest): Promise<ExitCode> {
   if (flags.dryRun === true) return EXIT.pass;
   if (existsSync(root)) await (await lockFolder(root, 'this sweep'))[Symbol.asyncDispose]();
   if (outdated !== undefined) view.say(`  they are now in ${await folder.setAside()}\n`);
-  // Runs of unknown inputs must not appear verified the next time.
-  const definition =
-    warning === undefined || plan.hasEndpoints ? planned : { ...planned, inputs: undefined };
   await folder.begin(definition);
   await using _lock = await lockFolder(root, 'this sweep');
   for (const [number, run] of done) await folder.save(number, run);
@@ -82,6 +75,7 @@ export async function sweepVerb(request: SweepRequest): Promise<ExitCode> {
   return await publishSweep(root, definition, {
     done,
     reused,
+    warning,
     cells: cells.length,
     argv,
     isJson: flags.json === true,

@@ -16,8 +16,8 @@ export interface SweepResult {
   readonly done: number;
   readonly repeat: number;
   readonly programs: readonly string[];
-  /** How old the results are that this command did not measure itself. */
-  readonly age?: string | undefined;
+  /** How old the results are that this command did not measure itself, and any doubt about them. */
+  readonly notes?: readonly string[];
 }
 
 /** All combinations in a table, then what is best. */
@@ -73,7 +73,7 @@ function spreadText(metric: ComparedMetric, spread: Spread | null): string {
 
 /** What is best, and what is to be known of the rest. */
 export function sentencesOf(result: SweepResult): readonly string[] {
-  const { metrics, combinations, cells, done, repeat, programs, age } = result;
+  const { metrics, combinations, cells, done, repeat, programs, notes = [] } = result;
   const loads = [...new Set(combinations.map(({ load }) => load))];
   const weighed = weighedIn(metrics).map(({ title }) => title);
   return [
@@ -92,7 +92,7 @@ export function sentencesOf(result: SweepResult): readonly string[] {
       return errors === undefined ? [] : [`errors of ${name}: ${errors}`];
     }),
     ...programs.map((program) => `tested ${program}`),
-    ...(age === undefined ? [] : [age]),
+    ...notes,
     ...(done === cells
       ? []
       : [`${done} of ${cells} runs are done; gong sweep with the same options does the rest`]),
