@@ -45,17 +45,8 @@ export function describeResult(result: ComparisonResult): {
   readonly errors: readonly string[];
   readonly programs: readonly string[];
 } {
-  const { names, runs, report, pairNs } = result;
+  const { names, runs } = result;
   const [base, other] = names;
-  const veto = findVeto(result, report.primary);
-  const isDecided = ['better', 'worse'].includes(answerOf(report.primary));
-  const regression = isDecided ? undefined : describeErrorRegression(result);
-  const answer =
-    veto !== undefined
-      ? `${names[veto.variant]} leads in ${report.primary.metric.title}, but is disqualified: ${veto.why}`
-      : regression === undefined
-        ? describeAnswer(report.primary, pairNs)
-        : `worse: ${regression}`;
   const perVariant = (describe: (variant: number) => string | undefined): readonly string[] =>
     names.flatMap((name, variant) => {
       const text = describe(variant);
@@ -63,7 +54,7 @@ export function describeResult(result: ComparisonResult): {
     });
   const programs = programsOf(runs);
   return {
-    headline: `${other} against ${base}: ${answer}`,
+    headline: `${other} against ${base}: ${describeVerdict(result)}`,
     ending: describeEnding(result),
     correctness: perVariant((variant) => describeCorrectness(correctnessOf(runs, variant))),
     errors: perVariant((variant) => summarizeErrors(sumOperations(runsOfVariant(runs, variant)))),
@@ -72,6 +63,18 @@ export function describeResult(result: ComparisonResult): {
       : programs
     ).map((program) => `tested ${program}`),
   };
+}
+
+/** The answer in words. It takes disqualifications and error rates into account. */
+export function describeVerdict(result: ComparisonResult): string {
+  const { names, report, pairNs } = result;
+  const { primary } = report;
+  const veto = findVeto(result, primary);
+  if (veto !== undefined) {
+    return `${names[veto.variant]} leads in ${primary.metric.title}, but is disqualified: ${veto.why}`;
+  }
+  const errors = answerOf(primary) === 'worse' ? undefined : describeErrorRegression(result);
+  return errors === undefined ? describeAnswer(primary, pairNs) : `worse: ${errors}`;
 }
 
 /** Fewer runs do not show how much an error rate scatters. */

@@ -1,4 +1,3 @@
-import { describeAnswer } from '../../compare/answer.ts';
 import {
   compareRuns,
   isMeasured,
@@ -6,7 +5,7 @@ import {
   runsOfVariant,
 } from '../../compare/comparison-report.ts';
 import { runsOfPair } from '../../compare/order.ts';
-import type { ComparisonResult, Ending } from '../../compare/result.ts';
+import { type ComparisonResult, describeVerdict, type Ending } from '../../compare/result.ts';
 import type { Signals } from '../signals.ts';
 import { doRun, outranksInterruption, type RunToDo } from './do-run.ts';
 import type { ComparisonView } from './live.ts';
@@ -71,7 +70,7 @@ export async function comparePairsOfRuns(parts: PairsParts): Promise<ComparisonR
     }
     report = compareRuns(runs, plan.metrics, precision);
     pairNs = elapsedNs() / pair;
-    view.say(`pair ${pair}  ${describeAnswer(report.primary, pairNs)}\n`);
+    view.say(`pair ${pair}  ${describeVerdict(ended({ type: 'known' }))}\n`);
     const { isDone, answer } = report.primary.comparison;
     if (isDone) return ended({ type: answer === 'unknown' ? 'too-many' : 'known' });
     if (elapsedNs() >= maxTime.ns) return ended({ type: 'time', maxTime: maxTime.text });
