@@ -158,7 +158,7 @@ export async function recordBaseline(options: {
   );
   const isComplete = signals.exit === undefined && runs.every(isMeasured);
   const passed = isComplete ? runs.filter(({ exit }) => exit === EXIT.pass) : [];
-  return publish(outcome, [
+  return await publish(outcome, [
     async () => {
       if (passed.length === 0) return;
       const known = readBaseline(file)?.machines;

@@ -74,7 +74,7 @@ test('a promise of stale reads does not excuse lost writes', () => {
     '--variant',
     'safe: x=1',
     '--variant',
-    'cached: cache=on loseEvery=2 refuseTenths=1',
+    'cached: cache=on loseEvery=1 refuseTenths=1',
   ];
   const { status, stdout } = project.gong(
     'compare',

@@ -124,7 +124,7 @@ async function compareLive(parts: {
   const outcome = decideComparison(result, [...problems, ...interruption(signals.exit)]);
   const document = comparisonDocument(result, { directory: root, outcome });
   const command = ['npx', 'gong', ...argv].map(quoted).join(' ');
-  return publish(outcome, [
+  return await publish(outcome, [
     () => saveComparison(root, result, { document, command }),
     () => printComparison(result, { flags, directory: root, outcome }),
     () => appendToJobSummary(join(root, 'comparison.md')),

@@ -4,7 +4,7 @@
  * overrides the settings, so a test can change the store without changing the command line.
  */
 import { appendFileSync, existsSync, readFileSync, statSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -23,14 +23,14 @@ interface Flaws {
   readonly staleEvery?: string;
   /** The read returns a value that nobody wrote. */
   readonly inventEvery?: string;
-  /** The server throws an error with this message at its 20th request. */
+  /** The server throws an error with this message after its third request. */
   readonly crash?: string;
   /** The flaws apply only to these launches in the working directory, such as `1+3`. */
   readonly launches?: string;
 }
 
 const INVENTED = '424242';
-const CRASH_AT = 20;
+const CRASH_AFTER = 3;
 
 function readFlaws(): Flaws {
   const overrides = existsSync('flaws.json') ? readFileSync('flaws.json', 'utf8') : '{}';
@@ -61,16 +61,22 @@ function apply(method: string, key: string, body: string): string {
   return next;
 }
 
-const server = createServer((request, response) => {
+async function serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { url = '', method = 'GET' } = request;
-  if (url === '/ready') return void response.end();
   const count = ++counts.request;
-  if (count === CRASH_AT && flaws.crash !== undefined) throw new Error(flaws.crash);
-  if (count % 10 < Number(flaws.refuseTenths ?? 0)) return void response.writeHead(503).end();
+  if (count % 10 < Number(flaws.refuseTenths ?? 0)) {
+    response.writeHead(503).end();
+    return;
+  }
   const delayMs = isDue(count, flaws.slowEvery) ? flaws.slowMs : flaws.delayMs;
-  Promise.all([text(request), sleep(Number(delayMs ?? 2))]).then(
-    ([body]) => response.end(apply(method, url, body)),
-    () => response.destroy(),
-  );
+  const [body] = await Promise.all([text(request), sleep(Number(delayMs ?? 2))]);
+  response.end(apply(method, url, body));
+}
+
+const server = createServer((request, response) => {
+  if (request.url === '/ready') response.end();
+  else if (counts.request === CRASH_AFTER && flaws.crash !== undefined)
+    throw new Error(flaws.crash);
+  else serve(request, response).catch(() => response.destroy());
 });
 server.listen(Number(process.argv[2]), '127.0.0.1');

@@ -11,8 +11,14 @@ export const FLAWED_TARGET: string = fileURLToPath(new URL('./flawed-target.ts',
 
 /** The flags of a short run against that store. */
 export const FLAWED_RUN: readonly string[] = [
-  ...['--target', FLAWED_TARGET, '--nodes', '1'],
-  ...['--workload', 'rw-register', '--duration', '1s'],
+  '--target',
+  FLAWED_TARGET,
+  '--nodes',
+  '1',
+  '--workload',
+  'rw-register',
+  '--duration',
+  '1s',
 ];
 
 /** A temporary working directory in which a test runs Gong as a user would. */
