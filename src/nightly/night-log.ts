@@ -28,7 +28,11 @@ export interface PastRun {
   /** The most serious kind of violation that `--expect` does not cover. */
   readonly anomaly?: AnomalyKind;
   /** The violations that `--expect` covers. */
-  readonly excused?: readonly { readonly kind: AnomalyKind; readonly count: number }[];
+  readonly excused?: readonly {
+    readonly kind: AnomalyKind;
+    readonly count: number;
+    readonly excuse?: string | undefined;
+  }[];
   /** The name of the target that was given up after this run. */
   readonly abandoned?: string;
   /** Why the run did not pass. */
@@ -40,6 +44,8 @@ export interface PastRun {
   readonly plantedIn?: 'client' | 'node' | 'simulator';
   /** Of a control: `--expect` excused all of its violations. */
   readonly isMasked?: boolean;
+  /** Of a control with a bug in the client: the store crashed. The value names the crash. */
+  readonly crash?: string;
   readonly directory?: string;
   /** Of a search run with real processes. */
   readonly program?: TargetProgram;
@@ -49,7 +55,9 @@ export interface PastRun {
   readonly digest?: string;
   /** Of a simulated run that found something: the command that shows it again, each time. */
   readonly again?: string;
-  /** Changes when the target or its settings do. */
+  /** Of a run with real processes: a digest of its target that is equal on all shards of a night. */
+  readonly build?: { readonly target: string; readonly digest: string };
+  /** Changes when the target, its program or its settings do. */
   readonly version: string;
 }
 

@@ -6,7 +6,7 @@ import { lockFolder } from '../lock.ts';
 import { interruption, type Reason } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/results.ts';
 import type { Signals } from '../signals.ts';
-import { Night } from './night.ts';
+import { Night, type NightParts } from './night.ts';
 import { infrastructureReason, withReasons } from './night-outcome.ts';
 import { type NightResult, type Shard, summarizeNight } from './night-result.ts';
 import { removeOld } from './remove-old.ts';
@@ -27,6 +27,7 @@ export interface NightOptions {
   /** Of `--keep`; Infinity removes nothing. */
   readonly keptMs: number;
   readonly versionOf: (cell: Cell) => string;
+  readonly buildOf?: NightParts['buildOf'];
   readonly runJob: RunJob;
   readonly signals: Pick<Signals, 'signal' | 'exit'>;
   readonly say: (text: string) => void;
@@ -38,7 +39,7 @@ export interface NightOptions {
  * @throws UserError (`usage`, GONG-E364; `infrastructure`, GONG-E041) before the first run
  */
 export async function conductNight(options: NightOptions): Promise<SavedNight> {
-  const { suite, shard, resultsDir, versionOf, runJob, signals, say } = options;
+  const { suite, shard, resultsDir, versionOf, buildOf, runJob, signals, say } = options;
   const nights = path.join(resultsDir, 'nights');
   const lock = path.join(nights, `.${suite.name}-${shard.index}-of-${shard.count}`);
   await makeNightDirectory(lock);
@@ -56,6 +57,7 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
     folder,
     cells,
     versionOf,
+    buildOf,
     seeds: `${date}-${shard.index}`,
     simulatedSeeds: `${suite.name} ${options.seed ?? date}`,
     budgetS: suite.budgetNs / 1e9,
@@ -65,6 +67,9 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
     say,
   });
   if (resumed !== undefined) say(`resuming ${mark.night}: ${night.runs.length} runs are done\n`);
+  if (night.superseded.size > 0) {
+    say(`a target or its settings have changed: its earlier passes do not count\n`);
+  }
   await night.run();
   const repeats = await night.listRepeats();
   const { ended } = night;
@@ -80,6 +85,7 @@ export async function conductNight(options: NightOptions): Promise<SavedNight> {
       ...interruption(signalExit),
     ],
     repeats,
+    superseded: night.superseded,
   });
   // Without its end mark, an interrupted night can be resumed.
   const end = signalExit === undefined ? mark : undefined;

@@ -14,6 +14,8 @@ export interface NightSource {
   readonly nights: string;
   /** The name of the night to merge; undefined if the machine began none. */
   readonly night: string | undefined;
+  /** The latest night of each other suite that the machine ran. */
+  readonly otherNights: readonly string[];
   /** The user named this night's own directory. */
   readonly isNamed: boolean;
 }
@@ -36,7 +38,10 @@ function search(directory: string, depth: number, seen: Set<string>): readonly N
   seen.add(real);
   if (existsSync(path.join(directory, RESULT))) return [sourceOfNight(directory)];
   const nights = [directory, path.join(directory, NIGHTS)].find(holdsNights);
-  if (nights !== undefined) return [{ nights, night: findLatest(nights), isNamed: false }];
+  if (nights !== undefined) {
+    const [night, ...otherNights] = findLatest(nights);
+    return [{ nights, night, otherNights, isNamed: false }];
+  }
   if (depth === 0) return [];
   return listEntries(directory)
     .filter((name) => !name.startsWith('.') && name !== 'node_modules')
@@ -45,7 +50,7 @@ function search(directory: string, depth: number, seen: Set<string>): readonly N
 
 function sourceOfNight(directory: string): NightSource {
   const night = path.basename(path.resolve(directory));
-  return { nights: path.join(directory, '..'), night, isNamed: false };
+  return { nights: path.join(directory, '..'), night, otherNights: [], isNamed: false };
 }
 
 function isUnfinishedNight(directory: string): boolean {
@@ -59,8 +64,8 @@ function holdsNights(directory: string): boolean {
   return path.basename(directory) === NIGHTS && listReported(directory).length > 0;
 }
 
-/** The latest night that this machine began, whether or not it finished. */
-function findLatest(nights: string): string | undefined {
+/** The latest night of each suite that this machine began, finished or not. The newest is first. */
+function findLatest(nights: string): readonly string[] {
   const lines = readLogLines(path.join(nights, LOG));
   const merged = new Set(lines.flatMap((line) => (line.type === 'merged' ? line.shards : [])));
   // A merged log also lists the nights of other machines. CI artifacts omit empty directories.
@@ -68,7 +73,13 @@ function findLatest(nights: string): string | undefined {
     .flatMap(({ type, night }) => (type === 'begin' ? [night] : []))
     .filter((night) => !merged.has(night) || existsSync(path.join(nights, night)));
   // The names begin with the time.
-  return [...begun, ...listReported(nights)].toSorted().at(-1);
+  const newestFirst = [...begun, ...listReported(nights)].toSorted().toReversed();
+  return [...Map.groupBy(newestFirst, suiteOfNight).values()].flatMap((own) => own.slice(0, 1));
+}
+
+/** The name of a night is `<utc>-<suite>`, followed by `-<index>-of-<count>` for a shard. */
+export function suiteOfNight(night: string): string {
+  return night.replace(/^\d{8}T\d{6}Z-/, '').replace(/-\d+-of-\d+$/, '');
 }
 
 function isMergeOutput({ nights, night = '' }: NightSource): boolean {

@@ -45,6 +45,7 @@ export function joinNights(shards: readonly ShardResult[], night: string): Shard
     controls: addCaught(shards.map(({ controls }) => controls)),
     clientControls: addCaught(shards.flatMap(({ clientControls }) => clientControls ?? [])),
     maskedControls: shards.reduce((sum, { maskedControls = 0 }) => sum + maskedControls, 0),
+    controlCrashes: shards.flatMap(({ controlCrashes = [] }) => controlCrashes),
     // All shards plan from one log, so the one that knows most knows all.
     earlierControls: shards
       .map(({ earlierControls }) => earlierControls)

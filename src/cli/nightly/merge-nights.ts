@@ -2,17 +2,18 @@ import { existsSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { NightLog } from '../../nightly/night-log.ts';
+import { type MergeMark, NightLog, readLogLines } from '../../nightly/night-log.ts';
 import { quoted } from '../../report/index.ts';
 import { cannotWrite } from '../../rundir/write-error.ts';
 import type { ExitCode } from '../exit-codes.ts';
 import { usageError } from '../failure-message.ts';
 import { appendToJobSummary } from '../run/results.ts';
-import { findNights, LOG, NIGHTS, RESULT } from './find-nights.ts';
+import { findNights, LOG, NIGHTS, type NightSource, RESULT, suiteOfNight } from './find-nights.ts';
 import { joinNights, nameOf } from './join-nights.ts';
 import { infrastructureReason, withReasons } from './night-outcome.ts';
 import type { NightFinding, ShardResult } from './night-result.ts';
-import { isOutdated } from './outdated-shards.ts';
+import { refuseFailedSuites } from './other-suites.ts';
+import { explainOutdated } from './outdated-shards.ts';
 import { noNight, readShard, type ShardNight } from './read-shard.ts';
 import { makeNightDirectory, type SavedNight, saveNight, tellNight } from './save-night.ts';
 
@@ -20,6 +21,8 @@ interface MergeOptions {
   readonly resultsDir: string;
   /** Accepts shards that look outdated. */
   readonly force?: boolean;
+  /** Absent: the suite that ran last. */
+  readonly suite?: string;
 }
 
 /** @returns the directory of the first night in or below a directory; undefined if there is none */
@@ -41,26 +44,34 @@ export async function mergeNights(
  * Makes one night of the results that `gong nightly --shard` left on several machines, and saves it.
  *
  * @throws UserError (`usage`): GONG-E411 a directory without a night, GONG-E412 shards of different suites, GONG-E413 one
- *   that is there twice; (`infrastructure`, GONG-E041)
+ *   that is there twice, GONG-E561 another suite failed; (`infrastructure`, GONG-E041)
  */
 export async function mergeShards(
   directories: readonly string[],
-  { resultsDir, force = false }: MergeOptions,
+  { resultsDir, force = false, suite }: MergeOptions,
 ): Promise<SavedNight> {
-  const shards = readShards(directories).toSorted(bySharedOrder);
-  const outdated = new Set(force ? [] : shards.filter((shard) => isOutdated(shard, shards)));
+  const nights = path.join(resultsDir, NIGHTS);
+  const sources = findSources(directories);
+  const merges = readMerges([nights, ...sources.map((source) => source.nights)]);
+  const shards = readShards(directories, sources, suite).toSorted(bySharedOrder);
   refuseOthers(shards);
-  const current = shards.filter((shard) => !outdated.has(shard)).map(({ result }) => result);
+  if (suite === undefined) refuseFailedSuites(sources, merges);
+  const outdated = new Map(
+    force ? [] : shards.map((shard) => [shard, explainOutdated(shard, shards, merges)]),
+  );
+  const current = shards
+    .filter((shard) => outdated.get(shard) === undefined)
+    .map(({ result }) => result);
   const names = current.map(({ night }) => night);
   const night = (names.toSorted()[0] ?? '').replace(/-\d+-of-\d+$/, '');
   const startedAt = current.map((result) => result.startedAt).toSorted()[0] ?? '';
-  const nights = path.join(resultsDir, NIGHTS);
   const folder = path.join(nights, night);
   await makeNightDirectory(folder);
   const moved = [];
   for (const shard of shards) {
     const result = await movedTo(folder, shard);
-    moved.push(outdated.has(shard) ? asOutdated(result) : result);
+    const why = outdated.get(shard);
+    moved.push(why === undefined ? result : asOutdated(result, why));
   }
   const result = { ...joinNights(moved, night), startedAt };
   const log = new NightLog(path.join(nights, LOG));
@@ -71,8 +82,7 @@ export async function mergeShards(
   return { folder, result };
 }
 
-/** A machine that has a log and began no night yields no shard, which is then reported as missing. */
-function readShards(directories: readonly string[]): readonly ShardNight[] {
+function findSources(directories: readonly string[]): readonly NightSource[] {
   const found = directories.map((directory) => ({ directory, sources: findNights(directory) }));
   const sources = found.flatMap((each) => each.sources);
   // With a single unpacked results directory, `parts/*` also names the siblings of `nights`.
@@ -83,17 +93,39 @@ function readShards(directories: readonly string[]): readonly ShardNight[] {
   if (empty !== undefined) {
     throw noNight(empty.directory, `neither ${RESULT} nor ${NIGHTS}/${LOG} is in or below it`);
   }
-  const shards = sources.flatMap(({ night, ...source }) =>
-    night === undefined ? [] : [readShard({ ...source, night })],
-  );
+  return sources;
+}
+
+function readMerges(folders: readonly string[]): readonly MergeMark[] {
+  return folders
+    .flatMap((nights) => readLogLines(path.join(nights, LOG)))
+    .filter((line) => line.type === 'merged');
+}
+
+/** A machine that has a log and began no night yields no shard, which is then reported as missing. */
+function readShards(
+  directories: readonly string[],
+  sources: readonly NightSource[],
+  suite: string | undefined,
+): readonly ShardNight[] {
+  const shards = sources.flatMap((source) => {
+    const night = [source.night, ...source.otherNights].find(
+      (name) => suite === undefined || suiteOfNight(name ?? '') === suite,
+    );
+    return night === undefined ? [] : [readShard({ ...source, night })];
+  });
   if (shards.length > 0) return shards;
-  throw noNight(directories.join(', '), 'the log lists only nights that were merged before');
+  const why =
+    suite === undefined
+      ? 'the log lists only nights that were merged before'
+      : `no machine has a night of the suite ${suite}`;
+  throw noNight(directories.join(', '), why);
 }
 
 /** The failures of an outdated shard still count. Its passes do not. */
-function asOutdated(result: ShardResult): ShardResult {
+function asOutdated(result: ShardResult, why: string): ShardResult {
   const { night, problems, cells, reasons } = result;
-  const text = `the shard is outdated: its latest night is ${night}, and another shard has run again since; --force accepts it`;
+  const text = `the shard is outdated: its latest night is ${night}, and ${why}; --force accepts it`;
   const none = { planted: 0, found: 0 };
   return {
     ...withReasons(result, [infrastructureReason(text)]),
@@ -162,8 +194,14 @@ async function movedTo(folder: string, { folder: from, result }: ShardNight): Pr
     };
     findings.push({ ...finding, runs, again });
   }
-  const { reasons, excused } = result;
-  return { ...result, findings, reasons: reasons.map(relocate), excused: excused.map(relocate) };
+  const { reasons, excused, controlCrashes = [] } = result;
+  return {
+    ...result,
+    findings,
+    controlCrashes: controlCrashes.map(relocate),
+    reasons: reasons.map(relocate),
+    excused: excused.map(relocate),
+  };
 }
 
 const SCHEDULE = /(?<=--schedule )(?:'[^']*'|\S+)/;

@@ -3,7 +3,7 @@ import { type Suite, suiteElement, type TestCase } from '../../report/junit-elem
 import { writeXml } from '../../report/xml.ts';
 import { outcomeSuite } from '../outcome/render.ts';
 import type { NightResult } from './night-result.ts';
-import { describePrograms } from './night-text.ts';
+import { describeCrashes, describePrograms } from './night-text.ts';
 
 /** For CI: a test for each reason, each finding, each combination, and whether the night could have seen anything. */
 export function nightJunit(result: NightResult): string {
@@ -17,9 +17,13 @@ export function nightJunit(result: NightResult): string {
       programs: describePrograms(result).join('; ') || undefined,
     },
   };
-  const suites = [outcomeSuite(result), findings(result), cells(result), controls(result)].filter(
-    ({ cases }) => cases.length > 0,
-  );
+  const suites = [
+    outcomeSuite(result),
+    findings(result),
+    cells(result),
+    controls(result),
+    crashes(result),
+  ].filter(({ cases }) => cases.length > 0);
   return writeXml({
     name: 'testsuites',
     children: suites.map((each, id) => suiteElement(each, id, facts)),
@@ -48,6 +52,15 @@ function cells(result: NightResult): Suite {
     return { name, result: worst?.result ?? { type: 'passed' } };
   });
   return { name: 'combinations', seconds: result.seconds, cases };
+}
+
+/** Self-test runs do not decide the exit code, so their crashes are not failures. */
+function crashes(result: NightResult): Suite {
+  const cases = describeCrashes(result).map((message): TestCase => ({
+    name: message,
+    result: { type: 'skipped', message },
+  }));
+  return { name: 'crashes in self-test runs', seconds: 0, cases };
 }
 
 function controls({ controls: { planted, found }, blind }: NightResult): Suite {

@@ -7,7 +7,7 @@ import { STYLE } from '../../serve/style.ts';
 import { outcomeHtml } from '../outcome/render.ts';
 import { measurePower } from './night-power.ts';
 import type { NightFinding, NightResult } from './night-result.ts';
-import { describePower, describePrograms } from './night-text.ts';
+import { describeCrashes, describePower, describePrograms } from './night-text.ts';
 
 /** Earlier nights in the trend. */
 const NIGHTS_SHOWN = 60;
@@ -36,9 +36,10 @@ export function nightPage(result: NightResult, log: NightLog, folder: string): s
         <h1>${title}: ${findings.length === 0 ? 'nothing found' : `${findings.length} found`}</h1>
         <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describePower(result)}</p>
         ${outcomeHtml(result)} ${findings.map((finding) => findingPart(finding, folder))}
-        ${list('Not run', problems)} ${list('Systems tested', describePrograms(result))}
+        ${list('Crashes in self-test runs', describeCrashes(result))} ${list('Not run', problems)}
+        ${list('Systems tested', describePrograms(result))}
         <h2>Earlier nights</h2>
-        ${trend(log, suite)}
+        ${trend(log, result)}
         <h2>Combinations</h2>
         <table>
           <tr>
@@ -98,9 +99,13 @@ function list(title: string, lines: readonly string[]): Html {
 }
 
 /** The newest night first. */
-function trend({ runs, marks }: NightLog, suite: string): Html {
+function trend({ runs, marks }: NightLog, { suite, night: current }: NightResult): Html {
   const nights = [
-    ...new Set(marks.filter((mark) => mark.suite === suite).map(({ night }) => night)),
+    ...new Set(
+      marks
+        .filter((mark) => mark.suite === suite && mark.night !== current)
+        .map(({ night }) => night),
+    ),
   ];
   const byNight = Map.groupBy(runs, ({ night }) => night);
   const rows = nights

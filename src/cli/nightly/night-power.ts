@@ -12,6 +12,8 @@ export interface NightPower {
   readonly clientControls?: Caught;
   /** Self-test runs whose violations `--expect` excused. They are not in `controls`. */
   readonly maskedControls?: number;
+  /** Self-test runs in which the store crashed although the bug was in the client. They are not in `controls`. */
+  readonly controlCrashes?: readonly PastRun[];
   readonly earlierControls: Caught;
   /** Why the night proved nothing; null if it did not fail its self-test. */
   readonly blind: string | null;
@@ -28,6 +30,7 @@ export function measurePower(tonight: readonly PastRun[], earlier: readonly Past
     controls: countCaught(tonight),
     clientControls: countCaught(tonight.filter(isInClient)),
     maskedControls: tonight.filter(({ isMasked }) => isMasked === true).length,
+    controlCrashes: tonight.filter(isStoreCrash),
     earlierControls: countCaught(comparable),
     // A finding shows that the night can detect something.
     blind: hasFinding ? null : (explainBlindness(tonight, comparable) ?? null),
@@ -54,14 +57,22 @@ function explainBlindness(
   return [...groups, isSimulated].map(compare).find((why) => why !== undefined);
 }
 
+/** Whether the store crashed in a self-test run whose planted bug cannot explain a crash. */
+export function isStoreCrash(run: PastRun): boolean {
+  return isInClient(run) && (run.exit === EXIT.nodeCrashed || run.crash !== undefined);
+}
+
 function isInClient({ plantedBug = '' }: PastRun): boolean {
   return CLIENT_BUGS.has(plantedBug);
 }
 
 function countCaught(runs: readonly PastRun[]): Caught {
-  const planted = runs.filter(
-    ({ purpose, exit, isMasked }) => purpose === 'control' && hasTested(exit) && isMasked !== true,
-  );
+  const planted = runs
+    .filter(
+      ({ purpose, exit, isMasked }) =>
+        purpose === 'control' && hasTested(exit) && isMasked !== true,
+    )
+    .filter((run) => !isStoreCrash(run));
   const found = planted.filter(({ exit }) => exit === EXIT.violation);
   return { planted: planted.length, found: found.length };
 }

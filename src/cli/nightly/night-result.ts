@@ -21,6 +21,8 @@ export interface NightResult extends SetOutcome, NightPower {
   /** All of the suite, those of other shards as well. */
   readonly combinations?: readonly string[];
   readonly simulated?: readonly SimulatedRun[];
+  /** Search runs that passed before the night was resumed with a changed target, and do not count. */
+  readonly supersededRuns?: number;
   /** The version of each system that was tested. */
   readonly programs?: readonly TargetProgram[];
 }
@@ -82,6 +84,8 @@ export interface NightContext {
   readonly problems: readonly Reason[];
   /** By the name of the finding. */
   readonly repeats: ReadonlyMap<string, NightFinding['again']>;
+  /** Runs in the log that do not count, because their target or settings have changed since. */
+  readonly superseded?: ReadonlySet<PastRun>;
 }
 
 /** A result with the fields that `gong merge` needs. */
@@ -94,9 +98,10 @@ export function summarizeNight(
   context: NightContext,
 ): ShardResult {
   const { mark, shard, cells, combinations, leftOut, problems, repeats } = context;
+  const { superseded = new Set<PastRun>() } = context;
   const { night, suite } = mark;
   const { runs: all, marks } = log;
-  const runs = all.filter((run) => run.night === night);
+  const runs = all.filter((run) => run.night === night && !superseded.has(run));
   const searches = runs.filter(({ purpose }) => purpose === 'search');
   const nights = new Set(marks.flatMap((each) => (each.suite === suite ? [each.night] : [])));
   const power = measurePower(
@@ -135,6 +140,9 @@ export function summarizeNight(
     shard,
     combinations,
     simulated: simulatedRuns(searches, combinations),
+    ...(superseded.size > 0 && {
+      supersededRuns: [...superseded].filter(({ purpose }) => purpose === 'search').length,
+    }),
     programs: distinctPrograms(searches.flatMap(({ program }) => program ?? [])),
   };
 }

@@ -35,8 +35,19 @@ function headline(result: NightResult): readonly string[] {
     '',
     ...outcomeMarkdown(result),
     describePower(result),
-    ...describePrograms(result).flatMap((line) => ['', plain(line)]),
+    ...[...describeCrashes(result), ...describePrograms(result)].flatMap((line) => [
+      '',
+      plain(line),
+    ]),
   ];
+}
+
+/** One line for each crash of the store in a self-test run. */
+export function describeCrashes({ controlCrashes = [] }: NightResult): readonly string[] {
+  return controlCrashes.map(
+    ({ cell, seed, crash = 'a node crashed', directory = 'no directory' }) =>
+      `Crash in a self-test run of ${cell}, seed ${seed}: ${crash} (${directory})`,
+  );
 }
 
 /** One line for each system that was tested, with its version. */
@@ -57,7 +68,8 @@ export function describePower(result: NightResult): string {
     const limits = describeLimits(result);
     if (findings.length > 0)
       return ['The findings show that the suite can detect a bug.', ...limits].join(' ');
-    return limits[0] ?? 'No bug was planted, so the detection power of this night is unknown.';
+    if (limits.length > 0) return limits.join(' ');
+    return 'No bug was planted, so the detection power of this night is unknown.';
   }
   const green = exit === EXIT.pass ? 'Green, and it ' : 'It ';
   const all = { count: found + earlier.found, of: planted + earlier.planted };
@@ -71,7 +83,14 @@ export function describePower(result: NightResult): string {
 }
 
 function describeLimits(result: NightResult): readonly string[] {
-  const { controls, clientControls, maskedControls = 0, simulated = [] } = result;
+  const {
+    controls,
+    clientControls,
+    maskedControls = 0,
+    simulated = [],
+    controlCrashes = [],
+  } = result;
+  const crashed = `The store crashed in ${count(controlCrashes.length, 'self-test run')}, which a bug in the client cannot explain. Such a run counts as neither found nor missed.`;
   const inClient = clientControls?.planted ?? 0;
   const which =
     inClient === controls.planted
@@ -84,6 +103,7 @@ function describeLimits(result: NightResult): readonly string[] {
     ...(inClient > 0 ? [client] : []),
     ...(simulated.length > 0 && inClient < controls.planted ? [simulator] : []),
     ...(maskedControls > 0 ? [masked] : []),
+    ...(controlCrashes.length > 0 ? [crashed] : []),
   ];
 }
 

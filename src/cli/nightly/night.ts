@@ -9,7 +9,7 @@ import { EXIT, type ExitCode, exitOfProcess } from '../exit-codes.ts';
 import { chooseControl } from './control-runs.ts';
 import { FindingRepeats } from './finding-repeats.ts';
 import { hasTested } from './has-tested.ts';
-import { measurePower } from './night-power.ts';
+import { isStoreCrash, measurePower } from './night-power.ts';
 import type { NightContext, NightFinding } from './night-result.ts';
 import { CANNOT_WRITE, type Job, type RunJob } from './run-job.ts';
 import { shrinkPassed } from './shrink-passed.ts';
@@ -35,6 +35,8 @@ export interface NightParts {
   readonly folder: string;
   readonly cells: readonly Cell[];
   readonly versionOf: (cell: Cell) => string;
+  /** The digest of the target of a combination; undefined for a simulated one. */
+  readonly buildOf?: ((cell: Cell) => string | undefined) | undefined;
   /** Begins the seeds of this night's own runs: the date, and the shard. */
   readonly seeds: string;
   /** What simulated seeds are drawn from: the same for all shards. */
@@ -48,6 +50,10 @@ export interface NightParts {
 
 /** One night: it does run after run until its time is up, and knows what it did from its log alone. */
 export class Night {
+  /** The passes and self-test runs of a resumed night whose target or settings have changed since. */
+  readonly superseded: ReadonlySet<PastRun>;
+  /** Failures from before such a change. They count, but not against the budget. */
+  readonly #carriedOver: ReadonlySet<PastRun>;
   readonly #parts: NightParts;
   readonly #repeats: FindingRepeats;
   /** A resumed night tries these targets again. The log keeps the failure. */
@@ -57,7 +63,13 @@ export class Night {
 
   constructor(parts: NightParts) {
     this.#parts = parts;
-    const { cells, folder } = parts;
+    const { cells, folder, log, name, versionOf } = parts;
+    const versions = new Map(cells.map((cell) => [cell.id, versionOf(cell)]));
+    const old = log.runs.filter(
+      (run) => run.night === name && run.version !== versions.get(run.cell),
+    );
+    this.superseded = new Set(old.filter((run) => !isFailure(run)));
+    this.#carriedOver = new Set(old.filter(isFailure));
     this.#repeats = new FindingRepeats({ cells, folder, runs: () => this.runs });
   }
 
@@ -67,14 +79,14 @@ export class Night {
 
   get runs(): readonly PastRun[] {
     const { log, name } = this.#parts;
-    return log.runs.filter(({ night }) => night === name);
+    return log.runs.filter((run) => run.night === name && !this.superseded.has(run));
   }
 
   async run(): Promise<void> {
     const { signal, budgetS } = this.#parts;
     try {
       while (!signal.aborted && this.#ended === undefined) {
-        const confirmation = this.#confirmBlindness();
+        const confirmation = this.#confirmCrash() ?? this.#confirmBlindness();
         const job = confirmation ?? (await this.#next());
         if (job === undefined) return;
         if (job !== confirmation && this.#spentS() + this.#expectedS(job) > budgetS) return;
@@ -104,7 +116,7 @@ export class Night {
   }
 
   #spentS(): number {
-    return this.runs.reduce((sum, { seconds }) => sum + seconds, 0);
+    return this.runs.reduce((sum, run) => sum + (this.#carriedOver.has(run) ? 0 : run.seconds), 0);
   }
 
   /** As long as the longest of its kind tonight, or as the clients' time tells. */
@@ -145,7 +157,17 @@ export class Night {
   }
 
   #freshSeed(): string {
-    return `${this.#parts.seeds}-${this.runs.length + 1}`;
+    return `${this.#parts.seeds}-${this.runs.length + this.superseded.size + 1}`;
+  }
+
+  /** A crash in a self-test run fails the night only if an ordinary run with the same seed crashes too. */
+  #confirmCrash(): Job | undefined {
+    const last = this.runs.at(-1);
+    if (last === undefined || !isStoreCrash(last)) return undefined;
+    const cell = this.#activeCells().find(({ id }) => id === last.cell);
+    return (
+      cell && searchJob(cell, last.seed, 'the store crashed in a self-test run with this seed')
+    );
   }
 
   /** A sound suite can miss one planted bug by chance, so the night tries more before it fails. */
@@ -239,11 +261,12 @@ export class Night {
   /** @returns the line of the log; undefined if a signal ended the run before it had a result */
   async #attempt(job: Job, { isLast }: { readonly isLast: boolean }): Promise<PastRun | undefined> {
     const { cell, seed, purpose, marks } = job;
-    const { log, name, versionOf, say, runJob, signal } = this.#parts;
+    const { log, name, versionOf, buildOf, say, runJob, signal } = this.#parts;
     const { facts, seconds, writeError } = await runJob(job, signal);
     const { exit, finding, excused, directory } = facts;
     // An interrupted run that has found a violation or a crash still counts.
     if (signal.aborted && CUT_SHORT.has(exitOfProcess(exit))) return undefined;
+    const digest = buildOf?.(cell);
     const run: PastRun = {
       type: 'run',
       night: name,
@@ -253,6 +276,7 @@ export class Night {
       at: new Date().toISOString(),
       seconds: Math.round(seconds * 10) / 10,
       version: versionOf(cell),
+      ...(digest !== undefined && { build: { target: cell.target, digest } }),
       ...facts,
       ...marks,
       ...(isLast && !hasTested(exit) && { abandoned: cell.target }),
@@ -265,6 +289,11 @@ export class Night {
     if (isClean && directory !== undefined) await shrinkPassed(directory);
     return run;
   }
+}
+
+function isFailure(run: PastRun): boolean {
+  if (run.purpose !== 'control') return run.purpose === 'repeat' || run.exit !== EXIT.pass;
+  return run.abandoned !== undefined || isStoreCrash(run);
 }
 
 function searchJob(cell: Cell, seed: string, why: string): Job {

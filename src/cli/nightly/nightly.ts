@@ -9,7 +9,8 @@ import { takeWebhook } from './digest.ts';
 import { keepFlag } from './remove-old.ts';
 import { childRunner } from './run-job.ts';
 import { printProgress, tellNight } from './save-night.ts';
-import { readSuite, versionOf } from './suite.ts';
+import { readSuite } from './suite.ts';
+import { readVersions } from './versions.ts';
 
 /** The options of `gong nightly` as the parser gives them. */
 export interface NightlyFlags {
@@ -47,7 +48,7 @@ export async function nightlyVerb(
   const { resultsDir, seed } = flags;
   const revision = (await gongRevision()) ?? 'unknown';
   process.env[ARGV_FROM] = `${read.file ?? 'gong nightly'}, suite ${read.name}`;
-  const versions = new Map(cells.map((cell) => [cell, versionOf(cell, revision)]));
+  const versions = await readVersions(read.cells, revision);
   using signals = onSignals('the run under way heals, stops and saves; then the night ends');
   const sendDigest = takeWebhook(printProgress);
   const { folder, result } = await conductNight({
@@ -56,7 +57,7 @@ export async function nightlyVerb(
     resultsDir,
     seed,
     keptMs,
-    versionOf: (cell) => versions.get(cell) ?? revision,
+    ...versions,
     runJob: childRunner({ resultsDir, suite: read.name }),
     signals,
     say: printProgress,

@@ -80,7 +80,7 @@ function demandedBy(ran: readonly Ran[]): readonly { exit: number; cell?: string
     ran[i - 1]?.job === job && UNTESTED.includes(exit) ? [{ exit: exit ?? 75 }] : [],
   );
   const controls = ran.filter(
-    ({ job, exit }) => job.purpose === 'control' && !UNTESTED.includes(exit),
+    ({ job, exit }) => job.purpose === 'control' && !UNTESTED.includes(exit) && exit !== 6,
   );
   const hasFinding = searches.some(({ exit }) => exit === 1 || exit === 6);
   const isBlind = !hasFinding && controls.length > 0 && controls.every(({ exit }) => exit !== 1);

@@ -20,6 +20,8 @@ export interface ShardNight {
   readonly endedAt: string;
   /** The start times of earlier nights of this shard that this night does not retry or continue. */
   readonly earlierStarts: readonly string[];
+  /** The digest of each target, as of its last run. */
+  readonly builds: ReadonlyMap<string, string>;
   readonly isNamed: boolean;
 }
 
@@ -58,7 +60,17 @@ export function readShard(source: NightSource & { readonly night: string }): Sha
     .filter((mark) => mark.shard === begin?.shard && mark.night < night && !closed.has(mark.night))
     .map(({ at }) => at);
   const times = [result.startedAt, ...[...runs, ...own].map(({ at }) => at)].toSorted();
-  return { folder, result, endedAt: times.at(-1) ?? '', earlierStarts, isNamed: source.isNamed };
+  const builds = new Map(
+    runs.flatMap(({ build }) => (build ? [[build.target, build.digest] as const] : [])),
+  );
+  return {
+    folder,
+    result,
+    endedAt: times.at(-1) ?? '',
+    earlierStarts,
+    builds,
+    isNamed: source.isNamed,
+  };
 }
 
 export function noNight(directory: string, why: string): UserError {
@@ -99,11 +111,11 @@ function isNightName(night: string): boolean {
 
 /** A night that was interrupted, resumed and then killed has a report that lacks its later runs. */
 function isCurrent(
-  { cells }: StoredResult,
+  { cells, supersededRuns = 0 }: StoredResult,
   runs: readonly PastRun[],
   marks: readonly NightMark[],
 ): boolean {
-  const reported = cells.reduce((sum, cell) => sum + cell.runs, 0);
+  const reported = cells.reduce((sum, cell) => sum + cell.runs, supersededRuns);
   const logged = runs.filter(({ purpose }) => purpose === 'search').length;
   return reported >= logged || marks.some(({ type }) => type === 'end');
 }

@@ -62,6 +62,13 @@ export async function readRecord(directory: string | undefined): Promise<RunReco
   }
 }
 
+/** @returns the name of the crash; undefined if no node crashed */
+export async function readCrash(cell: Cell, directory: string): Promise<string | undefined> {
+  const record = await readRecord(directory);
+  if (record?.exits.some(hasCrashed) !== true) return undefined;
+  return nameCrash(cell.target, await readFatalLine(record));
+}
+
 export function sentenceField(sentence: string | undefined): Pick<PastRun, 'sentence'> {
   return sentence === undefined || sentence === '' ? {} : { sentence };
 }

@@ -1,12 +1,13 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Cell } from '../../nightly/cells.ts';
 import type { PastRun } from '../../nightly/night-log.ts';
+import { cannotWrite } from '../../rundir/write-error.ts';
 import type { HuntJson } from '../sim/text.ts';
 import { type ChildRun, describeFirstError, runChild } from './child-run.ts';
 import { hasTested } from './has-tested.ts';
-import { readSearchFacts, type RunFacts, sentenceField } from './run-facts.ts';
+import { readCrash, readSearchFacts, type RunFacts, sentenceField } from './run-facts.ts';
 import { simulatedMarks } from './simulated-runs.ts';
 
 /** The disk is full, for example: every further run would fail. */
@@ -33,7 +34,7 @@ export interface JobResult {
 /** Executes a job. The signal interrupts the run, which still reports its result. */
 export type RunJob = (job: Job, signal: AbortSignal) => Promise<JobResult>;
 
-/** Executes each job in a child process. Only search runs keep their directories. */
+/** Executes each job in a child process. Only search runs and crashes of the store keep their directories. */
 export function childRunner(where: {
   readonly resultsDir: string;
   readonly suite: string;
@@ -42,11 +43,25 @@ export function childRunner(where: {
     if (job.purpose === 'search') return runIn(job, where, signal);
     const resultsDir = await mkdtemp(path.join(tmpdir(), 'gong-night-'));
     try {
-      return await runIn(job, { ...where, resultsDir }, signal);
+      const result = await runIn(job, { ...where, resultsDir }, signal);
+      return await keepDirectory(result, path.join(where.resultsDir, where.suite));
     } finally {
       await rm(resultsDir, { recursive: true, force: true });
     }
   };
+}
+
+/** Copies the directory that a result names out of its temporary place. */
+async function keepDirectory(result: JobResult, folder: string): Promise<JobResult> {
+  const { directory: from, ...facts } = result.facts;
+  if (from === undefined) return result;
+  const directory = path.join(folder, `${path.basename(from)}-self-test`);
+  try {
+    await cp(from, directory, { recursive: true, verbatimSymlinks: true });
+    return { ...result, facts: { ...facts, directory } };
+  } catch (cause) {
+    return { ...result, facts, writeError: cannotWrite(directory, cause).message };
+  }
 }
 
 async function runIn(
@@ -69,7 +84,12 @@ async function runIn(
   if (!words.includes('--expect')) args.push('--stop-on-violation');
   const run = await runChild(['run', ...args, '--no-html'], signal);
   const isMasked = purpose === 'control' && run.result?.expectations?.excuses === true;
-  return toResult(run, { ...exitFacts(run), ...(isMasked && { isMasked }) });
+  const facts = { ...exitFacts(run), ...(isMasked && { isMasked }) };
+  const directory = run.result?.directory;
+  if (directory === undefined || job.marks?.plantedIn !== 'client') return toResult(run, facts);
+  // The exit code does not show a crash if the run also found the planted bug.
+  const crash = await readCrash(cell, directory);
+  return toResult(run, crash === undefined ? facts : { ...facts, crash, directory });
 }
 
 function exitFacts(run: ChildRun<unknown>): RunFacts {

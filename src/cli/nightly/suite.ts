@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { GongConfig, SuiteConfig } from '../../config/config.ts';
 import { readConfig } from '../../config/read.ts';
@@ -13,7 +11,6 @@ import {
   usualAmountS,
 } from '../../nightly/simulated.ts';
 import { simulated } from '../../hunt/workloads.ts';
-import { isTargetFile } from '../../targets/file/load.ts';
 import { workloads } from '../../../workloads/index.ts';
 import { expectationsOf } from '../expectations.ts';
 import { usageError } from '../failure-message.ts';
@@ -201,12 +198,4 @@ async function defaultsOf(options: CellOptions): Promise<TargetDefaults> {
     if (isPossible) nemeses.push(nemesis);
   }
   return { workloads: [workload.name], nemeses };
-}
-
-/** Changes when a target's file does, or Gong itself: then its runs say nothing of what is there now. */
-export function versionOf({ options }: Cell, revision: string): string {
-  const { target } = options;
-  const text =
-    typeof target === 'string' && isTargetFile(target) ? readFileSync(target, 'utf8') : revision;
-  return createHash('sha256').update(text).digest('hex').slice(0, 12);
 }

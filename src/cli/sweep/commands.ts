@@ -52,6 +52,7 @@ export function addSweep(
     .description('put the shards of a sweep, or of a night, together')
     .argument('<dirs...>', 'what gong sweep --shard or gong nightly --shard has written')
     .option('--force', 'also shards of different machines, builds of the store, or nights')
+    .option('--suite <name>', 'the suite to merge, if the machines ran several')
     .option('--results-dir <dir>', 'where the whole goes', USUAL_FLAGS.resultsDir)
     .option('--json', 'the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')
