@@ -16,6 +16,9 @@ import { checkRegister, dropConditions, isRegisterHistory } from './registers.ts
 import { allowStaleReads, isLinearizable, isRead, type SearchLimits } from './relaxation.ts';
 import type { KeyEvidence, Rule } from './violation.ts';
 
+const UNCONFIRMED_LOSS =
+  'is a final read and misses a write that may be lost: the run ended before it could repeat the read often enough';
+
 const REGISTER: readonly Rule[] = [
   checkProvenance(REGISTER_VALUES),
   (operations, evidence) =>
@@ -63,11 +66,21 @@ export async function classifyKey(
   const rules = RULES.get(model.name);
   if (rules === undefined) return evidence.addForKey('other', null, 'is not linearizable');
   const known = operations.filter((each) => each.outcome === 'ok' || !isRead(each));
-  const rest = rules.reduce<readonly Operation[]>((left, rule) => rule(left, evidence), known);
+  const applyRules = async (to: KeyEvidence): Promise<readonly Operation[]> => {
+    const left = rules.reduce<readonly Operation[]>((history, rule) => rule(history, to), known);
+    if (!isRegisterHistory(left, model)) await findLostWrite(left, to, limits);
+    return left;
+  };
+  const rest = await applyRules(evidence);
+  const finalRead = known.find((each) => evidence.isFinal(each) && isRead(each));
+  if (finalRead !== undefined && conclusiveReads(known, evidence).length === 0) {
+    const strong = evidence.withStrongReads();
+    await applyRules(strong);
+    if (strong.has('lost-write')) evidence.add('other', finalRead, () => UNCONFIRMED_LOSS);
+  }
   const decide = (history: readonly Operation[]): Promise<boolean | undefined> =>
     isLinearizable(history, model, limits);
   const isRegister = isRegisterHistory(rest, model);
-  if (!isRegister) await findLostWrite(rest, evidence, limits);
 
   // Without conditions, every value that was written may be read later.
   const isUnconditional = isRegister && rest.every((each) => isUnconditionalStep(each, model));

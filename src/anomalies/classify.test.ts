@@ -197,10 +197,10 @@ test.each<[string, string, readonly (Step | typeof FINAL)[], Record<string, numb
   expect(await kindsOf(model, steps)).toEqual(expected);
 });
 
-test('a weak final read proves a loss only if it was repeated', async () => {
+test('a weak final read proves a loss only if it was repeated, and is otherwise not excusable as stale', async () => {
   const missing = (count: number) =>
     kindsOf('register', [write(1), FINAL, ...times(count, read(null))], true);
-  expect(await missing(1)).toEqual({ 'stale-or-lost': 1 });
+  expect(await missing(1)).toEqual({ 'stale-or-lost': 1, other: 1 });
   expect(await missing(5)).toEqual({ 'lost-write': 1 });
 });
 

@@ -47,6 +47,18 @@ export class KeyEvidence {
     return [...this.#violations.values()];
   }
 
+  /** Empty evidence for the same key, in which every final read counts as current. */
+  withStrongReads(): KeyEvidence {
+    const { model, key, failed } = this;
+    return new KeyEvidence({
+      model,
+      key,
+      failed,
+      hasWeakReads: false,
+      finalReadsNs: this.#finalReadsNs,
+    });
+  }
+
   has(kind: AnomalyKind): boolean {
     return this.violations.some((violation) => violation.kind === kind);
   }

@@ -1,8 +1,13 @@
 import { expect, test } from 'vitest';
-import { classifyEvents, simulateRun } from '../anomalies/testing/simulated-run.ts';
+import {
+  classifyEvents,
+  type SimulatedRun,
+  simulateRun,
+} from '../anomalies/testing/simulated-run.ts';
 import { nodeId } from '../contracts/names.ts';
-import { SECOND } from '../lib/duration.ts';
+import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { ExposedKeys } from './exposed-keys.ts';
+import { SuspectKeys } from './suspect-keys.ts';
 
 /** More than 32 new keys follow this fault. */
 const DROPS = { fromNs: 3 * SECOND, untilNs: 4 * SECOND };
@@ -47,6 +52,75 @@ test.each(['register', 'kv', 'set', 'counter', 'txn'])(
     expect(new Set(reads.map(({ key, node }) => `${key} ${node}`)).size).toBe(reads.length);
   },
 );
+
+async function weakKinds(model: string, run: SimulatedRun): Promise<readonly string[]> {
+  const violations = await classifyEvents(model, run.events, { ...run, hasWeakReads: true });
+  return violations.map(({ kind }) => kind);
+}
+
+const MODEL_OF = [
+  ['rw-register', 'register'],
+  ['kv', 'kv'],
+  ['set', 'set'],
+  ['counter', 'counter'],
+];
+
+test.each([
+  [400 * MILLISECOND, 'lost-write'],
+  [6 * SECOND, 'other'],
+])('final reads of %d ns do not turn a loss into stale reads', async (finalReadNs, kind) => {
+  const flaws = { drops: { fromNs: 0, untilNs: Infinity }, finalReadNs };
+  const run = await simulateRun({
+    seed: '3',
+    workload: 'rw-register',
+    durationNs: 3 * SECOND,
+    flaws,
+  });
+  expect(await weakKinds('register', run)).toContain(kind);
+});
+
+test.each(MODEL_OF)('an early loss without a fault is found: %s', async (workload, model) => {
+  const flaws = { drops: { fromNs: 0, untilNs: SECOND }, dropsWithoutFault: true };
+  const run = await simulateRun({ ...RUN, workload, durationNs: 6 * SECOND, flaws });
+  expect(await weakKinds(model, run)).toContain('lost-write');
+});
+
+test.each(MODEL_OF)('a correct store has no retired key read again: %s', async (workload) => {
+  const run = await simulateRun({
+    ...RUN,
+    workload,
+    durationNs: 6 * SECOND,
+    flaws: { timeoutRate: 0.03 },
+  });
+  expect(run.released.length).toBeGreaterThan(16);
+  const reads = run.events.filter(
+    ({ type, time }, i) => type === 'invoke' && time - i >= run.finalReadsNs,
+  );
+  expect(reads).toHaveLength(run.plannedReads);
+});
+
+test('writes that appear after a fixed lag are not lost', async () => {
+  const flaws = { lagNs: 3_500 * MILLISECOND };
+  const kinds = await weakKinds(
+    'register',
+    await simulateRun({ seed: '4', workload: 'rw-register', flaws }),
+  );
+  expect(new Set(kinds).difference(new Set(['stale-or-lost']))).toEqual(new Set(['stale-read']));
+});
+
+test('a loss does not prolong the wait for convergence', async () => {
+  const flaws = { drops: { fromNs: 0, untilNs: Infinity } };
+  const { events, finalReadsNs } = await simulateRun({ seed: '4', workload: 'rw-register', flaws });
+  expect(events.at(-1)?.time).toBeLessThan(finalReadsNs + 4 * SECOND);
+});
+
+test('the suspect keys are a bounded sample of the whole run', () => {
+  const released: string[] = [];
+  const suspects = new SuspectKeys((key) => void released.push(key));
+  for (let i = 0; i < 1_000; i++) suspects.offer(`k${i}`, 1);
+  expect(suspects.keys).toEqual(Array.from({ length: 250 }, (_, i) => `k${4 * i}`));
+  expect(new Set(released).size).toBe(750);
+});
 
 test('a long fault retains the newest 1,000 keys', () => {
   const released: string[] = [];

@@ -9,10 +9,17 @@ import { ExposedKeys, type ExposedKeysOptions } from './exposed-keys.ts';
 import { askEveryNode } from './interpreter/final-reads.ts';
 import type { ClientPorts } from './interpreter/ports.ts';
 import type { FinishedOperation } from './recorder.ts';
+import { SuspectKeys } from './suspect-keys.ts';
 import { WriteLog } from './write-log.ts';
 
-/** The limit for the reads of the exposed keys, and again for the repeated reads. */
+/** The limit for the reads of the retained keys, and for repeated reads that make no progress. */
 const STEP_NS_MAX = 10 * SECOND;
+/** The limit for repeated reads that make progress. */
+const CONVERGENCE_NS_MAX = 30 * SECOND;
+const STALENESS_NS_MAX = 10 * SECOND;
+/** Reads are repeated for this many keys at a time, so that a slow store still gets a conclusion. */
+const BATCH_KEYS = 32;
+const CLIENTS_PER_NODE = 8;
 const PAUSE_NS = 20 * MILLISECOND;
 /** How many elements each node is asked for in one round, until the queue is empty. */
 const DEQUEUES_PER_ROUND = 4;
@@ -23,19 +30,30 @@ export interface LossCheckOptions extends Omit<ExposedKeysOptions, 'mutations'> 
   readonly workload: Workload;
   /** Whether the run plans any fault. */
   readonly hasFaults: boolean;
+  /** Such a run has no final reads after a violation, and the judge must get each key at once. */
+  readonly stopsOnViolation?: boolean;
 }
 
 export interface LossReadOptions extends ClientPorts {
   /** The nodes that have responded to the final reads of the workload. */
   readonly nodes: readonly NodeId[];
-  /** How long a read that misses a write is repeated. */
+  /** How long a read that misses a write is repeated after the last progress. */
   readonly convergeNs: number;
   readonly signal: AbortSignal;
 }
 
+/** A key whose final reads have all missed a write so far. */
+interface MissingKey {
+  readonly read: Invocation;
+  rounds: number;
+  /** The values that the reads have returned, as JSON. */
+  readonly values: Set<string>;
+}
+
 /**
  * Extends the final reads of a workload, so that they can prove a write lost. It also reads the keys
- * that a fault may have hit, and it repeats the reads of a key while every node misses one of its writes.
+ * that a fault may have hit or whose last read missed a write, and it repeats the reads of a key while
+ * every node misses one of its writes.
  * Locks have no reads, and the workloads of transactions read all their keys themselves.
  */
 export class LossCheck {
@@ -43,6 +61,12 @@ export class LossCheck {
   readonly #isQueue: boolean;
   readonly #exposed: ExposedKeys | undefined;
   readonly #writes: WriteLog | undefined;
+  readonly #suspects = new SuspectKeys((key) => this.#release(key));
+  readonly #missing = new Map<string, MissingKey>();
+  /** The longest time for which a write was missed that a final read then returned. */
+  #stalenessNs = 0;
+  /** When a repeated read last returned a new value. */
+  #advancedNs = 0;
   /** The successful final reads since the last round began. Undefined while the clients work. */
   #reads: FinishedOperation[] | undefined;
   #nextProcess = 0;
@@ -55,7 +79,7 @@ export class LossCheck {
     if (model === undefined || !hasRules(model) || model.functions.includes('acquire')) return;
     if (!this.#isQueue) this.#writes = new WriteLog(model);
     if (!hasFaults) return;
-    const release = (key: string): void => this.#release(key);
+    const release = (key: string): void => this.#retire(key);
     this.#exposed = new ExposedKeys({ ...options, mutations: workload.mutations, release });
   }
 
@@ -69,7 +93,7 @@ export class LossCheck {
 
   /** The workload will not use this key again. */
   finish(key: string): void {
-    if (this.#exposed === undefined) this.#release(key);
+    if (this.#exposed === undefined) this.#retire(key);
     else this.#exposed.finish(key);
   }
 
@@ -82,11 +106,26 @@ export class LossCheck {
   async readFurther(options: LossReadOptions): Promise<void> {
     if (options.nodes.length === 0) return;
     const { lookAt } = this.#options.workload;
-    const exposed = (this.#exposed?.take() ?? []).flatMap((key) => lookAt(key));
-    await withinStep(options, (step) =>
-      this.#isQueue ? this.#drain(exposed, step) : this.#read(exposed, step),
+    const { clock } = options;
+    const exposed = this.#exposed?.take() ?? [];
+    const reads = [...exposed, ...this.#suspects.keys].flatMap((key) => lookAt(key));
+    const readByNs = clock.now() + STEP_NS_MAX;
+    await until(
+      () => readByNs,
+      options,
+      (step) => (this.#isQueue ? this.#drain(reads, step) : this.#readInParallel(reads, step)),
     );
-    await withinStep(options, (step) => this.#awaitConvergence(step));
+    const startNs = clock.now();
+    const settledNs = (): number =>
+      Math.max(this.#advancedNs, startNs + Math.min(this.#stalenessNs, STALENESS_NS_MAX));
+    const limitNs = (): number => Math.min(settledNs() + STEP_NS_MAX, startNs + CONVERGENCE_NS_MAX);
+    await until(limitNs, options, (step) => this.#awaitConvergence(settledNs, step));
+  }
+
+  #retire(key: string): void {
+    const writes = this.#options.stopsOnViolation === true ? undefined : this.#writes;
+    if (writes?.stalenessNs(key) === undefined) this.#release(key);
+    else this.#suspects.offer(key, writes.countWrites(key));
   }
 
   #release(key: string): void {
@@ -106,33 +145,67 @@ export class LossCheck {
     }
   }
 
-  async #awaitConvergence(options: LossReadOptions): Promise<void> {
+  /** @param settledNs - the time after which no write is expected to appear any more */
+  async #awaitConvergence(settledNs: () => number, options: LossReadOptions): Promise<void> {
     const { clock, convergeNs, signal } = options;
-    const endNs = clock.now() + convergeNs;
-    let missing: readonly Invocation[] = [];
-    for (let round = 1; round < FINAL_READ_ROUNDS_MIN || clock.now() < endNs; round++) {
-      missing = await this.#findMissing(missing, options);
-      if (missing.length === 0 || signal.aborted) return;
-      await clock.sleep(PAUSE_NS, signal);
-      await this.#read(missing, options);
+    await this.#updateMissing(options);
+    while (this.#missing.size > 0 && !signal.aborted) {
+      const all = [...this.#missing.values()];
+      const unfinished = all.filter(({ rounds }) => rounds < FINAL_READ_ROUNDS_MIN);
+      const batch = unfinished.length > 0 ? unfinished.slice(0, BATCH_KEYS) : all;
+      if (batch.length >= unfinished.length) await clock.sleep(PAUSE_NS, signal);
+      const beganNs = clock.now();
+      for (const each of batch) each.rounds++;
+      await this.#readInParallel(
+        batch.map(({ read }) => read),
+        options,
+      );
+      await this.#updateMissing(options);
+      const isLast =
+        batch.length === all.length && all.every(({ rounds }) => rounds >= FINAL_READ_ROUNDS_MIN);
+      if (isLast && beganNs >= settledNs() + convergeNs) return;
     }
   }
 
-  /** @returns the reads whose results all missed a write, and those of `asked` that had no result */
-  async #findMissing(
-    asked: readonly Invocation[],
-    { clock, signal }: LossReadOptions,
-  ): Promise<readonly Invocation[]> {
+  /** Evaluates the reads of the last round. A key without a result stays as it is. */
+  async #updateMissing({ clock, signal }: LossReadOptions): Promise<void> {
     const byKey = Map.groupBy(this.#reads ?? [], ({ invocation }) => invocation.key ?? '');
     this.#reads = [];
-    const missing = asked.filter(({ key = '' }) => !byKey.has(key));
+    const writes = this.#writes;
+    if (writes === undefined) return;
     const limits = { now: () => clock.now(), leftNs: SEARCH_NS, memoryBytesMax: SEARCH_BYTES_MAX };
     for (const [key, reads] of byKey) {
-      if (signal.aborted) break;
-      const isMissed = await this.#writes?.isMissedBy(key, reads, { ...limits, signal });
-      if (isMissed === true && reads[0] !== undefined) missing.push(reads[0].invocation);
+      const [first] = reads;
+      if (signal.aborted || first === undefined) break;
+      const known = this.#missing.get(key);
+      const missing = known ?? { read: first.invocation, rounds: 1, values: new Set<string>() };
+      const valuesBefore = missing.values.size;
+      for (const { completion } of reads) {
+        if (completion.type === 'ok') missing.values.add(JSON.stringify(completion.value));
+      }
+      if (known !== undefined && missing.values.size > valuesBefore) this.#advancedNs = clock.now();
+      if (await writes.isMissedBy(key, reads, { ...limits, signal })) {
+        this.#missing.set(key, missing);
+        writes.record(first);
+      } else {
+        this.#missing.delete(key);
+        this.#stalenessNs = Math.max(this.#stalenessNs, writes.stalenessNs(key) ?? 0);
+      }
     }
-    return missing;
+  }
+
+  async #readInParallel(reads: readonly Invocation[], options: LossReadOptions): Promise<void> {
+    const shares = Map.groupBy(reads, (_, i) => i % CLIENTS_PER_NODE);
+    // A client takes a new process id after each read without a response.
+    const ids = options.nodes.length * (Math.ceil(reads.length / CLIENTS_PER_NODE) + 1);
+    const firstProcess = this.#nextProcess;
+    // Wait for all clients even if one fails: none may still write to the history afterwards.
+    const results = await Promise.allSettled(
+      Array.from(shares, ([i, invocations]) =>
+        askEveryNode({ ...options, invocations, firstProcess: firstProcess + i * ids }),
+      ),
+    );
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
   }
 
   async #read(invocations: readonly Invocation[], options: LossReadOptions): Promise<void> {
@@ -141,12 +214,20 @@ export class LossCheck {
   }
 }
 
-async function withinStep(
+/** Aborts the work at a time that may move later meanwhile. */
+async function until(
+  limitNs: () => number,
   options: LossReadOptions,
   work: (options: LossReadOptions) => Promise<void>,
 ): Promise<void> {
   const ended = new AbortController();
-  const limit = options.clock.sleep(STEP_NS_MAX, ended.signal).then(() => ended.abort());
+  const { clock } = options;
+  const watch = async (): Promise<void> => {
+    while (!ended.signal.aborted && clock.now() < limitNs()) {
+      await clock.sleep(limitNs() - clock.now(), ended.signal);
+    }
+    ended.abort();
+  };
   const signal = AbortSignal.any([ended.signal, options.signal]);
-  await Promise.all([work({ ...options, signal }).finally(() => ended.abort()), limit]);
+  await Promise.all([work({ ...options, signal }).finally(() => ended.abort()), watch()]);
 }

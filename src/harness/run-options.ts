@@ -148,6 +148,8 @@ export interface RunOptions {
    * finds ends the run.
    */
   readonly judge?: RunningJudge;
+  /** Whether the judge ends the run at its first violation. */
+  readonly stopOnViolation?: boolean;
   /**
    * How much the run may write. When that is spent, clients stop, faults heal and the final reads
    * follow.

@@ -101,6 +101,7 @@ class RunSession {
     this.#losses = new LossCheck({
       workload,
       hasFaults: options.plan.length > 0,
+      stopsOnViolation: options.stopOnViolation === true,
       nowNs: () => clock.now(),
       faults: () => this.#clients?.faultIntervals ?? [],
       release: (key) => judge?.keyFinished?.(key, this.#recorder.events),

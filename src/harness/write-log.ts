@@ -2,6 +2,7 @@ import type { Model, Operation } from '../../checker/index.ts';
 import { allMissWrites } from '../anomalies/convergence.ts';
 import { dropConditions } from '../anomalies/registers.ts';
 import { isRead, type SearchLimits } from '../anomalies/relaxation.ts';
+import { missedWrites } from './missed-write.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 /** The log of a register is compacted whenever it has grown by this many writes. */
@@ -13,6 +14,7 @@ export class WriteLog {
   /** Only the keys of registers may live as long as the run. */
   readonly #isRegister: boolean;
   readonly #mutations = new Map<string, FinishedOperation[]>();
+  readonly #lastReads = new Map<string, FinishedOperation>();
 
   constructor(model: Model) {
     this.#model = model;
@@ -22,16 +24,38 @@ export class WriteLog {
   record(operation: FinishedOperation): void {
     const { key, f, value } = operation.invocation;
     if (key === undefined || operation.completion.type === 'fail') return;
-    if (isRead({ f, input: value })) return;
+    if (isRead({ f, input: value })) {
+      const isWholeKey = f === 'read' || f === 'get';
+      if (isWholeKey && operation.completion.type === 'ok') this.#lastReads.set(key, operation);
+      return;
+    }
     const log = this.#mutations.get(key);
     if (log === undefined) this.#mutations.set(key, [operation]);
     else if (log.push(operation) % COMPACTION_WRITES === 0 && this.#isRegister) {
       this.#mutations.set(key, dropOverwritten(log));
+      // The write that this read returned may have left the log.
+      this.#lastReads.delete(key);
     }
   }
 
   forget(key: string): void {
     this.#mutations.delete(key);
+    this.#lastReads.delete(key);
+  }
+
+  countWrites(key: string): number {
+    return this.#mutations.get(key)?.length ?? 0;
+  }
+
+  /** The age of the oldest write that the last read of the key missed; undefined if it missed none. */
+  stalenessNs(key: string): number | undefined {
+    const last = this.#lastReads.get(key);
+    if (last === undefined) return undefined;
+    const read = toOperation(last);
+    const mutations = (this.#mutations.get(key) ?? []).map(toOperation);
+    if (!this.#areReadable([...mutations, read])) return undefined;
+    const [oldest] = missedWrites(read, mutations, this.#model);
+    return oldest && read.invoke - oldest.return;
   }
 
   /** Whether every one of these successful reads of the key misses a write. */
@@ -45,10 +69,13 @@ export class WriteLog {
       ? dropConditions(dropOverwritten(log).map(toOperation), this.#model)
       : log.map(toOperation);
     const operations = reads.map(toOperation);
-    const isReadable = (each: Operation): boolean => this.#model.malformed(each) === undefined;
-    // The judge reports a response that the model cannot read.
-    if (![...mutations, ...operations].every(isReadable)) return Promise.resolve(false);
+    if (!this.#areReadable([...mutations, ...operations])) return Promise.resolve(false);
     return allMissWrites(operations, mutations, this.#model, limits);
+  }
+
+  /** The judge reports a response that the model cannot read. */
+  #areReadable(operations: readonly Operation[]): boolean {
+    return operations.every((each) => this.#model.malformed(each) === undefined);
   }
 }
 

@@ -36,6 +36,12 @@ export interface Flaws {
   readonly timeoutRate?: number;
   /** The store acknowledges and drops every mutation in this interval, which counts as a fault. */
   readonly drops?: { readonly fromNs: number; readonly untilNs: number };
+  /** Whether the store drops the writes although the run has no fault. */
+  readonly dropsWithoutFault?: boolean;
+  /** Reads return the state of this long ago. */
+  readonly lagNs?: number;
+  /** The additional latency of a final read. */
+  readonly finalReadNs?: number;
   /** The read with this number returns a value that nobody wrote. */
   readonly inventsAt?: number;
 }
@@ -43,6 +49,8 @@ export interface Flaws {
 export interface SimulatedRun {
   readonly events: readonly HistoryEvent[];
   readonly finalReadsNs: number;
+  /** How many final reads the workload itself has asked of all nodes. */
+  readonly plannedReads: number;
   /** The acknowledged mutations that the store dropped. */
   readonly dropped: readonly Invocation[];
   /** The keys that the judge was told are finished. */
@@ -70,9 +78,12 @@ export async function simulateRun(options: {
   const travel = (): Promise<void> => clock.sleep(network.integer(1, 10) * MILLISECOND);
   const events: HistoryEvent[] = [];
   const released: string[] = [];
-  const faults = [flaws.drops ?? []].flat().map(({ fromNs, untilNs }) => {
-    return { fault: 0, name: 'partition', beganNs: fromNs, healedNs: untilNs };
-  });
+  const faults = [flaws.drops ?? []]
+    .flat()
+    .filter(() => flaws.dropsWithoutFault !== true)
+    .map(({ fromNs, untilNs }) => {
+      return { fault: 0, name: 'partition', beganNs: fromNs, healedNs: untilNs };
+    });
   const losses = new LossCheck({
     workload,
     hasFaults: faults.length > 0,
@@ -85,8 +96,11 @@ export async function simulateRun(options: {
     (key) => losses.finish(key),
   );
   let finalReadsNs = Infinity;
+  let plannedReads = 0;
   const invoke = async (invocation: Invocation): Promise<Completion> => {
     await travel();
+    if (finalReadsNs < Infinity && flaws.finalReadNs !== undefined)
+      await clock.sleep(flaws.finalReadNs);
     const isLost = finalReadsNs === Infinity && network.float() < (flaws.timeoutRate ?? 0);
     const isServed = !isLost || network.float() < 0.5;
     const completion = isServed ? store.perform(invocation, clock.now()) : undefined;
@@ -117,11 +131,13 @@ export async function simulateRun(options: {
     await clock.sleep(MILLISECOND);
     finalReadsNs = clock.now();
     losses.beginFinalReads();
-    await askEveryNode({ ...ports, invocations: generator.finalReads(), firstProcess });
+    const invocations = generator.finalReads();
+    plannedReads = invocations.length * NODES.length;
+    await askEveryNode({ ...ports, invocations, firstProcess });
     await losses.readFurther({ ...ports, convergeNs: 3 * SECOND });
   };
   await clock.drive(play());
-  return { events, finalReadsNs, dropped: store.dropped, released };
+  return { events, finalReadsNs, plannedReads, dropped: store.dropped, released };
 }
 
 /** Checks a history, and classifies it with a verdict that names none of its invalid keys. */
@@ -159,6 +175,8 @@ class Store {
   readonly #flaws: Flaws;
   readonly #random: Random;
   readonly #states = new Map<string | undefined, Json[]>();
+  /** When each state after the initial one was written. */
+  readonly #times = new Map<string | undefined, number[]>();
   #reads = 0;
 
   constructor(model: Model, flaws: Flaws, random: Random) {
@@ -169,12 +187,15 @@ class Store {
 
   perform(invocation: Invocation, nowNs: number): Completion {
     const { f, key, value: input } = invocation;
-    const { staleRate = 0, drops, inventsAt } = this.#flaws;
+    const { staleRate = 0, drops, inventsAt, lagNs = 0 } = this.#flaws;
     const states = this.#states.get(key) ?? [this.#model.initial];
     this.#states.set(key, states);
     const state = states.at(-1) ?? null;
+    const times = this.#times.get(key) ?? [];
+    this.#times.set(key, times);
     if (isRead({ f, input })) {
-      const seen = this.#random.float() < staleRate ? this.#random.pick(states) : state;
+      const visible = states[times.findLastIndex((ns) => ns <= nowNs - lagNs) + 1] ?? null;
+      const seen = this.#random.float() < staleRate ? this.#random.pick(states) : visible;
       const value = respond(invocation, seen);
       return { type: 'ok', value: ++this.#reads === inventsAt ? corrupt(f, value) : value };
     }
@@ -184,7 +205,10 @@ class Store {
     if (next === REJECTED) return { type: 'ok', value: input, applied: false };
     const isDropped = drops !== undefined && nowNs >= drops.fromNs && nowNs < drops.untilNs;
     if (isDropped && f !== 'dequeue') this.dropped.push(invocation);
-    else states.push(next);
+    else {
+      states.push(next);
+      times.push(nowNs);
+    }
     return { type: 'ok', value };
   }
 }
