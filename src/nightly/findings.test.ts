@@ -49,3 +49,13 @@ test('an undecided kind joins the definite kind of its own combination only', ()
     'store: not linearizable (register, stale-or-lost)': 1,
   });
 });
+
+test('the symptoms of lost writes form one finding', () => {
+  const symptoms = [violation('register', 'stale-or-lost'), violation('register', 'lost-update')];
+  expect(countByName(...symptoms)).toEqual({
+    'store: not linearizable (register, lost-update)': 2,
+  });
+  expect(countByName(...symptoms, violation('register', 'lost-write'))).toEqual({
+    'store: not linearizable (register, lost-write)': 3,
+  });
+});

@@ -1,3 +1,4 @@
+import type { AnomalyKind } from '../contracts/anomaly.ts';
 import type { PastRun } from './night-log.ts';
 
 /** Runs that failed in the same way: one target, workload and kind of anomaly, or one fatal line. */
@@ -18,13 +19,17 @@ export function findingsOf(runs: readonly PastRun[]): readonly Finding[] {
     .toSorted((a, b) => b.runs.length - a.runs.length);
 }
 
-/** One defect yields `stale-or-lost` in some runs of a combination, and a definite kind in others. */
+/** One defect shows a definite kind in some runs of a combination, and only its symptoms in others. */
+const CAUSES: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
+  'lost-update': ['lost-write'],
+  'stale-or-lost': ['lost-write', 'lost-update', 'stale-read'],
+};
+
 function moreSpecific(run: PastRun, searches: readonly PastRun[]): PastRun | undefined {
-  if (run.anomaly !== 'stale-or-lost') return undefined;
-  return searches.find(
-    ({ cell, anomaly }) =>
-      cell === run.cell && (anomaly === 'lost-write' || anomaly === 'stale-read'),
-  );
+  const causes = run.anomaly === undefined ? [] : (CAUSES[run.anomaly] ?? []);
+  return causes
+    .map((cause) => searches.find(({ cell, anomaly }) => cell === run.cell && anomaly === cause))
+    .find((found) => found !== undefined);
 }
 
 /** @param violation.isolation - the broken level; undefined for a violation of linearizability */
