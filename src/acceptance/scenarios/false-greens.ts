@@ -53,7 +53,7 @@ const EXPECTED: Readonly<Record<string, Expected>> = {
   'nightly-resume': { exits: [1, 1, 1], lacks: /GONG-E181/ },
   'nightly-text': { exits: [6], lacks: /^\s*::error title=from the store|(?<!\\)!\[x\]\(/m },
   'nightly-twice': { exits: [64, 1], shows: [/GONG-E560/] },
-  'sweep-best': { exits: [5, 75, 0], shows: [/never best: refuses/] },
+  'sweep-best': { exits: [0, 75, 0], shows: [/never best: refuses/] },
   'sweep-crash': { exits: [6, 6], lacks: /crash: 0/ },
   'sweep-stale': { exits: [1], shows: [/not reused: changed: .*mock\.ts/] },
 };
