@@ -98,11 +98,13 @@ async function runPinned(runtime) {
 /**
  * Simulations keep every core busy by themselves. What the runtime would compile on threads of its own it
  * only takes away from them: two threads on two cores pass 1.2 times as much simulated time without.
+ * In a benchmark, the pauses of V8's memory reducer (up to 15 ms) would count as latency of the store.
  *
  * @param {string | undefined} verb
  * @returns {readonly string[]}
  */
 function flagsFor(verb) {
+  if (verb === 'bench') return ['--no-memory-reducer'];
   return verb === 'sim' ? ['--no-concurrent-recompilation'] : [];
 }
 

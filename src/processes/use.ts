@@ -39,14 +39,20 @@ export function cpuSecondsOfEnded(pid: number): number {
   return secondsOfEndedIn(statOf(`/proc/${pid}/stat`));
 }
 
-/** What all processes of the machine, and whoever stole time from it, have used together. Linux only. */
+/** The CPU time of all processes of the machine, including steal time. Linux only. */
 export function cpuSecondsOfMachine(): number {
-  const [, user, nice, system, , , irq, softirq, steal] = readFileSync('/proc/stat', 'utf8')
-    .slice(0, 400)
-    .split(/\s+/)
-    .map(Number);
+  const [user, nice, system, , , irq, softirq, steal] = readMachineTicks();
   const ticks = [user, nice, system, irq, softirq, steal];
   return ticks.reduce<number>((sum, value) => sum + (value ?? 0), 0) / TICKS_PER_SECOND;
+}
+
+/** The time during which the hypervisor withheld a CPU that had work to do. Linux only. */
+export function stealSecondsOfMachine(): number {
+  return (readMachineTicks()[7] ?? 0) / TICKS_PER_SECOND;
+}
+
+function readMachineTicks(): readonly number[] {
+  return readFileSync('/proc/stat', 'utf8').slice(0, 400).split(/\s+/).slice(1).map(Number);
 }
 
 /** The ids of all processes. Empty where there is no `/proc`. */

@@ -1,9 +1,11 @@
+import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { type OperationCounts, sumCounts } from '../../statistics/operation-counts.ts';
 import type { Figures } from '../../bench/load/figures.ts';
 import type { BenchJson } from '../../cli/bench/document.ts';
 import { LEAD_IN_MS } from '../../cli/bench/load.ts';
 import { allEnded } from '../../lib/all-ended.ts';
+import { stealSecondsOfMachine } from '../../processes/use.ts';
 import { gong, ROOT, temporary } from '../gong.ts';
 import { type Behaviour, type LogEntry, startRaftApiMock } from '../raft-api-mock.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -31,6 +33,14 @@ const QUANTILES = { p50: 0.5, p90: 0.9, p95: 0.95, p99: 0.99, p999: 0.999, max: 
 const TOLERANCE = { share: 0.1, ms: 2 };
 /** The mock knows the start of the measured interval only to a few milliseconds. */
 const INTERVAL_COUNT_TOLERANCE = 0.02;
+/**
+ * While the hypervisor withholds a CPU, a request waits before the mock logs its arrival, or a response
+ * waits after the mock logged it. Gong counts that time and the log does not, so the log is a valid
+ * reference only on a machine with little steal time. Measured: about one request is delayed by more
+ * than 2 ms for each 10 ms of steal time.
+ */
+const STEAL_SHARE_MAX = 0.0025;
+const ATTEMPTS_MAX = 8;
 
 interface Trial {
   readonly generator: (typeof GENERATORS)[number];
@@ -54,12 +64,31 @@ export const benchAccounting: Scenario = {
     const deviations: string[] = [];
     for (const speed of [FAST, SLOW]) {
       for (const generator of GENERATORS) {
-        deviations.push(...(await runTrial({ generator, ...speed, measuredMs: 4000 }, context)));
+        const trial = { generator, ...speed, measuredMs: 4000 };
+        deviations.push(...(await runUndisturbedTrial(trial, context)));
       }
     }
     must(deviations.length === 0, deviations.join('\n'));
   },
 };
+
+/** Repeats a trial that steal time disturbed, whatever its result was. The counts must match every time. */
+async function runUndisturbedTrial(
+  trial: Trial,
+  context: ScenarioContext,
+): Promise<readonly string[]> {
+  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+    const [beganMs, stolenBefore] = [performance.now(), stealSecondsOfMachine()];
+    const deviations = await runTrial(trial, context);
+    const cpuSeconds = (availableParallelism() * (performance.now() - beganMs)) / 1000;
+    const share = (stealSecondsOfMachine() - stolenBefore) / cpuSeconds;
+    const isValid = share <= STEAL_SHARE_MAX;
+    const steal = `steal time ${(100 * share).toFixed(2)} %, ${deviations.length} out of tolerance`;
+    context.say(isValid ? steal : `${steal}: the timings of this attempt are discarded`);
+    if (isValid) return deviations;
+  }
+  return [`${trial.generator.name}: too much steal time in ${ATTEMPTS_MAX} attempts`];
+}
 
 /** Checks the counts. @returns the timings that are out of tolerance; none in the short form */
 async function runTrial(trial: Trial, context: ScenarioContext): Promise<readonly string[]> {

@@ -11,6 +11,8 @@ const PROGRAM = new URL('./load-process-main.ts', import.meta.url);
  * fifth of the CPU that a request takes.
  */
 const GC_FLAG = '--no-parallel-scavenge';
+/** V8 would otherwise shrink the heap under a light load, with pauses of up to 15 ms. */
+const MEMORY_FLAG = '--no-memory-reducer';
 /** autocannon's timer causes this harmless warning when a request times out. */
 const WARNING_FLAG = '--disable-warning=TimeoutNegativeWarning';
 
@@ -48,7 +50,7 @@ export class LoadProcess implements AsyncDisposable {
 
   constructor() {
     this.#child = fork(PROGRAM, {
-      execArgv: [GC_FLAG, WARNING_FLAG],
+      execArgv: [GC_FLAG, MEMORY_FLAG, WARNING_FLAG],
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     });
