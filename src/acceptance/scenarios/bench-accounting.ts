@@ -128,6 +128,8 @@ async function runTrial(trial: Trial, context: ScenarioContext): Promise<readonl
 
 /**
  * One request in 5 takes twice as long, one in 10 is refused, and one in 50 loses its connection.
+ * One in 200 takes ten times as long: without that tail, p99.9 would be the longest pause of the
+ * machine and not a known latency.
  *
  * @param options.hasTimeout - whether one request of the last measurement gets no response
  */
@@ -142,7 +144,8 @@ function behaviourOf(
     const sinceStallMs =
       sinceLoadBeganMs - LEAD_IN_MS - (measurement?.from ?? Infinity) * measuredMs;
     const stallMs = sinceStallMs < 0 ? 0 : Math.max(0, STALL_SHARE * measuredMs - sinceStallMs);
-    const delayMs = stallMs + (index % 5 === 0 ? 2 : 1) * latencyMs;
+    const factor = index % 200 === 101 ? 10 : index % 5 === 0 ? 2 : 1;
+    const delayMs = stallMs + factor * latencyMs;
     if (mustIgnoreOne && stallMs > 0 && measurement?.stall === 'end') {
       mustIgnoreOne = false;
       return { outcome: 'ignored', delayMs };
