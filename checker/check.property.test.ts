@@ -2,11 +2,11 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { checkKey, findStaleReads, inferModel, MODELS, pair, verifyWitness } from './index.ts';
 import type { HistoryEvent, KeyVerdict, Operation } from './index.ts';
-import { compile } from './engines/problem.ts';
-import { Search } from './engines/wgl.ts';
+import { compile } from './engines/wgl/problem.ts';
+import { Search } from './engines/wgl/wgl.ts';
 import { isLinearizableByBruteForce } from './testing/brute-force.ts';
 import { defined } from './assert.ts';
-import { Table } from './table.ts';
+import { Table } from './history/table.ts';
 import { generateHistory, mulberry32, type GenerateOptions } from './testing/generate.ts';
 import { runs } from './testing/runs.ts';
 

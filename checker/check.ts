@@ -2,10 +2,10 @@ import { decideTable } from './engines/auto.ts';
 import { finish, type Step } from './engines/run.ts';
 import { collectEvidence } from './evidence/collect.ts';
 import { idsOf } from './evidence/stuck.ts';
-import type { Operation } from './history.ts';
+import type { Operation } from './history/history.ts';
 import type { Model } from './models/model.ts';
-import { Cursor, NEVER, Table, type Columns } from './table.ts';
-import { NULL } from './values.ts';
+import { Cursor, NEVER, Table, type Columns } from './history/table.ts';
+import { NULL } from './history/values.ts';
 import { combine, type Budget, type EngineName, type KeyVerdict, type Verdict } from './verdict.ts';
 
 /** An operation that its model cannot read. */

@@ -3,5 +3,5 @@ export { isStrict } from './format/column-reader.ts';
 export { isStrictJsonl } from './format/strict-jsonl.ts';
 export { strictMultiRegister } from './models/multi-register.ts';
 export { followsInSession, withProcessPerSession } from './sessions.ts';
-export { canonicalJson, listOf } from './json.ts';
-export { refusedOn } from './refused.ts';
+export { canonicalJson, listOf } from './history/json.ts';
+export { refusedOn } from './history/failed.ts';

@@ -1,6 +1,6 @@
 // The exports of `gong/checker` without the isolation checker, which a check of registers need not load.
-export { beginParts, operationsOf, type BegunPart } from './beginnings/begin-parts.ts';
-export type { Beginning, Beginnings, FirstOperation } from './beginnings/beginning.ts';
+export { beginParts, operationsOf, type BegunPart } from './initial-state/begin-parts.ts';
+export type { Beginning, Beginnings, FirstOperation } from './initial-state/beginning.ts';
 export {
   checkHistory,
   checkKey,
@@ -12,10 +12,16 @@ export {
   type DecideOptions,
   type ModelError,
 } from './check.ts';
-export { groupByKey, rowsByKey, sliceColumns, withKeys, type GroupedColumns } from './by-key.ts';
-export { joinColumns } from './join-columns.ts';
-export type { ColumnHistory } from './column-pairing.ts';
-export { spread, withoutDrains, type MalformedDrain, type Undrained } from './drains.ts';
+export {
+  groupByKey,
+  rowsByKey,
+  sliceColumns,
+  withKeys,
+  type GroupedColumns,
+} from './history/by-key.ts';
+export { joinColumns } from './history/join-columns.ts';
+export type { ColumnHistory } from './history/column-pairing.ts';
+export { spread, withoutDrains, type MalformedDrain, type Undrained } from './history/drains.ts';
 export { queueElements, type QueueElements } from './elements/queue-elements.ts';
 export { setElements, type Latencies, type SetElements } from './elements/set-elements.ts';
 export type { SomeElements } from './elements/some.ts';
@@ -64,18 +70,18 @@ export {
   type JsonlResult,
   type LineError,
   type Lines,
-} from './format/jsonl.ts';
+} from './format/json/jsonl.ts';
 export {
   HistoryScanner,
   type ScanError,
   type ScannedHistory,
   type ScanOptions,
   type ScanResult,
-} from './format/scan.ts';
+} from './format/json/scan.ts';
 export { SettledEvents } from './format/settled-events.ts';
 export { encodingOf, PlainText, type TextEncoding } from './format/text-encoding.ts';
 export { WRITERS, type HistoryWriter, type WritableFormat } from './format/writers.ts';
-export type { HistoryError, HistoryErrorCode } from './history-error.ts';
+export type { HistoryError, HistoryErrorCode } from './history/history-error.ts';
 export {
   Matching,
   pair,
@@ -87,14 +93,14 @@ export {
   type OperationSink,
   type PairedHistory,
   type PairResult,
-} from './history.ts';
+} from './history/history.ts';
 export {
   joinedLogs,
   orderByTime,
   type OrderedHistory,
   type TimeOptions,
   type TimesRunBack,
-} from './order-by-time.ts';
+} from './history/order-by-time.ts';
 export {
   checkModel,
   type CheckModelOptions,
@@ -128,10 +134,10 @@ export {
   Table,
   type Columns,
   type ColumnsSnapshot,
-} from './table.ts';
-export { plainTexts, withPlainTexts } from './plain-texts.ts';
-export { processNameOf, type FurtherProcesses } from './process-names.ts';
-export { Values, type ValuesSnapshot } from './values.ts';
+} from './history/table.ts';
+export { plainTexts, withPlainTexts } from './history/plain-texts.ts';
+export { processNameOf, type FurtherProcesses } from './history/process-names.ts';
+export { Values, type ValuesSnapshot } from './history/values.ts';
 export {
   combine,
   type Budget,

@@ -1,5 +1,5 @@
-import { ANONYMOUS, processNameOf } from './process-names.ts';
-import type { Columns } from './table.ts';
+import { ANONYMOUS, processNameOf } from './history/process-names.ts';
+import type { Columns } from './history/table.ts';
 
 /** The session of operations for which the history names no client. */
 export const NO_SESSION = -1;

@@ -1,5 +1,5 @@
-import type { Json } from './history.ts';
-import { canonicalJson, isArray } from './json.ts';
+import type { Json } from './history/history.ts';
+import { canonicalJson, isArray } from './history/json.ts';
 
 /** One step of a transaction, as Elle records it: `["r", key, result]` or `["append", key, value]`. */
 export type RecordedStep =

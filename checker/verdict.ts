@@ -1,4 +1,4 @@
-import type { Json, Operation } from './history.ts';
+import type { Json, Operation } from './history/history.ts';
 import type { StaleRead } from './evidence/stale-read.ts';
 
 /** Limits of one decision. */

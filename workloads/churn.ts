@@ -1,6 +1,6 @@
 import type { Asked, Generator, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
-import { invoke } from '../src/generator/draws.ts';
+import { invoke } from './generator/draws.ts';
 import { READ_SHARE } from './keys.ts';
 import { HandedOut, READ, readOf, registerEffects } from './register-keys.ts';
 import { settingOf } from './settings.ts';

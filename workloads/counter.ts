@@ -1,6 +1,6 @@
 import type { Workload } from '../src/contracts/workload.ts';
-import { each } from '../src/generator/base.ts';
-import { mix } from '../src/generator/mix.ts';
+import { each } from './generator/base.ts';
+import { mix } from './generator/mix.ts';
 import { KEYS, onKeys, READ_SHARE } from './keys.ts';
 import { READ, readOf } from './register-keys.ts';
 import { settingOf } from './settings.ts';

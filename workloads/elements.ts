@@ -4,8 +4,8 @@ import type {
   WorkloadOptions,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { each, limit } from '../src/generator/base.ts';
-import { mix } from '../src/generator/mix.ts';
+import { each, limit } from './generator/base.ts';
+import { mix } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, onKeys, READ_SHARE } from './keys.ts';
 import { settingOf } from './settings.ts';

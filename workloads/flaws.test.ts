@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { decideHistory } from '../src/hunt/verdict.ts';
+import { decideHistory } from '../src/sim/search/verdict.ts';
 import { defined } from '../src/lib/assert.ts';
 import { SECOND } from '../src/lib/duration.ts';
 import { workloads } from './index.ts';
-import { recordInProcess } from './testing/in-process.ts';
+import { recordInProcess } from '../src/dev/testing/in-process.ts';
 import { FLAWS } from './testing/objects.ts';
 
 /** The others are tried on the planted stores. */

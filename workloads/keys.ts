@@ -5,7 +5,7 @@ import type {
   WorkloadOptions,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { KeyRotation } from '../src/generator/key-rotation.ts';
+import { KeyRotation } from './generator/key-rotation.ts';
 import type { Random } from '../src/lib/prng.ts';
 
 /** How many keys are read at the end, unless more are active. */

@@ -7,9 +7,9 @@ import type {
   WorkloadOptions,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { atMost } from '../src/generator/at-most.ts';
-import { each, limit } from '../src/generator/base.ts';
-import { mix } from '../src/generator/mix.ts';
+import { atMost } from './generator/at-most.ts';
+import { each, limit } from './generator/base.ts';
+import { mix } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, onKeys, READ_SHARE } from './keys.ts';

@@ -1,7 +1,7 @@
 import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
 import type { Asked, Draw, Source, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
-import { DONE, invoke } from '../src/generator/draws.ts';
+import { DONE, invoke } from './generator/draws.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, onKeys } from './keys.ts';
 import { settingOf } from './settings.ts';

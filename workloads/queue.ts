@@ -1,7 +1,7 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { Source, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
-import { each } from '../src/generator/base.ts';
-import { mix } from '../src/generator/mix.ts';
+import { each } from './generator/base.ts';
+import { mix } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, onKeys } from './keys.ts';
 import { settingOf } from './settings.ts';

@@ -1,7 +1,7 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { Generator, Workload, WorkloadOptions } from '../src/contracts/workload.ts';
-import { each } from '../src/generator/base.ts';
-import { mix } from '../src/generator/mix.ts';
+import { each } from './generator/base.ts';
+import { mix } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, READ_SHARE } from './keys.ts';

@@ -1,7 +1,7 @@
 import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
 import type { Asked, Draw, Generator, Workload } from '../src/contracts/workload.ts';
-import { invoke } from '../src/generator/draws.ts';
+import { invoke } from './generator/draws.ts';
 import { SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { READ, readOf, registerEffects } from './register-keys.ts';

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { groupByKey } from '../by-key.ts';
+import { groupByKey } from '../history/by-key.ts';
 import { checkKey } from '../check.ts';
-import { pair, type Json } from '../history.ts';
-import { columnsOf } from '../table.ts';
+import { pair, type Json } from '../history/history.ts';
+import { columnsOf } from '../history/table.ts';
 import { largerOptions, modelNamed } from '../testing/agreement.ts';
 import { runs } from '../testing/runs.ts';
 import { simulate, type SimulateOptions } from '../testing/simulate.ts';

@@ -1,7 +1,7 @@
-import { sliceColumns, type GroupedColumns } from '../by-key.ts';
+import { sliceColumns, type GroupedColumns } from '../history/by-key.ts';
 import { Numbering } from '../engines/numbering.ts';
-import { NEVER, type Columns } from '../table.ts';
-import { NULL } from '../values.ts';
+import { NEVER, type Columns } from '../history/table.ts';
+import { NULL } from '../history/values.ts';
 import { ElementCount, type SomeElements } from './some.ts';
 
 /** What became of the elements of queues. Of all keys together; each queue is counted by itself. */

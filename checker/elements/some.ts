@@ -1,5 +1,5 @@
-import type { Json } from '../history.ts';
-import { ABSENT, type Columns } from '../table.ts';
+import type { Json } from '../history/history.ts';
+import { ABSENT, type Columns } from '../history/table.ts';
 
 /** Elements that have something in common: how many, and the first of them. */
 export interface SomeElements {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { Operation } from '../history.ts';
+import type { Operation } from '../history/history.ts';
 import { queue } from '../models/queue.ts';
 import { casRegister } from '../models/register.ts';
-import { Table } from '../table.ts';
+import { Table } from '../history/table.ts';
 import type { Budget, EngineName } from '../verdict.ts';
 import { decideTable, ENGINES } from './auto.ts';
 import type { Decided } from './decision.ts';

@@ -1,18 +1,18 @@
-import { bag } from './bag.ts';
+import { bag } from './queues/bag.ts';
 import { counter } from './counter.ts';
 import { ids } from './ids.ts';
 import { laws } from './laws.ts';
 import { list } from './list.ts';
 import { lock } from './lock.ts';
-import { queue } from './queue.ts';
+import { queue } from './queues/queue.ts';
 import { revisions } from './revisions.ts';
-import { wgl } from './search.ts';
+import { wgl } from './wgl/search.ts';
 import { set } from './set.ts';
-import { stack } from './stack.ts';
+import { stack } from './queues/stack.ts';
 import { zones } from './zones.ts';
 import type { Slice } from './run.ts';
 import type { Model } from '../models/model.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import type { Budget, EngineName } from '../verdict.ts';
 import type { Decided, Engine } from './decision.ts';
 

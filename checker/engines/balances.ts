@@ -1,8 +1,8 @@
-import type { Json } from '../history.ts';
-import { listOf, sameJson } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { listOf, sameJson } from '../history/json.ts';
 import { overdraftBank, toldBy, totalOf } from '../models/bank.ts';
 import type { Model } from '../models/model.ts';
-import { Cursor, type Table } from '../table.ts';
+import { Cursor, type Table } from '../history/table.ts';
 
 /** What a read of a bank returned: the balance of each account, or only their sum. */
 type Told = readonly Json[] | number;

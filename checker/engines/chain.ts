@@ -1,4 +1,4 @@
-import { NEVER, type Table } from '../table.ts';
+import { NEVER, type Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { verifyWitness } from '../evidence/verify-witness.ts';
-import type { Json, Operation } from '../history.ts';
+import type { Json, Operation } from '../history/history.ts';
 import { disagreement, modelNamed, nothingMet, smallOptions } from '../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { simulate } from '../testing/simulate.ts';
-import { Table } from '../table.ts';
+import { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import { counter } from './counter.ts';
 import type { Decision, Engine } from './decision.ts';

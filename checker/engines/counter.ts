@@ -1,9 +1,9 @@
 import { assertNever } from '../assert.ts';
-import { NEVER, type Table } from '../table.ts';
+import { NEVER, type Table } from '../history/table.ts';
 import { walkChain, type Chain } from './chain.ts';
 import type { Decision, Engine } from './decision.ts';
 import { NONE } from './numbering.ts';
-import { gaveUp, hasRoom, refutedBy } from './slots.ts';
+import { gaveUp, hasRoom, refutedBy } from './wgl/slots.ts';
 
 /** The class of mutations whose result does not tell how many others came before them. */
 const ANY = 0;

@@ -1,5 +1,5 @@
 import type { Model } from '../models/model.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import type { Budget, EngineName, UnknownReason } from '../verdict.ts';
 import type { Slice } from './run.ts';
 

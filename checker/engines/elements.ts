@@ -1,5 +1,5 @@
-import { NEVER, type Table } from '../table.ts';
-import { NULL } from '../values.ts';
+import { NEVER, type Table } from '../history/table.ts';
+import { NULL } from '../history/values.ts';
 import { NONE, Numbering } from './numbering.ts';
 
 /** What operations put into sets and lists, and what reads returned, numbered for use in arrays. */

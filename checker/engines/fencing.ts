@@ -1,4 +1,4 @@
-import { Cursor, type Table } from '../table.ts';
+import { Cursor, type Table } from '../history/table.ts';
 import { NONE } from './numbering.ts';
 
 /**

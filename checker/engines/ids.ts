@@ -1,8 +1,8 @@
-import type { Table } from '../table.ts';
-import { NULL } from '../values.ts';
+import type { Table } from '../history/table.ts';
+import { NULL } from '../history/values.ts';
 import type { Decision, Engine } from './decision.ts';
 import { Numbering } from './numbering.ts';
-import { gaveUp, hasRoom } from './slots.ts';
+import { gaveUp, hasRoom } from './wgl/slots.ts';
 
 /**
  * Decides generators of unique ids in linear time. The history is linearizable exactly when no two

@@ -2,12 +2,12 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { checkKey } from '../check.ts';
 import { defined } from '../assert.ts';
-import type { Json, Operation } from '../history.ts';
+import type { Json, Operation } from '../history/history.ts';
 import { modelNamed, weakened } from '../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { type Draw, type Kind, kindOf } from '../testing/objects.ts';
 import { simulate } from '../testing/simulate.ts';
-import { Table } from '../table.ts';
+import { Table } from '../history/table.ts';
 import { laws } from './laws.ts';
 
 const RUNS = 10_000;

@@ -3,7 +3,7 @@ import { txnKv } from '../models/txn-kv.ts';
 import { brokenBalances } from './balances.ts';
 import type { Engine } from './decision.ts';
 import { brokenOrder } from './fencing.ts';
-import { refutedBy } from './slots.ts';
+import { refutedBy } from './wgl/slots.ts';
 import { brokenTotal } from './totals.ts';
 
 /**

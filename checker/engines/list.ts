@@ -1,12 +1,12 @@
 import { assertNever } from '../assert.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import { walkChain } from './chain.ts';
 import type { Decision, Engine } from './decision.ts';
 import { contentsOf, type Contents, type Result } from './elements.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
-import { gaveUp, hasRoom, LEFT_OUT, placeInSlots, refutedBy } from './slots.ts';
+import { gaveUp, hasRoom, LEFT_OUT, placeInSlots, refutedBy } from './wgl/slots.ts';
 
 /** Elements of results to handle before checking the time budget again: some milliseconds. */
 const ELEMENTS_PER_SLICE = 1 << 19;

@@ -1,6 +1,6 @@
 import { defined } from '../assert.ts';
 import type { Model } from '../models/model.ts';
-import { NEVER, type Table } from '../table.ts';
+import { NEVER, type Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import type { Decision, Engine } from './decision.ts';
 import { MinimumHeap } from './minimum-heap.ts';

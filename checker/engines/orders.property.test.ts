@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MinimumHeap } from './minimum-heap.ts';
-import { MinimumTree } from './minimum-tree.ts';
+import { MinimumTree } from './queues/minimum-tree.ts';
 import { Numbering } from './numbering.ts';
-import { PointSet } from './point-set.ts';
-import { SpanTree } from './span-tree.ts';
+import { PointSet } from './queues/point-set.ts';
+import { SpanTree } from './queues/span-tree.ts';
 
 const small = fc.integer({ min: 0, max: 70 });
 

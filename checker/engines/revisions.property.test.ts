@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { defined } from '../assert.ts';
 import { checkKey } from '../check.ts';
 import { verifyWitness } from '../evidence/verify-witness.ts';
-import type { Operation } from '../history.ts';
+import type { Operation } from '../history/history.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import { mulberry32 } from '../testing/generate.ts';
 import { NAMESPACE_FLAWS, namespaceKind } from '../testing/namespace.ts';

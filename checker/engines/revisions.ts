@@ -1,15 +1,15 @@
 import { defined } from '../assert.ts';
-import { fieldsOf } from '../json.ts';
+import { fieldsOf } from '../history/json.ts';
 import type { Breach } from '../models/kubernetes/breach.ts';
 import { factsOf } from '../models/kubernetes/facts.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import { breachesOf, Ledger, type Recorded } from '../models/kubernetes/ledger.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import type { Decision, Engine } from './decision.ts';
 import type { Slice } from './run.ts';
-import { wgl } from './search.ts';
-import { gaveUp, refutedBy } from './slots.ts';
+import { wgl } from './wgl/search.ts';
+import { gaveUp, refutedBy } from './wgl/slots.ts';
 
 /** Operations between two checks of the budget. */
 const SLICE = 64;

@@ -1,6 +1,6 @@
-import { NEVER, type Table } from '../table.ts';
+import { NEVER, type Table } from '../history/table.ts';
 import { NONE, Numbering } from './numbering.ts';
-import { Refutation } from './pairs.ts';
+import { Refutation } from './queues/pairs.ts';
 
 /*
  * Decides locks with owners in linear time, if every crashed operation is the last of its process.

@@ -1,10 +1,10 @@
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import type { Decision, Engine } from './decision.ts';
 import { contentsOf, type Contents, type Result } from './elements.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
-import { gaveUp, hasRoom, LEFT_OUT, placeInSlots, refutedBy, type Slots } from './slots.ts';
+import { gaveUp, hasRoom, LEFT_OUT, placeInSlots, refutedBy, type Slots } from './wgl/slots.ts';
 
 /** Elements of results to handle before checking the time budget again: some milliseconds. */
 const ELEMENTS_PER_SLICE = 1 << 19;

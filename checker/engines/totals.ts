@@ -1,7 +1,7 @@
-import type { Json, Operation } from '../history.ts';
-import { canonicalJson } from '../json.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { canonicalJson } from '../history/json.ts';
 import { partsOf, type Part } from '../models/txn-kv.ts';
-import { Cursor, type Table } from '../table.ts';
+import { Cursor, type Table } from '../history/table.ts';
 
 /** Accounts between which transactions move money. These facts hold for all of them together. */
 export interface Accounts {

@@ -1,21 +1,21 @@
 import { describe, expect, test } from 'vitest';
 import { assertNever, defined } from '../assert.ts';
-import { pair, type HistoryEvent, type Json, type Operation } from '../history.ts';
+import { pair, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
 import { MODELS, verifyWitness } from '../index.ts';
 import type { Model } from '../models/model.ts';
 import { mulberry32 } from '../testing/generate.ts';
 import { runs } from '../testing/runs.ts';
 import { objectHistory, type ObjectKind } from '../testing/unique-objects.ts';
-import { Table } from '../table.ts';
+import { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
-import { bag } from './bag.ts';
+import { bag } from './queues/bag.ts';
 import type { Decision, Engine } from './decision.ts';
-import { compile } from './problem.ts';
-import { Search } from './wgl.ts';
+import { compile } from './wgl/problem.ts';
+import { Search } from './wgl/wgl.ts';
 import { lock } from './lock.ts';
-import { queue } from './queue.ts';
+import { queue } from './queues/queue.ts';
 import { finish } from './run.ts';
-import { stack } from './stack.ts';
+import { stack } from './queues/stack.ts';
 
 const UNLIMITED: Budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const RUNS = runs(20_500);

@@ -1,6 +1,6 @@
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import { NONE, Numbering } from './numbering.ts';
-import { NO_VALUE, type Overwrites } from './problem.ts';
+import { NO_VALUE, type Overwrites } from './wgl/problem.ts';
 
 /** The writer of this cluster does not expect any value, unlike a CAS. */
 export const ROOT = -2;

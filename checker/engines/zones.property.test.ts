@@ -2,16 +2,16 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { defined } from '../assert.ts';
 import { verifyWitness } from '../evidence/verify-witness.ts';
-import { pair, type Json, type Operation } from '../history.ts';
+import { pair, type Json, type Operation } from '../history/history.ts';
 import { MODELS } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
-import { Table } from '../table.ts';
+import { Table } from '../history/table.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { generateHistory, mulberry32 } from '../testing/generate.ts';
 import { runs } from '../testing/runs.ts';
 import type { Decision, Refuted } from './decision.ts';
-import { compile } from './problem.ts';
-import { Search } from './wgl.ts';
+import { compile } from './wgl/problem.ts';
+import { Search } from './wgl/wgl.ts';
 import { zones } from './zones.ts';
 
 /** The number of random histories for each model. */

@@ -1,9 +1,9 @@
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import type { Decision, Engine, Refuted } from './decision.ts';
-import { overwritesOf, type Overwrites } from './problem.ts';
+import { overwritesOf, type Overwrites } from './wgl/problem.ts';
 import type { Slice } from './run.ts';
-import { findUnexplained } from './visits.ts';
+import { findUnexplained } from './wgl/visits.ts';
 import { NONE } from './numbering.ts';
 import { clustersOf, INITIAL, NOBODY, ROOT, type Clusters } from './zones-clusters.ts';
 

@@ -1,9 +1,9 @@
 import type { Cut } from './configurations.ts';
-import type { Json, Operation } from '../history.ts';
-import { isArray, sameJson } from '../json.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { isArray, sameJson } from '../history/json.ts';
 import { REJECTED, type Model } from '../models/model.ts';
 import { CONTAINERS } from './matters.ts';
-import { ABSENT, Cursor, pickColumns, Table, type Columns } from '../table.ts';
+import { ABSENT, Cursor, pickColumns, Table, type Columns } from '../history/table.ts';
 
 /** The part of a history after a cut, which is a point where the state of the object is certain. */
 export interface BehindCut {

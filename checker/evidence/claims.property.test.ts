@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { groupByKey, sliceColumns } from '../by-key.ts';
+import { groupByKey, sliceColumns } from '../history/by-key.ts';
 import { checkKey, findMalformed } from '../check.ts';
-import { ColumnPairing } from '../column-pairing.ts';
+import { ColumnPairing } from '../history/column-pairing.ts';
 import { defined } from '../assert.ts';
 import { MODELS } from '../models/index.ts';
-import { Table } from '../table.ts';
+import { Table } from '../history/table.ts';
 import { claimed } from '../testing/claims.ts';
 import { falsifiedHistory } from '../testing/falsified.ts';
 import { runs } from '../testing/runs.ts';

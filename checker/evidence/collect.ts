@@ -1,7 +1,7 @@
 import type { Refuted } from '../engines/decision.ts';
 import type { Slice } from '../engines/run.ts';
 import type { Model } from '../models/model.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import type { Budget, Counterexample, Stuck } from '../verdict.ts';
 import { findCounterexample } from './counterexample.ts';
 import { Effort } from './effort.ts';

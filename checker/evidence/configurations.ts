@@ -1,5 +1,5 @@
 import { NONE } from '../engines/numbering.ts';
-import type { Json } from '../history.ts';
+import type { Json } from '../history/history.ts';
 import type { EffectStates } from './effect-states.ts';
 
 /**

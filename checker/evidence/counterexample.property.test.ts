@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { checkKey } from '../check.ts';
 import { defined } from '../assert.ts';
-import { pair, type HistoryEvent, type Operation } from '../history.ts';
+import { pair, type HistoryEvent, type Operation } from '../history/history.ts';
 import { MODELS } from '../models/index.ts';
 import type { Model } from '../models/model.ts';
 import { casRegister, register } from '../models/register.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { generateHistory, mulberry32 } from '../testing/generate.ts';
 import { runs } from '../testing/runs.ts';
-import { Table } from '../table.ts';
+import { Table } from '../history/table.ts';
 import { generateLagging } from '../testing/lagging.ts';
 import { simulate, type SimulateOptions } from '../testing/simulate.ts';
 import { historyOf, weaken } from '../testing/weaken.ts';

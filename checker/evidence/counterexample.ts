@@ -1,6 +1,6 @@
 import type { Slice } from '../engines/run.ts';
 import type { Model } from '../models/model.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import type { Effort } from './effort.ts';
 import { Minimization, SIZE_GOOD, type Attempt, type Found } from './minimization.ts';
 import { stagesOf, type Known } from './starts.ts';

@@ -1,8 +1,8 @@
 import { NONE } from '../engines/numbering.ts';
-import type { Json } from '../history.ts';
-import { canonicalJson } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { canonicalJson } from '../history/json.ts';
 import { REJECTED, type Model } from '../models/model.ts';
-import { Cursor, type Table } from '../table.ts';
+import { Cursor, type Table } from '../history/table.ts';
 
 /** Numbers the states of an object and remembers their transitions. 0 is the initial state. */
 export class EffectStates {

@@ -1,9 +1,9 @@
 import { decideTable } from '../engines/auto.ts';
 import type { Decision } from '../engines/decision.ts';
 import { GRACE_NS, withGrace, within, type Slice } from '../engines/run.ts';
-import { gaveUp } from '../engines/slots.ts';
+import { gaveUp } from '../engines/wgl/slots.ts';
 import type { Model } from '../models/model.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 
 /** How long a slice of an engine's work takes, if every look at the clock ends one. */

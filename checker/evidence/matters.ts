@@ -1,9 +1,9 @@
 import { accountsOf } from '../engines/totals.ts';
-import { canonicalJson } from '../json.ts';
+import { canonicalJson } from '../history/json.ts';
 import type { Model } from '../models/model.ts';
 import { microsOf, multiRegister } from '../models/multi-register.ts';
 import { txnKv } from '../models/txn-kv.ts';
-import { Cursor, type Table } from '../table.ts';
+import { Cursor, type Table } from '../history/table.ts';
 
 /**
  * For each kind of container: the function that puts a value in, and the one that takes a value

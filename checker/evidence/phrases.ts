@@ -1,8 +1,8 @@
-import type { Operation } from '../history.ts';
+import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { shortKey, show } from '../models/register.ts';
-import { processNameOf } from '../process-names.ts';
-import type { Columns } from '../table.ts';
+import { processNameOf } from '../history/process-names.ts';
+import type { Columns } from '../history/table.ts';
 
 /** What sentences need to know of a history: names of processes, and whether there are times. */
 export type Source = Pick<Columns, 'processNames' | 'furtherProcesses' | 'linesForTimes'> &

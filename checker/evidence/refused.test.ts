@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { groupByKey, sliceColumns, withKeys } from '../by-key.ts';
+import { groupByKey, sliceColumns, withKeys } from '../history/by-key.ts';
 import { checkHistory, checkKey } from '../check.ts';
-import { ColumnPairing } from '../column-pairing.ts';
+import { ColumnPairing } from '../history/column-pairing.ts';
 import { defined } from '../assert.ts';
-import { pair, type HistoryEvent, type Json } from '../history.ts';
+import { pair, type HistoryEvent, type Json } from '../history/history.ts';
 import { MODELS } from '../models/index.ts';
-import { columnsFrom, snapshotOf, Table, type Columns } from '../table.ts';
+import { columnsFrom, snapshotOf, Table, type Columns } from '../history/table.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const WHY = ': a dirty read, or a time-out that was recorded as a failure';

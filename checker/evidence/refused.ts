@@ -1,4 +1,4 @@
-import type { Operation } from '../history.ts';
+import type { Operation } from '../history/history.ts';
 import type { Phrases } from './phrases.ts';
 
 /** For each function that writes: how to say that it has been done. */

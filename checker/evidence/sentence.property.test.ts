@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { checkKey } from '../check.ts';
 import { defined } from '../assert.ts';
-import type { Json, Operation } from '../history.ts';
-import { sameJson } from '../json.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { sameJson } from '../history/json.ts';
 import { MODELS } from '../models/index.ts';
 import { REJECTED, type Model } from '../models/model.ts';
 import { simulate } from '../testing/simulate.ts';

@@ -1,14 +1,14 @@
-import type { Operation } from '../history.ts';
+import type { Operation } from '../history/history.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import type { Model } from '../models/model.ts';
 import { show } from '../models/register.ts';
-import { Table } from '../table.ts';
+import { Table } from '../history/table.ts';
 import type { Counterexample, Stuck } from '../verdict.ts';
 import { ofTheKey, Phrases, type Source } from './phrases.ts';
-import { revisionSentence } from './revision-sentence.ts';
+import { revisionSentence } from './sentences/revision.ts';
 import type { StaleRead } from './stale-read.ts';
-import { structureSentence } from './structure-sentence.ts';
-import { valueSentence } from './value-sentence.ts';
+import { structureSentence } from './sentences/structure.ts';
+import { valueSentence } from './sentences/value.ts';
 import { WholeHistory } from './whole-history.ts';
 
 /** How many operations the most general sentence lists. */

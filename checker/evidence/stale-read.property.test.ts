@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { defined } from '../assert.ts';
-import { pair, type HistoryEvent, type Json, type Operation } from '../history.ts';
+import { pair, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
 import { casRegister } from '../models/register.ts';
-import { Table } from '../table.ts';
+import { Table } from '../history/table.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { generateLagging, type LaggingOptions } from '../testing/lagging.ts';
 import { findStaleReads } from './stale-read.ts';

@@ -1,9 +1,9 @@
 import { defined } from '../assert.ts';
 import { NONE, Numbering } from '../engines/numbering.ts';
-import { NO_VALUE, overwritesOf, type Overwrites } from '../engines/problem.ts';
-import type { Json, Operation } from '../history.ts';
+import { NO_VALUE, overwritesOf, type Overwrites } from '../engines/wgl/problem.ts';
+import type { Json, Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
-import { NEVER, Table } from '../table.ts';
+import { NEVER, Table } from '../history/table.ts';
 
 /** The initial value has number 0. */
 const INITIAL = 0;

@@ -1,10 +1,10 @@
 import type { Refuted } from '../engines/decision.ts';
 import type { Slice } from '../engines/run.ts';
-import type { Json } from '../history.ts';
-import { sameJson } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { sameJson } from '../history/json.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import type { Model } from '../models/model.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import { behindCut, overlappingCut } from './behind-cut.ts';
 import type { Cut } from './configurations.ts';
 import { EffectStates } from './effect-states.ts';

@@ -1,5 +1,5 @@
 import type { Slice } from '../engines/run.ts';
-import type { Table } from '../table.ts';
+import type { Table } from '../history/table.ts';
 import { Configurations, type Cut } from './configurations.ts';
 import type { Effort } from './effort.ts';
 import type { EffectStates } from './effect-states.ts';

@@ -1,8 +1,8 @@
 import { finish, type Slice } from '../engines/run.ts';
-import type { Operation } from '../history.ts';
+import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { replayOf } from '../models/replay.ts';
-import { Cursor, Table } from '../table.ts';
+import { Cursor, Table } from '../history/table.ts';
 
 /** Few, because one operation takes long if the state is large. */
 export const REPLAYED_PER_SLICE = 256;

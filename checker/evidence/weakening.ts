@@ -1,8 +1,8 @@
 import { NONE, Numbering } from '../engines/numbering.ts';
-import { NO_VALUE, overwritesOf, type Overwrites } from '../engines/problem.ts';
-import type { Operation } from '../history.ts';
+import { NO_VALUE, overwritesOf, type Overwrites } from '../engines/wgl/problem.ts';
+import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
-import { Cursor, NEVER, Table } from '../table.ts';
+import { Cursor, NEVER, Table } from '../history/table.ts';
 import { madeInside, mattersInside } from './matters.ts';
 
 /**

@@ -1,8 +1,8 @@
-import type { Operation } from '../history.ts';
+import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
-import { refusedOn } from '../refused.ts';
+import { refusedOn } from '../history/failed.ts';
 import { asOpen } from './weakening.ts';
-import { ABSENT, Cursor, type Columns, type Table } from '../table.ts';
+import { ABSENT, Cursor, type Columns, type Table } from '../history/table.ts';
 
 /**
  * Everything that happened to an object. A counterexample leaves out irrelevant operations, so

@@ -1,5 +1,5 @@
 import { assertNever, defined } from '../assert.ts';
-import type { Json } from '../history.ts';
+import type { Json } from '../history/history.ts';
 import {
   EntryError,
   type Entries,
@@ -8,7 +8,7 @@ import {
   type InputError,
   type Position,
 } from './entries.ts';
-import { LINE_BYTES_MAX } from './jsonl.ts';
+import { LINE_BYTES_MAX } from './json/jsonl.ts';
 
 const NEWLINE = 10;
 const BEHIND_THE_END = 'text behind the end of the history';

@@ -1,7 +1,7 @@
-import { ColumnPairing } from '../column-pairing.ts';
+import { ColumnPairing } from '../history/column-pairing.ts';
 import { completionsOf, type Completions } from './completions.ts';
 import { inOrder, type EventOrder } from './event-order.ts';
-import { EdnColumns } from './edn-columns.ts';
+import { EdnColumns } from './edn/edn-columns.ts';
 import {
   finished,
   told,
@@ -12,9 +12,9 @@ import {
 import type { HistoryReader } from './history-reader.ts';
 import { openHistory, type FormatName, type ReadOptions } from './formats.ts';
 import type { Clock } from './instants.ts';
-import { JsonColumns } from './json-columns.ts';
-import { HistoryScanner, type ScanOptions } from './scan.ts';
-import { TableColumns } from './table-columns.ts';
+import { JsonColumns } from './json/json-columns.ts';
+import { HistoryScanner, type ScanOptions } from './json/scan.ts';
+import { TableColumns } from './csv/table-columns.ts';
 
 /** @param reading - how it is to be read, where its format leaves that open */
 export function openColumns(

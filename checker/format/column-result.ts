@@ -1,9 +1,9 @@
 import type { Clock } from './instants.ts';
 import type { Completions } from './completions.ts';
 import { inOrder, type EventOrder } from './event-order.ts';
-import type { ColumnPairing } from '../column-pairing.ts';
+import type { ColumnPairing } from '../history/column-pairing.ts';
 import type { HistoryReader, ReadError } from './history-reader.ts';
-import type { ScanError, ScannedHistory } from './scan.ts';
+import type { ScanError, ScannedHistory } from './json/scan.ts';
 import type { Shape } from './shape.ts';
 
 /** Where and why an input is no history; the column where its format has more than one entry a line. */

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Pairing, type HistoryEvent, type Json, type Operation } from '../history.ts';
+import { Pairing, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
 import { runs } from '../testing/runs.ts';
-import { Table } from '../table.ts';
+import { Table } from '../history/table.ts';
 import { openColumns } from './column-reader.ts';
 import { completionsOf } from './completions.ts';
-import { writeEdn } from './edn-writer.ts';
+import { writeEdn } from './edn/edn-writer.ts';
 import { openHistory, type FormatName, type ReadOptions } from './formats.ts';
 import { SettledEvents } from './settled-events.ts';
 

@@ -1,5 +1,5 @@
-import type { Json } from '../history.ts';
-import { fieldsOf, isArray, sameJson } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { fieldsOf, isArray, sameJson } from '../history/json.ts';
 import { FORMATS, type FormatName, type ReadOptions } from './formats.ts';
 import { WRITES } from './functions.ts';
 

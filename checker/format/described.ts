@@ -1,5 +1,5 @@
-import type { EventType, HistoryEvent } from '../history.ts';
-import { canonicalJson, type Fields } from '../json.ts';
+import type { EventType, HistoryEvent } from '../history/history.ts';
+import { canonicalJson, type Fields } from '../history/json.ts';
 
 /** What else an event of ours may tell in numbers. */
 const NUMBERS = ['intended', 'term', 'appliedIndex'] as const;

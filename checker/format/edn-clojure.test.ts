@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Json } from '../history.ts';
+import type { Json } from '../history/history.ts';
 import { BracketReader } from './bracket-reader.ts';
-import { parseEdn } from './edn-value.ts';
+import { parseEdn } from './edn/edn-value.ts';
 import { readAs } from './testing/read-as.ts';
 
 test.each<[string, Json]>([

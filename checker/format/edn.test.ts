@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Json } from '../history.ts';
+import type { Json } from '../history/history.ts';
 import { BracketReader } from './bracket-reader.ts';
 import type { Entries } from './entries.ts';
-import { parseEdn } from './edn-value.ts';
+import { parseEdn } from './edn/edn-value.ts';
 
 test.each<[string, Json]>([
   ['nil', null],

@@ -1,4 +1,4 @@
-import type { Json } from '../history.ts';
+import type { Json } from '../history/history.ts';
 
 /** A place in a text. */
 export interface Position {

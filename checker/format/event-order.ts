@@ -1,4 +1,4 @@
-import { joinedLogs, orderByTime, type LogEvidence } from '../order-by-time.ts';
+import { joinedLogs, orderByTime, type LogEvidence } from '../history/order-by-time.ts';
 import type { ReadColumns } from './column-result.ts';
 
 /** What tells in which order events happened: the lines of a file, or the times that they have. */

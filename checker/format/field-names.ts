@@ -1,8 +1,8 @@
-import type { Json } from '../history.ts';
+import type { Json } from '../history/history.ts';
 import { TIME_UNITS, type TimeUnit } from './instants.ts';
 import type { Mapping } from './mapping.ts';
 import { plainName } from './plain-name.ts';
-import { truthOf } from './truth.ts';
+import { truthOf } from './csv/truth.ts';
 import { eventTypeOf } from './type-words.ts';
 
 /** What an entry of a history may have. */

@@ -1,18 +1,18 @@
 import { BracketReader } from './bracket-reader.ts';
-import type { DecimalSign } from './cells.ts';
-import { CsvReader } from './csv-reader.ts';
-import { parseEdnOperation } from './edn-operation.ts';
+import type { DecimalSign } from './csv/cells.ts';
+import { CsvReader } from './csv/csv-reader.ts';
+import { parseEdnOperation } from './edn/edn-operation.ts';
 import type { EntryReader } from './entries.ts';
-import { EtcdOperations } from './etcd-operations.ts';
+import { EtcdOperations } from './etcd/etcd-operations.ts';
 import type { EventOrder } from './event-order.ts';
 import { HistoryReader, type EventSink } from './history-reader.ts';
-import { historyTxtLines, isJsonLog, isLogged, jepsenLogLines } from './jepsen-lines.ts';
+import { historyTxtLines, isJsonLog, isLogged, jepsenLogLines } from './edn/jepsen-lines.ts';
 import type { Interpreter } from './interpreter.ts';
-import { parseJson } from './json-value.ts';
+import { parseJson } from './json/json-value.ts';
 import { LineReader } from './line-reader.ts';
 import type { Mapping } from './mapping.ts';
 import { Operations, type OperationOptions } from './operations.ts';
-import { findTable, looksLikeTable } from './table-shape.ts';
+import { findTable, looksLikeTable } from './csv/table-shape.ts';
 
 /** What a history may be written in. */
 export type FormatName = 'jsonl' | 'etcd' | 'json' | 'edn' | 'txt' | 'log' | 'csv';

@@ -1,5 +1,5 @@
-import type { HistoryError, HistoryErrorCode, LineOfEvent } from '../history-error.ts';
-import type { HistoryEvent } from '../history.ts';
+import type { HistoryError, HistoryErrorCode, LineOfEvent } from '../history/history-error.ts';
+import type { HistoryEvent } from '../history/history.ts';
 import type { Entries, Entry, EntryReader, InputError, Position } from './entries.ts';
 import type { Clock } from './instants.ts';
 import type { Emit, Interpreter } from './interpreter.ts';

@@ -1,5 +1,5 @@
-import type { Json } from '../history.ts';
-import { textOf } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { textOf } from '../history/json.ts';
 import { DATE_ORDERS, parseDate, type DateOrder } from './dates.ts';
 import { EntryError, shown } from './entries.ts';
 

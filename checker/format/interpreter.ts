@@ -1,4 +1,4 @@
-import type { HistoryEvent } from '../history.ts';
+import type { HistoryEvent } from '../history/history.ts';
 import type { Entry, Position } from './entries.ts';
 import type { Clock } from './instants.ts';
 import type { IntervalHistory } from './intervals.ts';

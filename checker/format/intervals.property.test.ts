@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { groupByKey, sliceColumns } from '../by-key.ts';
-import { ColumnPairing, type ColumnHistory } from '../column-pairing.ts';
-import type { HistoryEvent, Json, Operation } from '../history.ts';
-import { sameJson } from '../json.ts';
-import { processNameOf } from '../process-names.ts';
-import { Table } from '../table.ts';
+import { groupByKey, sliceColumns } from '../history/by-key.ts';
+import { ColumnPairing, type ColumnHistory } from '../history/column-pairing.ts';
+import type { HistoryEvent, Json, Operation } from '../history/history.ts';
+import { sameJson } from '../history/json.ts';
+import { processNameOf } from '../history/process-names.ts';
+import { Table } from '../history/table.ts';
 import { runs } from '../testing/runs.ts';
 import type { Instant } from './instants.ts';
 import { Intervals, type Interval } from './intervals.ts';

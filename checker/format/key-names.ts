@@ -1,5 +1,5 @@
-import type { Json } from '../history.ts';
-import { canonicalJson } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { canonicalJson } from '../history/json.ts';
 
 /** Only such a text may be what another kind of value looks like. */
 const LIKE_JSON = /^(?:[-\d[{]|true$|false$)/;

@@ -1,6 +1,6 @@
-import type { Json } from '../history.ts';
+import type { Json } from '../history/history.ts';
 import { EntryError, type Entries, type Entry, type EntryReader } from './entries.ts';
-import { LINE_BYTES_MAX } from './jsonl.ts';
+import { LINE_BYTES_MAX } from './json/jsonl.ts';
 
 /** Reads a file that has one entry in each line, or none. */
 export class LineReader implements EntryReader {

@@ -1,6 +1,6 @@
-import type { EventType, HistoryEvent, Json } from '../history.ts';
-import { canonicalJson, isArray, sameJson, type Fields } from '../json.ts';
-import { ANONYMOUS } from '../process-names.ts';
+import type { EventType, HistoryEvent, Json } from '../history/history.ts';
+import { canonicalJson, isArray, sameJson, type Fields } from '../history/json.ts';
+import { ANONYMOUS } from '../history/process-names.ts';
 import { isSteps, requestedSteps } from '../steps.ts';
 import type { DateOrder } from './dates.ts';
 import { described, nodeOf } from './described.ts';
@@ -15,7 +15,7 @@ import type { Mapping } from './mapping.ts';
 import { ProcessNumbers } from './process-numbers.ts';
 import { ShapeProbe, tupleOf, type Shape, type ShapeOptions } from './shape.ts';
 import { Translation } from './translation.ts';
-import { truthOf } from './truth.ts';
+import { truthOf } from './csv/truth.ts';
 import { eventTypeOf } from './type-words.ts';
 
 export interface OperationOptions extends ShapeOptions {

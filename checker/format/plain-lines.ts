@@ -1,7 +1,7 @@
 import { told, type ColumnError } from './column-result.ts';
 import type { HistoryReader } from './history-reader.ts';
-import { UNKNOWN } from './json-bytes.ts';
-import { LINE_BYTES_MAX } from './jsonl.ts';
+import { UNKNOWN } from './json/json-bytes.ts';
+import { LINE_BYTES_MAX } from './json/jsonl.ts';
 
 const NEWLINE = 0x0a;
 

@@ -1,5 +1,5 @@
-import type { Json } from '../history.ts';
-import { canonicalJson } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { canonicalJson } from '../history/json.ts';
 
 /**
  * Numbers for processes, which files may name as they like: a number is its own unless a name has it. A process that

@@ -1,4 +1,4 @@
-import type { HistoryEvent } from '../history.ts';
+import type { HistoryEvent } from '../history/history.ts';
 import { requestedSteps } from '../steps.ts';
 import type { Completions } from './completions.ts';
 

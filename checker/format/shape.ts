@@ -1,5 +1,5 @@
-import type { Json } from '../history.ts';
-import { isArray, type Fields } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { isArray, type Fields } from '../history/json.ts';
 import { isReadStep, isSteps, type RecordedStep } from '../steps.ts';
 import { ANSWERS, READS } from './functions.ts';
 

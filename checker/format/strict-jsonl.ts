@@ -1,8 +1,8 @@
-import type { Json } from '../history.ts';
-import { fieldsOf, type Fields } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { fieldsOf, type Fields } from '../history/json.ts';
 import { decisiveMeaningOf, type FieldName } from './field-names.ts';
-import { FIELDS } from './json-fields.ts';
-import { toEvent } from './jsonl.ts';
+import { FIELDS } from './json/json-fields.ts';
+import { toEvent } from './json/jsonl.ts';
 import { ShapeProbe, type ShapeOptions } from './shape.ts';
 
 /** Fields that change an operation although all of Gong's required fields are present. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { openColumns } from './column-reader.ts';
 import type { FormatName } from './formats.ts';
-import { JsonlReader } from './jsonl.ts';
-import { HistoryScanner } from './scan.ts';
+import { JsonlReader } from './json/jsonl.ts';
+import { HistoryScanner } from './json/scan.ts';
 import { encodingOf, PlainText } from './text-encoding.ts';
 
 const TEXT = 'process,f\nzoë,"€ 😀"\n';

@@ -1,5 +1,5 @@
-import type { Json } from '../history.ts';
-import { isArray, type Fields } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { isArray, type Fields } from '../history/json.ts';
 import { VOCABULARY } from '../models/vocabulary.ts';
 import { isReadStep, isSteps } from '../steps.ts';
 import { FieldNames, type FieldName } from './field-names.ts';
@@ -7,7 +7,7 @@ import { ANSWERS } from './functions.ts';
 import type { Mapping } from './mapping.ts';
 import { plainName } from './plain-name.ts';
 import { tupleOf } from './shape.ts';
-import { truthOf } from './truth.ts';
+import { truthOf } from './csv/truth.ts';
 import { eventTypeOf, outcomeOfHttp } from './type-words.ts';
 
 /** What some write for functions of ours, in any spelling. */

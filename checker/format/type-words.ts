@@ -1,4 +1,4 @@
-import type { EventType } from '../history.ts';
+import type { EventType } from '../history/history.ts';
 import { plainName } from './plain-name.ts';
 
 /** What sources call the four types of events, beside their own names. */

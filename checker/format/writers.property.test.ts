@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { HistoryEvent, Json } from '../history.ts';
+import type { HistoryEvent, Json } from '../history/history.ts';
 import { runs } from '../testing/runs.ts';
 import { simulateEvents } from '../testing/simulate.ts';
 import { toldNil, type FormatName } from './formats.ts';
-import { parseJson } from './json-value.ts';
-import { writeJsonlLine } from './jsonl.ts';
+import { parseJson } from './json/json-value.ts';
+import { writeJsonlLine } from './json/jsonl.ts';
 import { readAs } from './testing/read-as.ts';
 import { WRITERS, type WritableFormat } from './writers.ts';
 

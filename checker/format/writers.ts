@@ -1,9 +1,9 @@
-import type { HistoryEvent, Json } from '../history.ts';
-import { writeEdn, writeEdnLine, keywordOf } from './edn-writer.ts';
-import { nameOfCell, valueOfCell } from './cells.ts';
+import type { HistoryEvent, Json } from '../history/history.ts';
+import { writeEdn, writeEdnLine, keywordOf } from './edn/edn-writer.ts';
+import { nameOfCell, valueOfCell } from './csv/cells.ts';
 import { NIL_IS_ABSENT } from './formats.ts';
 import { READS, WRITES } from './functions.ts';
-import { writeJsonlLine } from './jsonl.ts';
+import { writeJsonlLine } from './json/jsonl.ts';
 
 /** Writes a history in one format. */
 export interface HistoryWriter {

@@ -1,6 +1,6 @@
-import { inOrder, type Beginnings } from '../beginnings/beginning.ts';
-import type { Json, Operation } from '../history.ts';
-import { canonicalJson, fieldsOf, isArray, listOf, sameJson } from '../json.ts';
+import { inOrder, type Beginnings } from '../initial-state/beginning.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { canonicalJson, fieldsOf, isArray, listOf, sameJson } from '../history/json.ts';
 import { cellsOf, describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
 import { malformedObservation, ofKey, shortKey, show, unknownFunction } from './register.ts';

@@ -1,5 +1,5 @@
-import type { Json } from '../history.ts';
-import { isArray, sameJson } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { isArray, sameJson } from '../history/json.ts';
 import { placeOf } from './elements.ts';
 import { show } from './register.ts';
 

@@ -1,5 +1,5 @@
-import type { Json } from '../history.ts';
-import { canonicalJson } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { canonicalJson } from '../history/json.ts';
 import { wrongOutcomes, type Call, type Outcome, type OwnModel } from './own-model.ts';
 import { valueText } from './value-text.ts';
 

@@ -1,5 +1,5 @@
-import { counterBeginnings } from '../beginnings/counters.ts';
-import type { Json, Operation } from '../history.ts';
+import { counterBeginnings } from '../initial-state/counters.ts';
+import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model } from './model.ts';
 import { malformedObservation, show, unknownFunction } from './register.ts';
 import { describeCall } from './wording.ts';

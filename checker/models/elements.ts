@@ -1,5 +1,5 @@
-import type { Json, Operation } from '../history.ts';
-import { canonicalJson, isArray } from '../json.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { canonicalJson, isArray } from '../history/json.ts';
 import { malformedObservation, show } from './register.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { Json, Operation } from '../history.ts';
+import type { Json, Operation } from '../history/history.ts';
 import {
   canonicalJson,
   fieldsOf,
@@ -7,7 +7,7 @@ import {
   sameJson,
   textOf,
   type Fields,
-} from '../json.ts';
+} from '../history/json.ts';
 import type { Model } from './model.ts';
 import { modelOf, type Call, type Outcome, type OwnModel } from './own-model.ts';
 import { show, unknownFunction } from './register.ts';

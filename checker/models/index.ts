@@ -1,4 +1,4 @@
-import type { Operation } from '../history.ts';
+import type { Operation } from '../history/history.ts';
 import { bank, overdraftBank } from './bank.ts';
 import { counter, growCounter } from './counter.ts';
 import { etcd } from './etcd.ts';

@@ -1,6 +1,6 @@
-import { kvBeginnings } from '../beginnings/registers.ts';
-import { canonicalJson } from '../json.ts';
-import type { Json, Operation } from '../history.ts';
+import { kvBeginnings } from '../initial-state/registers.ts';
+import { canonicalJson } from '../history/json.ts';
+import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model, type Overwrite } from './model.ts';
 import {
   CAS,

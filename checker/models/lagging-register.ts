@@ -1,4 +1,4 @@
-import type { Json } from '../history.ts';
+import type { Json } from '../history/history.ts';
 import { REJECTED, type Model } from './model.ts';
 import {
   casOverwrite,

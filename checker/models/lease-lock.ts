@@ -1,5 +1,5 @@
-import type { Json } from '../history.ts';
-import { isArray } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { isArray } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
 import { show, unknownFunction } from './register.ts';
 import { describeCall } from './wording.ts';

@@ -1,6 +1,6 @@
-import { listBeginnings } from '../beginnings/collections.ts';
-import type { Json, Operation } from '../history.ts';
-import { canonicalJson, sameJson } from '../json.ts';
+import { listBeginnings } from '../initial-state/collections.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { canonicalJson, sameJson } from '../history/json.ts';
 import { elementsOf, inside, malformedElement, malformedElements } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
 import { show, unknownFunction } from './register.ts';

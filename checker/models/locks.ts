@@ -1,6 +1,6 @@
-import { fencedBeginnings, mutexBeginnings, reentrantBeginnings } from '../beginnings/locks.ts';
-import type { Json, Operation } from '../history.ts';
-import { isArray } from '../json.ts';
+import { fencedBeginnings, mutexBeginnings, reentrantBeginnings } from '../initial-state/locks.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { isArray } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
 import { malformedObservation, show, unknownFunction } from './register.ts';
 import { describeCall } from './wording.ts';

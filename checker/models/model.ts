@@ -1,5 +1,5 @@
-import type { Beginnings } from '../beginnings/beginning.ts';
-import type { Json, Operation } from '../history.ts';
+import type { Beginnings } from '../initial-state/beginning.ts';
+import type { Json, Operation } from '../history/history.ts';
 import type { Word } from './words.ts';
 
 /** What `step` answers when the object could not have given this result in this state. */

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { defined } from '../assert.ts';
-import type { Json, Operation } from '../history.ts';
-import { canonicalJson } from '../json.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { canonicalJson } from '../history/json.ts';
 import { smallOptions } from '../testing/agreement.ts';
 import { simulate } from '../testing/simulate.ts';
 import { inferModel, MODELS } from './index.ts';

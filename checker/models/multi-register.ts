@@ -1,6 +1,6 @@
-import { cellBeginnings, type CellDemand } from '../beginnings/cells.ts';
-import type { Json, Operation } from '../history.ts';
-import { canonicalJson, isArray, sameJson } from '../json.ts';
+import { cellBeginnings, type CellDemand } from '../initial-state/cells.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { canonicalJson, isArray, sameJson } from '../history/json.ts';
 import { cellsOf, describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
 import { malformedObservation, ofKey, show, showState, unknownFunction } from './register.ts';

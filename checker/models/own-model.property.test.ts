@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { checkKey } from '../check.ts';
-import type { Json, Operation } from '../history.ts';
-import { isArray } from '../json.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { isArray } from '../history/json.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { simulate } from '../testing/simulate.ts';
 import { etcd } from './etcd.ts';

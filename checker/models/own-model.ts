@@ -1,5 +1,5 @@
-import type { Json, Operation } from '../history.ts';
-import { canonicalJson, sameJson } from '../json.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { canonicalJson, sameJson } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
 import { ofKey, show, unknownFunction } from './register.ts';
 import { valueText } from './value-text.ts';

@@ -1,6 +1,6 @@
-import { takingBeginnings } from '../beginnings/collections.ts';
-import type { Json, Operation } from '../history.ts';
-import { canonicalJson, sameJson } from '../json.ts';
+import { takingBeginnings } from '../initial-state/collections.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { canonicalJson, sameJson } from '../history/json.ts';
 import { inside, malformedElement, placeOf, sortElements, Tally } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
 import { malformedObservation, show, unknownFunction } from './register.ts';

@@ -1,6 +1,6 @@
-import { registerBeginnings } from '../beginnings/registers.ts';
-import { canonicalJson, isArray, sameJson } from '../json.ts';
-import type { Json, Operation } from '../history.ts';
+import { registerBeginnings } from '../initial-state/registers.ts';
+import { canonicalJson, isArray, sameJson } from '../history/json.ts';
+import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model, type Overwrite } from './model.ts';
 import { refused, word } from './words.ts';
 

@@ -1,6 +1,6 @@
-import { setBeginnings } from '../beginnings/collections.ts';
-import type { Json, Operation } from '../history.ts';
-import { canonicalJson, sameJson } from '../json.ts';
+import { setBeginnings } from '../initial-state/collections.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { canonicalJson, sameJson } from '../history/json.ts';
 import {
   elementsOf,
   inside,

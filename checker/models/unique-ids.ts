@@ -1,5 +1,5 @@
-import type { Json, Operation } from '../history.ts';
-import { canonicalJson, sameJson } from '../json.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { canonicalJson, sameJson } from '../history/json.ts';
 import { inside, placeOf, sortElements, Tally } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
 import { malformedObservation, show, unknownFunction } from './register.ts';

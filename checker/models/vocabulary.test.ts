@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { defined } from '../assert.ts';
-import type { Operation } from '../history.ts';
+import type { Operation } from '../history/history.ts';
 import { MODELS } from './index.ts';
 import { VOCABULARY } from './vocabulary.ts';
 

@@ -1,4 +1,4 @@
-import type { Json } from '../history.ts';
+import type { Json } from '../history/history.ts';
 
 /** One operation as a history holds it: a function, what is given at `invoke`, what stands at `ok`. */
 export interface Word {

@@ -1,6 +1,6 @@
-import { operationsOf } from '../beginnings/begin-parts.ts';
-import type { Beginning } from '../beginnings/beginning.ts';
-import type { Json, Operation } from '../history.ts';
+import { operationsOf } from '../initial-state/begin-parts.ts';
+import type { Beginning } from '../initial-state/beginning.ts';
+import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model } from '../models/model.ts';
 import { mulberry32 } from './generate.ts';
 

@@ -1,5 +1,5 @@
 import { defined } from '../assert.ts';
-import type { Json, Operation } from '../history.ts';
+import type { Json, Operation } from '../history/history.ts';
 import { effectOf } from './effects.ts';
 
 /**

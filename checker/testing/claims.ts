@@ -1,4 +1,4 @@
-import type { HistoryEvent, Json } from '../history.ts';
+import type { HistoryEvent, Json } from '../history/history.ts';
 
 /** An operation as its events tell it, whatever became of it. */
 interface Told {

@@ -1,4 +1,4 @@
-import type { Json, Operation } from '../history.ts';
+import type { Json, Operation } from '../history/history.ts';
 import { nudgeEtcd } from './etcd-log.ts';
 import { nudgeNamespace } from './namespace.ts';
 

@@ -1,4 +1,4 @@
-import type { Json, Operation } from '../history.ts';
+import type { Json, Operation } from '../history/history.ts';
 import { applyEtcd } from './etcd-log.ts';
 
 /** What an object does, written anew for brute force: nondeterministic where the object is. */

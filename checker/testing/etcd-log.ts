@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Json, Operation } from '../history.ts';
-import { fieldsOf, listOf, textOf, type Fields } from '../json.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { fieldsOf, listOf, textOf, type Fields } from '../history/json.ts';
 import type { Answer, Call, CorrectObject, Draw } from './objects.ts';
 
 /** What a key was made to hold at a revision; null: it was deleted. */

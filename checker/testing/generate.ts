@@ -1,5 +1,5 @@
 import { defined } from '../assert.ts';
-import type { HistoryEvent, Json } from '../history.ts';
+import type { HistoryEvent, Json } from '../history/history.ts';
 
 export interface GenerateOptions {
   /** The same options give the same history. */

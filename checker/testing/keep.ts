@@ -1,5 +1,5 @@
-import { writeJsonlLine } from '../format/jsonl.ts';
-import type { HistoryEvent } from '../history.ts';
+import { writeJsonlLine } from '../format/json/jsonl.ts';
+import type { HistoryEvent } from '../history/history.ts';
 import { generateHistory, type GenerateOptions } from './generate.ts';
 import { eventsOf, simulate, type SimulateOptions } from './simulate.ts';
 

@@ -1,5 +1,5 @@
 import { defined } from '../assert.ts';
-import type { HistoryEvent, Json } from '../history.ts';
+import type { HistoryEvent, Json } from '../history/history.ts';
 import { mulberry32 } from './generate.ts';
 
 export interface LaggingOptions {

@@ -1,5 +1,5 @@
-import type { Json } from '../history.ts';
-import { fieldsOf } from '../json.ts';
+import type { Json } from '../history/history.ts';
+import { fieldsOf } from '../history/json.ts';
 import type { Stored, WatchEvent, Write } from '../models/kubernetes/calls.ts';
 import type { Kind } from './objects.ts';
 

@@ -1,5 +1,5 @@
 import { defined } from '../assert.ts';
-import type { Json } from '../history.ts';
+import type { Json } from '../history/history.ts';
 import { drawEtcd, etcdObject } from './etcd-log.ts';
 import { namespaceKind } from './namespace.ts';
 

@@ -1,5 +1,5 @@
 import { defined } from '../assert.ts';
-import { pair, type HistoryEvent, type Json, type Operation } from '../history.ts';
+import { pair, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
 import { damage } from './damage.ts';
 import { mulberry32 } from './generate.ts';
 import { kindOf, type Answer, type CorrectObject, type Kind } from './objects.ts';

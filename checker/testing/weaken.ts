@@ -1,4 +1,4 @@
-import type { Operation } from '../history.ts';
+import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import type { Counterexample } from '../verdict.ts';
 

@@ -1,6 +1,6 @@
-import type { Json } from '../history.ts';
-import { canonicalJson } from '../json.ts';
-import { NULL, type Values } from '../values.ts';
+import type { Json } from '../history/history.ts';
+import { canonicalJson } from '../history/json.ts';
+import { NULL, type Values } from '../history/values.ts';
 import { Column } from './column.ts';
 import { APPEND, COMMITTED, CRASHED, NEVER, UNREAD, type TransactionHistory } from './history.ts';
 import { APPEND_TO, isRead, SINGLE, type StepBuffer, W } from './step-buffer.ts';

@@ -1,4 +1,4 @@
-import { NULL, type Values } from '../values.ts';
+import { NULL, type Values } from '../history/values.ts';
 
 /** The token is not one that the cursor reads. No id of `Values` is this large. */
 export const NO_VALUE = 0x7fff_ffff;

@@ -1,7 +1,7 @@
 import { decisiveMeaningOf } from '../format/field-names.ts';
-import type { Json } from '../history.ts';
-import { fieldsOf } from '../json.ts';
-import { NULL, type Values } from '../values.ts';
+import type { Json } from '../history/history.ts';
+import { fieldsOf } from '../history/json.ts';
+import { NULL, type Values } from '../history/values.ts';
 import { ByteCursor, NO_VALUE } from './byte-cursor.ts';
 import { isRead, SINGLE, StepBuffer, VERBS } from './step-buffer.ts';
 

@@ -1,7 +1,7 @@
-import { parseEdn } from '../format/edn-value.ts';
+import { parseEdn } from '../format/edn/edn-value.ts';
 import { EntryError } from '../format/entries.ts';
-import { parseJson } from '../format/json-value.ts';
-import { NULL, Values } from '../values.ts';
+import { parseJson } from '../format/json/json-value.ts';
+import { NULL, Values } from '../history/values.ts';
 import { type RecordedTransactions, TransactionBuilder } from './builder.ts';
 import { EventScanner, INFO, INVOKE, OK } from './event-scanner.ts';
 import { ABORTED, COMMITTED, CRASHED, NEVER, NO_PROCESS } from './history.ts';

@@ -1,7 +1,7 @@
 import type { ReadColumns } from '../format/column-result.ts';
 import { NO_SESSION, Sessions } from '../sessions.ts';
-import { ABSENT, type Columns, NEVER } from '../table.ts';
-import { NULL } from '../values.ts';
+import { ABSENT, type Columns, NEVER } from '../history/table.ts';
+import { NULL } from '../history/values.ts';
 import { type RecordedTransactions, TransactionBuilder } from './builder.ts';
 import { ABORTED, COMMITTED, CRASHED, NO_PROCESS } from './history.ts';
 import type { TransactionError } from './reader.ts';

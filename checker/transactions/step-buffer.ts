@@ -1,5 +1,5 @@
-import { canonicalJson } from '../json.ts';
-import { NULL, type Values } from '../values.ts';
+import { canonicalJson } from '../history/json.ts';
+import { NULL, type Values } from '../history/values.ts';
 
 /** A verb is an index into this list. */
 export const VERBS: readonly string[] = ['r', 'append', 'w', 'read', 'write'];

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { UserError } from '../lib/user-error.ts';
-import { judgeFile } from '../judge/index.ts';
+import { judgeFile } from '../analysis/judge/index.ts';
 import { readingOf } from './check/read-flags.ts';
-import { BROUGHT_FOLDER, readBrought, type Brought } from './testing/brought.ts';
+import { BROUGHT_FOLDER, readBrought, type Brought } from '../dev/testing/brought.ts';
 
 async function judged(file: string, flags: Brought['flags'] = {}): Promise<readonly unknown[]> {
   const { model, mapping, ...more } = flags;

@@ -15,11 +15,11 @@ import {
 } from '../../checker/index.ts';
 import { BEGUN_KINDS, begunHistory } from '../../checker/testing/begun-histories.ts';
 import { runs } from '../../checker/testing/runs.ts';
-import { judgeFile } from '../judge/index.ts';
-import { type Reading } from '../histories/read.ts';
+import { judgeFile } from '../analysis/judge/index.ts';
+import { type Reading } from '../analysis/histories/read.ts';
 import { convertFile } from './convert/file.ts';
 import { readingOf, type ReadFlags } from './check/read-flags.ts';
-import type { JudgeVerdict } from '../rundir/verdict.ts';
+import type { JudgeVerdict } from '../results/verdict.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-first-states-'));
 afterAll(() => rmSync(directory, { recursive: true }));

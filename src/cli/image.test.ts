@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { describe, expect, test } from 'vitest';
 import { ensureImage } from '../clusters/docker/images/index.ts';
 import { RECIPES } from '../clusters/docker/images/recipes.ts';
-import { engineHere, hasEngine } from '../clusters/docker/testing/engine-here.ts';
+import { engineHere, hasEngine } from '../dev/testing/engine-here.ts';
 import { imagesText, type ImagesJson } from './image.ts';
 
 const DOOR = path.join(import.meta.dirname, 'gong.mjs');

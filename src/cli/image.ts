@@ -7,9 +7,9 @@ import {
   type ImageSource,
 } from '../clusters/docker/images/index.ts';
 import { type ImageName, RECIPES } from '../clusters/docker/images/recipes.ts';
-import { aligned } from './columns.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
-import { onSignals } from './signals.ts';
+import { aligned } from '../report/text/table.ts';
+import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
+import { onSignals } from '../lib/processes/signals.ts';
 
 /** The options of `gong image build` as the parser gives them. */
 export interface ImageBuildFlags {

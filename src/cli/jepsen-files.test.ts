@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { judgeFile, type JudgeOptions } from '../judge/index.ts';
-import { judgeByOwnModel } from '../judge/own-judge.ts';
+import { judgeFile, type JudgeOptions } from '../analysis/judge/index.ts';
+import { judgeByOwnModel } from '../analysis/judge/own-judge.ts';
 import { convertVerb } from './convert/convert.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-jepsen-'));

@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
 import type { ListedRun } from '../report/index.ts';
 import { listText } from './ls.ts';
-import { fakeOutput } from './testing/fake-terminal.ts';
+import { fakeOutput } from '../dev/testing/fake-terminal.ts';
 
 const RUN: ListedRun = {
   directory: 'results/run/20261121T082207Z-7',

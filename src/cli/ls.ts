@@ -2,10 +2,10 @@ import path from 'node:path';
 import { styleText } from 'node:util';
 import { formatDuration } from '../lib/duration.ts';
 import { type ListedRun, listRuns } from '../report/index.ts';
-import { published } from '../rundir/nothing-proved.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
-import { integerFlag } from './flag-values.ts';
-import { coloured, type OutputStream } from './coloured.ts';
+import { published } from '../results/nothing-proved.ts';
+import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
+import { integerFlag } from '../experiments/run/flag-values.ts';
+import { coloured, type OutputStream } from '../report/text/coloured.ts';
 
 /** The options of `gong ls` as the parser gives them. */
 export interface ListFlags {

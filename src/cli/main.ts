@@ -2,10 +2,10 @@
  * The first module: whatever nobody caught ends with 70, since Node's own answer to an uncaught error
  * is 1, and 1 means "violation". Everything else is loaded after that is so.
  */
-import { EXIT } from './exit-codes.ts';
-import { stackOf } from './failure-message.ts';
+import { EXIT } from '../lib/exit-codes.ts';
+import { stackOf } from '../lib/failure-message.ts';
 import { flushed, tolerateLostOutput } from './flush.ts';
-import { printFailure } from './print-failure.ts';
+import { printFailure } from '../report/text/print-failure.ts';
 import { endedTheProcess, isFromUserCode } from '../targets/file/user-code.ts';
 
 function die(error: unknown): void {

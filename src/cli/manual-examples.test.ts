@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { claimPorts } from '../clusters/local/ports.ts';
-import { type Block, blocksOf, manualPages, shownFile } from '../testing/manual.ts';
+import { type Block, blocksOf, manualPages, shownFile } from '../dev/testing/manual.ts';
 
 // Generous: a busy machine is no bug.
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
@@ -172,7 +172,7 @@ test('no two pages show different files of one name', () => {
 const COMPILED = {
   'my-target.ts': 'src/targets/testdata/my-target.ts',
   'my-cluster.ts': 'src/targets/testdata/my-cluster.ts',
-  'gong.config.ts': 'src/acceptance/testdata/user-project/gong.config.ts',
+  'gong.config.ts': 'src/dev/acceptance/testdata/user-project/gong.config.ts',
   'bank-account.ts': 'checker/models/examples/bank-account.ts',
   'bounded-queue.ts': 'checker/models/examples/bounded-queue.ts',
   'rate-limiter.ts': 'checker/models/examples/rate-limiter.ts',

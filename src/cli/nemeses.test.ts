@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { nemeses } from '../../nemesis/index.ts';
-import { CLUSTERS } from './clusters.ts';
+import { CLUSTERS } from '../experiments/run/clusters.ts';
 import { describeNemeses, describeShapes, nemesesAsJson, type NemesesJson } from './nemeses.ts';
 
 const DOOR = path.join(import.meta.dirname, 'gong.mjs');

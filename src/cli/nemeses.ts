@@ -1,10 +1,10 @@
 import type { Capability } from '../contracts/cluster.ts';
 import type { Nemesis, NemesisShape } from '../contracts/nemesis.ts';
 import { nemeses } from '../../nemesis/index.ts';
-import { aligned } from './columns.ts';
-import { CLUSTERS, type ClusterKind } from './clusters.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
-import { oneOf } from './flag-values.ts';
+import { aligned } from '../report/text/table.ts';
+import { CLUSTERS, type ClusterKind } from '../experiments/run/clusters.ts';
+import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
+import { oneOf } from '../experiments/run/flag-values.ts';
 
 /** The options of `gong nemeses` as the parser gives them. */
 export interface NemesesFlags {

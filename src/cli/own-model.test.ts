@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { judgeByOwnModel, type OwnJudgeOptions } from '../judge/own-judge.ts';
+import { judgeByOwnModel, type OwnJudgeOptions } from '../analysis/judge/own-judge.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-own-model-'));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { type PlantedFaults, startSmallStore } from '../targets/testing/small-store.ts';
-import { shownFile } from '../testing/manual.ts';
+import { shownFile } from '../dev/testing/manual.ts';
 
 // Generous: a busy machine is no bug.
 vi.setConfig({ testTimeout: 120_000 });

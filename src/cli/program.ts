@@ -3,21 +3,21 @@ import packageJson from '../../package.json' with { type: 'json' };
 import { addCompare } from './compare/commands.ts';
 import { addBench } from './bench/commands.ts';
 import { type Shell, SHELLS } from './completion/shells.ts';
-import { withDefectWords } from './run/defect-words.ts';
+import { withDefectWords } from '../experiments/run/defect-words.ts';
 import type { DoctorFlags } from './doctor/doctor.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
-import { exitCodeOf, stackOf, usageError } from './failure-message.ts';
+import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
+import { exitCodeOf, stackOf, usageError } from '../lib/failure-message.ts';
 import { addHistoryCommands, type HistoryNames, historyNames } from './check/commands.ts';
 import type { ImageBuildFlags } from './image.ts';
 import { addInit } from './init/commands.ts';
 import type { ListFlags } from './ls.ts';
 import { addNightly } from './nightly/commands.ts';
-import { printFailure } from './print-failure.ts';
+import { printFailure } from '../report/text/print-failure.ts';
 import type { ReportFlags } from './report.ts';
 import type { NemesesFlags } from './nemeses.ts';
-import type { PerformRun, RunHooks, runVerb } from './run/run.ts';
-import { USUAL_FLAGS } from './run/usual-flags.ts';
-import type { RunFlags } from './run/config.ts';
+import type { PerformRun, RunHooks, runVerb } from '../experiments/run/run.ts';
+import { USUAL_FLAGS } from '../experiments/run/defaults.ts';
+import type { RunFlags } from '../experiments/run/options.ts';
 import type { ServeFlags } from './serve.ts';
 import type { SimFlags } from './sim/flags.ts';
 import { addStale } from './stale/commands.ts';
@@ -204,7 +204,7 @@ function addRun(
     .option('--json', 'the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')
     .action(async (flags: RunFlags) => {
-      const verb = await import('./run/run.ts');
+      const verb = await import('../experiments/run/run.ts');
       await begin(flags, verb.runVerb);
     });
 }

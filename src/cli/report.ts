@@ -9,13 +9,13 @@ import {
 } from '../report/index.ts';
 import { wasHistoryRemoved } from '../report/record.ts';
 import { describeAnomalies } from '../report/text/anomalies.ts';
-import { describePlantedBug } from '../rundir/planted-bug.ts';
-import { coloured } from './coloured.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
+import { describePlantedBug } from '../results/planted-bug.ts';
+import { coloured } from '../report/text/coloured.ts';
+import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { writeFailure } from '../report/failure/files.ts';
 import { describeDoubts, describeResult } from '../report/text/result.ts';
-import { usualSettings } from './run/recorded-settings.ts';
-import { describeThresholds } from './threshold-text.ts';
+import { usualSettings } from '../experiments/run/recorded-settings.ts';
+import { describeThresholds } from '../experiments/run/threshold-text.ts';
 
 /** The options of `gong report` as the parser gives them. */
 export interface ReportFlags {

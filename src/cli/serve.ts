@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { once } from 'node:events';
-import { serveRuns } from '../serve/server.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
-import { usageError } from './failure-message.ts';
-import { integerFlag } from './flag-values.ts';
-import { onSignals } from './signals.ts';
+import { serveRuns } from '../report/serve/server.ts';
+import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
+import { usageError } from '../lib/failure-message.ts';
+import { integerFlag } from '../experiments/run/flag-values.ts';
+import { onSignals } from '../lib/processes/signals.ts';
 
 /** The options of `gong serve` as the parser gives them. */
 export interface ServeFlags {

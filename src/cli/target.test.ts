@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { TARGETS } from './built-in-targets.ts';
+import { TARGETS } from '../targets/index.ts';
 import type { TargetsJson } from './target.ts';
 
 const DOOR = path.join(import.meta.dirname, 'gong.mjs');

@@ -1,11 +1,11 @@
-import { type Program, programOf, PROGRAMS, versionsOf } from '../programs/catalog.ts';
-import { fetchProgram } from '../programs/fetch.ts';
-import { findProgram } from '../programs/find.ts';
-import { aligned } from './columns.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
-import { usageError } from './failure-message.ts';
-import { onSignals } from './signals.ts';
-import { TARGETS } from './built-in-targets.ts';
+import { type Program, programOf, PROGRAMS, versionsOf } from '../targets/install/catalog.ts';
+import { fetchProgram } from '../targets/install/fetch.ts';
+import { findProgram } from '../targets/install/find.ts';
+import { aligned } from '../report/text/table.ts';
+import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
+import { usageError } from '../lib/failure-message.ts';
+import { onSignals } from '../lib/processes/signals.ts';
+import { TARGETS } from '../targets/index.ts';
 
 /** What `gong target --json` prints. */
 export interface TargetsJson {

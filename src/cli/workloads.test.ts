@@ -5,7 +5,7 @@ import { MODELS } from '../../checker/index.ts';
 import { workloads } from '../../workloads/index.ts';
 import { makeEtcdTarget } from '../targets/etcd/index.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
-import { targetsFor } from './built-in-targets.ts';
+import { targetsFor } from '../targets/index.ts';
 import {
   describeInFull,
   describeWorkloads,

@@ -1,9 +1,9 @@
 import { workloads } from '../../workloads/index.ts';
 import type { Workload, WorkloadSetting } from '../contracts/workload.ts';
-import { aligned } from './columns.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
-import { oneOf } from './flag-values.ts';
-import { targetsFor } from './built-in-targets.ts';
+import { aligned } from '../report/text/table.ts';
+import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
+import { oneOf } from '../experiments/run/flag-values.ts';
+import { targetsFor } from '../targets/index.ts';
 
 /** The options of `gong workloads` as the parser gives them. */
 export interface WorkloadsFlags {

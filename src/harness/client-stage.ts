@@ -2,12 +2,19 @@ import type { Cluster } from '../contracts/cluster.ts';
 import type { Generator } from '../contracts/workload.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import { withClients } from '../lib/roles.ts';
-import type { ClusterEvent } from '../rundir/cluster-log.ts';
-import { type FaultStretch, PhaseTracker } from '../statistics/phase.ts';
-import { countUnsent, type LoadReport } from '../statistics/load.ts';
-import { NEVER_SENT, type OperationCounts, Tally } from '../statistics/operation-counts.ts';
-import { RunStatistics, type RunStatisticsSnapshot } from '../statistics/run-statistics.ts';
-import { StalenessWatch } from '../statistics/staleness.ts';
+import type { ClusterEvent } from '../results/cluster-log.ts';
+import { type FaultStretch, PhaseTracker } from '../analysis/statistics/phase.ts';
+import { countUnsent, type LoadReport } from '../analysis/statistics/load.ts';
+import {
+  NEVER_SENT,
+  type OperationCounts,
+  Tally,
+} from '../analysis/statistics/operation-counts.ts';
+import {
+  RunStatistics,
+  type RunStatisticsSnapshot,
+} from '../analysis/statistics/run-statistics.ts';
+import { StalenessWatch } from '../analysis/statistics/staleness.ts';
 import { Contention } from './contention.ts';
 import type { EvidenceByName, FaultPromise } from './gates/faults.ts';
 import { VictimOperationCounter } from './faults/victim-operations.ts';
@@ -16,7 +23,7 @@ import { interpret } from './interpreter/interpreter.ts';
 import { closedLoop, openLoop, type Pace } from './interpreter/pace.ts';
 import type { ClientPorts, OperationRecorder } from './interpreter/ports.ts';
 import { type Placement, placement } from './interpreter/placement.ts';
-import { GroupCpu } from '../processes/group-cpu.ts';
+import { GroupCpu } from '../lib/processes/group-cpu.ts';
 import { LoadMeter } from './load-meter.ts';
 import { NemesisRunner } from './faults/runner.ts';
 import type { Observer } from './observer.ts';

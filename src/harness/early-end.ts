@@ -1,6 +1,6 @@
 import type { Clock } from '../contracts/clock.ts';
 import { type DiskBudget, untilSpent } from './disk-budget.ts';
-import type { EarlyEnd } from '../rundir/cluster-log.ts';
+import type { EarlyEnd } from '../results/cluster-log.ts';
 import type { RunningJudge } from './run-options.ts';
 
 interface EarlyEndParts {

@@ -1,5 +1,5 @@
 import { SECOND } from '../lib/duration.ts';
-import { type FaultStretch, RECOVERY_NS } from '../statistics/phase.ts';
+import { type FaultStretch, RECOVERY_NS } from '../analysis/statistics/phase.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 /** A write that was acknowledged this long before a fault may not be replicated or synced yet. */

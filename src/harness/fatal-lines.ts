@@ -1,7 +1,7 @@
 import type { Clock } from '../contracts/clock.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { LogFollower, readable } from '../rundir/log-tail.ts';
+import { LogFollower, readable } from '../lib/log-tail.ts';
 
 const LOOK_NS = 200 * MILLISECOND;
 /** A line may explain an exit that follows within this time. Writing a core dump takes seconds. */

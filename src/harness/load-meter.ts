@@ -1,5 +1,5 @@
-import type { LoadReport } from '../statistics/load.ts';
-import { LatencyHistogram } from '../statistics/latency.ts';
+import type { LoadReport } from '../analysis/statistics/load.ts';
+import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { Pace } from './interpreter/pace.ts';
 import type { FinishedOperation } from './recorder.ts';
 

@@ -3,7 +3,7 @@ import {
   classifyEvents,
   type SimulatedRun,
   simulateRun,
-} from '../anomalies/testing/simulated-run.ts';
+} from '../analysis/anomalies/testing/simulated-run.ts';
 import { nodeId } from '../contracts/names.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { ExposedKeys } from './exposed-keys.ts';

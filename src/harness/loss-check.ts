@@ -1,6 +1,6 @@
 import { MODELS } from '../../checker/index.ts';
-import { hasRules } from '../anomalies/classify-key.ts';
-import { FINAL_READ_ROUNDS_MIN } from '../anomalies/convergence.ts';
+import { hasRules } from '../analysis/anomalies/classify-key.ts';
+import { FINAL_READ_ROUNDS_MIN } from '../analysis/anomalies/convergence.ts';
 import type { Invocation } from '../contracts/client.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Workload } from '../contracts/workload.ts';

@@ -1,8 +1,8 @@
 import type { Cluster, UnexpectedExit } from '../contracts/cluster.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import { nodeId } from '../contracts/names.ts';
-import { NODE_CRASHED, type NodeExit } from '../rundir/cluster-log.ts';
-import { nodeLogPath } from '../rundir/paths.ts';
+import { NODE_CRASHED, type NodeExit } from '../results/cluster-log.ts';
+import { nodeLogPath } from '../results/paths.ts';
 import { FatalLineWatch } from './fatal-lines.ts';
 import type { RunFiles } from './run-files.ts';
 import type { RunOptions } from './run-options.ts';

@@ -3,7 +3,7 @@ import { nodeId } from '../contracts/names.ts';
 import type { NodeStatus, ProbeFailure } from '../contracts/target.ts';
 import { defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import type { ClusterEvent } from '../rundir/cluster-log.ts';
+import type { ClusterEvent } from '../results/cluster-log.ts';
 import { Observer } from './observer.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';

@@ -6,7 +6,7 @@ import type { NodeStatus, ProbeFailure, Role } from '../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import type { RolesByNode } from '../lib/roles.ts';
 import type { ElectionEvidence } from '../contracts/fault-record.ts';
-import type { ClusterEvent } from '../rundir/cluster-log.ts';
+import type { ClusterEvent } from '../results/cluster-log.ts';
 
 const INTERVAL_NS = 200 * MILLISECOND;
 const PROBE_TIMEOUT_NS = 500 * MILLISECOND;

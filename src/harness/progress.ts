@@ -1,6 +1,6 @@
 import type { Clock } from '../contracts/clock.ts';
-import { LatencyHistogram } from '../statistics/latency.ts';
-import type { OutcomeCounts, Phase } from '../statistics/run-statistics.ts';
+import { LatencyHistogram } from '../analysis/statistics/latency.ts';
+import type { OutcomeCounts, Phase } from '../analysis/statistics/run-statistics.ts';
 import type { ActiveFault } from './faults/runner.ts';
 import type { Observer } from './observer.ts';
 import type { FinishedOperation } from './recorder.ts';

@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import type { HistoryEvent, Json } from '../../checker/index.ts';
 import { nodeId } from '../contracts/names.ts';
-import { LineWriter } from '../rundir/line-writer.ts';
+import { LineWriter } from '../results/line-writer.ts';
 import { type FinishedOperation, HistoryRecorder } from './recorder.ts';
 
 function recorderOnLines() {

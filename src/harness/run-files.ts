@@ -1,7 +1,7 @@
-import { ClusterLog } from '../rundir/cluster-log.ts';
-import { LineWriter } from '../rundir/line-writer.ts';
-import type { RunPaths } from '../rundir/paths.ts';
-import { RunLog } from '../rundir/run-log.ts';
+import { ClusterLog } from '../results/cluster-log.ts';
+import { LineWriter } from '../results/line-writer.ts';
+import type { RunPaths } from '../results/paths.ts';
+import { RunLog } from '../results/run-log.ts';
 
 /** The files that a run appends to while it goes on. */
 export interface RunFiles extends Disposable {

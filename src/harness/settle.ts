@@ -2,8 +2,8 @@ import type { Cluster, UnexpectedExit } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import { formatDuration } from '../lib/duration.ts';
 import { UserError } from '../lib/user-error.ts';
-import { lastLines } from '../rundir/log-tail.ts';
-import { nodeLogPath, type RunPaths } from '../rundir/paths.ts';
+import { lastLines } from '../lib/log-tail.ts';
+import { nodeLogPath, type RunPaths } from '../results/paths.ts';
 import type { Observer } from './observer.ts';
 
 /**

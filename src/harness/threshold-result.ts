@@ -1,10 +1,10 @@
 import { assertNever } from '../lib/assert.ts';
 import { formatDuration } from '../lib/duration.ts';
-import { LatencyHistogram, type LatencySummary } from '../statistics/latency.ts';
-import type { Phase } from '../statistics/phase.ts';
-import type { StalenessReport } from '../staleness/report.ts';
-import type { RunStatisticsSnapshot, ThresholdResult } from '../statistics/snapshot.ts';
-import type { UnavailabilitySnapshot } from '../statistics/unavailability.ts';
+import { LatencyHistogram, type LatencySummary } from '../analysis/statistics/latency.ts';
+import type { Phase } from '../analysis/statistics/phase.ts';
+import type { StalenessReport } from '../analysis/staleness/report.ts';
+import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statistics/snapshot.ts';
+import type { UnavailabilitySnapshot } from '../analysis/statistics/unavailability.ts';
 import {
   type Comparator,
   EVERY_F,

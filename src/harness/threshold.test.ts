@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
-import { PhaseTracker } from '../statistics/phase.ts';
-import { RunStatistics, type RunStatisticsSnapshot } from '../statistics/run-statistics.ts';
+import { PhaseTracker } from '../analysis/statistics/phase.ts';
+import {
+  RunStatistics,
+  type RunStatisticsSnapshot,
+} from '../analysis/statistics/run-statistics.ts';
 import { parseThreshold, type Threshold } from './threshold.ts';
 import { evaluateThreshold, showMeasured } from './threshold-result.ts';
 

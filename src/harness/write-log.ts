@@ -1,7 +1,7 @@
 import type { Model, Operation } from '../../checker/index.ts';
-import { allMissWrites } from '../anomalies/convergence.ts';
-import { dropConditions } from '../anomalies/registers.ts';
-import { isRead, type SearchLimits } from '../anomalies/relaxation.ts';
+import { allMissWrites } from '../analysis/anomalies/convergence.ts';
+import { dropConditions } from '../analysis/anomalies/registers.ts';
+import { isRead, type SearchLimits } from '../analysis/anomalies/relaxation.ts';
 import { missedWrites } from './missed-write.ts';
 import type { FinishedOperation } from './recorder.ts';
 

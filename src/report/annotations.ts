@@ -5,8 +5,8 @@ import { describeApplied } from './known-failures.ts';
 import { shortened } from './markdown.ts';
 import type { RunFacts } from './record.ts';
 import { describeThreshold, thresholdsOf } from './thresholds.ts';
-import { type Culprit, culprits } from '../rundir/verdict.ts';
-import { forbiddenAnomalies } from '../rundir/run-isolation.ts';
+import { type Culprit, culprits } from '../results/verdict.ts';
+import { forbiddenAnomalies } from '../results/run-isolation.ts';
 import { sentencesOf, transactionsOf } from './isolation/wording.ts';
 
 /** GitHub shows ten of a kind for a step. */

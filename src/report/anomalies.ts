@@ -1,6 +1,6 @@
-import { classifyRun } from '../anomalies/classify.ts';
-import { summarizeViolations } from '../anomalies/excuses.ts';
-import { documentedIn, type FoundAnomaly } from '../rundir/anomalies.ts';
+import { classifyRun } from '../analysis/anomalies/classify.ts';
+import { summarizeViolations } from '../analysis/anomalies/excuses.ts';
+import { documentedIn, type FoundAnomaly } from '../results/anomalies.ts';
 import type { RunRecord } from './record.ts';
 
 export type { FoundAnomaly };

@@ -1,4 +1,4 @@
-import type { Manifest } from '../rundir/manifest.ts';
+import type { Manifest } from '../results/manifest.ts';
 
 /** The command line that repeats the run, its seed included, quoted for a POSIX shell. */
 export function commandOf({ argv, seed }: Pick<Manifest, 'argv' | 'seed'>): string {

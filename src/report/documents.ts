@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { UserError } from '../lib/user-error.ts';
-import type { RunPaths } from '../rundir/paths.ts';
-import type { LoadReport } from '../statistics/load.ts';
-import type { RunStatisticsSnapshot } from '../statistics/run-statistics.ts';
-import type { JudgeVerdict } from '../rundir/verdict.ts';
+import type { RunPaths } from '../results/paths.ts';
+import type { LoadReport } from '../analysis/statistics/load.ts';
+import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
+import type { JudgeVerdict } from '../results/verdict.ts';
 
 /** A JSON file of a run directory, or one sentence on why there is none. */
 export type ReadDocument<T> =

@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { MODELS } from '../../checker/index.ts';
-import { judgeFile } from '../judge/index.ts';
+import { judgeFile } from '../analysis/judge/index.ts';
 import { defined } from '../lib/assert.ts';
 import { formatDuration } from '../lib/duration.ts';
 import { UserError } from '../lib/user-error.ts';
-import { layoutTimeline } from '../page/timeline-layout.ts';
-import { runPaths } from '../rundir/paths.ts';
+import { layoutTimeline } from './browser/timeline-layout.ts';
+import { runPaths } from '../results/paths.ts';
 import {
   failuresInOrder,
   type FaultWindow,
@@ -16,14 +16,14 @@ import {
   type ReportedFailure,
   type ReportedOperation,
   type ReportedStaleRead,
-} from '../rundir/verdict.ts';
+} from '../results/verdict.ts';
 import { explainDocument } from './failure/document.ts';
 import { explainFile } from './failure/files.ts';
 import { MinimalHistory } from './failure/minimal-history.ts';
 import { timelineOf } from './failure/timeline.ts';
 import { junitXml } from './junit.ts';
 import { shortened } from './markdown.ts';
-import { readForPage } from './page/history-pass.ts';
+import { readForPage } from './html/history-pass.ts';
 import type { RunRecord } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
 import {

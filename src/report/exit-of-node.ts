@@ -1,5 +1,5 @@
 import { formatInstant } from '../lib/duration.ts';
-import { NODE_CRASHED, type NodeExit } from '../rundir/cluster-log.ts';
+import { NODE_CRASHED, type NodeExit } from '../results/cluster-log.ts';
 
 /** A node in a loop of crashes would fill the screen: of so many the last lines are told, in their order. */
 const TOLD_MAX = 5;

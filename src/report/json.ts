@@ -1,15 +1,15 @@
 import type { FaultRecord } from '../contracts/fault-record.ts';
-import type { FoundAnomaly } from '../rundir/anomalies.ts';
-import type { EarlyEnd, GateFailure, NodeExit, RunError } from '../rundir/cluster-log.ts';
-import type { AppliedExpectations } from '../rundir/expectations.ts';
-import type { TestedProgram } from '../rundir/program.ts';
-import type { LoadReport } from '../statistics/load.ts';
-import type { RunStatisticsSnapshot, ThresholdResult } from '../statistics/snapshot.ts';
+import type { FoundAnomaly } from '../results/anomalies.ts';
+import type { EarlyEnd, GateFailure, NodeExit, RunError } from '../results/cluster-log.ts';
+import type { AppliedExpectations } from '../results/expectations.ts';
+import type { TestedProgram } from '../results/program.ts';
+import type { LoadReport } from '../analysis/statistics/load.ts';
+import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statistics/snapshot.ts';
 import { meaningOfExit } from './text/exit.ts';
 import type { RunFacts, RunRecord } from './record.ts';
 import { thresholdsOf } from './thresholds.ts';
-import { published } from '../rundir/nothing-proved.ts';
-import type { JudgeVerdict } from '../rundir/verdict.ts';
+import { published } from '../results/nothing-proved.ts';
+import type { JudgeVerdict } from '../results/verdict.ts';
 
 /**
  * What `--json` prints: one document (for `check` one line per file: `rundir/check-line.ts`). Every one has

@@ -1,4 +1,4 @@
-import { anomalySentence, type RunIsolation } from '../rundir/run-isolation.ts';
+import { anomalySentence, type RunIsolation } from '../results/run-isolation.ts';
 import { sentencesOf, summaryOf, transactionsOf } from './isolation/wording.ts';
 import type { TestCase } from './junit-elements.ts';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { validateXML } from 'xmllint-wasm';
-import { NODE_CRASHED } from '../rundir/cluster-log.ts';
+import { NODE_CRASHED } from '../results/cluster-log.ts';
 import { junitXml } from './junit.ts';
 import { readRunRecord, type RunRecord } from './record.ts';
 import { objections, SCHEMAS } from './testing/junit-schemas.ts';

@@ -1,4 +1,4 @@
-import { NODE_CRASHED } from '../rundir/cluster-log.ts';
+import { NODE_CRASHED } from '../results/cluster-log.ts';
 
 import { countAnomaly, describeAnomaly } from './text/anomalies.ts';
 import { meaningOfExit } from './text/exit.ts';
@@ -16,13 +16,13 @@ import {
   token,
 } from './junit-elements.ts';
 import type { ReportFormat } from './format.ts';
-import { writeWhole } from '../rundir/whole-file.ts';
-import { formatProgram } from '../rundir/program.ts';
+import { writeWhole } from '../results/whole-file.ts';
+import { formatProgram } from '../results/program.ts';
 import type { RunRecord } from './record.ts';
 import { optionOf } from './command-line.ts';
 import { thresholdsOf } from './thresholds.ts';
 import { writeXml } from './xml.ts';
-import { type Culprit, type JudgeVerdict, culprits } from '../rundir/verdict.ts';
+import { type Culprit, type JudgeVerdict, culprits } from '../results/verdict.ts';
 import { isolationCases } from './junit-isolation.ts';
 
 /** Keys that hold are counted together, so many to a test case; more when there are very many. */

@@ -3,8 +3,8 @@ import type {
   AppliedExpectation,
   AppliedExpectations,
   Expectation,
-} from '../rundir/expectations.ts';
-import type { ReportedFailure } from '../rundir/verdict.ts';
+} from '../results/expectations.ts';
+import type { ReportedFailure } from '../results/verdict.ts';
 
 /** An entry that excuses the failed key; undefined unless all violations of the key are known. */
 export function excuseOf(

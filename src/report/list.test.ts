@@ -1,8 +1,8 @@
 import { appendFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { LatencyHistogram } from '../statistics/latency.ts';
-import { runPaths } from '../rundir/paths.ts';
+import { LatencyHistogram } from '../analysis/statistics/latency.ts';
+import { runPaths } from '../results/paths.ts';
 import { settingsIn } from './command-line.ts';
 import { listRuns } from './list.ts';
 import { sampleRun, STATISTICS } from './testing/sample-run.ts';

@@ -1,12 +1,12 @@
 import { statSync } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ClusterEvent, RunOutcome } from '../rundir/cluster-log.ts';
-import { type Manifest, readManifest } from '../rundir/manifest.ts';
-import { runPaths } from '../rundir/paths.ts';
-import { SIM_SUITE } from '../rundir/run-dir.ts';
-import { LatencyHistogram } from '../statistics/latency.ts';
-import type { RunStatisticsSnapshot } from '../statistics/run-statistics.ts';
+import type { ClusterEvent, RunOutcome } from '../results/cluster-log.ts';
+import { type Manifest, readManifest } from '../results/manifest.ts';
+import { runPaths } from '../results/paths.ts';
+import { SIM_SUITE } from '../results/run-dir.ts';
+import { LatencyHistogram } from '../analysis/statistics/latency.ts';
+import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { meaningOfExit } from './text/exit.ts';
 import { settingsIn } from './command-line.ts';
 import { readStatistics, readVerdict } from './documents.ts';

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { stringify } from 'csv-stringify/sync';
 import { type HistoryEvent, JsonlReader } from '../../checker/index.ts';
-import { writeWholeFrom } from '../rundir/whole-file.ts';
+import { writeWholeFrom } from '../results/whole-file.ts';
 import { jsonCell, textCell } from './csv-cells.ts';
 import type { ReportFormat } from './format.ts';
 

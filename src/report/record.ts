@@ -8,14 +8,14 @@ import {
   type NodeExit,
   readClusterLog,
   type RunOutcome,
-} from '../rundir/cluster-log.ts';
-import { type Manifest, readManifest } from '../rundir/manifest.ts';
-import { type RunPaths, runPaths } from '../rundir/paths.ts';
-import type { LoadReport } from '../statistics/load.ts';
-import type { RunStatisticsSnapshot } from '../statistics/run-statistics.ts';
+} from '../results/cluster-log.ts';
+import { type Manifest, readManifest } from '../results/manifest.ts';
+import { type RunPaths, runPaths } from '../results/paths.ts';
+import type { LoadReport } from '../analysis/statistics/load.ts';
+import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { readStatistics, readVerdict, reasonOf, type StoredStatistics } from './documents.ts';
 import { withRecordedOutcomes } from './recorded-outcomes.ts';
-import type { JudgeVerdict } from '../rundir/verdict.ts';
+import type { JudgeVerdict } from '../results/verdict.ts';
 
 /** What a run came to: known to the run at its end, and to its directory ever after. */
 export interface RunFacts {

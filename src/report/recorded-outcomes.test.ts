@@ -1,8 +1,8 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { writeJsonlLine, type HistoryEvent, type Json } from '../../checker/index.ts';
-import { judgeFile } from '../judge/index.ts';
-import type { JudgeVerdict, ReportedPart } from '../rundir/verdict.ts';
+import { judgeFile } from '../analysis/judge/index.ts';
+import type { JudgeVerdict, ReportedPart } from '../results/verdict.ts';
 import { readRunRecord } from './record.ts';
 import { sampleRun, type SampleRun } from './testing/sample-run.ts';
 import { explain } from './text/verdict.ts';

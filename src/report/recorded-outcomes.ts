@@ -1,7 +1,7 @@
 import { MODELS, type HistoryEvent, type Model } from '../../checker/index.ts';
-import { historyEvents } from '../histories/events.ts';
+import { historyEvents } from '../analysis/histories/events.ts';
 import { UserError } from '../lib/user-error.ts';
-import type { JudgeVerdict, ReportedPart } from '../rundir/verdict.ts';
+import type { JudgeVerdict, ReportedPart } from '../results/verdict.ts';
 
 /**
  * Corrects a stored verdict that has no `recordedReturnIndex`. Such a verdict gives every weak

@@ -1,8 +1,8 @@
 import { appendFileSync, cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { RunPaths } from '../rundir/paths.ts';
-import { runPaths } from '../rundir/paths.ts';
+import type { RunPaths } from '../results/paths.ts';
+import { runPaths } from '../results/paths.ts';
 import { readRunRecord } from './record.ts';
 import { hasStaleness } from './run-staleness.ts';
 import { sampleRun } from './testing/sample-run.ts';

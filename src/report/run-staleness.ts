@@ -1,5 +1,5 @@
-import { isMeasurable, stalenessOfRun } from '../staleness/files/run-staleness.ts';
-import type { StalenessReport } from '../staleness/report.ts';
+import { isMeasurable, stalenessOfRun } from '../analysis/staleness/files/run-staleness.ts';
+import type { StalenessReport } from '../analysis/staleness/report.ts';
 import { reasonOf } from './documents.ts';
 import { OPS_CSV_HISTORY_BYTES_MAX } from './ops-csv-bound.ts';
 import type { RunRecord } from './record.ts';

@@ -1,10 +1,10 @@
 import { stringify } from 'csv-stringify/sync';
-import { writeWholeFrom } from '../rundir/whole-file.ts';
+import { writeWholeFrom } from '../results/whole-file.ts';
 import type {
   ReportedCorruptRead,
   ReportedStaleRead,
   StalenessReport,
-} from '../staleness/report.ts';
+} from '../analysis/staleness/report.ts';
 import { jsonCell, textCell } from './csv-cells.ts';
 import type { ReportFormat } from './format.ts';
 import { hasStaleness, measuredRun } from './run-staleness.ts';

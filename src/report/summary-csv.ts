@@ -1,4 +1,4 @@
-import { writeSummaryCsv } from '../rundir/summary.ts';
+import { writeSummaryCsv } from '../results/summary.ts';
 import type { ReportFormat } from './format.ts';
 
 /** What a run writes at its end, once more: for one that was interrupted, or is older. */

@@ -1,7 +1,7 @@
 import { formatDuration, formatInstant } from '../lib/duration.ts';
-import type { StalenessReport } from '../staleness/report.ts';
-import { summarizeErrors } from '../statistics/operation-counts.ts';
-import type { LatencyRow } from '../statistics/snapshot.ts';
+import type { StalenessReport } from '../analysis/staleness/report.ts';
+import { summarizeErrors } from '../analysis/statistics/operation-counts.ts';
+import type { LatencyRow } from '../analysis/statistics/snapshot.ts';
 import { describeEarlyEnd } from './text/early-end.ts';
 import { meaningOfExit } from './text/exit.ts';
 import { crashesOf, describeExit, hasCrashed } from './exit-of-node.ts';
@@ -11,17 +11,17 @@ import { reportExpectations } from './known-failures.ts';
 import { fenced, plain, table } from './markdown.ts';
 import { opsCsvNote } from './ops-csv-bound.ts';
 import type { ReportFormat } from './format.ts';
-import { writeWhole } from '../rundir/whole-file.ts';
+import { writeWhole } from '../results/whole-file.ts';
 import type { RunRecord } from './record.ts';
 import { commandOf, optionOf, withoutDefect } from './command-line.ts';
-import { describePlantedBug } from '../rundir/planted-bug.ts';
-import { formatProgram } from '../rundir/program.ts';
-import { verdictHeadline } from '../rundir/verdict-headline.ts';
+import { describePlantedBug } from '../results/planted-bug.ts';
+import { formatProgram } from '../results/program.ts';
+import { verdictHeadline } from '../results/verdict-headline.ts';
 import { measuredRun } from './run-staleness.ts';
 import { describeStaleReads, hasAnomalies } from './text/stale-reads.ts';
 import { describeStaleness } from './text/staleness.ts';
 import { describeThreshold, thresholdsOf } from './thresholds.ts';
-import { culprits } from '../rundir/verdict.ts';
+import { culprits } from '../results/verdict.ts';
 import { isolationText } from './isolation/text.ts';
 
 /** GitHub takes 1 MiB for a step: far less is read by anybody. */

@@ -1,4 +1,4 @@
-import type { RunStatisticsSnapshot, ThresholdResult } from '../statistics/snapshot.ts';
+import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statistics/snapshot.ts';
 
 /** In the order of the command line. */
 export function thresholdsOf(

@@ -3,7 +3,7 @@ import { withAnomalies } from './anomalies.ts';
 import type { ReportFormat, ReportOptions } from './format.ts';
 import { junit } from './junit.ts';
 import { opsCsv } from './ops-csv.ts';
-import { reportPage } from './page/index.ts';
+import { reportPage } from './html/index.ts';
 import type { RunRecord } from './record.ts';
 import { staleCsv } from './stale-csv.ts';
 import { summaryCsv } from './summary-csv.ts';

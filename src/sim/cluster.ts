@@ -24,10 +24,10 @@ import { type Entry, type Envelope, nodeId, type NodeId } from '../raft/core/typ
 import { positionOf } from '../raft/driver/snapshot-format.ts';
 import type { DriverStatus } from '../raft/driver/driver.ts';
 import { type ClientKind, connectTo, OF_REGISTERS } from './client.ts';
-import { SimDisk } from './disk.ts';
-import { diskCounterOf, diskEventDetail } from './disk-events.ts';
-import { SimNetwork } from './network.ts';
-import { isUpToDate } from './newcomer-disk.ts';
+import { SimDisk } from './disk/disk.ts';
+import { diskCounterOf, diskEventDetail } from './disk/events.ts';
+import { SimNetwork } from './network/network.ts';
+import { isUpToDate } from './disk/newcomer-disk.ts';
 import { NodeClock } from './node-clock.ts';
 import { type ChangeReply, type PlantedParts, SimNode } from './node.ts';
 import { type SimObserver, tellAll } from './observer.ts';

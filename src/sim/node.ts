@@ -9,12 +9,12 @@ import type { Disk, DriverObserver, Network, Scheduler } from '../raft/driver/po
 import type { Answer, Request } from '../raft/driver/requests.ts';
 import { WalDamage } from '../raft/driver/wal.ts';
 import type { StateRules } from '../raft/kv/state-rules.ts';
-import type { HappeningKind } from './coverage-names.ts';
-import type { SimDisk } from './disk.ts';
-import type { Endpoint } from './link.ts';
-import type { SimNetwork } from './network.ts';
+import type { HappeningKind } from './coverage/names.ts';
+import type { SimDisk } from './disk/disk.ts';
+import type { Endpoint } from './network/link.ts';
+import type { SimNetwork } from './network/network.ts';
 import type { NodeClock } from './node-clock.ts';
-import { type CrashPoint, CrashPoints } from './crash-points.ts';
+import { type CrashPoint, CrashPoints } from './faults/crash-points.ts';
 import { mortal, type PortCall, ProcessDied } from './node-ports.ts';
 import { NodeTimer } from './node-timer.ts';
 import type { Life, SimObserver, Stop } from './observer.ts';

@@ -1,6 +1,6 @@
 import type { ChangeAnswer, MembershipChange } from '../raft/driver/membership.ts';
 import type { Answer, Request } from '../raft/driver/requests.ts';
-import type { HappeningKind } from './coverage-names.ts';
+import type { HappeningKind } from './coverage/names.ts';
 import type { PortCall } from './node-ports.ts';
 import type { Restored } from '../raft/core/core.ts';
 import type { Applied } from '../raft/kv/state-machine.ts';

@@ -1,5 +1,5 @@
 import type { SnapshotSettings } from '../raft/driver/snapshots.ts';
-import type { DiskProfile } from './disk.ts';
+import type { DiskProfile } from './disk/disk.ts';
 
 /** A uniform draw of nanoseconds. */
 export interface RangeNs {

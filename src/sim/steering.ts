@@ -9,7 +9,7 @@ import { assertNever } from '../lib/assert.ts';
 import { MILLISECOND } from '../lib/duration.ts';
 import { nodeId, type NodeId } from '../raft/core/types.ts';
 import type { SimCluster } from './cluster.ts';
-import { isBearable } from './membership-fault.ts';
+import { isBearable } from './faults/membership.ts';
 import type { ChangeReply } from './node.ts';
 import type { Simulation } from './simulation.ts';
 

@@ -10,7 +10,7 @@ import type { Completion } from '../contracts/client.ts';
 import { systemClock } from '../harness/system-clock.ts';
 import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
-import { present } from '../testing/present.ts';
+import { present } from '../dev/testing/present.ts';
 import { type EtcdTarget, makeEtcdTarget } from './etcd/index.ts';
 import { makeRaftTarget, type RaftTarget } from './raft/index.ts';
 

@@ -1,5 +1,5 @@
 import { defined } from '../../assert.ts';
-import type { HistoryEvent, Json } from '../../history.ts';
+import type { HistoryEvent, Json } from '../../history/history.ts';
 import { generateHistory, mulberry32 } from '../../testing/generate.ts';
 import { simulateEvents } from '../../testing/simulate.ts';
 

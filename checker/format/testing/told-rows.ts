@@ -1,4 +1,4 @@
-import type { Json } from '../../history.ts';
+import type { Json } from '../../history/history.ts';
 import type { Call, Dice, Recording } from './recordings.ts';
 import type { WrittenTimes } from './written-times.ts';
 

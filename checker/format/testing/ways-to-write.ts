@@ -1,4 +1,4 @@
-import type { Json } from '../../history.ts';
+import type { Json } from '../../history/history.ts';
 import type { ReadOptions } from '../formats.ts';
 import type { Dice, Recording } from './recordings.ts';
 import { eventRows, wholeRows, Written, type Column, type Field, type Row } from './told-rows.ts';

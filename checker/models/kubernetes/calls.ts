@@ -1,5 +1,5 @@
-import type { Json, Operation } from '../../history.ts';
-import { fieldsOf, isArray } from '../../json.ts';
+import type { Json, Operation } from '../../history/history.ts';
+import { fieldsOf, isArray } from '../../history/json.ts';
 import { show, unknownFunction } from '../register.ts';
 import { word, type Word } from '../words.ts';
 

@@ -1,4 +1,4 @@
-import { sameJson } from '../../json.ts';
+import { sameJson } from '../../history/json.ts';
 import type { Facts, Span } from './facts.ts';
 
 /**

@@ -1,5 +1,5 @@
-import type { Json } from '../../history.ts';
-import { fieldsOf, listOf } from '../../json.ts';
+import type { Json } from '../../history/history.ts';
+import { fieldsOf, listOf } from '../../history/json.ts';
 import { type Call, isWrite, type Stored, type WatchEvent, type Write } from './calls.ts';
 
 /** An object did not change from one revision to another, both included. */

@@ -1,5 +1,5 @@
-import type { Json } from '../../history.ts';
-import { canonicalJson, listOf } from '../../json.ts';
+import type { Json } from '../../history/history.ts';
+import { canonicalJson, listOf } from '../../history/json.ts';
 import { type Model, REJECTED } from '../model.ts';
 import { show } from '../register.ts';
 import { describeCall } from '../wording.ts';

@@ -1,4 +1,4 @@
-import type { Operation } from '../../history.ts';
+import type { Operation } from '../../history/history.ts';
 import type { Breach } from './breach.ts';
 import { Causes } from './causes.ts';
 import type { Facts } from './facts.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { checkKey, findMalformed } from '../../check.ts';
-import type { Json, Operation } from '../../history.ts';
+import type { Json, Operation } from '../../history/history.ts';
 import { RULES } from './breach.ts';
 import type { Call } from './calls.ts';
 import { kubernetes } from './index.ts';

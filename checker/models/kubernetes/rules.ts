@@ -1,4 +1,4 @@
-import { sameJson } from '../../json.ts';
+import { sameJson } from '../../history/json.ts';
 import { show } from '../register.ts';
 import { type Breach, type Statement, stating } from './breach.ts';
 import type { Write } from './calls.ts';

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
-import type { ExitCode } from '../exit-codes.ts';
-import type { BenchFlags } from './config.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
+import type { BenchFlags } from '../../experiments/bench/config.ts';
 
 export function addBench(
   program: Command,
@@ -44,7 +44,7 @@ export function addBench(
     .option('--json', 'the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')
     .action(async (flags: BenchFlags) => {
-      const { benchVerb } = await import('./bench.ts');
+      const { benchVerb } = await import('../../experiments/bench/bench.ts');
       setExit(await benchVerb(flags, argv));
     });
 }

@@ -1,16 +1,16 @@
 // Most checks are of a small file, and loading modules would take longer than checking it. So this
 // module loads what only some results need when they need it.
 import type { EngineName } from '../../../checker/index.ts';
-import { findHistory } from '../../histories/find-history.ts';
-import type { AnalysisRequest } from '../../judge/analysis.ts';
-import { analyze } from '../../judge/analyze.ts';
-import { CHECK_SCHEMA, type CheckJson } from '../../rundir/check-line.ts';
-import { describePlantedBug } from '../../rundir/planted-bug.ts';
-import { type ExitCode, worstExit } from '../exit-codes.ts';
-import type { ExpectationFile } from '../expectations.ts';
-import { exitCodeOf, failureMessage, stackOf, usageError } from '../failure-message.ts';
-import { budgetFlag, durationFlag } from '../flag-values.ts';
-import { onSignals } from '../signals.ts';
+import { findHistory } from '../../analysis/histories/find-history.ts';
+import type { AnalysisRequest } from '../../analysis/judge/analysis.ts';
+import { analyze } from '../../analysis/judge/analyze.ts';
+import { CHECK_SCHEMA, type CheckJson } from '../../results/check-line.ts';
+import { describePlantedBug } from '../../results/planted-bug.ts';
+import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import type { ExpectationFile } from '../../experiments/run/expectations.ts';
+import { exitCodeOf, failureMessage, stackOf, usageError } from '../../lib/failure-message.ts';
+import { budgetFlag, durationFlag } from '../../experiments/run/flag-values.ts';
+import { onSignals } from '../../lib/processes/signals.ts';
 import { locate } from './locate.ts';
 import { nothingToExpect, noTotal } from './notes.ts';
 import { printAnalysis, type PrintFlags } from './print.ts';
@@ -62,7 +62,7 @@ export async function checkVerb(files: readonly string[], flags: CheckFlags): Pr
   const expected =
     flags.expect === undefined
       ? undefined
-      : await (await import('../expectations.ts')).expectationsOf(flags);
+      : await (await import('../../experiments/run/expectations.ts')).expectationsOf(flags);
   using signals = onSignals('the keys that are not decided yet become unknown');
   const common = { ...options, signal: signals.signal };
   const histories = flags.merge === true ? [files] : files.map((file) => [file]);

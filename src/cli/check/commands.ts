@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { CheckFlags } from './check.ts';
 import type { ConvertFlags } from '../convert/convert.ts';
-import type { ExitCode } from '../exit-codes.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { ExplainFormatFlags } from './explain-format.ts';
 
 /** What flags of these verbs may name, for their help. */

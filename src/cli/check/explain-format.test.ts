@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../checker/index.ts';
-import { historyEvents } from '../../histories/events.ts';
+import { historyEvents } from '../../analysis/histories/events.ts';
 import { MAPPINGS } from './explain-format.ts';
 import { readingOf } from './read-flags.ts';
 

@@ -6,9 +6,9 @@ import {
   type Mapping,
   type Word,
 } from '../../../checker/index.ts';
-import { aligned } from '../columns.ts';
-import { EXIT, type ExitCode } from '../exit-codes.ts';
-import { oneOf } from '../flag-values.ts';
+import { aligned } from '../../report/text/table.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { oneOf } from '../../experiments/run/flag-values.ts';
 
 /** The options of `gong explain-format` as the parser gives them. */
 export interface ExplainFormatFlags {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { judgeFile } from '../../judge/index.ts';
+import { judgeFile } from '../../analysis/judge/index.ts';
 import { sampleRun } from '../../report/testing/sample-run.ts';
 import { explainCheck } from './explain.ts';
 

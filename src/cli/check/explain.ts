@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { IsolationResult } from '../../../checker/index.ts';
-import type { Reading } from '../../histories/read.ts';
-import { runPaths } from '../../rundir/paths.ts';
+import type { Reading } from '../../analysis/histories/read.ts';
+import { runPaths } from '../../results/paths.ts';
 import { explainFile, makeDirectory, writeFailure } from '../../report/failure/files.ts';
 import { isolationMarkdown } from '../../report/isolation/markdown.ts';
-import { writeWhole } from '../../rundir/whole-file.ts';
-import type { JudgeVerdict } from '../../rundir/verdict.ts';
+import { writeWhole } from '../../results/whole-file.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
 
 /**
  * `gong check --explain`: of a run directory into its `failure/`, of a file into the current directory, or

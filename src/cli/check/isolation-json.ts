@@ -1,7 +1,7 @@
-import type { IsolationAnalysis } from '../../judge/analysis.ts';
-import { CHECK_SCHEMA } from '../../rundir/check-line.ts';
-import { anomalySentence, forbiddenAnomalies } from '../../rundir/run-isolation.ts';
-import type { TransactionJson } from '../../rundir/transaction-line.ts';
+import type { IsolationAnalysis } from '../../analysis/judge/analysis.ts';
+import { CHECK_SCHEMA } from '../../results/check-line.ts';
+import { anomalySentence, forbiddenAnomalies } from '../../results/run-isolation.ts';
+import type { TransactionJson } from '../../results/transaction-line.ts';
 
 /** The line of `--json` for transactions. */
 export function isolationJson(

@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { zipOf } from '../../judge/testing/archives.ts';
+import { zipOf } from '../../analysis/judge/testing/archives.ts';
 import { MANIFEST, sampleRun } from '../../report/testing/sample-run.ts';
-import { readCheckLine } from '../../rundir/check-line-schema.ts';
-import type { JudgeVerdict } from '../../rundir/verdict.ts';
+import { readCheckLine } from '../../dev/testing/check-line-schema.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
 
 const DOOR = join(import.meta.dirname, '../gong.mjs');
 

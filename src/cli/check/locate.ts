@@ -1,7 +1,7 @@
-import { findHistory } from '../../histories/find-history.ts';
-import { textAt } from '../../histories/source.ts';
-import type { RunFacts } from '../../judge/interpretation.ts';
-import type { Manifest } from '../../rundir/manifest.ts';
+import { findHistory } from '../../analysis/histories/find-history.ts';
+import { textAt } from '../../analysis/histories/source.ts';
+import type { RunFacts } from '../../analysis/judge/interpretation.ts';
+import type { Manifest } from '../../results/manifest.ts';
 
 /** The history that a command line names. The other fields are present for the history of a run. */
 export interface Located {
@@ -18,7 +18,7 @@ export async function locate(
 ): Promise<Located> {
   const { path, manifest: manifestPath } = await findHistory(file);
   if (manifestPath === undefined) return { path };
-  const { parseManifest } = await import('../../rundir/manifest.ts');
+  const { parseManifest } = await import('../../results/manifest.ts');
   const manifest = parseManifest(manifestPath, await textAt(manifestPath));
   const { model, isolation } = manifest;
   const mayNeedWorkload = (isolation ?? flags.isolation ?? flags.model) !== undefined;

@@ -1,7 +1,7 @@
 import type { MemberNode, ValueNode } from '@humanwhocodes/momoa';
 import { TIME_UNITS, type Mapping } from '../../../checker/index.ts';
-import { usageError } from '../failure-message.ts';
-import { Misplaced, parseDocument } from '../json-document.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { Misplaced, parseDocument } from '../../results/json-document.ts';
 
 const TABLES = ['fields', 'types', 'functions'] as const;
 /** What entries of a history have, and a mapping may name otherwise. */

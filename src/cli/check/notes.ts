@@ -1,6 +1,6 @@
-import type { Exhaustion } from '../../judge/allowance.ts';
-import { usageError } from '../failure-message.ts';
-import type { JudgeVerdict } from '../../rundir/verdict.ts';
+import type { Exhaustion } from '../../analysis/judge/allowance.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
 
 const STOPPED: Readonly<Record<Exhaustion, readonly [why: string, fix: string]>> = {
   interrupted: ['the check was interrupted', 'let it run longer'],

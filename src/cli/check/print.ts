@@ -1,16 +1,16 @@
 import { dirname } from 'node:path';
-import type { Limits } from '../../judge/allowance.ts';
-import type { Analysis, IsolationAnalysis, ModelAnalysis } from '../../judge/analysis.ts';
-import { CHECK_SCHEMA, type CheckJson } from '../../rundir/check-line.ts';
-import type { Manifest } from '../../rundir/manifest.ts';
-import { provesNothing, published } from '../../rundir/nothing-proved.ts';
-import type { JudgeVerdict } from '../../rundir/verdict.ts';
-import type { Assessment } from '../assess-violations.ts';
-import { coloured } from '../coloured.ts';
-import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
-import type { ExpectationFile } from '../expectations.ts';
-import { exitCodeOf, failureMessage, stackOf } from '../failure-message.ts';
-import { exitOfVerdict } from '../verdict-exit.ts';
+import type { Limits } from '../../analysis/judge/allowance.ts';
+import type { Analysis, IsolationAnalysis, ModelAnalysis } from '../../analysis/judge/analysis.ts';
+import { CHECK_SCHEMA, type CheckJson } from '../../results/check-line.ts';
+import type { Manifest } from '../../results/manifest.ts';
+import { provesNothing, published } from '../../results/nothing-proved.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+import type { Assessment } from '../../experiments/run/assess-violations.ts';
+import { coloured } from '../../report/text/coloured.ts';
+import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import type { ExpectationFile } from '../../experiments/run/expectations.ts';
+import { exitCodeOf, failureMessage, stackOf } from '../../lib/failure-message.ts';
+import { exitOfVerdict } from '../../results/verdict-exit.ts';
 import type * as Explain from './explain.ts';
 import { nilDecides, provedNothing, readInPart } from './notes.ts';
 
@@ -154,10 +154,10 @@ async function explained(
 async function assess(verdict: JudgeVerdict, subject: Subject): Promise<Assessment | undefined> {
   const { expected, manifest, path, limits } = subject;
   if (expected === undefined || manifest === undefined) return undefined;
-  const { assessViolations } = await import('../assess-violations.ts');
-  const { dayOf } = await import('../expectations.ts');
-  const { documentedIn } = await import('../../rundir/anomalies.ts');
-  const { runPaths } = await import('../../rundir/paths.ts');
+  const { assessViolations } = await import('../../experiments/run/assess-violations.ts');
+  const { dayOf } = await import('../../experiments/run/expectations.ts');
+  const { documentedIn } = await import('../../results/anomalies.ts');
+  const { runPaths } = await import('../../results/paths.ts');
   return assessViolations(verdict, {
     paths: { ...runPaths(dirname(path)), history: path },
     run: { ...manifest, today: dayOf(new Date()) },

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { CheckProgress } from './progress.ts';
-import { bar } from '../live-block.ts';
-import { fakeOutput, FakeTerminal } from '../testing/fake-terminal.ts';
+import { bar } from '../../report/text/live-block.ts';
+import { fakeOutput, FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
 test('a check that takes long tells what was read, what was decided, and what is left', () => {
   let now = 0;

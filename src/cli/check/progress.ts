@@ -1,8 +1,8 @@
-import type { JudgeProgress } from '../../judge/decide-all.ts';
+import type { JudgeProgress } from '../../analysis/judge/decide-all.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
-import type { OutputStream } from '../coloured.ts';
-import { bar, isLive, LiveBlock } from '../live-block.ts';
+import type { OutputStream } from '../../report/text/coloured.ts';
+import { bar, isLive, LiveBlock } from '../../report/text/live-block.ts';
 
 const BAR_COLUMNS = 24;
 /** Who waits for less wants to see the verdict, and nothing else. */

@@ -1,7 +1,7 @@
 import type { DateOrder, EventOrder, FormatName, Json, TimeUnit } from '../../../checker/index.ts';
-import type { FirstState, FirstStates, Reading } from '../../histories/read.ts';
-import { usageError } from '../failure-message.ts';
-import { integerFlag } from '../flag-values.ts';
+import type { FirstState, FirstStates, Reading } from '../../analysis/histories/read.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { integerFlag } from '../../experiments/run/flag-values.ts';
 
 /** How a history is to be read, as the parser gives it. */
 export interface ReadFlags {
@@ -105,7 +105,7 @@ function keyAndState(text: string): readonly [string, FirstState] {
 }
 
 async function textOf(file: string): Promise<string> {
-  const { readTextFile } = await import('../../rundir/text-file.ts');
+  const { readTextFile } = await import('../../results/text-file.ts');
   try {
     return readTextFile(file);
   } catch (cause) {

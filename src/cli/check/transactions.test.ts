@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { linesOf, shortly } from '../../../checker/transactions/testing/small-history.ts';
-import { readCheckLine } from '../../rundir/check-line-schema.ts';
-import { CORPUS } from '../../testing/needs.ts';
-import { present } from '../../testing/present.ts';
+import { readCheckLine } from '../../dev/testing/check-line-schema.ts';
+import { CORPUS } from '../../dev/testing/needs.ts';
+import { present } from '../../dev/testing/present.ts';
 
 const DOOR = join(import.meta.dirname, '../gong.mjs');
 const WRITE_SKEW = [

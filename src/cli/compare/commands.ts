@@ -1,8 +1,13 @@
 import { type Command, Option } from 'commander';
-import type { ExitCode } from '../exit-codes.ts';
-import type { PerformRun } from '../run/run.ts';
-import type { CompareFlags } from './compare.ts';
-import { OF_ALL_RUNS, OF_RUN_ALONE, runWordsReader, wordsForRun } from './run-words.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
+import type { PerformRun } from '../../experiments/run/run.ts';
+import type { CompareFlags } from '../../experiments/compare/compare.ts';
+import {
+  OF_ALL_RUNS,
+  OF_RUN_ALONE,
+  runWordsReader,
+  wordsForRun,
+} from '../../experiments/compare/run-words.ts';
 
 /** To a program that has `gong run` already: its load and its faults are those of the runs that are compared. */
 export function addCompare(
@@ -49,7 +54,7 @@ export function addCompare(
     if (!OF_RUN_ALONE.has(option.long ?? '')) compare.addOption(option);
   }
   compare.action(async (directories: readonly string[], flags: CompareFlags) => {
-    const { compareVerb } = await import('./compare.ts');
+    const { compareVerb } = await import('../../experiments/compare/compare.ts');
     const words = wordsForRun(compare, run, (name) => OF_ALL_RUNS.has(name));
     const readRunWords = runWordsReader(run);
     setExit(await compareVerb({ directories, flags, words, readRunWords, argv, perform }));

@@ -5,7 +5,7 @@ import { fishScript } from './fish.ts';
 import type { Shell } from './shells.ts';
 import { knownWords } from './words.ts';
 import { zshScript } from './zsh.ts';
-import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 
 const SCRIPTS: Readonly<Record<Shell, (commands: readonly KnownCommand[]) => string>> = {
   bash: bashScript,

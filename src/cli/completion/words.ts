@@ -1,17 +1,17 @@
 import { ENGINES, FORMATS, ISOLATION_LEVELS, MODELS, WRITERS } from '../../../checker/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { workloads } from '../../../workloads/index.ts';
-import { DISTRIBUTIONS } from '../../bench/load/keys.ts';
+import { DISTRIBUTIONS } from '../../experiments/bench/load/keys.ts';
 import { RECIPES } from '../../clusters/docker/images/recipes.ts';
 import { READ_FROM } from '../../harness/interpreter/placement.ts';
-import { simulated } from '../../hunt/workloads.ts';
-import { PROGRAMS } from '../../programs/catalog.ts';
+import { simulated } from '../../sim/search/workloads.ts';
+import { PROGRAMS } from '../../targets/install/catalog.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
-import { TRACE_LEVELS } from '../../sim/trace.ts';
-import { STARTED } from '../clusters.ts';
-import { TARGETS } from '../built-in-targets.ts';
+import { TRACE_LEVELS } from '../../sim/trace/trace.ts';
+import { STARTED } from '../../experiments/run/clusters.ts';
+import { TARGETS } from '../../targets/index.ts';
 
 /**
  * What Gong knows that options and arguments take, by their place: `run --workload`, `nemeses kind`. What the

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { judgeFile } from '../../judge/index.ts';
+import { judgeFile } from '../../analysis/judge/index.ts';
 import { convertVerb } from './convert.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-convert-'));

@@ -1,16 +1,16 @@
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { WRITERS, type WritableFormat } from '../../../checker/index.ts';
-import { findHistory, STANDARD_INPUT } from '../../histories/find-history.ts';
+import { findHistory, STANDARD_INPUT } from '../../analysis/histories/find-history.ts';
 import { defined } from '../../lib/assert.ts';
-import { makeDirectories } from '../../rundir/make-directories.ts';
-import { cannotWrite } from '../../rundir/write-error.ts';
+import { makeDirectories } from '../../results/make-directories.ts';
+import { cannotWrite } from '../../results/write-error.ts';
 import { type Conversion, convertFile, OTHER_OUTPUT } from './file.ts';
 import { convertedNames } from './names.ts';
-import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
-import { exitCodeOf, failureMessage, stackOf, usageError } from '../failure-message.ts';
+import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { exitCodeOf, failureMessage, stackOf, usageError } from '../../lib/failure-message.ts';
 import { type ReadFlags, readingOf } from '../check/read-flags.ts';
-import { onSignals } from '../signals.ts';
+import { onSignals } from '../../lib/processes/signals.ts';
 
 /** The options of `gong convert` as the parser gives them. */
 export interface ConvertFlags extends ReadFlags {

@@ -1,11 +1,11 @@
 import type { HistoryWriter } from '../../../checker/index.ts';
-import { eventsByTime } from '../../histories/events-by-time.ts';
-import { historyEvents } from '../../histories/events.ts';
-import { eventsFromBeginning } from '../../judge/first-events.ts';
-import { settledReading } from '../../judge/settled-reading.ts';
-import type { Reading } from '../../histories/read.ts';
-import { writeWholeFrom } from '../../rundir/whole-file.ts';
-import { usageError } from '../failure-message.ts';
+import { eventsByTime } from '../../analysis/histories/events-by-time.ts';
+import { historyEvents } from '../../analysis/histories/events.ts';
+import { eventsFromBeginning } from '../../analysis/judge/first-events.ts';
+import { settledReading } from '../../analysis/judge/settled-reading.ts';
+import type { Reading } from '../../analysis/histories/read.ts';
+import { writeWholeFrom } from '../../results/whole-file.ts';
+import { usageError } from '../../lib/failure-message.ts';
 
 /** What is the same for all files of one command. */
 export interface Conversion {

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import type { WritableFormat } from '../../../checker/index.ts';
-import { STANDARD_INPUT } from '../../histories/source.ts';
-import { usageError } from '../failure-message.ts';
+import { STANDARD_INPUT } from '../../analysis/histories/source.ts';
+import { usageError } from '../../lib/failure-message.ts';
 
 /**
  * Where each of several histories goes: it stands in the directory as it does in the folder that all of them

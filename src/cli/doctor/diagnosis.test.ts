@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
-import { fakeOutput } from '../testing/fake-terminal.ts';
+import { fakeOutput } from '../../dev/testing/fake-terminal.ts';
 import { diagnose, type Check, type Diagnosis } from './diagnosis.ts';
 import type { EngineFacts, Facts, MachineFacts } from './facts.ts';
 import { describeDiagnosis } from './text.ts';

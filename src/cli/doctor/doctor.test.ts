@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ensureImage } from '../../clusters/docker/images/index.ts';
-import { engineHere, hasEngine } from '../../clusters/docker/testing/engine-here.ts';
+import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
 import { lookAtEngine } from './containers.ts';
 import type { DoctorJson } from './doctor.ts';
 

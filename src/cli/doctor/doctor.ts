@@ -2,7 +2,7 @@ import { diagnose, type Diagnosis } from './diagnosis.ts';
 import { lookAtEngine } from './containers.ts';
 import { lookAtEtcd, lookAtMachine } from './machine.ts';
 import { describeDiagnosis } from './text.ts';
-import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 
 /** The options of `gong doctor` as the parser gives them. */
 export interface DoctorFlags {

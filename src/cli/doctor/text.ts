@@ -1,6 +1,6 @@
 import { styleText } from 'node:util';
-import type { OutputStream } from '../coloured.ts';
-import { aligned } from '../columns.ts';
+import type { OutputStream } from '../../report/text/coloured.ts';
+import { aligned } from '../../report/text/table.ts';
 import type { Check, Diagnosis } from './diagnosis.ts';
 
 const LOOKS = { ok: 'green', warning: 'yellow', cannot: 'red' } as const;

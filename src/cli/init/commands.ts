@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { ExitCode } from '../exit-codes.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { InitFlags } from './init.ts';
 
 export function addInit(program: Command, setExit: (code: ExitCode) => void): void {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { ScratchProject } from '../testing/scratch-project.ts';
+import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 
 const DOOR = path.resolve(import.meta.dirname, '../gong.mjs');
 

@@ -1,4 +1,4 @@
-import { usageError } from '../failure-message.ts';
+import { usageError } from '../../lib/failure-message.ts';
 
 /** How a store is asked over HTTP: `PUT /kv/{key} {value}`, `GET /get?key={key} .value`. */
 export interface RequestForm {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { ExitCode } from '../exit-codes.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { NightlyFlags } from './nightly.ts';
 
 export function addNightly(program: Command, setExit: (code: ExitCode) => void): void {

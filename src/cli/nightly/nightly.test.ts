@@ -3,12 +3,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { ofShard } from '../../nightly/cells.ts';
-import { EXIT } from '../exit-codes.ts';
-import { findNight } from './merge-nights.ts';
-import type { NightResult } from './night-result.ts';
+import { ofShard } from '../../experiments/nightly/cells.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { findNight } from '../../experiments/nightly/merge-nights.ts';
+import type { NightResult } from '../../experiments/nightly/result.ts';
 import { nightlyVerb } from './nightly.ts';
-import { readSuite } from './suite.ts';
+import { readSuite } from '../../experiments/nightly/suite.ts';
 
 test('a machine for which no combination is left passes, since the others do them all', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'gong-nightly-'));

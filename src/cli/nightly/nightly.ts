@@ -1,16 +1,16 @@
-import { ofShard } from '../../nightly/cells.ts';
-import { EXIT, type ExitCode } from '../exit-codes.ts';
-import { usageError } from '../failure-message.ts';
-import { gongRevision } from '../revision.ts';
-import { ARGV_FROM } from '../run/manifest-of.ts';
-import { onSignals } from '../signals.ts';
-import { conductNight } from './conduct-night.ts';
-import { takeWebhook } from './digest.ts';
-import { keepFlag } from './remove-old.ts';
-import { childRunner } from './run-job.ts';
-import { printProgress, tellNight } from './save-night.ts';
-import { readSuite } from './suite.ts';
-import { readVersions } from './versions.ts';
+import { ofShard } from '../../experiments/nightly/cells.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { gongRevision } from '../../experiments/run/revision.ts';
+import { ARGV_FROM } from '../../experiments/run/manifest.ts';
+import { onSignals } from '../../lib/processes/signals.ts';
+import { conductNight } from '../../experiments/nightly/conduct-night.ts';
+import { takeWebhook } from '../../experiments/nightly/digest.ts';
+import { keepFlag } from '../../experiments/nightly/remove-old.ts';
+import { childRunner } from '../../experiments/nightly/run-job.ts';
+import { printProgress, tellNight } from '../../experiments/nightly/save.ts';
+import { readSuite } from '../../experiments/nightly/suite.ts';
+import { readVersions } from '../../experiments/nightly/versions.ts';
 
 /** The options of `gong nightly` as the parser gives them. */
 export interface NightlyFlags {

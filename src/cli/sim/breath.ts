@@ -1,4 +1,4 @@
-import type { Signals } from '../signals.ts';
+import type { Signals } from '../../lib/processes/signals.ts';
 
 /**
  * A turn of the real event loop: where a simulation holds this thread, signals and output wait for it.

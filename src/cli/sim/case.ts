@@ -13,18 +13,18 @@ import {
   type ShrinkBudget,
   type ShrinkProgress,
   type Shrunk,
-} from '../../hunt/index.ts';
+} from '../../sim/search/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nodeId } from '../../raft/core/types.ts';
-import { LineWriter } from '../../rundir/line-writer.ts';
-import { createSimDir } from '../../rundir/run-dir.ts';
-import { writeJson, writeWhole } from '../../rundir/whole-file.ts';
-import { cannotWrite } from '../../rundir/write-error.ts';
-import { Trace, type TraceLevel } from '../../sim/trace.ts';
+import { LineWriter } from '../../results/line-writer.ts';
+import { createSimDir } from '../../results/run-dir.ts';
+import { writeJson, writeWhole } from '../../results/whole-file.ts';
+import { cannotWrite } from '../../results/write-error.ts';
+import { Trace, type TraceLevel } from '../../sim/trace/trace.ts';
 import type { Violation } from '../../sim/violation.ts';
-import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
-import { failureMessage } from '../failure-message.ts';
-import { sendFailure } from '../print-failure.ts';
+import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { failureMessage } from '../../lib/failure-message.ts';
+import { sendFailure } from '../../report/text/print-failure.ts';
 import { breath, unlessInterrupted } from './breath.ts';
 import { commandOf, type OneSource } from './flags.ts';
 import {
@@ -34,7 +34,7 @@ import {
   interruptedJson,
   oneJson,
   type ToldFailure,
-} from './text.ts';
+} from '../../sim/search/text.ts';
 import type { SimContext } from './sim.ts';
 
 /** A run that broke something. */

@@ -1,12 +1,12 @@
 import { availableParallelism } from 'node:os';
-import { type Constraints, type Scenario, simulated, soughtWith } from '../../hunt/index.ts';
+import { type Constraints, type Scenario, simulated, soughtWith } from '../../sim/search/index.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { quoted } from '../../report/index.ts';
-import { TRACE_LEVELS, type TraceLevel } from '../../sim/trace.ts';
+import { TRACE_LEVELS, type TraceLevel } from '../../sim/trace/trace.ts';
 import { readSimSchedule } from './schedule.ts';
-import { usageError } from '../failure-message.ts';
-import { durationFlag, integerFlag, oneOf } from '../flag-values.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { durationFlag, integerFlag, oneOf } from '../../experiments/run/flag-values.ts';
 import { workloads } from '../../../workloads/index.ts';
 
 /** The options of `gong sim` as the parser gives them. */

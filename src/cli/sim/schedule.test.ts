@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { readSchedule } from '../../harness/faults/schedule.ts';
-import { drawScenario, runScenario, scenarioJson } from '../../hunt/index.ts';
+import { drawScenario, runScenario, scenarioJson } from '../../sim/search/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { readSimSchedule } from './schedule.ts';
 

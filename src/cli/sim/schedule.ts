@@ -8,12 +8,17 @@ import {
   readScheduleFile,
   type ScheduledFault,
 } from '../../harness/faults/schedule-file.ts';
-import { drawScenario, readScenarioFile, type Scenario, scenarioOf } from '../../hunt/index.ts';
+import {
+  drawScenario,
+  readScenarioFile,
+  type Scenario,
+  scenarioOf,
+} from '../../sim/search/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
-import { readTextFile } from '../../rundir/text-file.ts';
-import { usageError } from '../failure-message.ts';
-import { SIM } from '../clusters.ts';
+import { readTextFile } from '../../results/text-file.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { SIM } from '../../experiments/run/clusters.ts';
 
 /** Machines and clients of a schedule that does not say them are those of this seed. */
 const SEED = '1';

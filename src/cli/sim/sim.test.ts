@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { planted, runSeed } from '../../hunt/index.ts';
+import { planted, runSeed } from '../../sim/search/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { writeHistory } from './case.ts';
 

@@ -7,11 +7,11 @@ import {
   runCorpus,
   SHRINK_BUDGET,
   type ShrinkBudget,
-} from '../../hunt/index.ts';
+} from '../../sim/search/index.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { neverCounted } from '../../sim/coverage.ts';
+import { neverCounted } from '../../sim/coverage/coverage.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
-import { EXIT, type ExitCode, worstExit } from '../exit-codes.ts';
+import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitOfViolation, shrunkOf, simOne, type SimCase, tellFailure } from './case.ts';
 import {
   readSimFlags,
@@ -28,9 +28,9 @@ import {
   describeHunt,
   type FoundDefect,
   huntJson,
-} from './text.ts';
+} from '../../sim/search/text.ts';
 import { makeSimView, type SimView } from './view.ts';
-import { onSignals, type Signals } from '../signals.ts';
+import { onSignals, type Signals } from '../../lib/processes/signals.ts';
 
 export type { SimFlags } from './flags.ts';
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
-import { bar } from '../live-block.ts';
+import { bar } from '../../report/text/live-block.ts';
 import { makeSimView } from './view.ts';
-import { FakeTerminal } from '../testing/fake-terminal.ts';
+import { FakeTerminal } from '../../dev/testing/fake-terminal.ts';
 
 const HUNT = { done: 25, simulatedNs: 1500 * SECOND, wallNs: 10 * SECOND };
 

@@ -1,7 +1,7 @@
 import type { WriteStream } from 'node:tty';
-import type { HuntProgress } from '../../hunt/index.ts';
+import type { HuntProgress } from '../../sim/search/index.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { bar, isLive, LiveBlock, type Screen } from '../live-block.ts';
+import { bar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
 
 const BAR_COLUMNS = 24;
 /** Between two looks at the progress on a terminal, and elsewhere. */

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
-import type { ExitCode } from '../exit-codes.ts';
-import type { PerformRun } from '../run/run.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
+import type { PerformRun } from '../../experiments/run/run.ts';
 import { addReading, type HistoryNames } from '../check/commands.ts';
 import type { StaleFlags } from './stale.ts';
 

@@ -1,14 +1,17 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Reading } from '../../histories/read.ts';
-import { loadOperations } from '../../judge/analyze.ts';
+import type { Reading } from '../../analysis/histories/read.ts';
+import { loadOperations } from '../../analysis/judge/analyze.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import type { Manifest } from '../../rundir/manifest.ts';
-import { NodeStates } from '../../staleness/files/node-states.ts';
-import { registerModelOf, reportStaleness } from '../../staleness/files/report-staleness.ts';
-import type { StalenessReport } from '../../staleness/report.ts';
+import type { Manifest } from '../../results/manifest.ts';
+import { NodeStates } from '../../analysis/staleness/files/node-states.ts';
+import {
+  registerModelOf,
+  reportStaleness,
+} from '../../analysis/staleness/files/report-staleness.ts';
+import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import { locate } from '../check/locate.ts';
-import { usageError } from '../failure-message.ts';
+import { usageError } from '../../lib/failure-message.ts';
 
 /** A history that was named on the command line, and how stale its reads were. */
 export interface MeasuredHistory {

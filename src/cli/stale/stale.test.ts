@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { sampleRun } from '../../report/testing/sample-run.ts';
-import type { ReadModeResult } from './read-modes.ts';
+import type { ReadModeResult } from '../../experiments/stale/read-modes.ts';
 
 const DOOR = path.join(import.meta.dirname, '../gong.mjs');
 

@@ -4,17 +4,17 @@ import { parseThreshold, STALENESS_STATISTICS } from '../../harness/threshold.ts
 import { writeStaleCsv } from '../../report/stale-csv.ts';
 import { describeStaleReads } from '../../report/text/stale-reads.ts';
 import { describeThreshold } from '../../report/thresholds.ts';
-import { describePlantedBug } from '../../rundir/planted-bug.ts';
-import { stillPossible } from '../../staleness/promises.ts';
-import type { StalenessReport } from '../../staleness/report.ts';
-import type { ThresholdResult } from '../../statistics/snapshot.ts';
+import { describePlantedBug } from '../../results/planted-bug.ts';
+import { stillPossible } from '../../analysis/staleness/promises.ts';
+import type { StalenessReport } from '../../analysis/staleness/report.ts';
+import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import { type ReadFlags, readingOf } from '../check/read-flags.ts';
-import { coloured } from '../coloured.ts';
-import { aligned } from '../columns.ts';
-import { EXIT, type ExitCode } from '../exit-codes.ts';
-import { usageError } from '../failure-message.ts';
-import type { RunFlags } from '../run/config.ts';
-import type { PerformRun } from '../run/run.ts';
+import { coloured } from '../../report/text/coloured.ts';
+import { aligned } from '../../report/text/table.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { RunFlags } from '../../experiments/run/options.ts';
+import type { PerformRun } from '../../experiments/run/run.ts';
 import { measureNamed } from './measure-named.ts';
 
 /** The options of `gong stale` as the parser gives them, and those of `gong run` that it takes. */
@@ -50,7 +50,7 @@ export async function staleVerb(
     });
   }
   if (readModes !== undefined) {
-    const { compareReadModes } = await import('./read-modes.ts');
+    const { compareReadModes } = await import('../../experiments/stale/read-modes.ts');
     return compareReadModes({ ...flags, readModes }, argv, perform);
   }
   return file === undefined ? EXIT.usage : measure(file, flags);

@@ -1,10 +1,15 @@
 import { type Command, Option } from 'commander';
-import { OF_ALL_RUNS, OF_RUN_ALONE, runWordsReader, wordsForRun } from '../compare/run-words.ts';
-import type { ExitCode } from '../exit-codes.ts';
-import type { PerformRun } from '../run/run.ts';
-import { USUAL_FLAGS } from '../run/usual-flags.ts';
-import type { MergeFlags } from './merge.ts';
-import type { SweepFlags } from './sweep.ts';
+import {
+  OF_ALL_RUNS,
+  OF_RUN_ALONE,
+  runWordsReader,
+  wordsForRun,
+} from '../../experiments/compare/run-words.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
+import type { PerformRun } from '../../experiments/run/run.ts';
+import { USUAL_FLAGS } from '../../experiments/run/defaults.ts';
+import type { MergeFlags } from '../../experiments/sweep/merge.ts';
+import type { SweepFlags } from '../../experiments/sweep/sweep.ts';
 
 /** To a program that has `gong run` already: its load and its faults are those of all runs. */
 export function addSweep(
@@ -43,7 +48,7 @@ export function addSweep(
     if (!OF_RUN_ALONE.has(option.long ?? '')) sweep.addOption(option);
   }
   sweep.action(async (flags: SweepFlags) => {
-    const { sweepVerb } = await import('./sweep.ts');
+    const { sweepVerb } = await import('../../experiments/sweep/sweep.ts');
     const words = wordsForRun(sweep, run, (name) => OF_ALL_RUNS.has(name));
     setExit(await sweepVerb({ flags, words, readRunWords: runWordsReader(run), argv, perform }));
   });
@@ -57,12 +62,12 @@ export function addSweep(
     .option('--json', 'the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')
     .action(async (directories: readonly string[], flags: MergeFlags) => {
-      const { findNight, mergeNights } = await import('../nightly/merge-nights.ts');
+      const { findNight, mergeNights } = await import('../../experiments/nightly/merge-nights.ts');
       if (directories.some((directory) => findNight(directory) !== undefined)) {
         setExit(await mergeNights(directories, flags));
         return;
       }
-      const { mergeVerb } = await import('./merge.ts');
+      const { mergeVerb } = await import('../../experiments/sweep/merge.ts');
       setExit(await mergeVerb(directories, flags, argv));
     });
 }

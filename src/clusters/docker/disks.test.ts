@@ -14,7 +14,7 @@ import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { launchDockerCluster } from './launch.ts';
-import { engineHere, hasEngine } from './testing/engine-here.ts';
+import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
 import { fakeContainer } from './testing/fake-container.ts';
 
 // Generous: a busy machine is no bug.

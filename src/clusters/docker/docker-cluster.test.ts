@@ -6,7 +6,7 @@ import { nodeId } from '../../contracts/names.ts';
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { type DockerClusterOptions, launchDockerCluster } from './launch.ts';
-import { engineHere, hasEngine } from './testing/engine-here.ts';
+import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
 import { ask, optionsOfFile, status, until } from './testing/fake-cluster.ts';
 import { fakeContainer } from './testing/fake-container.ts';
 import { leftOf } from './testing/left-of.ts';

@@ -9,7 +9,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { ensureImage } from './images/index.ts';
 import { launchDockerCluster } from './launch.ts';
 import { CLIENT_PORT } from './pod.ts';
-import { engineHere, hasEngine } from './testing/engine-here.ts';
+import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
 import { ask, optionsOfFile, status, until } from './testing/fake-cluster.ts';
 import { runInContainer } from './testing/run-in-container.ts';
 

@@ -11,7 +11,7 @@ import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { withRestarts } from '../restarts.ts';
 import { withSteering } from '../steering.ts';
 import { launchDockerCluster } from './launch.ts';
-import { hasEngine } from './testing/engine-here.ts';
+import { hasEngine } from '../../dev/testing/engine-here.ts';
 import { optionsOfFile, until } from './testing/fake-cluster.ts';
 
 // Generous: a busy machine is no bug.

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, describe, expect, test } from 'vitest';
-import { engineHere, hasEngine } from './testing/engine-here.ts';
+import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
 import { madeUpEngine } from './testing/made-up-engine.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-engine-'));

@@ -3,7 +3,7 @@ import { finished } from 'node:stream/promises';
 import type Dockerode from 'dockerode';
 import type { NodeId } from '../../contracts/names.ts';
 import { assert } from '../../lib/assert.ts';
-import { lastLines, lengthOf } from '../../rundir/log-tail.ts';
+import { lastLines, lengthOf } from '../../lib/log-tail.ts';
 import { withTimeLimit } from '../local/time-limit.ts';
 import { freeze } from './freeze.ts';
 

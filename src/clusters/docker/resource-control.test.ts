@@ -8,7 +8,7 @@ import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import type { FakeStatus } from '../local/testdata/fake-node.ts';
 import { launchDockerCluster } from './launch.ts';
-import { hasEngine } from './testing/engine-here.ts';
+import { hasEngine } from '../../dev/testing/engine-here.ts';
 import { fakeContainer } from './testing/fake-container.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });

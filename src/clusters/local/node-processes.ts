@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import { assert } from '../../lib/assert.ts';
-import { lastLines, lengthOf } from '../../rundir/log-tail.ts';
+import { lastLines, lengthOf } from '../../lib/log-tail.ts';
 import {
   hasEnded,
   isAlive,

@@ -8,7 +8,7 @@ import { type NodeId, nodeId } from '../../contracts/names.ts';
 import type { Nemesis, PlannedFault } from '../../contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import type { ClusterEvent } from '../../rundir/cluster-log.ts';
+import type { ClusterEvent } from '../../results/cluster-log.ts';
 import { VictimOperationCounter } from './victim-operations.ts';
 import type { StartedOperation } from '../interpreter/ports.ts';
 import { NemesisRunner, type NemesisRunnerOptions } from './runner.ts';

@@ -4,7 +4,7 @@ import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import type { ClusterEvent } from '../../rundir/cluster-log.ts';
+import type { ClusterEvent } from '../../results/cluster-log.ts';
 import {
   FaultInjection,
   hasOthers,

@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import type { Json } from '../../../checker/index.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { parseClusterLog } from '../../rundir/cluster-log.ts';
-import { readTextFile } from '../../rundir/text-file.ts';
+import { parseClusterLog } from '../../results/cluster-log.ts';
+import { readTextFile } from '../../results/text-file.ts';
 
 type JsonRecord = Readonly<Record<string, Json>>;
 

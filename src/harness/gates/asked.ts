@@ -1,4 +1,4 @@
-import type { GateFailure } from '../../rundir/cluster-log.ts';
+import type { GateFailure } from '../../results/cluster-log.ts';
 import { owedBy } from './faults.ts';
 import type { GateInput } from './gates.ts';
 

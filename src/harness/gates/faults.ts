@@ -2,7 +2,7 @@ import type { Evidence, FaultContext, InjectedFault } from '../../contracts/evid
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { assertNever, defined } from '../../lib/assert.ts';
 import { formatDuration, formatInstant } from '../../lib/duration.ts';
-import type { GateFailure } from '../../rundir/cluster-log.ts';
+import type { GateFailure } from '../../results/cluster-log.ts';
 import { isVersionStep } from '../faults/version-steps.ts';
 
 /** All evidence that the faults of a run may have to leave, by its name. */

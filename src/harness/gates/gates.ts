@@ -1,4 +1,4 @@
-import type { GateFailure } from '../../rundir/cluster-log.ts';
+import type { GateFailure } from '../../results/cluster-log.ts';
 import type { FinalAnswers } from '../interpreter/final-reads.ts';
 import { type FaultGateInput, faultGates } from './faults.ts';
 import { phaseGates, type PhaseCounts } from './phases.ts';

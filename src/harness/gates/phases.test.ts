@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { evidence } from '../../../nemesis/index.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { SECOND } from '../../lib/duration.ts';
-import type { Phase } from '../../statistics/phase.ts';
+import type { Phase } from '../../analysis/statistics/phase.ts';
 import { phaseGates, type PhaseGateInput } from './phases.ts';
 
 type Injected = Extract<FaultRecord, { outcome: 'injected' }>;

@@ -2,8 +2,8 @@ import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { leavesMajorities } from '../../lib/roles.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import type { GateFailure } from '../../rundir/cluster-log.ts';
-import { type Phase, PHASES } from '../../statistics/phase.ts';
+import type { GateFailure } from '../../results/cluster-log.ts';
+import { type Phase, PHASES } from '../../analysis/statistics/phase.ts';
 import { type EvidenceByName, owedBy } from './faults.ts';
 import { ELECTION_TIMEOUTS_MAX } from '../faults/injection.ts';
 

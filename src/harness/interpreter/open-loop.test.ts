@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { Client, Completion } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
-import { each } from '../../generator/base.ts';
+import { each } from '../../../workloads/generator/base.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { LatencyHistogram } from '../../statistics/latency.ts';
+import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
 import { LoadMeter } from '../load-meter.ts';
 import { type FinishedOperation, HistoryRecorder } from '../recorder.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';

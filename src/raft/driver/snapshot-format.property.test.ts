@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { makeConfiguration } from '../core/configuration.ts';
 import { logIndex, nodeId, term } from '../core/types.ts';
-import { fileOf, type Piece, piecesOf } from '../fuzz/snapshot-pieces.ts';
+import { fileOf, type Piece, piecesOf } from '../../dev/fuzz/raft/snapshot-pieces.ts';
 import {
   SnapshotDamage,
   type SnapshotHead,

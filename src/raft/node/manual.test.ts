@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { table, replaceBlock } from '../../testing/markdown.ts';
+import { table, replaceBlock } from '../../dev/testing/markdown.ts';
 import { TUNABLES } from './config.ts';
 import { NodeMetrics } from './metrics.ts';
 import { ROUTES } from './routes/index.ts';

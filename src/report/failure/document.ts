@@ -1,7 +1,7 @@
 import { beginOf, endOf, instantsText, timelineOf } from './timeline.ts';
 import { describeFaultInForce } from '../text/faults.ts';
-import { describeOperation, processOf } from '../../rundir/operation-text.ts';
-import { describePlantedBug } from '../../rundir/planted-bug.ts';
+import { describeOperation, processOf } from '../../results/operation-text.ts';
+import { describePlantedBug } from '../../results/planted-bug.ts';
 import { fenced, plain, table } from '../markdown.ts';
 import { timelineSvg } from './timeline-svg.ts';
 import { timelineText } from '../text/timeline.ts';
@@ -11,7 +11,7 @@ import type {
   ReportedFailure,
   ReportedOperation,
   ReportedPart,
-} from '../../rundir/verdict.ts';
+} from '../../results/verdict.ts';
 
 /** Operations that a table holds, and a timeline draws. */
 const ROWS_MAX = 24;

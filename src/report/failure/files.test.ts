@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { judgeFile } from '../../judge/index.ts';
+import { judgeFile } from '../../analysis/judge/index.ts';
 import { NASTY, sampleRun } from '../testing/sample-run.ts';
 import { explainFile, writeFailure } from './files.ts';
 

@@ -1,18 +1,18 @@
 import { rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type HistoryEvent, writeJsonlLine } from '../../../checker/index.ts';
-import { historyEvents } from '../../histories/events.ts';
-import { type Reading } from '../../histories/read.ts';
-import { STANDARD_INPUT } from '../../histories/source.ts';
+import { historyEvents } from '../../analysis/histories/events.ts';
+import { type Reading } from '../../analysis/histories/read.ts';
+import { STANDARD_INPUT } from '../../analysis/histories/source.ts';
 import { explainDocument, type FailureParts } from '../index.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { LineWriter } from '../../rundir/line-writer.ts';
-import { makeDirectories } from '../../rundir/make-directories.ts';
-import type { RunPaths } from '../../rundir/paths.ts';
-import { writeWhole } from '../../rundir/whole-file.ts';
-import { cannotWrite } from '../../rundir/write-error.ts';
+import { LineWriter } from '../../results/line-writer.ts';
+import { makeDirectories } from '../../results/make-directories.ts';
+import type { RunPaths } from '../../results/paths.ts';
+import { writeWhole } from '../../results/whole-file.ts';
+import { cannotWrite } from '../../results/write-error.ts';
 import { MinimalHistory } from './minimal-history.ts';
-import { type JudgeVerdict, type ReportedFailure, failuresInOrder } from '../../rundir/verdict.ts';
+import { type JudgeVerdict, type ReportedFailure, failuresInOrder } from '../../results/verdict.ts';
 import { isolationMarkdown } from '../isolation/markdown.ts';
 
 /** Keys that are explained, and whose histories are written out. */

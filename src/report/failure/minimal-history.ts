@@ -1,6 +1,6 @@
 import { writeJsonlLine, type HistoryEvent } from '../../../checker/index.ts';
-import type { ReportedFailure, ReportedPart } from '../../rundir/verdict.ts';
-import { plantedBugIn } from '../../rundir/planted-bug.ts';
+import type { ReportedFailure, ReportedPart } from '../../results/verdict.ts';
+import { plantedBugIn } from '../../results/planted-bug.ts';
 
 /** No process of a history has an id near this one. */
 const FRESH_PROCESS = 1_000_000_000;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Timeline } from './timeline.ts';
 import { timelineSvg } from './timeline-svg.ts';
-import type { ReportedPart } from '../../rundir/verdict.ts';
+import type { ReportedPart } from '../../results/verdict.ts';
 
 test('a label ends before its bar does, in the widest of the fonts it may be shown in', () => {
   const operation = (value: string): ReportedPart => ({

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { instantsText, timelineOf } from './timeline.ts';
-import type { ReportedPart } from '../../rundir/verdict.ts';
+import type { ReportedPart } from '../../results/verdict.ts';
 
 function operation(parts: Partial<ReportedPart>): ReportedPart {
   const what = { f: 'read', key: null, description: 'read → 5', input: null, output: 5 };

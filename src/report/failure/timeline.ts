@@ -1,7 +1,7 @@
 import type { InstantForm } from '../../../checker/index.ts';
 import { formatInstant } from '../../lib/duration.ts';
-import { processOf } from '../../rundir/operation-text.ts';
-import type { ReportedOperation, ReportedPart } from '../../rundir/verdict.ts';
+import { processOf } from '../../results/operation-text.ts';
+import type { ReportedOperation, ReportedPart } from '../../results/verdict.ts';
 
 /** One operation as a bar: from where to where, in the order of events. */
 export interface Bar {

@@ -7,7 +7,7 @@ import {
 } from '../../../checker/index.ts';
 import { falsifiedHistory } from '../../../checker/testing/falsified.ts';
 import { mulberry32 } from '../../../checker/testing/generate.ts';
-import type { Reading } from '../../histories/read.ts';
+import type { Reading } from '../../analysis/histories/read.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 

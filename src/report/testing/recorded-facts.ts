@@ -1,5 +1,5 @@
 import type { HistoryEvent, Json } from '../../../checker/index.ts';
-import { canonicalJson } from '../../../checker/json.ts';
+import { canonicalJson } from '../../../checker/history/json.ts';
 import { claimed } from '../../../checker/testing/claims.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';

@@ -2,17 +2,17 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeJsonlLine, type HistoryEvent, type Json } from '../../../checker/index.ts';
-import { judgeFile } from '../../judge/index.ts';
+import { judgeFile } from '../../analysis/judge/index.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import { ClusterLog, type RunOutcome } from '../../rundir/cluster-log.ts';
-import { type Manifest, writeManifest } from '../../rundir/manifest.ts';
-import { type RunPaths, runPaths } from '../../rundir/paths.ts';
+import { ClusterLog, type RunOutcome } from '../../results/cluster-log.ts';
+import { type Manifest, writeManifest } from '../../results/manifest.ts';
+import { type RunPaths, runPaths } from '../../results/paths.ts';
 import {
   type Outcome,
   RunStatistics,
   type RunStatisticsSnapshot,
-} from '../../statistics/run-statistics.ts';
-import { writeJson } from '../../rundir/whole-file.ts';
+} from '../../analysis/statistics/run-statistics.ts';
+import { writeJson } from '../../results/whole-file.ts';
 
 /** Text that every format minds somewhere. */
 export const NASTY = '=k|`_<b>&"\'\u0007\u202E\n::error::%,]]>';

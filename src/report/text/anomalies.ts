@@ -1,5 +1,5 @@
 import { onOneLine } from '../../lib/one-line.ts';
-import type { FoundAnomaly } from '../../rundir/anomalies.ts';
+import type { FoundAnomaly } from '../../results/anomalies.ts';
 
 /** `412 × stale-read`. */
 export function countAnomaly({ count, kind }: FoundAnomaly): string {

@@ -2,7 +2,7 @@ import type { InstantForm } from '../../../checker/index.ts';
 import { evidence } from '../../../nemesis/index.ts';
 import { formatInstant } from '../../lib/duration.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import type { FaultWindow } from '../../rundir/verdict.ts';
+import type { FaultWindow } from '../../results/verdict.ts';
 
 /** One line: which fault, on whom, when, and the evidence that it bit. */
 export function describeFault(fault: FaultRecord): string {

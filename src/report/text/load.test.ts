@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { LoadReport } from '../../statistics/load.ts';
+import type { LoadReport } from '../../analysis/statistics/load.ts';
 import { describeLoad } from './load.ts';
 
 const OPEN: LoadReport = {

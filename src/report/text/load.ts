@@ -1,5 +1,5 @@
 import { formatDuration } from '../../lib/duration.ts';
-import { countUnsent, type LoadReport } from '../../statistics/load.ts';
+import { countUnsent, type LoadReport } from '../../analysis/statistics/load.ts';
 
 /** From here on the process that makes the load is what limits it. */
 const CPU_SHARE_LIMIT = 0.9;

@@ -8,7 +8,7 @@ import {
   type RunFacts,
 } from '../index.ts';
 import { formatInstant } from '../../lib/duration.ts';
-import type { AppliedExpectations } from '../../rundir/expectations.ts';
+import type { AppliedExpectations } from '../../results/expectations.ts';
 import { onVictims } from './faults.ts';
 import { describeLoad } from './load.ts';
 import { describeStatistics } from './statistics.ts';

@@ -1,10 +1,10 @@
 import { formatDuration, formatInstant, SECOND } from '../../lib/duration.ts';
 import { shortened } from '../markdown.ts';
-import type { Smallest } from '../../staleness/delta.ts';
-import { GUARANTEES, type Guarantee, type Undecided } from '../../staleness/guarantees.ts';
-import { stillPossible } from '../../staleness/promises.ts';
-import type { ReportedStaleRead, StalenessReport } from '../../staleness/report.ts';
-import type { StaleRow } from '../../staleness/rows.ts';
+import type { Smallest } from '../../analysis/staleness/delta.ts';
+import { GUARANTEES, type Guarantee, type Undecided } from '../../analysis/staleness/guarantees.ts';
+import { stillPossible } from '../../analysis/staleness/promises.ts';
+import type { ReportedStaleRead, StalenessReport } from '../../analysis/staleness/report.ts';
+import type { StaleRow } from '../../analysis/staleness/rows.ts';
 
 /** How stale the reads of a history were, for people. */
 export interface StaleReadsText {

@@ -1,5 +1,5 @@
 import { formatDuration } from '../../lib/duration.ts';
-import type { StalenessRow } from '../../statistics/staleness.ts';
+import type { StalenessRow } from '../../analysis/statistics/staleness.ts';
 
 /** How stale reads were, for people: a sentence, and a table with a row per node. */
 export interface StalenessText {

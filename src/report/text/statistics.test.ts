@@ -1,11 +1,14 @@
 import { expect, test } from 'vitest';
 import { evaluateThreshold } from '../../harness/threshold-result.ts';
 import { parseThreshold, type Threshold } from '../../harness/threshold.ts';
-import { PhaseTracker } from '../../statistics/phase.ts';
-import { RunStatistics, type RunStatisticsSnapshot } from '../../statistics/run-statistics.ts';
-import { StalenessWatch } from '../../statistics/staleness.ts';
+import { PhaseTracker } from '../../analysis/statistics/phase.ts';
+import {
+  RunStatistics,
+  type RunStatisticsSnapshot,
+} from '../../analysis/statistics/run-statistics.ts';
+import { StalenessWatch } from '../../analysis/statistics/staleness.ts';
 import { describeStatistics } from './statistics.ts';
-import { describeThresholds } from '../../cli/threshold-text.ts';
+import { describeThresholds } from '../../experiments/run/threshold-text.ts';
 
 const MS = 1_000_000;
 

@@ -1,12 +1,12 @@
 import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { describeStaleness } from '../index.ts';
-import { summarizeErrors } from '../../statistics/operation-counts.ts';
-import { PHASES, type Phase } from '../../statistics/phase.ts';
-import type { FunctionSummary, RunStatisticsSnapshot } from '../../statistics/snapshot.ts';
+import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
+import { PHASES, type Phase } from '../../analysis/statistics/phase.ts';
+import type { FunctionSummary, RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.ts';
 import type {
   UnavailabilitySnapshot,
   UnavailabilityWindow,
-} from '../../statistics/unavailability.ts';
+} from '../../analysis/statistics/unavailability.ts';
 
 const WINDOWS_SHOWN = 3;
 /** So many times as long is worth lines of its own. */

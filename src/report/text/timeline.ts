@@ -1,6 +1,6 @@
 import { printable, shortened } from '../markdown.ts';
 import { labelOf, timelineOf, type Bar, type Timeline } from '../failure/timeline.ts';
-import type { ReportedFailure } from '../../rundir/verdict.ts';
+import type { ReportedFailure } from '../../results/verdict.ts';
 
 /** Columns between two events where nothing needs more. */
 const GAP = 3;

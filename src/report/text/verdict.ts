@@ -1,8 +1,8 @@
 import type { InstantForm, Json, QueueElements, SetElements } from '../../../checker/index.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { onOneLine } from '../../lib/one-line.ts';
-import { describeOperation } from '../../rundir/operation-text.ts';
-import { verdictHeadline } from '../../rundir/verdict-headline.ts';
+import { describeOperation } from '../../results/operation-text.ts';
+import { verdictHeadline } from '../../results/verdict-headline.ts';
 import { explainElements } from './elements.ts';
 import { describeFaultInForce } from './faults.ts';
 import {
@@ -12,7 +12,7 @@ import {
   type ReportedOperation,
   type UndecidedReason,
   failuresInOrder,
-} from '../../rundir/verdict.ts';
+} from '../../results/verdict.ts';
 import { isolationText } from '../isolation/text.ts';
 
 /** One screen holds the evidence for one key and a line for each of these others. */

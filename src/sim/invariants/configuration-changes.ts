@@ -8,7 +8,7 @@ import {
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { Ready } from '../../raft/core/types.ts';
 import type { NodeView } from './node-view.ts';
-import * as say from '../trace-words.ts';
+import * as say from '../trace/words.ts';
 import type { Report } from './report.ts';
 
 /**

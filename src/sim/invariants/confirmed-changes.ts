@@ -2,7 +2,7 @@ import { allVoters, isJoint, isSameSet } from '../../raft/core/configuration.ts'
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { ChangeAnswer, MembershipChange } from '../../raft/driver/membership.ts';
-import * as say from '../trace-words.ts';
+import * as say from '../trace/words.ts';
 import type { Committed } from './committed.ts';
 import type { Report } from './report.ts';
 

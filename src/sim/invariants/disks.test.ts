@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { InvariantError } from '../../lib/assert.ts';
 import { type Input, nodeId } from '../../raft/core/types.ts';
-import { DiskError } from '../disk.ts';
+import { DiskError } from '../disk/disk.ts';
 import {
   acknowledgement,
   entry,

@@ -1,5 +1,5 @@
 import type { Life, Stop } from '../observer.ts';
-import { DiskError } from '../disk.ts';
+import { DiskError } from '../disk/disk.ts';
 import type { Report } from './report.ts';
 
 /**

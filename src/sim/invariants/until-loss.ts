@@ -1,7 +1,7 @@
 import { defined } from '../../lib/assert.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
-import type { HappeningKind } from '../coverage-names.ts';
+import type { HappeningKind } from '../coverage/names.ts';
 import { type SimObserver, tellAll } from '../observer.ts';
 import { handedRecords, makeInvariants } from './invariants.ts';
 import { nodeFailed } from './node-failed.ts';

@@ -1,5 +1,5 @@
-import { SimDisk, type DiskProfile } from '../disk.ts';
-import type { DiskEvent } from '../disk-events.ts';
+import { SimDisk, type DiskProfile } from '../disk/disk.ts';
+import type { DiskEvent } from '../disk/events.ts';
 import { Simulation } from '../simulation.ts';
 
 const PROFILE: DiskProfile = {

@@ -1,7 +1,7 @@
 import { MILLISECOND } from '../../lib/duration.ts';
 import { nodeId, type NodeId } from '../../raft/core/types.ts';
-import type { Endpoint } from '../link.ts';
-import { SimNetwork } from '../network.ts';
+import type { Endpoint } from '../network/link.ts';
+import { SimNetwork } from '../network/network.ts';
 import type { Happening } from '../observer.ts';
 import type { RangeNs } from '../profile.ts';
 import { Simulation } from '../simulation.ts';

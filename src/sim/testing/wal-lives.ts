@@ -5,9 +5,9 @@ import type { Restored } from '../../raft/core/core.ts';
 import { type Entry, logIndex, nodeId, term } from '../../raft/core/types.ts';
 import { Wal, WalDamage, type WalRecords } from '../../raft/driver/wal.ts';
 import { firstBatchOf } from '../../raft/driver/wal-segments.ts';
-import { diskCounterOf, type DiskEvent } from '../disk-events.ts';
-import { flipBits } from '../disk-flip.ts';
-import { DiskError } from '../disk.ts';
+import { diskCounterOf, type DiskEvent } from '../disk/events.ts';
+import { flipBits } from '../disk/flip.ts';
+import { DiskError } from '../disk/disk.ts';
 import { LoneDisk } from './lone-disk.ts';
 
 const IDENTITY = { clusterId: 'c', node: nodeId('n1') };

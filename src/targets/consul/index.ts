@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { SECOND } from '../../lib/duration.ts';
 import type { ConsistencyPromise, LaunchableTarget, Target } from '../../contracts/target.ts';
-import { requireProgram } from '../../programs/find.ts';
+import { requireProgram } from '../install/find.ts';
 import { connectTo } from './client.ts';
 import { consulInContainer, consulNode, hasGrpcTlsPort } from './launch.ts';
 import { SESSION_SECONDS_MIN } from './locks.ts';

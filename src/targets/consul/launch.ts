@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
-import type { FoundProgram } from '../../programs/find.ts';
+import type { FoundProgram } from '../install/find.ts';
 import { addressesOf, directAddress, type RelayPlan } from '../relay/announced.ts';
 import type { KeptProgram } from '../relay/run-to-end.ts';
 import type { Place } from '../relay/tcp.ts';

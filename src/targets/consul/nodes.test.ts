@@ -9,7 +9,7 @@ import type { Cluster } from '../../contracts/cluster.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { present } from '../../testing/present.ts';
+import { present } from '../../dev/testing/present.ts';
 import { Connection } from '../http/connection.ts';
 import { makeConsulTarget } from './index.ts';
 

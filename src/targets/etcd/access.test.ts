@@ -9,7 +9,7 @@ import type { Json } from '../../../checker/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { certificateFile } from '../../raft/node/testing/identities.ts';
 import { freePort } from '../../raft/node/testing/ports.ts';
-import { present } from '../../testing/present.ts';
+import { present } from '../../dev/testing/present.ts';
 import { type Access, openAccess, readAccess } from './access.ts';
 import { Gateway } from './gateway.ts';
 import { makeEtcdTarget } from './index.ts';

@@ -9,7 +9,7 @@ import type {
   ProbeFailure,
   Target,
 } from '../../contracts/target.ts';
-import { debianVersions } from '../../programs/versions.ts';
+import { debianVersions } from '../install/versions.ts';
 import { callOf } from '../../raft/client/calls.ts';
 import { readMetric } from '../http/metrics.ts';
 import { type Access, openAccess, readAccess, whyShutOut } from './access.ts';

@@ -9,7 +9,7 @@ import type { Cluster } from '../../contracts/cluster.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { present } from '../../testing/present.ts';
+import { present } from '../../dev/testing/present.ts';
 import { type Fields, Gateway, toBase64 } from './gateway.ts';
 import { makeEtcdTarget } from './index.ts';
 import { headerOf } from './members.ts';

@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { Target } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { isModulePath } from '../../lib/module-path.ts';
-import { type LoadedModule, loadModule } from '../../user-files/load-module.ts';
+import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
 import { asDefinition, isRecord } from './definition.ts';
 import { errorText } from './error-text.ts';
 import { guardedTarget } from './guarded-target.ts';

@@ -6,8 +6,8 @@ import type {
 } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { requireProgram } from '../../programs/find.ts';
-import { debianVersions } from '../../programs/versions.ts';
+import { requireProgram } from '../install/find.ts';
+import { debianVersions } from '../install/versions.ts';
 import { connectTo, MODELS } from './client.ts';
 import { natsNode } from './launch.ts';
 import { StreamProbe } from './probe.ts';

@@ -1,5 +1,5 @@
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
-import type { FoundProgram } from '../../programs/find.ts';
+import type { FoundProgram } from '../install/find.ts';
 
 /** An address of this machine on which no node listens. */
 const DEAD_END = '127.0.0.2';

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { present } from '../../testing/present.ts';
+import { present } from '../../dev/testing/present.ts';
 import { checkQueue, checkRegister, eventually, ThreeNodes } from '../testing/three-nodes.ts';
 import { makeNatsTarget } from './index.ts';
 

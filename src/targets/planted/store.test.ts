@@ -7,7 +7,7 @@ import {
 } from '../../../checker/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { PLANTED_STORES } from './stores.ts';
-import { linesOf, recordPlanted } from './testing/record.ts';
+import { linesOf, recordPlanted } from '../../dev/testing/record-planted.ts';
 
 const WORKLOADS = ['list-append', 'rw-transactions', 'long-fork', 'write-skew'];
 const BROKEN = [...PLANTED_STORES.values()].filter(({ anomaly }) => anomaly !== undefined);

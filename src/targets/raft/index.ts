@@ -50,7 +50,7 @@ export function makeRaftTarget(
   const versions: TargetVersions = {
     async prepare(commit, options) {
       if (commit === CURRENT) return;
-      const { programOfCommit } = await import('../../programs/commit.ts');
+      const { programOfCommit } = await import('../install/commit.ts');
       built.set(commit, await programOfCommit({ entry, commit }, options));
     },
   };

@@ -4,7 +4,7 @@ import type {
   LaunchSpec,
   Target,
 } from '../../contracts/target.ts';
-import { debianVersions } from '../../programs/versions.ts';
+import { debianVersions } from '../install/versions.ts';
 import { connectTo } from './client.ts';
 import { FUNCTIONS } from './commands.ts';
 import {

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { type FoundProgram, requireProgram } from '../../programs/find.ts';
+import { type FoundProgram, requireProgram } from '../install/find.ts';
 import { addressesOf, type RelayPlan } from '../relay/announced.ts';
 import type { KeptProgram } from '../relay/run-to-end.ts';
 import type { Place } from '../relay/tcp.ts';

@@ -5,7 +5,7 @@ import type { Completion } from '../../contracts/client.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { present } from '../../testing/present.ts';
+import { present } from '../../dev/testing/present.ts';
 import { connectTo } from './client.ts';
 import { makeRedisTarget } from './index.ts';
 import { startCluster, untilServing, WAIT } from './testing/cluster.ts';

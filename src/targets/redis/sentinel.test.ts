@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { present } from '../../testing/present.ts';
+import { present } from '../../dev/testing/present.ts';
 import { connectTo } from './client.ts';
 import { makeRedisTarget } from './index.ts';
 import { startCluster, untilServing, WAIT } from './testing/cluster.ts';

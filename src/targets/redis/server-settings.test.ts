@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { present } from '../../testing/present.ts';
+import { present } from '../../dev/testing/present.ts';
 import { startAnswering } from '../testing/rude-server.ts';
 import { Connection } from './connection.ts';
 import { makeRedlockTarget } from './redlock/index.ts';

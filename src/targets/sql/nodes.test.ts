@@ -11,7 +11,7 @@ import type { Invocation } from '../../contracts/client.ts';
 import { type NodeId, nodeId } from '../../contracts/names.ts';
 import type { LaunchableTarget, Target } from '../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { present } from '../../testing/present.ts';
+import { present } from '../../dev/testing/present.ts';
 import { makeMariadbTarget } from '../mariadb/index.ts';
 import { prepareMariadbSession } from '../mariadb/session.ts';
 import { MYSQL_WIRE } from '../mariadb/wire.ts';

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
-import { type FoundProgram, LAUNCHERS, requireProgram } from '../../programs/find.ts';
+import { type FoundProgram, LAUNCHERS, requireProgram } from '../install/find.ts';
 
 /**
  * The server of a database, which needs the tools that come with it.

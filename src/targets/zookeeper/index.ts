@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import type { ConsistencyPromise, LaunchableTarget, Target } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { requireProgram } from '../../programs/find.ts';
-import { debianVersions } from '../../programs/versions.ts';
+import { requireProgram } from '../install/find.ts';
+import { debianVersions } from '../install/versions.ts';
 import { BARRIERS, connectTo, MODELS } from './client.ts';
 import { zooKeeperNode } from './launch.ts';
 import { probe } from './probe.ts';

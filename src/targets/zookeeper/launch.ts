@@ -2,7 +2,7 @@ import { delimiter, join, resolve } from 'node:path';
 import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
-import type { FoundProgram } from '../../programs/find.ts';
+import type { FoundProgram } from '../install/find.ts';
 import type { KeptProgram } from '../relay/run-to-end.ts';
 import { type RelayPlan, type ServerPorts } from './relay.ts';
 import { SESSION_TIMEOUT_MS } from './session.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Completion } from '../../contracts/client.ts';
-import { present } from '../../testing/present.ts';
+import { present } from '../../dev/testing/present.ts';
 import { checkQueue, checkRegister, eventually, ThreeNodes } from '../testing/three-nodes.ts';
 import { makeZooKeeperTarget } from './index.ts';
 

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { extract, type Extract, type Header } from 'tar-stream';
 import { afterAll, describe, expect, test, vi } from 'vitest';
-import { engineHere, hasEngine } from '../testing/engine-here.ts';
+import { engineHere, hasEngine } from '../../../dev/testing/engine-here.ts';
 import { runInContainer } from '../testing/run-in-container.ts';
 import { bundle } from './bundle.ts';
 import { buildFromOfficial, fromHub } from './from-official.ts';

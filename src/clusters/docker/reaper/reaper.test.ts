@@ -6,7 +6,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { ensureImage } from '../images/index.ts';
 import { labelsOf } from '../labels.ts';
 import { removeRun } from '../removal.ts';
-import { engineHere, hasEngine } from '../testing/engine-here.ts';
+import { engineHere, hasEngine } from '../../../dev/testing/engine-here.ts';
 import { leftOf } from '../testing/left-of.ts';
 import { startReaper } from './index.ts';
 import { isAnythingLeft, removeLeftovers } from './leftovers.ts';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { present } from '../../../testing/present.ts';
+import { present } from '../../../dev/testing/present.ts';
 import { STARTER, VERSION_SETTING } from './starter.ts';
 
 const readPem = (name: string): string =>

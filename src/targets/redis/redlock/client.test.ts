@@ -4,7 +4,7 @@ import type { Json } from '../../../../checker/index.ts';
 import { nodeId } from '../../../contracts/names.ts';
 import type { Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import { present } from '../../../testing/present.ts';
+import { present } from '../../../dev/testing/present.ts';
 import { startAnswering } from '../../testing/rude-server.ts';
 import { startCluster, untilServing } from '../testing/cluster.ts';
 import { makeRedlockTarget } from './index.ts';

@@ -1,0 +1,259 @@
+import { assert } from '../../assert.ts';
+import type { Model } from '../../models/model.ts';
+import { NEVER, type Table } from '../../history/table.ts';
+import type { Budget } from '../../verdict.ts';
+import { assignCrashedTakes, firstShortage, settleEmpties } from './crashed-takes.ts';
+import type { Decision, Engine } from '../decision.ts';
+import { takersBefore, type EmptyPoints } from './empties.ts';
+import { NONE } from '../numbering.ts';
+import { BYTES_PER_ROW, pairValues, Refutation, type Pairs } from './pairs.ts';
+import type { Slice } from '../run.ts';
+
+/*
+ * Decides FIFO queues of unique values in O(n), except for sorting the values that crashed dequeues
+ * took (Henzinger, Sezgin & Vafeiadis 2013; the rest is proved here).
+ *
+ * Write a <₁ b if the put of a returned before the put of b was invoked, and a <₂ b if the same
+ * holds for their takes. A value without a take counts as taken at the end of time, so a <₂ b for
+ * every taken a and every b that was not taken, and never the other way. (Intervals are tightened,
+ * see `Pairs`.)
+ *
+ * Claim: if no take found the queue empty, the history is linearizable iff there are no a and b
+ * with a <₁ b <₂ a.
+ *
+ * Necessary: a legal order puts a before b, so it takes a first.
+ *
+ * Sufficient, first part: <₁ ∪ <₂ has no cycle. Both relations are interval orders: w < x and y < z
+ * imply w < z or y < x. Take a shortest cycle. It never has two steps of one relation in a row, as
+ * each is transitive, so it alternates. Length 2 is excluded by assumption. Otherwise it is a <₁ b
+ * <₂ c <₁ d <₂ …, and then a <₁ d, which makes the cycle shorter, or c <₁ b, which with b <₂ c is
+ * excluded. So there is a total order of the values that extends both relations.
+ *
+ * Second part: chain all puts in that order, chain all takes in that order, and place each value's
+ * put before its take. Together with real time this has no cycle. A cycle would alternate between
+ * chain steps and real-time steps. Two of its real-time steps w → x and y → z can be joined to w →
+ * z or replaced by y → x (interval order again), so a shortest cycle has only one real-time step, w
+ * → x, and returns along the chains from x to w. The chains can lead from put to put or from take
+ * to take; then real time would contradict the order of the values. Or they lead from the put of c
+ * to the take of d, where c is not after d; then take d → put c gives d <₁ c by tightening, a
+ * contradiction.
+ *
+ * So an order exists that extends the chains and real time. One such order places each operation at
+ * the greatest invocation among the operations that precede it along the chains, itself included.
+ * This is within the interval of each operation x: if that invocation, of y, came after the return
+ * of x, then x → y in real time, but y before x along the chains.
+ *
+ * Takes that found the queue empty only need open points, see `empties.ts`. For crashed takes see
+ * `crashed-takes.ts`: if a crashed take invoked at i takes u, this removes a violation u <₁ b <₂ u
+ * exactly when i is before the return of b's take. So the need of u is the least such return over
+ * all b with u <₁ b. A crashed take creates no new violation, because it never returns.
+ */
+
+/** Decides queues of unique values, with crashed operations of any kind. */
+export const queue: Engine = {
+  name: 'queue',
+  prepare(table: Table, model: Model) {
+    if (model.structure !== 'queue') return undefined;
+    const pairs = pairValues(table, 'enqueue', 'dequeue');
+    if (pairs === undefined) return undefined;
+    return function* (budget) {
+      return 'type' in pairs ? pairs : yield* decide(pairs, budget);
+    };
+  },
+};
+
+function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
+  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) {
+    return { type: 'unknown', reason: 'memory', provenRank: 0 };
+  }
+  const need = needsOf(pairs);
+  yield 'running';
+  const refutation = new Refutation();
+  findOvertaken(pairs, need, refutation);
+  const shortage = firstShortage(pairs, need);
+  if (shortage !== NONE) offerShortage(pairs, need, shortage, refutation);
+  const placed = settleEmpties(pairs, refutation);
+  if ('type' in placed) return placed;
+  const isInTime = assignCrashedTakes(pairs, need, placed.rowAt);
+  assert(isInTime, 'enough crashed dequeues, or it is refuted');
+  yield 'running';
+  if (budget.now() >= budget.deadlineNs) return { type: 'unknown', reason: 'time', provenRank: 0 };
+  return { type: 'linearizable', order: orderOf(pairs, placed) };
+}
+
+/** For each value: the first return of a take whose value was put after this one. */
+function needsOf(pairs: Pairs): Int32Array {
+  const { putInvoke, putReturn, takeReturn, valueOf, table } = pairs;
+  const need = new Int32Array(pairs.size).fill(NEVER);
+  let least = NEVER;
+  for (let rank = table.events.length - 1; rank >= 0 && pairs.size > 0; rank--) {
+    const value = valueOf[(table.events[rank] as number) >>> 1] as number;
+    if (value === NONE) continue;
+    if (putReturn[value] === rank) need[value] = least;
+    if (putInvoke[value] === rank) least = Math.min(least, takeReturn[value] as number);
+  }
+  return need;
+}
+
+/** Looks for a value that was taken too late: a later value had been taken before. */
+function findOvertaken(pairs: Pairs, need: Int32Array, refutation: Refutation): void {
+  const { putRow, takeRow, takeInvoke, takeReturn } = pairs;
+  let first = NONE;
+  for (let value = 0; value < pairs.size; value++) {
+    if (takeRow[value] === NONE) continue;
+    if ((takeInvoke[value] as number) <= (need[value] as number)) continue;
+    if (first === NONE || (takeReturn[value] as number) < (takeReturn[first] as number)) {
+      first = value;
+    }
+  }
+  if (first === NONE) return;
+  // The put of this value had returned and its take was not yet invoked, so neither interval was
+  // tightened. The other value was put later in any case, so its put is not part of the conflict.
+  const overtaker = (pairs.table.events[need[first] as number] as number) >>> 1;
+  const rows = [putRow[first] as number, overtaker, takeRow[first] as number];
+  refutation.offer(takeReturn[first] as number, rows);
+}
+
+/**
+ * Reports that too many values were overtaken and never returned: there are fewer crashed takes
+ * that can have taken them. All completed takes that were invoked before are part of the conflict,
+ * because each of them returned another value.
+ */
+function offerShortage(
+  pairs: Pairs,
+  need: Int32Array,
+  shortage: number,
+  refutation: Refutation,
+): void {
+  const { putRow, takeRow, table } = pairs;
+  const rows = new Set(takersBefore(pairs, shortage));
+  for (let value = 0; value < pairs.size; value++) {
+    if (takeRow[value] !== NONE || (need[value] as number) > shortage) continue;
+    rows.add(putRow[value] as number);
+  }
+  let byRank = 0;
+  for (const row of rows) byRank = Math.max(byRank, table.return[row] as number);
+  refutation.offer(
+    byRank,
+    [...rows].toSorted((a, b) => a - b),
+  );
+}
+
+/** An order in which values can enter and leave the queue, and the points where it is empty. */
+interface Sequence {
+  readonly values: Int32Array;
+  /** For each of these points: how many values have been taken by then. */
+  readonly takenBy: readonly number[];
+  readonly points: readonly number[];
+}
+
+/**
+ * Finds the total order of the values.
+ *
+ * Two readers walk through the events. The first passes invocations of puts, and waits at the
+ * return of a put whose value has no place in the order yet. The second does the same with takes.
+ * It also waits at points where the queue is empty, until every value taken so far has a place.
+ * When both have passed a value, every smaller value has a place, so it comes next.
+ *
+ * The readers are never both stuck. Suppose that the first waits for a. There are two cases:
+ *
+ * - The second waits for the take of b. It has passed b and the first has not, so a <₁ b. The first
+ *   has passed a and the second has not, so b <₂ a. This is excluded.
+ * - The second waits at a point, or at the end, where values without a take follow. It waits for
+ *   some u that it has passed, and a <₁ u. So the put of a returned before that of u was invoked,
+ *   hence before the point. But a is not taken by then, or it would have a place. So the point is
+ *   not open, a contradiction. Or, at the end, u was assigned a crashed take; then a has the same
+ *   need, and has a take too.
+ */
+function sequenceOf(pairs: Pairs, { rowAt }: EmptyPoints): Sequence {
+  const { putInvoke, putReturn, takeInvoke, takeReturn, valueOf, table, size } = pairs;
+  const { events } = table;
+  const end = events.length;
+  const passed = new Uint8Array(size);
+  const values = new Int32Array(size);
+  const takenBy: number[] = [];
+  const points: number[] = [];
+  let placed = 0;
+  let putReader = 0;
+  let takeReader = 0;
+  let takesPassed = 0;
+  for (let before = -1; before !== putReader + takeReader;) {
+    before = putReader + takeReader;
+    for (; putReader < end; putReader++) {
+      const value = valueOf[(events[putReader] as number) >>> 1] as number;
+      if (value === NONE) continue;
+      if (putInvoke[value] === putReader) {
+        passed[value] = (passed[value] as number) | 1;
+        if (passed[value] === 3) values[placed++] = value;
+      } else if (putReturn[value] === putReader && passed[value] !== 3) break;
+    }
+    for (; takeReader < end; takeReader++) {
+      const value = valueOf[(events[takeReader] as number) >>> 1] as number;
+      if (value !== NONE) {
+        if (takeInvoke[value] === takeReader) {
+          // Count each take once: the reader sees this event again after it has waited here.
+          if (((passed[value] as number) & 2) === 0) takesPassed++;
+          if (passed[value] === 1) values[placed++] = value;
+          passed[value] = (passed[value] as number) | 2;
+        } else if (takeReturn[value] === takeReader && passed[value] !== 3) break;
+      }
+      if (rowAt[takeReader] !== NONE) {
+        if (placed < takesPassed) break;
+        takenBy.push(placed);
+        points.push(takeReader);
+      }
+    }
+    if (takeReader === end && placed === takesPassed && takesPassed < size) {
+      takesPassed = size;
+      // Values without a take come last, in the order of their puts.
+      for (let value = 0; value < size; value++) {
+        if (takeInvoke[value] !== NEVER) continue;
+        if (passed[value] === 1) values[placed++] = value;
+        passed[value] = (passed[value] as number) | 2;
+      }
+    }
+  }
+  assert(placed === size, 'values of a queue without a conflict have an order');
+  return { values, takenBy, points };
+}
+
+/** The rows in a legal order. */
+function orderOf(pairs: Pairs, empty: EmptyPoints): Int32Array {
+  const { putInvoke, takeInvoke, putRow, takeRow, table } = pairs;
+  const { values, takenBy, points } = sequenceOf(pairs, empty);
+  const order = new Int32Array(table.size);
+  let length = 0;
+  let putting = 0;
+  let taking = 0;
+  let putAt = 0;
+  let takeAt = 0;
+  for (let part = 0; part <= points.length; part++) {
+    const point = points[part] ?? NEVER;
+    const until = takenBy[part] ?? values.length;
+    // Merge puts and takes before this point by position, puts first: none follows its value's
+    // take.
+    while (taking < until) {
+      const value = values[taking] as number;
+      let position = Math.max(takeAt, takeInvoke[value] as number);
+      while (putting < until) {
+        const next = values[putting] as number;
+        const nextAt = Math.max(putAt, putInvoke[next] as number);
+        if (putting > taking && nextAt > position) break;
+        putAt = nextAt;
+        order[length++] = putRow[next] as number;
+        if (putting++ === taking) position = Math.max(position, putAt);
+      }
+      takeAt = position;
+      if (takeRow[value] !== NONE) order[length++] = takeRow[value] as number;
+      taking++;
+    }
+    if (point === NEVER) break;
+    for (let row = empty.rowAt[point] as number; row !== NONE;) {
+      order[length++] = row;
+      row = empty.nextRow[row] as number;
+    }
+    putAt = point;
+    takeAt = point;
+  }
+  return order.slice(0, length);
+}

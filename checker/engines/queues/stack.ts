@@ -1,0 +1,323 @@
+import { assert } from '../../assert.ts';
+import type { Model } from '../../models/model.ts';
+import { NEVER, type Table } from '../../history/table.ts';
+import type { Budget } from '../../verdict.ts';
+import {
+  assignCrashedTakes,
+  firstShortage,
+  settleEmpties,
+  withdrawCrashedTakes,
+} from './crashed-takes.ts';
+import type { Decision, Engine } from '../decision.ts';
+import { takersBefore, type EmptyPoints } from './empties.ts';
+import { MinimumTree } from './minimum-tree.ts';
+import { NONE } from '../numbering.ts';
+import { pairValues, Refutation, type Pairs } from './pairs.ts';
+import { peel, type Peeled } from './peeling.ts';
+import { PointSet } from './point-set.ts';
+import { within, type Slice } from '../run.ts';
+import { gaveUp } from '../wgl/slots.ts';
+
+/*
+ * Decides stacks of unique values in O(n log n) if no pop crashed:
+ *
+ * - A value is left out if its put and its take overlap. Both can happen at a common point, one
+ *   right after the other, whatever the stack holds then.
+ * - Takes that found the stack empty only need open points, see `empties.ts`.
+ * - The other values are decided by `peeling.ts`, which removes them one by one.
+ *
+ * The legal order is built from the bottom of the stack upwards, in the order in which values were
+ * removed. It is a list of operations at points that never decrease. It begins with the takes that
+ * found the stack empty. No value that is still to come is certainly inside at any of the points in
+ * the list.
+ *
+ * So a value v fits between two neighbours in the list: the last operation before putReturn and the
+ * first from takeInvoke on. Its put and its take are inserted there together, at their own points,
+ * or at the point of a neighbour if that is nearer. (Such a point is within the operation's
+ * interval as well, and just as good for all values still to come.) Every pair is inserted between
+ * neighbours, so the pairs are nested, as in a stack.
+ */
+
+/** Memory per row, in bytes: `Pairs`, and the trees and lists of this engine. */
+const BYTES_PER_ROW = 320;
+
+/** From this size on, one pass over the history is a slice of its own. */
+const ROWS_LONG = 50_000;
+
+/** Decides stacks of unique values; with crashed pops only most of them, see `decideCrashed`. */
+export const stack: Engine = {
+  name: 'stack',
+  prepare(table: Table, model: Model) {
+    if (model.structure !== 'stack') return undefined;
+    const pairs = pairValues(table, 'push', 'pop');
+    if (pairs === undefined) return undefined;
+    if ('type' in pairs) return () => known(pairs);
+    if (pairs.crashedTakes.length > 0) return (budget) => decideCrashed(pairs, budget);
+    return (budget) => decide(pairs, budget);
+  },
+};
+
+function* known(decision: Decision): Generator<Slice, Decision> {
+  yield 'running';
+  return decision;
+}
+
+function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
+  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) {
+    return { type: 'unknown', reason: 'memory', provenRank: 0 };
+  }
+  const empty = settleEmpties(pairs, new Refutation());
+  if ('type' in empty) return empty;
+  yield 'running';
+  const peeled = (yield* within(budget, peel(pairs, criticalValues(pairs))))?.result;
+  if (peeled === undefined) return gaveUp('time');
+  if (peeled.stuck.length > 0) return yield* refute(pairs, peeled.stuck, budget);
+  return { type: 'linearizable', order: orderOf(pairs, empty, peeled) };
+}
+
+/** How many ways to assign values to crashed pops are tried. */
+const ROUNDS = 16;
+
+/**
+ * Tries to decide a history with crashed pops, in two ways:
+ *
+ * - To refute it. Leaving out crashed pops and the values that no completed pop returned keeps an
+ *   order legal. So if the other values have no legal order, there is none at all. There is none
+ *   either if too few pops crashed for the values that have to be gone (`crashed-takes.ts`). A
+ *   value u has to be gone by a point where the stack is found empty. It also has to be gone before
+ *   the pop of a value w below it returns. (w is below u if put(w) returned before the put of u was
+ *   invoked and w's pop was invoked after u's push returned.)
+ * - To find a legal order. Any choice of what the crashed pops took will do. The first choice is
+ *   the values that have to be gone. If some values are then stuck, more of those without a pop are
+ *   added.
+ *
+ * @returns `unknown` for the reason `engine` when neither succeeds
+ */
+function* decideCrashed(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
+  const { takeRow } = pairs;
+  const taken = criticalValues(pairs).filter((value) => takeRow[value] !== NONE);
+  const stuck = (yield* within(budget, stuckOf(pairs, taken)))?.result;
+  if (stuck === undefined) return gaveUp('time');
+  if (stuck.length > 0) return yield* refute(pairs, stuck, budget);
+  return (yield* within(budget, assignPops(pairs)))?.result ?? gaveUp('time');
+}
+
+/** Decides a history whose completed pops have a legal order by themselves. */
+function* assignPops(pairs: Pairs): Generator<Slice, Decision> {
+  const need = needsOf(pairs);
+  if (firstShortage(pairs, need) !== NONE) {
+    return { type: 'not-linearizable', byRank: undefined, conflict: undefined };
+  }
+  const empty = settleEmpties(pairs, new Refutation());
+  if ('type' in empty) return empty;
+  for (let round = 0; round < ROUNDS; round++) {
+    const deadlines = need.slice();
+    if (!assignCrashedTakes(pairs, deadlines, empty.rowAt)) break;
+    const peeled = yield* peel(pairs, criticalValues(pairs));
+    if (peeled.stuck.length === 0) {
+      return { type: 'linearizable', order: orderOf(pairs, empty, peeled) };
+    }
+    if (!(yield* findNeeds(pairs, peeled.stuck, need))) break;
+    withdrawCrashedTakes(pairs);
+  }
+  return gaveUp('engine');
+}
+
+/**
+ * Helps when no further value can be removed: finds one that only values without a pop prevent, and
+ * requires that crashed pops take these in time.
+ *
+ * @returns false when there is no such value
+ */
+function* findNeeds(pairs: Pairs, stuck: Int32Array, need: Int32Array): Generator<Slice, boolean> {
+  const { takeRow, takeReturn, putReturn } = pairs;
+  const others = stuck.filter((value) => takeRow[value] !== NONE);
+  const { values, takePoint } = yield* peel(pairs, others);
+  const next = values.find((value) => takeReturn[value] !== NEVER);
+  if (next === undefined) return false;
+  let hasFound = false;
+  for (const value of stuck) {
+    if (takeRow[value] !== NONE || at(putReturn, value) > at(takePoint, next)) continue;
+    if (at(need, value) <= at(takeReturn, next)) continue;
+    need[value] = at(takeReturn, next);
+    hasFound = true;
+  }
+  return hasFound;
+}
+
+function at(numbers: Int32Array, index: number): number {
+  return numbers[index] as number;
+}
+
+/** For each value that nobody popped: the first return of a pop of a value certainly below it. */
+function needsOf(pairs: Pairs): Int32Array {
+  const { putInvoke, putReturn, takeInvoke, takeReturn, takeRow, table, valueOf } = pairs;
+  const need = new Int32Array(pairs.size).fill(NEVER);
+  const points = table.events.length;
+  // For each rank at which a pop began: when it returned, if the push of its value had returned.
+  const returns = new MinimumTree(new Int32Array(points).fill(points));
+  for (let rank = 0; rank < points; rank++) {
+    const value = valueOf[at(table.events, rank) >>> 1] as number;
+    if (value === NONE) continue;
+    const isTaken = takeRow[value] !== NONE;
+    if (isTaken && rank === putReturn[value] && rank < at(takeInvoke, value)) {
+      const begin = at(takeInvoke, value);
+      returns.add(begin, begin + 1, at(takeReturn, value) - points);
+    } else if (!isTaken && rank === putInvoke[value]) {
+      const least = returns.leastIn(at(putReturn, value), points);
+      if (least < points) need[value] = least;
+    }
+  }
+  return need;
+}
+
+/** The values that are certainly in the stack at some moment. */
+function criticalValues({ putReturn, takeInvoke, size }: Pairs): Int32Array {
+  const values = new Int32Array(size);
+  let count = 0;
+  for (let value = 0; value < size; value++) {
+    if (at(putReturn, value) < at(takeInvoke, value)) values[count++] = value;
+  }
+  return values.subarray(0, count);
+}
+
+/** A growing order of operations, each with the moment at which it takes effect. */
+class Line {
+  readonly #next: Int32Array;
+  readonly #pointOf: Int32Array;
+  readonly #lastAt: Int32Array;
+  readonly #points: PointSet;
+  readonly #head: number;
+  #length = 0;
+
+  constructor(rows: number, points: number) {
+    this.#head = rows;
+    this.#next = new Int32Array(rows + 1).fill(NONE);
+    this.#pointOf = new Int32Array(rows + 1);
+    this.#pointOf[rows] = -1;
+    this.#lastAt = new Int32Array(points).fill(NONE);
+    this.#points = new PointSet(points);
+  }
+
+  /** The last row that takes effect before the bound; the head of the list when there is none. */
+  lastBelow(bound: number): number {
+    const point = this.#points.below(bound);
+    return point < 0 ? this.#head : (this.#lastAt[point] as number);
+  }
+
+  /**
+   * Inserts a row after another one.
+   *
+   * @param point - where to place it; adjusted so that it lies between the points of its neighbours
+   */
+  insert(before: number, row: number, point: number): void {
+    const behind = this.#next[before] as number;
+    let at = Math.max(point, this.#pointOf[before] as number);
+    if (behind !== NONE) at = Math.min(at, this.#pointOf[behind] as number);
+    this.#next[before] = row;
+    this.#next[row] = behind;
+    this.#pointOf[row] = at;
+    this.#length++;
+    if (behind !== NONE && this.#pointOf[behind] === at) return;
+    this.#lastAt[at] = row;
+    this.#points.add(at);
+  }
+
+  rows(): Int32Array {
+    const rows = new Int32Array(this.#length);
+    let row = this.#head;
+    for (let i = 0; i < rows.length; i++) {
+      row = this.#next[row] as number;
+      rows[i] = row;
+    }
+    return rows;
+  }
+}
+
+/** The rows in a legal order. */
+function orderOf(pairs: Pairs, { rowAt, nextRow }: EmptyPoints, peeled: Peeled): Int32Array {
+  const { putRow, takeRow, putReturn, takeInvoke, table } = pairs;
+  const line = new Line(table.size, table.events.length);
+  let last = line.lastBelow(0);
+  for (let point = 0; point < rowAt.length; point++) {
+    for (let row = rowAt[point] as number; row !== NONE; row = nextRow[row] as number) {
+      line.insert(last, row, point);
+      last = row;
+    }
+  }
+  const { values, putPoint, takePoint } = peeled;
+  for (let i = 0; i < values.length; i++) {
+    const value = values[i] as number;
+    const row = putRow[value] as number;
+    line.insert(line.lastBelow(putReturn[value] as number), row, putPoint[value] as number);
+    if (takeRow[value] === NONE) continue;
+    line.insert(row, takeRow[value] as number, takePoint[value] as number);
+  }
+  for (let value = 0; value < pairs.size; value++) {
+    const point = takeInvoke[value] as number;
+    if ((putReturn[value] as number) < point) continue;
+    const row = putRow[value] as number;
+    line.insert(line.lastBelow(point + 1), row, point);
+    line.insert(row, takeRow[value] as number, point);
+  }
+  return line.rows();
+}
+
+/**
+ * Reduces values without a legal order to a few that have none by themselves, by bisection. Each
+ * round finds the shortest prefix of the remaining values, sorted by take, that has no legal order
+ * together with the values already found. The last value of that prefix is needed.
+ */
+function* refute(pairs: Pairs, stuck: Int32Array, budget: Budget): Generator<Slice, Decision> {
+  const { takeReturn, takeRow, putRow, table } = pairs;
+  let rest = stuck.toSorted((a, b) => (takeReturn[a] as number) - (takeReturn[b] as number));
+  let needed: Int32Array = new Int32Array(0);
+  let isStuck = false;
+  while (!isStuck && budget.now() < budget.deadlineNs) {
+    let low = 0;
+    let high = rest.length;
+    // Invariant: the whole rest has no legal order with the values found, the first `low` have one.
+    while (low + 1 < high) {
+      const middle = (low + high) >>> 1;
+      const tried = yield* stuckOf(pairs, join(needed, rest.subarray(0, middle)));
+      if (tried.length > 0) high = middle;
+      else low = middle;
+      // In a long history each attempt takes long, however few values it has.
+      if (table.size < ROWS_LONG) continue;
+      if (budget.now() >= budget.deadlineNs) break;
+      yield 'running';
+    }
+    assert(high > 0, 'what is stuck with the rest, and not without, needs one of it');
+    needed = join(needed, rest.subarray(high - 1, high));
+    rest = rest.subarray(0, high - 1);
+    isStuck = (yield* stuckOf(pairs, needed)).length > 0;
+  }
+  const values = isStuck ? needed : join(needed, rest);
+  const rows: number[] = [];
+  let latest = 0;
+  for (const value of values) {
+    rows.push(putRow[value] as number);
+    if (takeRow[value] === NONE) continue;
+    rows.push(takeRow[value] as number);
+    latest = Math.max(latest, takeReturn[value] as number);
+  }
+  // A value that nobody took also conflicts with all takes that could have taken it instead.
+  if (values.some((value) => takeRow[value] === NONE)) {
+    for (const row of takersBefore(pairs, latest)) rows.push(row);
+  }
+  let byRank = 0;
+  for (const row of rows) byRank = Math.max(byRank, table.return[row] as number);
+  const conflict = [...new Set(rows)].toSorted((a, b) => a - b);
+  return { type: 'not-linearizable', byRank, conflict };
+}
+
+function* stuckOf(pairs: Pairs, values: Int32Array): Generator<Slice, Int32Array> {
+  return (yield* peel(pairs, values)).stuck;
+}
+
+function join(a: Int32Array, b: Int32Array): Int32Array {
+  const both = new Int32Array(a.length + b.length);
+  both.set(a);
+  both.set(b, a.length);
+  return both;
+}

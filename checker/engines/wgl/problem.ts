@@ -1,0 +1,426 @@
+import type { Json, Operation } from '../../history/history.ts';
+import { REJECTED, type Model } from '../../models/model.ts';
+import { Cursor, type Table } from '../../history/table.ts';
+import { NONE, Numbering } from '../numbering.ts';
+import { finish, inSlices, type Slice } from '../run.ts';
+import { States, Transitions } from './states.ts';
+
+export { NEVER } from '../../history/table.ts';
+
+/**
+ * The history of one object, prepared for the search. Its operations are numbered: first the
+ * completed ones by invocation, then the crashed ones by class and invocation. Crashed reads are
+ * left out, and so are crashed mutations that no legal order needs.
+ */
+export interface Problem {
+  readonly model: Model;
+  readonly table: Table;
+  /** The number of operations, without those that are left out. */
+  readonly size: number;
+  /** For each operation: its row in the table. */
+  readonly rows: Int32Array;
+  readonly completed: number;
+  /** For each operation: the rank of its invocation among the table's events. */
+  readonly invoke: Int32Array;
+  /** For each operation: the rank of its completion, NEVER when it crashed. */
+  readonly return: Int32Array;
+  readonly isReadOnly: Uint8Array;
+  /** Operations of one class are interchangeable (`Model.effectKey`). */
+  readonly classOf: Int32Array;
+  readonly classes: number;
+  /** Crashed operations of one class form a run: the operations from `first` to before `end`. */
+  readonly crashedRuns: readonly { readonly first: number; readonly end: number }[];
+  readonly initial: number;
+  /** The state after an operation; NONE when the operation is impossible in the given state. */
+  readonly transition: (state: number, operation: number) => number;
+  /**
+   * 1 for a completed operation that commutes with every operation overlapping it
+   * (`Model.commutes`). So the search can place it before them. Undefined if the model does not say
+   * what commutes.
+   */
+  readonly isFree: Uint8Array | undefined;
+  /**
+   * What the search needs to cut branches off early. Only present if the effect of every operation
+   * is independent of the state (`Model.overwrite`).
+   */
+  readonly values: Demands | undefined;
+  /** Only present if the states are not known in advance, but found during the search. */
+  readonly space: StateSpace | undefined;
+}
+
+/** The states found during the search, which take more and more memory. */
+export interface StateSpace {
+  /** Memory in use, in bytes; an estimate. */
+  readonly bytes: number;
+  /** The total size of the states that the model was asked about so far, in bytes. */
+  readonly bytesVisited: number;
+  /** Forgets all states but these, and replaces them in the array by their new numbers. */
+  forgetAllBut(live: Int32Array): void;
+}
+
+/** The states that operations need and produce, by operation; only `crashedDemand` is by state. */
+export interface Demands {
+  /**
+   * For each operation: the only state in which it can happen, a state in which it cannot happen,
+   * and the state that it produces. NONE where there is no such state.
+   */
+  readonly requires: Int32Array;
+  readonly forbids: Int32Array;
+  readonly produces: Int32Array;
+  /** States are numbered from 0. State 0 stands for all that no operation requires or forbids. */
+  readonly states: number;
+  /** For each state: 1 if a crashed operation can only happen in it. */
+  readonly crashedDemand: Int32Array;
+}
+
+/** What each row of a table requires, forbids and produces, as ids of values, or NO_VALUE. */
+export interface Overwrites {
+  readonly requires: Int32Array;
+  readonly forbids: Int32Array;
+  readonly produces: Int32Array;
+  readonly isReadOnly: Uint8Array;
+}
+
+/** Differs from every id of a value. */
+export const NO_VALUE = 0x7fff_ffff;
+
+/** @returns undefined when the effect of some operation depends on the state */
+export function overwritesOf(table: Table, model: Model): Overwrites | undefined {
+  if (model.overwrite === undefined) return undefined;
+  const { size, columns } = table;
+  const { values } = columns;
+  const requires = new Int32Array(size).fill(NO_VALUE);
+  const forbids = new Int32Array(size).fill(NO_VALUE);
+  const produces = new Int32Array(size).fill(NO_VALUE);
+  const isReadOnly = new Uint8Array(size);
+  const cursor = new Cursor(columns);
+  for (let row = 0; row < size; row++) {
+    const effect = model.overwrite(cursor.at(row));
+    if (effect === undefined) return undefined;
+    if (effect.requires !== undefined) requires[row] = values.id(effect.requires);
+    if (effect.forbids !== undefined) forbids[row] = values.id(effect.forbids);
+    if (effect.produces === undefined) isReadOnly[row] = 1;
+    else produces[row] = values.id(effect.produces);
+  }
+  return { requires, forbids, produces, isReadOnly };
+}
+
+/** Prepares the history of one object for the search. */
+export function compile(table: Table, model: Model): Problem {
+  return finish(compileInSlices(table, model));
+}
+
+/** Like `compile`. It yields only for a large history. */
+export function* compileInSlices(table: Table, model: Model): Generator<Slice, Problem> {
+  const overwrites = overwritesOf(table, model);
+  return overwrites === undefined
+    ? yield* compileGeneric(table, model)
+    : yield* compileOverwriting(table, model, overwrites);
+}
+
+/**
+ * Finds the crashed mutations that a legal order may need. A crashed mutation `c` can only matter
+ * in two ways: it produces a state that another operation requires, or it ends a state that a
+ * completed operation forbids.
+ *
+ * Proof that all others can be removed together: take a legal order and remove them. Consider the
+ * time between a removed `c` and the next mutation. With `c` the state was `x`, which `c` had
+ * produced; without it the state is `s`, the one before `c`.
+ *
+ * - No operation there required `x`: by definition neither a completed one nor a crashed one that
+ *   was kept requires it.
+ * - No operation there forbids `s`. If `c` is a CAS, then `s` is the value that it expects, and `c`
+ *   would have been kept if anybody forbade it. If `c` is a write, it would have been kept if
+ *   anybody forbade any value.
+ * - The next mutation produces the same state whatever the state was before.
+ *
+ * @returns their rows, ascending
+ */
+export function usefulCrashed(table: Table, overwrites: Overwrites): readonly number[] {
+  const { requires, forbids, produces, isReadOnly } = overwrites;
+  if (table.completed === table.size) return [];
+  const required = new Set<number>();
+  const forbidden = new Set<number>();
+  const makers = new Map<number, number[]>();
+  const leavers: number[] = [];
+  for (let row = 0; row < table.size; row++) {
+    if (table.isCompleted(row)) {
+      if (forbids[row] !== NO_VALUE) forbidden.add(forbids[row] as number);
+      if (requires[row] !== NO_VALUE) required.add(requires[row] as number);
+    } else if (isReadOnly[row] === 0) {
+      const made = produces[row] as number;
+      const same = makers.get(made);
+      if (same === undefined) makers.set(made, [row]);
+      else same.push(row);
+      leavers.push(row);
+    }
+  }
+  const kept = new Set<number>();
+  // A kept CAS requires the state that it expects. So follow chains of CAS backwards.
+  const open = [...required];
+  const keep = (row: number): void => {
+    if (kept.has(row)) return;
+    kept.add(row);
+    const from = requires[row] as number;
+    if (from === NO_VALUE || required.has(from)) return;
+    required.add(from);
+    open.push(from);
+  };
+  for (const row of leavers) {
+    const from = requires[row] as number;
+    if (from === NO_VALUE ? forbidden.size > 0 : forbidden.has(from)) keep(row);
+  }
+  for (let value = open.pop(); value !== undefined; value = open.pop()) {
+    for (const row of makers.get(value) ?? []) keep(row);
+  }
+  return [...kept].toSorted((a, b) => a - b);
+}
+
+function* compileOverwriting(
+  table: Table,
+  model: Model,
+  overwrites: Overwrites,
+): Generator<Slice, Problem> {
+  const { values } = table.columns;
+  const completed = completedRows(table);
+  // A crashed CAS from a value to itself changes nothing, so it can be left out.
+  const crashed = usefulCrashed(table, overwrites).filter(
+    (row) => overwrites.requires[row] !== overwrites.produces[row],
+  );
+  const size = completed.length + crashed.length;
+  // States that no operation requires or forbids are all treated alike, so they share the number 0.
+  const others = new Numbering([overwrites.requires, overwrites.forbids], NO_VALUE);
+  for (const part of [completed, crashed]) {
+    for (let i = 0; i < part.length; i++) {
+      const required = overwrites.requires[part[i] as number] as number;
+      const forbidden = overwrites.forbids[part[i] as number] as number;
+      if (required !== NO_VALUE) others.add(required);
+      if (forbidden !== NO_VALUE) others.add(forbidden);
+    }
+  }
+  const states = others.size + 1;
+  const stateOf = (id: number): number => (id === NO_VALUE ? NONE : others.get(id) + 1);
+  const width = states + 1;
+  const conditions = new Map<number, number>();
+  const classNumbers = new Map<number, number>();
+  const numbered = yield* number(table, completed, crashed, (row) => {
+    // Combine two numbers at a time. With hundreds of thousands of states, three numbers in one
+    // would exceed what a double holds exactly, and different operations would get one class.
+    const required = stateOf(overwrites.requires[row] as number) + 1;
+    const forbidden = stateOf(overwrites.forbids[row] as number) + 1;
+    const condition =
+      forbidden === 0 ? required : width + classNumber(conditions, required * width + forbidden);
+    const produced = stateOf(overwrites.produces[row] as number) + 1;
+    return classNumber(classNumbers, condition * width + produced);
+  });
+  const { rows } = numbered;
+  const requires = new Int32Array(size);
+  const forbids = new Int32Array(size);
+  const produces = new Int32Array(size);
+  const isReadOnly = new Uint8Array(size);
+  const crashedDemand = new Int32Array(states);
+  for (let i = 0; i < size; i++) {
+    const row = rows[i] as number;
+    const required = stateOf(overwrites.requires[row] as number);
+    const produced = stateOf(overwrites.produces[row] as number);
+    requires[i] = required;
+    forbids[i] = stateOf(overwrites.forbids[row] as number);
+    // A CAS from a value to itself only observes that value.
+    const isRead = produced === NONE || (required !== NONE && required === produced);
+    isReadOnly[i] = isRead ? 1 : 0;
+    produces[i] = isRead ? NONE : produced;
+    if (i >= completed.length && required !== NONE) crashedDemand[required] = 1;
+  }
+  return {
+    model,
+    table,
+    ...numbered,
+    isReadOnly,
+    classes: classNumbers.size,
+    initial: stateOf(values.id(model.initial)),
+    transition: (from, operation) => {
+      const required = requires[operation] as number;
+      if (required !== NONE && required !== from) return NONE;
+      if (forbids[operation] === from) return NONE;
+      const next = produces[operation] as number;
+      return next === NONE ? from : next;
+    },
+    isFree: undefined,
+    values: { requires, forbids, produces, states, crashedDemand },
+    space: undefined,
+  };
+}
+
+function* compileGeneric(table: Table, model: Model): Generator<Slice, Problem> {
+  const cursor = new Cursor(table.columns);
+  const isReadOnly = new Uint8Array(table.size);
+  yield* inSlices(table.size, (from, to) => {
+    for (let row = from; row < to; row++)
+      isReadOnly[row] = model.isReadOnly(cursor.at(row)) ? 1 : 0;
+  });
+  const completed = completedRows(table);
+  const crashed: number[] = [];
+  for (let row = 0; row < table.size; row++) {
+    if (!table.isCompleted(row) && isReadOnly[row] === 0) crashed.push(row);
+  }
+  const classNumbers = new Map<string, number>();
+  const numbered = yield* number(table, completed, crashed, (row) =>
+    classNumber(classNumbers, model.effectKey(cursor.at(row))),
+  );
+  const { rows, classOf } = numbered;
+  const operations: Operation[] = [];
+  yield* inSlices(model.folding === undefined ? 0 : table.size, (from, to) => {
+    for (let row = from; row < to; row++) operations.push(table.operation(row));
+  });
+  const fold = model.folding?.(operations) ?? ((state: Json): Json => state);
+  operations.length = 0;
+  const isFree = yield* freeOperations(numbered, model, (operation) =>
+    table.operation(rows[operation] as number),
+  );
+  let bytesVisited = 0;
+  let states = new States();
+  const known = new Transitions();
+  return {
+    model,
+    table,
+    ...numbered,
+    isReadOnly: Uint8Array.from(rows, (row) => isReadOnly[row] as number),
+    classes: classNumbers.size,
+    initial: states.number(fold(model.initial)),
+    transition: (from, operation) => {
+      const itsClass = classOf[operation] as number;
+      const seen = known.get(from, itsClass);
+      if (seen !== undefined) return seen;
+      bytesVisited += states.bytesOf(from);
+      const step = model.step(states.value(from), cursor.at(rows[operation] as number));
+      const next = step === REJECTED ? NONE : states.number(fold(step));
+      known.set(from, itsClass, next);
+      return next;
+    },
+    isFree,
+    values: undefined,
+    space: {
+      get bytes() {
+        return states.bytes + known.bytes;
+      },
+      get bytesVisited() {
+        return bytesVisited;
+      },
+      forgetAllBut(live) {
+        const old = states;
+        states = new States();
+        known.clear();
+        for (let i = 0; i < live.length; i++) {
+          live[i] = states.number(old.value(live[i] as number));
+        }
+      },
+    },
+  };
+}
+
+/**
+ * Ask the model about this many pairs. With more overlaps the search would not end in time anyway.
+ */
+const PAIRS_MAX = 4_000_000;
+const PAIRS_PER_SLICE = 50_000;
+
+function* freeOperations(
+  { size, completed, classOf, invoke, return: returns }: Numbered,
+  model: Model,
+  at: (operation: number) => Operation,
+): Generator<Slice, Uint8Array | undefined> {
+  if (model.commutes === undefined) return undefined;
+  const isFree = new Uint8Array(size).fill(1, 0, completed);
+  const known = new Map<string, boolean>();
+  const commute = (a: number, b: number): boolean => {
+    const pair = `${classOf[a]} ${classOf[b]}`;
+    const told = known.get(pair);
+    if (told !== undefined) return told;
+    const answer = model.commutes?.(at(a), at(b)) === true;
+    known.set(pair, answer);
+    return answer;
+  };
+  const order = Array.from({ length: size }, (_, i) => i).toSorted(
+    (a, b) => (invoke[a] as number) - (invoke[b] as number),
+  );
+  let open: number[] = [];
+  let pairs = 0;
+  let sliceEnd = PAIRS_PER_SLICE;
+  for (const operation of order) {
+    const begin = invoke[operation] as number;
+    open = open.filter((other) => (returns[other] as number) > begin);
+    pairs += open.length;
+    if (pairs > PAIRS_MAX) return undefined;
+    for (const other of open) {
+      if (commute(other, operation)) continue;
+      isFree[operation] = 0;
+      isFree[other] = 0;
+    }
+    open.push(operation);
+    if (pairs < sliceEnd) continue;
+    sliceEnd = pairs + PAIRS_PER_SLICE;
+    yield 'running';
+  }
+  return isFree;
+}
+
+function completedRows(table: Table): Int32Array {
+  const rows = new Int32Array(table.completed);
+  let next = 0;
+  for (let row = 0; row < table.size; row++) if (table.isCompleted(row)) rows[next++] = row;
+  return rows;
+}
+
+function classNumber<T>(numbers: Map<T, number>, text: T): number {
+  const known = numbers.get(text);
+  if (known !== undefined) return known;
+  numbers.set(text, numbers.size);
+  return numbers.size - 1;
+}
+
+type Numbered = Pick<
+  Problem,
+  'size' | 'rows' | 'completed' | 'invoke' | 'return' | 'classOf' | 'crashedRuns'
+>;
+
+/** Numbers the operations: completed ones first, then crashed ones by class and invocation. */
+function* number(
+  table: Table,
+  completed: Int32Array,
+  crashed: readonly number[],
+  classOfRow: (row: number) => number,
+): Generator<Slice, Numbered> {
+  const size = completed.length + crashed.length;
+  const rows = new Int32Array(size);
+  const classOf = new Int32Array(size);
+  rows.set(completed);
+  rows.set(crashed, completed.length);
+  yield* inSlices(size, (from, to) => {
+    for (let i = from; i < to; i++) classOf[i] = classOfRow(rows[i] as number);
+  });
+  const sorted = crashed
+    .map((row, i) => ({ row, itsClass: classOf[completed.length + i] as number }))
+    .toSorted((a, b) => a.itsClass - b.itsClass);
+  const crashedRuns: { first: number; end: number }[] = [];
+  for (const [i, { row, itsClass }] of sorted.entries()) {
+    const at = completed.length + i;
+    rows[at] = row;
+    classOf[at] = itsClass;
+    const last = crashedRuns.at(-1);
+    if (last !== undefined && classOf[last.first] === itsClass) last.end = at + 1;
+    else crashedRuns.push({ first: at, end: at + 1 });
+  }
+  const invoke = new Int32Array(size);
+  const returns = new Int32Array(size);
+  for (let i = 0; i < size; i++) {
+    invoke[i] = table.invoke[rows[i] as number] as number;
+    returns[i] = table.return[rows[i] as number] as number;
+  }
+  const common = { size, rows, completed: completed.length, classOf, crashedRuns };
+  return { ...common, invoke, return: returns };
+}
+
+/** The rows of the table that belong to these operations, in the same order. */
+export function rowsOf(problem: Problem, order: ArrayLike<number>): Int32Array {
+  return Int32Array.from(order, (operation) => problem.rows[operation] as number);
+}

@@ -1,0 +1,118 @@
+import { NONE } from '../numbering.ts';
+import type { Problem } from './problem.ts';
+
+/** The events of the completed operations, and what is known about them before any search. */
+export interface Layout {
+  /** All events in order: 2·operation for an invocation, 2·operation+1 for a completion. */
+  readonly events: Int32Array;
+  /** For each completed operation: a number that no overlapping operation has. */
+  readonly slotOf: Int32Array;
+  /** How many numbers that takes: as many as operations were ever pending at once. */
+  readonly slots: number;
+}
+
+/** Collects the events of completed operations in O(n). */
+export function layout({ table, rows, completed }: Problem): Layout {
+  const operationOf = new Int32Array(table.size).fill(NONE);
+  for (let i = 0; i < completed; i++) operationOf[rows[i] as number] = i;
+  const events = new Int32Array(2 * completed);
+  const slotOf = new Int32Array(completed);
+  const free: number[] = [];
+  let slots = 0;
+  let next = 0;
+  for (let rank = 0; rank < table.events.length; rank++) {
+    const event = table.events[rank] as number;
+    const operation = operationOf[event >>> 1] as number;
+    if (operation === NONE) continue;
+    events[next++] = 2 * operation + (event & 1);
+    if ((event & 1) === 1) free.push(slotOf[operation] as number);
+    else slotOf[operation] = free.pop() ?? slots++;
+  }
+  return { events, slotOf, slots };
+}
+
+/**
+ * For each completed plain write `w`: 0 if no operation invoked after `w` returned can see its
+ * value, 1 if one might. (A write is plain if it requires no state.)
+ *
+ * An operation that sees `w` comes after `w` and before the next mutation. Let `h` be the first to
+ * return of the mutations invoked after `w` returned. These all come after `w`, so an operation
+ * that sees `w` comes before `h` or is `h`. Hence it was invoked before `h` returned. An operation
+ * that forbids a value may also need `w`, to replace that value.
+ */
+export function visibleLater(problem: Problem, { events }: Layout): Uint8Array {
+  const { completed, isReadOnly, values } = problem;
+  const isVisible = new Uint8Array(completed);
+  if (values === undefined) return isVisible;
+  const { requires, forbids, produces, crashedDemand } = values;
+  const never = events.length;
+  // Going backwards: where each value is next required, any is next forbidden, and `h` returns.
+  const nextRequired = new Int32Array(values.states).fill(never);
+  let nextForbidden = never;
+  let horizon = never;
+  const returnedAt = new Int32Array(completed);
+  for (let at = never - 1; at >= 0; at--) {
+    const event = events[at] as number;
+    const operation = event >>> 1;
+    if ((event & 1) === 1) {
+      returnedAt[operation] = at;
+      const made = produces[operation] as number;
+      if (made === NONE || requires[operation] !== NONE) continue;
+      const seenAt = Math.min(nextRequired[made] as number, nextForbidden);
+      if (seenAt < horizon || crashedDemand[made] !== 0) isVisible[operation] = 1;
+      continue;
+    }
+    const required = requires[operation] as number;
+    if (required !== NONE) nextRequired[required] = at;
+    if (forbids[operation] !== NONE) nextForbidden = at;
+    if (isReadOnly[operation] === 0) horizon = Math.min(horizon, returnedAt[operation] as number);
+  }
+  return isVisible;
+}
+
+/**
+ * Turns the trail of a search into an order of operations. An entry `~w` in the trail is a plain
+ * write that returned without a place, because its value can go unseen. It fits right before
+ * another plain write, or where the state already is what it writes.
+ *
+ * `w` may stand at an earlier place if no operation after that place completed before `w` was
+ * invoked. Operations before that place cause no problem: all were placed while `w` was pending, so
+ * they were invoked before `w` returned. The latest such place is taken. There always is one,
+ * because otherwise the search would not have let `w` return.
+ */
+export function arrange(problem: Problem, trail: ArrayLike<number>): Int32Array {
+  const { values, initial } = problem;
+  const { length } = trail;
+  const order = new Int32Array(length);
+  if (values === undefined) {
+    for (let i = 0; i < length; i++) order[i] = trail[i] as number;
+    return order;
+  }
+  const { requires, produces } = values;
+  /** The writes to insert before each entry of the trail, as linked lists. */
+  const first = new Int32Array(length + 1).fill(NONE);
+  const following = new Int32Array(problem.size).fill(NONE);
+  /** The latest place so far with each state, and the latest before a plain write. */
+  const lastWithState = new Int32Array(values.states);
+  let lastPlain = 0;
+  let state = initial;
+  for (let i = 0; i < length; i++) {
+    const entry = trail[i] as number;
+    lastWithState[state] = i;
+    if (entry < 0) {
+      const at = Math.max(lastPlain, lastWithState[produces[~entry] as number] as number);
+      following[~entry] = first[at] as number;
+      first[at] = ~entry;
+    } else if (produces[entry] !== NONE) {
+      state = produces[entry] as number;
+      if (requires[entry] === NONE) lastPlain = i;
+    }
+  }
+  let length2 = 0;
+  for (let i = 0; i < length; i++) {
+    for (let w = first[i] as number; w !== NONE; w = following[w] as number) order[length2++] = w;
+    const entry = trail[i] as number;
+    if (entry >= 0) order[length2++] = entry;
+  }
+  return order;
+}

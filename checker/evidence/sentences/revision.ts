@@ -1,0 +1,27 @@
+import { defined } from '../../assert.ts';
+import { explain } from '../../models/kubernetes/breach.ts';
+import { factsOf } from '../../models/kubernetes/facts.ts';
+import { breachesOf } from '../../models/kubernetes/ledger.ts';
+import type { Table } from '../../history/table.ts';
+import type { Counterexample } from '../../verdict.ts';
+import type { Phrases } from '../phrases.ts';
+
+/** Checking the rules takes quadratic time, so longer histories need a counterexample. */
+const OPERATIONS_MAX = 2_000;
+
+/** Names a broken rule of the model `kubernetes`: that of the counterexample, or else the first. */
+export function revisionSentence(
+  table: Table,
+  counterexample: Counterexample | undefined,
+  say: Phrases,
+): string | undefined {
+  if (counterexample === undefined && table.size > OPERATIONS_MAX) return undefined;
+  const all = table.operations().map(factsOf);
+  const checked = counterexample?.operations.map(({ operation }) => factsOf(operation)) ?? all;
+  const breach = breachesOf(checked, all).find((found) => found !== undefined);
+  if (breach === undefined) return undefined;
+  return explain(breach, (who) => {
+    const found = checked.find((one) => one === who);
+    return say.named(defined(found, 'a breach names checked operations').call);
+  });
+}

@@ -1,0 +1,336 @@
+import { FOLLOWS, type ColumnPairing, type Step } from '../../history/column-pairing.ts';
+import type { Json } from '../../history/history.ts';
+import { ABSENT } from '../../history/table.ts';
+import { NULL, type Values } from '../../history/values.ts';
+import { CellMeanings, UNKNOWN } from './cell-meanings.ts';
+import { nameOfCell, valueOfCell } from './cells.ts';
+import type { TableLayout } from './csv-reader.ts';
+import { SUCCESS_FLAGS, type FieldName } from '../field-names.ts';
+import type { OpenTable } from '../formats.ts';
+import { ANSWERS, CONDITIONAL, READS } from '../functions.ts';
+import { isUnended } from '../instants.ts';
+import { UNKNOWN as NOT_TAKEN } from '../json/json-bytes.ts';
+import { WHOLE_NUMBER } from '../operations.ts';
+import { PlainTimes, textAt } from './plain-times.ts';
+import { RowCells } from './row-cells.ts';
+import { truthOf } from './truth.ts';
+
+const MINUS = 0x2d;
+const ZERO = 0x30;
+/** More digits are for the general reader: these are exact. */
+const DIGITS_MAX = 15;
+
+const TYPES: readonly (Json | undefined)[] = ['invoke', 'ok', 'fail', 'info'];
+const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
+
+/** What is known of a function. */
+interface FunctionMeaning {
+  /** The id of its name. */
+  readonly id: number;
+  readonly isRead: boolean;
+  /** Nobody gives its value: that comes with the answer. */
+  readonly isAnswer: boolean;
+  /** True or false may say that it was done, or not. */
+  readonly isConditional: boolean;
+}
+
+/**
+ * Rows of plain cells under columns that are known: what words mean is asked of the general reader, once for each. It
+ * takes a row only when it knows what the general reader would make of it.
+ */
+export class PlainRows {
+  readonly #parts: OpenTable;
+  readonly #pairing: ColumnPairing;
+  readonly #isNilKnown: boolean;
+  readonly #values: Values;
+  readonly #cells: RowCells;
+  readonly #times: PlainTimes;
+  readonly #columns: ReturnType<typeof numbersOf>;
+  readonly #functions: FunctionMeaning[] = [];
+  /** Gives numbers of `#functions`. */
+  readonly #f: CellMeanings;
+  /** Gives numbers of `TYPES`. */
+  readonly #type: CellMeanings;
+  readonly #key: CellMeanings;
+  readonly #value: CellMeanings;
+  readonly #name: CellMeanings;
+  /** What the file calls a process: its number, or its name. */
+  readonly #process: CellMeanings;
+  /** Numbers of processes by what they are called, until one of these calls another. */
+  readonly #processes = new Map<number, number>();
+  readonly #booleans: readonly number[];
+  /** Columns such as `success`. `isDenial` gives 1 for a cell that denies the success. */
+  readonly #flags: readonly { readonly column: number; readonly isDenial: CellMeanings }[];
+
+  /** @param isNilKnown - whether a read of nothing has seen that there was nothing */
+  constructor(
+    { separator, columns, decimal }: TableLayout,
+    parts: OpenTable,
+    pairing: ColumnPairing,
+    isNilKnown: boolean,
+  ) {
+    const { operations } = parts;
+    this.#parts = parts;
+    this.#pairing = pairing;
+    this.#isNilKnown = isNilKnown;
+    this.#cells = new RowCells(separator, columns.length);
+    this.#times = new PlainTimes(operations.instants, decimal);
+    this.#columns = numbersOf(columns);
+    const values = this.#columns.start < 0 ? pairing.values : operations.intervals.values;
+    this.#values = values;
+    this.#booleans = [values.boolean(false), values.boolean(true)];
+    const named = (meaningOf: (name: string) => number): CellMeanings =>
+      new CellMeanings(values, (text) => {
+        const name = nameOfCell(text);
+        return name === undefined ? NULL : meaningOf(name);
+      });
+    this.#f = named((name) => this.#functionOf(operations.translated({ f: name })['f']));
+    this.#type = named((name) => {
+      const type = TYPES.indexOf(operations.translated({ type: name })['type']);
+      return type < 0 ? UNKNOWN : type;
+    });
+    this.#key = named((name) => values.id(operations.keys.of(name)));
+    this.#name = named((name) => values.id(name));
+    this.#process = named((name) =>
+      values.id(WHOLE_NUMBER.test(name) ? Number.parseInt(name, 10) : name),
+    );
+    this.#flags = SUCCESS_FLAGS.map(([field, denial]) => ({
+      column: columns.indexOf(field),
+      isDenial: named((name) => Number(truthOf(name) === denial)),
+    })).filter(({ column }) => column >= 0);
+    this.#value = new CellMeanings(values, (text) => values.id(valueOfCell(text, decimal)));
+  }
+
+  /**
+   * @param bytes - a newline stands somewhere after `start`
+   * @returns where the next row begins; NOT_TAKEN: nothing has changed, this one is for the general reader
+   */
+  take(bytes: Uint8Array, start: number): number {
+    const next = this.#cells.find(bytes, start);
+    if (next === NOT_TAKEN || !this.#isEmpty(this.#columns.applied)) return NOT_TAKEN;
+    for (const { column, isDenial } of this.#flags) {
+      if (this.#meaning(isDenial, column, bytes) === 1) return NOT_TAKEN;
+    }
+    const isTaken = this.#columns.start < 0 ? this.#takeEvent(bytes) : this.#takeWhole(bytes);
+    return isTaken ? next : NOT_TAKEN;
+  }
+
+  #takeWhole(bytes: Uint8Array): boolean {
+    const { operations, reader } = this.#parts;
+    const columns = this.#columns;
+    const f = this.#functions[this.#meaning(this.#f, columns.f, bytes)];
+    const type = this.#meaning(this.#type, columns.type, bytes);
+    if (f === undefined || operations.hasEvents) return false;
+    if (type === UNKNOWN || type === INVOKE || !this.#readTime(columns.start, bytes)) return false;
+    const { whole: start, rest: startRest } = this.#times;
+    let end = Infinity;
+    let endRest = 0;
+    if (type !== INFO) {
+      if (!this.#readTime(columns.end, bytes)) return false;
+      ({ whole: end, rest: endRest } = this.#times);
+      if (end < start || (end === start && endRest < startRest)) return false;
+      // An end that never came, or an error, says that nobody knows how it ended.
+      if (type === NULL && isUnended(undefined, this.#text(columns.end, bytes))) return false;
+      if (type === NULL && !this.#isEmpty(columns.error)) return false;
+    }
+    const key = this.#meaning(this.#key, columns.key, bytes);
+    const value = this.#valueAt(columns.value, bytes);
+    const input = this.#valueAt(columns.input, bytes);
+    const answer = this.#valueAt(columns.output, bytes);
+    const output = answer === NULL ? value : answer;
+    const isOk = type === OK || type === NULL;
+    if (isOk && (this.#isOpen(f, output) || (f.isConditional && answer !== NULL))) return false;
+    operations.intervals.addPlain({
+      start,
+      startRest,
+      end,
+      endRest,
+      outcome: isOk ? 0 : type === FAIL ? 1 : 2,
+      process: this.#processNamed(bytes),
+      f: f.id,
+      key,
+      input: input === NULL && !f.isAnswer ? value : input,
+      output,
+      node: this.#meaning(this.#name, columns.node, bytes),
+      servedBy: this.#meaning(this.#name, columns.servedBy, bytes),
+      line: reader.line,
+    });
+    operations.count(key !== NULL);
+    operations.hasTimes = true;
+    reader.skipLine(false);
+    return true;
+  }
+
+  #takeEvent(bytes: Uint8Array): boolean {
+    const { operations, reader } = this.#parts;
+    const pairing = this.#pairing;
+    const columns = this.#columns;
+    const its = this.#functions[this.#meaning(this.#f, columns.f, bytes)];
+    const type = this.#meaning(this.#type, columns.type, bytes);
+    if (its === undefined || type === UNKNOWN || type === NULL) return false;
+    const hasTime = columns.time >= 0;
+    if (hasTime && !this.#readTime(columns.time, bytes)) return false;
+    const time = hasTime ? operations.instants.ns(this.#times) : pairing.position;
+    const told = type === INVOKE ? columns.input : type === OK ? columns.output : -1;
+    const own = this.#valueAt(told, bytes);
+    const value = own === NULL ? this.#valueAt(columns.value, bytes) : own;
+    // What a read asks for may say something of the file.
+    if (type === INVOKE && its.isRead && value < NULL) return false;
+    if (type === OK && (this.#isOpen(its, value) || (its.isConditional && own !== NULL)))
+      return false;
+    const process = this.#processNumber(bytes);
+    if (process === UNKNOWN) return false;
+    const named = this.#meaning(this.#key, columns.key, bytes);
+    const key = named === NULL ? ABSENT : pairing.keyNumber(named);
+    const f = pairing.functionNumber(its.id);
+    let step: Step;
+    if (type === INVOKE) {
+      const node = this.#nodeNumber(columns.node, bytes);
+      step = pairing.invoke(process, f, key, its.isRead ? NULL : value, node, time);
+    } else if (type === OK) {
+      const servedBy = this.#nodeNumber(columns.servedBy, bytes);
+      step = pairing.ok(process, f, key, value, 1, servedBy, time);
+    } else {
+      step =
+        type === FAIL ? pairing.fail(process, f, key, value) : pairing.info(process, f, key, value);
+    }
+    if (step !== FOLLOWS) return false;
+    if (type === INVOKE) operations.count(key !== ABSENT);
+    if (type === INFO) {
+      operations.processes.retire(process);
+      this.#processes.clear();
+    }
+    operations.hasEvents = true;
+    operations.hasTimes ||= hasTime;
+    reader.skipLine();
+    return true;
+  }
+
+  /** Whether only the general reader knows what such an answer says. */
+  #isOpen({ isRead, isConditional }: FunctionMeaning, answer: number): boolean {
+    const isNil = isRead && answer === NULL && !(this.#isNilKnown && this.#columns.value >= 0);
+    return isNil || (isConditional && this.#booleans.includes(answer));
+  }
+
+  #functionOf(name: Json | undefined): number {
+    if (typeof name !== 'string') return UNKNOWN;
+    return (
+      this.#functions.push({
+        id: this.#values.id(name),
+        isRead: READS.includes(name),
+        isAnswer: ANSWERS.includes(name),
+        isConditional: CONDITIONAL.includes(name),
+      }) - 1
+    );
+  }
+
+  #isEmpty(column: number): boolean {
+    return column < 0 || this.#cells.begins[column] === this.#cells.ends[column];
+  }
+
+  /** NULL for an empty cell, and where there is no such column. */
+  #meaning(meanings: CellMeanings, column: number, bytes: Uint8Array): number {
+    if (this.#isEmpty(column)) return NULL;
+    const { begins, ends } = this.#cells;
+    return meanings.of(bytes, begins[column] as number, ends[column] as number);
+  }
+
+  #text(column: number, bytes: Uint8Array): string {
+    const { begins, ends } = this.#cells;
+    return textAt(bytes, begins[column] as number, ends[column] as number);
+  }
+
+  #readTime(column: number, bytes: Uint8Array): boolean {
+    if (this.#isEmpty(column)) return false;
+    const { begins, ends } = this.#cells;
+    return this.#times.read(bytes, begins[column] as number, ends[column] as number);
+  }
+
+  /** The id of a value: most are integers, or words with a number. */
+  #valueAt(column: number, bytes: Uint8Array): number {
+    if (this.#isEmpty(column)) return NULL;
+    const begin = this.#cells.begins[column] as number;
+    const end = this.#cells.ends[column] as number;
+    const integer = integerAt(bytes, begin, end);
+    if (integer !== UNKNOWN) return this.#values.number(integer);
+    return isWordWithDigit(bytes, begin, end)
+      ? this.#values.ascii(bytes, begin, end)
+      : this.#value.of(bytes, begin, end);
+  }
+
+  /** The id of what the file calls the process. */
+  #processNamed(bytes: Uint8Array): number {
+    const { process } = this.#columns;
+    if (this.#isEmpty(process)) return NULL;
+    const { begins, ends } = this.#cells;
+    const integer = integerAt(bytes, begins[process] as number, ends[process] as number);
+    return integer === UNKNOWN
+      ? this.#meaning(this.#process, process, bytes)
+      : this.#values.number(integer);
+  }
+
+  /** The process's number; UNKNOWN for none, and for the nemesis. */
+  #processNumber(bytes: Uint8Array): number {
+    const name = this.#processNamed(bytes);
+    const { processes } = this.#parts.operations;
+    if (name >= 0) return processes.of(name);
+    const known = this.#processes.get(name);
+    if (known !== undefined) return known;
+    const its = this.#values.value(name);
+    if (its === null || its === 'nemesis') return UNKNOWN;
+    const number = processes.of(its);
+    this.#processes.set(name, number);
+    return number;
+  }
+
+  #nodeNumber(column: number, bytes: Uint8Array): number {
+    const name = this.#meaning(this.#name, column, bytes);
+    return name === NULL ? ABSENT : this.#pairing.nodeNumber(name);
+  }
+}
+
+/** Where the columns are that change an operation; -1 where they are not. */
+function numbersOf(columns: TableLayout['columns']) {
+  const at = (name: FieldName): number => columns.indexOf(name);
+  return {
+    process: at('process'),
+    type: at('type'),
+    f: at('f'),
+    key: at('key'),
+    value: at('value'),
+    time: at('time'),
+    start: at('start'),
+    end: at('end'),
+    input: at('input'),
+    output: at('output'),
+    applied: at('applied'),
+    error: at('error'),
+    node: at('node'),
+    servedBy: at('servedBy'),
+  };
+}
+
+/** An integer as JSON has it; UNKNOWN for anything else, and for one with many digits. */
+function integerAt(bytes: Uint8Array, begin: number, end: number): number {
+  const first = bytes[begin] === MINUS ? begin + 1 : begin;
+  const digits = end - first;
+  if (digits < 1 || digits > DIGITS_MAX) return UNKNOWN;
+  if (bytes[first] === ZERO && (digits > 1 || first > begin)) return UNKNOWN;
+  let number = 0;
+  for (let at = first; at < end; at++) {
+    const digit = (bytes[at] as number) - ZERO;
+    if (digit >>> 0 > 9) return UNKNOWN;
+    number = 10 * number + digit;
+  }
+  return first === begin ? number : -number;
+}
+
+/** A letter, and a digit somewhere behind it: no value but a text begins so. */
+function isWordWithDigit(bytes: Uint8Array, begin: number, end: number): boolean {
+  const letter = ((bytes[begin] as number) | 0x20) - 0x61;
+  if (letter >>> 0 > 25) return false;
+  for (let at = begin + 1; at < end; at++) {
+    if (((bytes[at] as number) - ZERO) >>> 0 <= 9) return true;
+  }
+  return false;
+}

@@ -1,0 +1,68 @@
+import { UNKNOWN } from '../json/json-bytes.ts';
+
+const NEWLINE = 0x0a;
+const RETURN = 0x0d;
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const HASH = 0x23;
+const TILDE = 0x7e;
+
+/** Finds the cells of a row in its bytes, where these are plain; any other row is for `Rows`. */
+export class RowCells {
+  readonly #separator: number;
+  readonly #count: number;
+  /** 1 for bytes that may stand in a cell without quotes around it. */
+  readonly #isPlain: Uint8Array;
+  /** Where each cell begins, and ends: blanks and quotes around it are none of it. */
+  readonly begins: Int32Array;
+  readonly ends: Int32Array;
+
+  /** @param count - of the columns */
+  constructor(separator: string, count: number) {
+    const byte = separator.charCodeAt(0);
+    this.#separator = byte;
+    this.#count = count;
+    this.#isPlain = IN_QUOTES.slice();
+    this.#isPlain[byte] = 0;
+    this.begins = new Int32Array(count);
+    this.ends = new Int32Array(count);
+  }
+
+  /**
+   * @param bytes - a newline stands somewhere after `start`
+   * @returns where the next row begins; UNKNOWN when this one is not plain, or has another number of cells
+   */
+  find(bytes: Uint8Array, start: number): number {
+    const separator = this.#separator;
+    const last = this.#count - 1;
+    let at = start;
+    for (let i = 0; i <= last; i++) {
+      while (bytes[at] === SPACE) at++;
+      // A comment.
+      if (i === 0 && bytes[at] === HASH) return UNKNOWN;
+      if (bytes[at] === QUOTE) {
+        const begin = ++at;
+        while (IN_QUOTES[bytes[at] as number] === 1) at++;
+        // Blanks within quotes may count.
+        if (bytes[at] !== QUOTE || bytes[begin] === SPACE || bytes[at - 1] === SPACE)
+          return UNKNOWN;
+        this.begins[i] = begin;
+        this.ends[i] = at++;
+        while (bytes[at] === SPACE) at++;
+      } else {
+        this.begins[i] = at;
+        while (this.#isPlain[bytes[at] as number] === 1) at++;
+        let end = at;
+        while (end > (this.begins[i] as number) && bytes[end - 1] === SPACE) end--;
+        this.ends[i] = end;
+      }
+      if (i < last && bytes[at++] !== separator) return UNKNOWN;
+    }
+    if (bytes[at] === RETURN) at++;
+    return bytes[at] === NEWLINE ? at + 1 : UNKNOWN;
+  }
+}
+
+const IN_QUOTES = Uint8Array.from({ length: 256 }, (_, byte) =>
+  byte >= SPACE && byte <= TILDE && byte !== QUOTE ? 1 : 0,
+);

@@ -1,0 +1,213 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { groupByKey, sliceColumns } from '../../history/by-key.ts';
+import { ColumnPairing } from '../../history/column-pairing.ts';
+import type { Operation } from '../../history/history.ts';
+import { Table, type Columns } from '../../history/table.ts';
+import { mulberry32 } from '../../testing/generate.ts';
+import { runs } from '../../testing/runs.ts';
+import { finished, told, type ColumnReader, type ColumnResult } from '../column-result.ts';
+import { completionsOf } from '../completions.ts';
+import { openHistory, type ReadOptions } from '../formats.ts';
+import { TableColumns } from './table-columns.ts';
+
+/** The general reader alone. */
+function general(options: ReadOptions): ColumnReader {
+  const completions = completionsOf('csv', options);
+  const pairing = new ColumnPairing(false, 0, completions);
+  const reader = openHistory('csv', options, pairing);
+  return {
+    push: (chunk) => told(reader.push(chunk)),
+    finish: (isWhole) => finished(reader, pairing, { isWhole, completions, order: options.order }),
+  };
+}
+
+/** @param size - of the pieces that the bytes come in */
+function read(reader: ColumnReader, text: string, size: number): object {
+  const bytes = new TextEncoder().encode(text);
+  for (let at = 0; at < bytes.length; at += size) {
+    const error = reader.push(bytes.subarray(at, at + size));
+    if (error !== undefined) return { error };
+  }
+  return plain(reader.finish());
+}
+
+function plain(result: ColumnResult): object {
+  if (!result.ok) return { error: result.error };
+  const { columns, lines, ...rest } = result.history;
+  const { refused, functions, processNames, furtherProcesses } = columns;
+  return {
+    ...rest,
+    lines: lines === undefined ? undefined : [...lines],
+    functions,
+    processNames: [...(processNames ?? [])],
+    furtherProcesses,
+    operations: new Table(columns).operations(),
+    refused: refused === undefined ? undefined : byKey(refused),
+  };
+}
+
+function byKey(columns: Columns): readonly Operation[] {
+  const { columns: grouped, starts } = groupByKey(columns);
+  return Array.from(starts.subarray(1), (end, i) =>
+    new Table(sliceColumns(grouped, starts[i] as number, end)).operations(),
+  ).flat();
+}
+
+type Random = () => number;
+type Cells = Readonly<Record<string, string>>;
+
+/** Cells that the general reader has its own opinion on. */
+const ODD: Readonly<Record<string, readonly string[]>> = {
+  process: ['', '1.0', '-1', '007', 'ä', 'nemesis', '"a"', '" a"', 'null', '#1', '2147483647'],
+  type: ['invoke', '', 'error', 'Done', '"ok"', 'timeout'],
+  f: ['', 'frobnicate', '"write"', 'Compare and set', 'null'],
+  key: ['', '7', '"7"', 'null', 'ü', '[1]', '" k"'],
+  value: (
+    "|null|NA|nil|true|False|abc|a b|ü|'=1|'x|[1|1,5|1.5|007|-0|-3|1e3|+4|null5|2147483647|1073741824|" +
+    '12345678901234567|"[1, 2]"|[3 4]|" x"|""|"a""b"|"k,1"|"two\nlines"|"{""a"": 1}"|a"b'
+  ).split('|'),
+  time: (
+    '|0|-1|x|1e6|1000000.|9223372036854775807|2147483647|12:00|1,5|2026-01-01T00:00:00Z|"5"|' +
+    '00000000000000000000007|123456789012345678|0.1234567890123456'
+  ).split('|'),
+  applied: ['true', 'false', 'no', '0', 'perhaps'],
+  output: ['5', 'null', 'x1', 'true', '[1]', 'no', '0'],
+  error: ['timeout', 'null', 'OK'],
+  node: ['null', '"n2"', 'ü'],
+};
+
+/** The cells, a few of them odd. @param share - of all cells */
+function withOdd(random: Random, cells: Cells, share: number): Cells {
+  const changed = Object.entries(cells).map(([column, cell]) => {
+    const odd = ODD[['start', 'end'].includes(column) ? 'time' : column] ?? [];
+    if (random() < share && odd.length > 0) return [column, pick(random, odd)];
+    return [column, random() < 0.05 ? ` ${cell} ` : cell];
+  });
+  return Object.fromEntries(changed);
+}
+
+function pick<T>(random: Random, all: readonly T[]): T {
+  return all[Math.floor(random() * all.length)] as T;
+}
+
+const FUNCTIONS = ['read', 'write', 'cas', 'Write', 'GET', 'put', 'dequeue', 'acquire'];
+const PROCESSES = ['0', '1', '2', '17', 'a', 'client-1'];
+
+function valueFor(random: Random): string {
+  const number = String(Math.floor(random() * 20));
+  return pick(random, [number, number, `x${number}`, '']);
+}
+
+/** So much text that the table is known when the random rows begin. */
+const COMMENT = `#${'.'.repeat(1 << 15)}`;
+
+/** @param rows - the first ones come before all is known */
+function table(random: Random, columns: readonly string[], rows: readonly Cells[]): string {
+  const separator = pick(random, [',', ',', ';', '\t', '|']);
+  const lines = rows.map((cells) => columns.map((column) => cells[column] ?? '').join(separator));
+  const all = [columns.join(separator), ...lines.slice(0, 4), COMMENT, ...lines.slice(4)];
+  return all.join(pick(random, ['\n', '\n', '\r\n'])) + pick(random, ['\n', '']);
+}
+
+const OPTIONS: readonly ReadOptions[] = [
+  {},
+  {},
+  { nil: 'unknown' },
+  { timeUnit: 'ms' },
+  { mapping: { functions: { put: 'write' }, types: { done: 'ok' } } },
+];
+
+/** Tries random tables. @param tableOf - `odd` is the share of cells that are */
+function compare(tableOf: (random: Random, odd: number) => string): void {
+  const seen = { histories: 0, errors: 0 };
+  fc.assert(
+    fc.property(fc.integer(), (seed) => {
+      const random = mulberry32(seed);
+      const options = pick(random, OPTIONS);
+      const text = tableOf(random, pick(random, [0, 0.005, 0.02]));
+      const size = pick(random, [100, 4096, 1 << 20]);
+      const expected = read(general(options), text, size);
+      expect(read(new TableColumns(options, {}), text, size)).toEqual(expected);
+      if ('error' in expected) seen.errors++;
+      else seen.histories++;
+    }),
+    { numRuns: runs(1500) },
+  );
+  expect(seen.histories).toBeGreaterThan(seen.errors / 4);
+  expect(seen.errors).toBeGreaterThan(0);
+}
+
+test('operations as a whole: the same history, or the same error, as by the general reader', () => {
+  compare((random, odd) => {
+    const optional = ['type', 'key', 'output', 'applied', 'error', 'node', 'term'];
+    const columns = [
+      'process',
+      'f',
+      'value',
+      'start',
+      'end',
+      ...optional.filter(() => random() < 0.6),
+    ];
+    const origin = pick(random, ['', '1766000000', '17660000']);
+    const fraction = pick(random, ['', '', '.25', '.123456789']);
+    const rows = Array.from({ length: 30 }, (_, i) => {
+      const start = 100_000_000 + 10 * i + Math.floor(random() * 40);
+      return withOdd(
+        random,
+        {
+          process: pick(random, PROCESSES),
+          type: pick(random, ['ok', 'ok', 'OK', 'success', 'fail', 'info']),
+          f: pick(random, FUNCTIONS),
+          key: pick(random, ['k1', 'k2', '3', 'k1']),
+          value: valueFor(random),
+          output: random() < 0.9 ? '' : valueFor(random),
+          applied: '',
+          error: '',
+          node: pick(random, ['n1', 'n2', '']),
+          term: '3',
+          start: `${origin}${start}${fraction}`,
+          end: `${origin}${start + Math.floor(random() * 30)}${fraction}`,
+        },
+        odd,
+      );
+    });
+    return table(random, columns, rows);
+  });
+});
+
+test('single events: the same history, or the same error, as by the general reader', () => {
+  compare((random, odd) => {
+    const optional = ['time', 'key', 'input', 'output', 'applied', 'node', 'servedBy', 'error'];
+    const columns = ['process', 'type', 'f', 'value', ...optional.filter(() => random() < 0.6)];
+    const pending = new Map<string, Cells>();
+    const rows = Array.from({ length: 60 }, (_, i) => {
+      const process = pick(random, PROCESSES);
+      const begun = pending.get(process);
+      const event = begun ?? {
+        process,
+        f: pick(random, FUNCTIONS),
+        key: pick(random, ['k1', 'k2', '3']),
+        node: 'n1',
+      };
+      if (begun === undefined) pending.set(process, event);
+      else pending.delete(process);
+      return withOdd(
+        random,
+        {
+          ...event,
+          type: begun === undefined ? 'invoke' : pick(random, ['ok', 'ok', 'ok', 'fail', 'info']),
+          value: valueFor(random),
+          time: String(1000 + 7 * i),
+          input: '',
+          output: random() < 0.9 ? '' : valueFor(random),
+          applied: '',
+          servedBy: pick(random, ['n2', '']),
+          error: '',
+        },
+        odd,
+      );
+    });
+    return table(random, columns, rows);
+  });
+});

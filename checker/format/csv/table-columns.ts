@@ -1,0 +1,69 @@
+import { ColumnPairing } from '../../history/column-pairing.ts';
+import {
+  finished,
+  type ColumnError,
+  type ColumnReader,
+  type ColumnResult,
+} from '../column-result.ts';
+import { completionsOf, type Completions } from '../completions.ts';
+import { openTable, type OpenTable, type ReadOptions } from '../formats.ts';
+import { UNKNOWN } from '../json/json-bytes.ts';
+import { PlainLines } from '../plain-lines.ts';
+import { PlainRows } from './plain-rows.ts';
+import type { ScanOptions } from '../json/scan.ts';
+
+/**
+ * Reads a table straight into columns: the cells of most rows are plain, and their bytes become numbers without text,
+ * objects or events in between. What words mean is asked of the general reader, once for each. Any other row, and
+ * any with something wrong, goes to it as a whole: results and errors are its own.
+ */
+export class TableColumns implements ColumnReader {
+  readonly #completions: Completions | undefined;
+  readonly #pairing: ColumnPairing;
+  readonly #parts: OpenTable;
+  readonly #options: ReadOptions;
+  readonly #lines: PlainLines;
+  /** Present once the columns are known. */
+  #rows: PlainRows | undefined;
+  /** False if all rows need the general reader. */
+  #isPlain: boolean | undefined;
+
+  /** @param options - none that says what objects held at first */
+  constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
+    this.#options = options;
+    this.#completions = completionsOf('csv', options);
+    this.#pairing = new ColumnPairing(isShared, 0, this.#completions);
+    this.#parts = openTable(options, this.#pairing, isShared);
+    this.#lines = new PlainLines(this.#parts.reader, (bytes, at) => this.#row(bytes, at));
+  }
+
+  push(chunk: Uint8Array): ColumnError | undefined {
+    return this.#lines.push(chunk);
+  }
+
+  finish(isWhole?: boolean): ColumnResult {
+    const error = this.#lines.end();
+    if (error !== undefined) return { ok: false, error };
+    return finished(this.#parts.reader, this.#pairing, {
+      isWhole,
+      completions: this.#completions,
+      order: this.#options.order,
+    });
+  }
+
+  #row(bytes: Uint8Array, at: number): number {
+    const { layout } = this.#parts.table;
+    if (layout === undefined) return UNKNOWN;
+    const { operations } = this.#parts;
+    this.#isPlain ??=
+      operations.hasPlainValues && !operations.mayIgnoreFields && !operations.shape.isTransactional;
+    if (!this.#isPlain) return UNKNOWN;
+    this.#rows ??= new PlainRows(
+      layout,
+      this.#parts,
+      this.#pairing,
+      this.#options.nil !== 'unknown',
+    );
+    return this.#rows.take(bytes, at);
+  }
+}

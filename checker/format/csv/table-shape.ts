@@ -1,0 +1,129 @@
+import { decimalSignOf, type DecimalSign, type FoundSign } from './cells.ts';
+import { FieldNames, type FieldName } from '../field-names.ts';
+import type { Mapping } from '../mapping.ts';
+import { Rows, type Cell, type Row } from './rows.ts';
+
+/** How the cells of a file are told apart, and where its table begins. */
+export interface TableShape {
+  readonly separator: string;
+  /** The row that names the columns. */
+  readonly header: Row;
+  /** Rows above it that are no comments, and not empty. */
+  readonly titles: number;
+}
+
+const SEPARATORS = [',', ';', '\t', '|'];
+/** A header further down is none. */
+const HEADER_ROWS = 60;
+/** So much of a file is looked at. */
+const HEAD_CHARACTERS = 1 << 15;
+/** What databases write below a table. */
+const ROW_COUNT = /^\s*\(\d+ rows?\)\s*$/;
+const SEPARATOR_LINE = /^\s*"?sep=(.)"?\s*$/i;
+
+/**
+ * Finds the table in the beginning of a file: its separator, and the row whose cells name most fields of operations.
+ *
+ * @returns undefined where no row names what the operations did
+ */
+export function findTable(head: string, mapping?: Mapping): TableShape | undefined {
+  let best: (TableShape & { readonly fields: number }) | undefined;
+  for (const separator of separatorsOf(head)) {
+    const rows = rowsOf(head, separator);
+    for (const [i, header] of rows.entries()) {
+      const fields = fieldsNamed(header, rows.slice(i + 1), new FieldNames(mapping));
+      if (fields < 2 || fields <= (best?.fields ?? 0)) continue;
+      const titles = rows.slice(0, i).filter((row) => !isPassedOver(row)).length;
+      best = { separator, header, titles, fields };
+    }
+  }
+  return best;
+}
+
+/** A text that looks like a table, though nothing in it names what the operations did. */
+export function looksLikeTable(head: string): TableShape | undefined {
+  for (const separator of separatorsOf(head)) {
+    const [header, second] = rowsOf(head, separator).filter((row) => !isPassedOver(row));
+    const width = header?.cells.length ?? 0;
+    if (header === undefined || width < 2 || /["{[(]/.test(header.cells[0]?.text ?? '')) continue;
+    if (second === undefined || second.cells.length === width)
+      return { separator, header, titles: 0 };
+  }
+  return undefined;
+}
+
+/** A quoted first cell may start with `#`. */
+export function isComment({ cells: [first] }: Pick<Row, 'cells'>): boolean {
+  return first?.isQuoted === false && /^\s*#/.test(first.text);
+}
+
+/** Rows without any text, comments, and the line that tells spreadsheets the separator. */
+export function isPassedOver({ cells }: Row): boolean {
+  const [first] = cells;
+  if (isComment({ cells })) return true;
+  if (cells.length <= 2 && SEPARATOR_LINE.test(`${first?.text}${cells.length === 2 ? ',' : ''}`))
+    return true;
+  if (cells.length === 1 && ROW_COUNT.test(first?.text ?? '')) return true;
+  return cells.every(({ text }) => text.trim() === '') || isRule(cells);
+}
+
+/** Which sign stands before fractions in those columns. */
+export function signOf(
+  rows: readonly Row[],
+  columns: readonly (FieldName | undefined)[],
+  separator: string,
+): FoundSign {
+  const usual: DecimalSign = separator === ',' ? '.' : ',';
+  const cellsOf = (names: readonly FieldName[]): readonly string[] =>
+    rows.flatMap(({ cells }) =>
+      cells.flatMap(({ text }, i) => {
+        const name = columns[i];
+        return name !== undefined && names.includes(name) ? [text] : [];
+      }),
+    );
+  const found = decimalSignOf(cellsOf(['start', 'end', 'time']), usual);
+  if ('ambiguous' in found || found.sign !== usual) return found;
+  const ofValues = decimalSignOf(cellsOf(['value', 'input', 'output']), usual);
+  return 'ambiguous' in ofValues ? found : ofValues;
+}
+
+/** The line between names and rows in tables that are drawn with signs. */
+function isRule(cells: readonly Cell[]): boolean {
+  const told = cells.filter(({ text }) => text.trim() !== '');
+  return told.every(({ text, isQuoted }) => !isQuoted && /^\s*:?-{2,}[-+]*:?\s*$/.test(text));
+}
+
+function separatorsOf(head: string): readonly string[] {
+  const [, told] = SEPARATOR_LINE.exec(head.split('\n', 1)[0] ?? '') ?? [];
+  return told === undefined ? SEPARATORS : [told];
+}
+
+function rowsOf(head: string, separator: string): readonly Row[] {
+  const rows: Row[] = [];
+  const reader = new Rows(separator);
+  const text = head.slice(0, HEAD_CHARACTERS);
+  // What is wrong further down is told by whoever reads all of it. A last line may be cut off.
+  if (reader.push(text, rows) === undefined && text.length === head.length) reader.end(rows);
+  return rows.slice(0, HEADER_ROWS);
+}
+
+/** How many fields of an operation a row names; 0 where its function is not among them. */
+function fieldsNamed(header: Row, rows: readonly Row[], names: FieldNames): number {
+  if (isPassedOver(header) || header.cells.length < 2) return 0;
+  const columns = columnsOf(header, rows, names);
+  return columns.includes('f') ? new Set(columns.filter((name) => name !== undefined)).size : 0;
+}
+
+/** What the columns of a table are. */
+export function columnsOf(
+  header: Row,
+  rows: readonly Row[],
+  names: FieldNames,
+): readonly (FieldName | undefined)[] {
+  const named = header.cells.map(({ text }, i) => ({
+    name: text.trim(),
+    samples: rows.flatMap(({ cells }) => cells[i]?.text.trim() ?? []),
+  }));
+  names.learn(named.filter(({ name }) => name !== ''));
+  return named.map(({ name }) => (name === '' ? undefined : names.of(name)));
+}

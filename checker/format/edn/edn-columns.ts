@@ -1,0 +1,343 @@
+import { ColumnPairing, FOLLOWS, type Step } from '../../history/column-pairing.ts';
+import { ABSENT } from '../../history/table.ts';
+import { NULL } from '../../history/values.ts';
+import { BracketReader } from '../bracket-reader.ts';
+import {
+  finished,
+  type ColumnError,
+  type ColumnReader,
+  type ColumnResult,
+} from '../column-result.ts';
+import { completionsOf, type Completions } from '../completions.ts';
+import { parseEdnOperation } from './edn-operation.ts';
+import type { EventOrder } from '../event-order.ts';
+import { HistoryReader } from '../history-reader.ts';
+import { UNKNOWN } from '../json/json-bytes.ts';
+import { Operations } from '../operations.ts';
+import { PlainLines } from '../plain-lines.ts';
+import type { ReadOptions } from '../formats.ts';
+import type { ScanOptions } from '../json/scan.ts';
+
+const NEWLINE = 0x0a;
+const RETURN = 0x0d;
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const MINUS = 0x2d;
+const ZERO = 0x30;
+const COLON = 0x3a;
+const OPEN_BRACKET = 0x5b;
+const BACKSLASH = 0x5c;
+const CLOSE_BRACKET = 0x5d;
+const LETTER_N = 0x6e;
+const OPEN_BRACE = 0x7b;
+const CLOSE_BRACE = 0x7d;
+
+/** 1 for bytes that stand for themselves in a text; 2 for those that a keyword may have, too. */
+const KIND = Uint8Array.from({ length: 256 }, (_, byte) => {
+  if (byte < SPACE || byte > 0x7e || byte === QUOTE || byte === BACKSLASH) return 0;
+  return /[\w.*+!?<>=/:-]/.test(String.fromCharCode(byte)) ? 2 : 1;
+});
+
+/** More digits are for the general parser: these are exact. */
+const DIGITS_MAX = 15;
+/** No value: all ids are greater or less. */
+const NO_VALUE = 0x7fff_ffff;
+
+const TYPES = ['invoke', 'ok', 'fail', 'info'].map(bytesOf);
+const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
+const READS = ['read', 'get'].map(bytesOf);
+const FIELDS = ['type', 'process', 'f', 'value', 'key', 'time', 'index'].map(bytesOf);
+const [TYPE, PROCESS, F, VALUE, KEY, TIME, INDEX] = [0, 1, 2, 3, 4, 5, 6];
+
+/**
+ * Reads Jepsen's `history.edn` straight into columns: most lines hold one operation in a map of plain values,
+ * whose bytes become numbers without text, objects or events in between. Any other line, and any with something
+ * wrong, goes to the general reader, which decides what it means: results and errors are its own.
+ */
+export class EdnColumns implements ColumnReader {
+  readonly #completions: Completions | undefined;
+  readonly #pairing: ColumnPairing;
+  readonly #reader: HistoryReader;
+  readonly #operations: Operations;
+  readonly #isNilKnown: boolean;
+  /** Whether what an object held at first must be said before its first operation. */
+  readonly #hasInitial: boolean;
+  readonly #known = new Set<number>();
+  readonly #order: EventOrder | undefined;
+  readonly #lines: PlainLines;
+  /** Of keys, by their ids, whether the plain name is that of a number; else it is that of a text. */
+  readonly #isNumber = new Map<number, boolean>();
+  /** Whether the general reader has seen a time, and knows what times are. */
+  #hasTime = false;
+  #end = 0;
+
+  constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
+    this.#completions = completionsOf('edn', options);
+    this.#pairing = new ColumnPairing(isShared, 0, this.#completions);
+    this.#operations = new Operations(
+      { nil: 'unknown', ...options },
+      { fields: 'exact', isShared },
+    );
+    const entries = new BracketReader(parseEdnOperation);
+    this.#reader = new HistoryReader(entries, this.#operations, this.#pairing);
+    this.#lines = new PlainLines(this.#reader, (bytes, at) =>
+      this.#line(bytes, at) ? bytes.indexOf(NEWLINE, at) + 1 : UNKNOWN,
+    );
+    this.#isNilKnown = options.nil === 'absent';
+    this.#order = options.order;
+    this.#hasInitial = (options.initial ?? null) !== null;
+  }
+
+  push(chunk: Uint8Array): ColumnError | undefined {
+    return this.#lines.push(chunk);
+  }
+
+  finish(isWhole?: boolean): ColumnResult {
+    const error = this.#lines.end();
+    if (error !== undefined) return { ok: false, error };
+    return finished(this.#reader, this.#pairing, {
+      isWhole,
+      completions: this.#completions,
+      order: this.#order,
+    });
+  }
+
+  /** One line, if it is as expected; it ends with a newline. @returns false: nothing has changed */
+  #line(bytes: Uint8Array, start: number): boolean {
+    const pairing = this.#pairing;
+    const { processes, shape } = this.#operations;
+    let at = afterBlanks(bytes, start);
+    if (bytes[at] !== OPEN_BRACE || processes.hasNames || shape.isTransactional) return false;
+    at = afterBlanks(bytes, at + 1);
+    let seen = 0;
+    let type = UNKNOWN;
+    let process = 0;
+    let time = pairing.position;
+    let index = Number.NaN;
+    let f = NULL;
+    let isRead = false;
+    let key = NULL;
+    let isNumberKey = false;
+    let value = NULL;
+    while (bytes[at] !== CLOSE_BRACE) {
+      if (bytes[at] !== COLON) return false;
+      const nameEnd = keywordEnd(bytes, at + 1);
+      const field = wordAt(FIELDS, bytes, at + 1, nameEnd);
+      if (field === UNKNOWN || (seen & (1 << field)) !== 0) return false;
+      seen |= 1 << field;
+      at = afterBlanks(bytes, nameEnd);
+      const begin = at;
+      if (field === TYPE || field === F) {
+        if (bytes[at] !== COLON) return false;
+        at = keywordEnd(bytes, begin + 1);
+        if (field === TYPE) type = wordAt(TYPES, bytes, begin + 1, at);
+        else {
+          isRead = wordAt(READS, bytes, begin + 1, at) !== UNKNOWN;
+          f = pairing.values.ascii(bytes, begin + 1, at);
+        }
+      } else if (field === VALUE && shape.isIndependent) {
+        // A pair: its key may be a number, a keyword or a text.
+        if (bytes[at] !== OPEN_BRACKET) return false;
+        const first = afterBlanks(bytes, at + 1);
+        key = this.#name(bytes, first);
+        isNumberKey = isNumberAt(bytes, first);
+        if (key === NO_VALUE || KIND[bytes[this.#end] as number] === 2) return false;
+        value = this.#simple(bytes, afterBlanks(bytes, this.#end));
+        at = afterBlanks(bytes, this.#end);
+        if (value === NO_VALUE || bytes[at++] !== CLOSE_BRACKET) return false;
+      } else if (field === KEY) {
+        if (shape.isIndependent) return false;
+        key = this.#name(bytes, at);
+        if (key === NO_VALUE) return false;
+        isNumberKey = isNumberAt(bytes, at);
+        at = this.#end;
+      } else {
+        const its = field === VALUE ? this.#simple(bytes, at) : this.#integer(bytes, at);
+        if (its === NO_VALUE) return false;
+        at = this.#end;
+        if (field === VALUE) value = its;
+        else if (field === PROCESS) process = its;
+        else if (field === TIME) time = its;
+        else if (field === INDEX) index = its;
+      }
+      if (KIND[bytes[at] as number] === 2) return false;
+      at = afterBlanks(bytes, at);
+    }
+    at = afterBlanks(bytes, at + 1);
+    if (bytes[at] === RETURN) at++;
+    const needed = (1 << TYPE) | (1 << PROCESS) | (1 << F);
+    if (bytes[at] !== NEWLINE || (seen & needed) !== needed || process < 0 || time < 0)
+      return false;
+    // Whether it had to be there is for the general reader.
+    if ((seen & (1 << VALUE)) === 0) return false;
+    if ((seen & (1 << TIME)) !== 0 && !this.#hasTime) {
+      this.#hasTime = true;
+      return false;
+    }
+    if (key !== NULL && !this.#isPlainKey(key, isNumberKey)) return false;
+    const keyNumber = key === NULL ? ABSENT : pairing.keyNumber(key);
+    if (this.#hasInitial && !this.#known.has(keyNumber)) {
+      // From here on it is: the general reader says it now.
+      this.#known.add(keyNumber);
+      return false;
+    }
+    if ((seen & (1 << TIME)) !== 0) this.#operations.hasTimes = true;
+    if (!this.#take({ type, process, f, isRead, keyNumber, value, time })) return false;
+    this.#operations.number(index);
+    return true;
+  }
+
+  /** Whether an object is called as its key is written: 7 and "7" are two, of which one has another name. */
+  #isPlainKey(key: number, isNumber: boolean): boolean {
+    const owner = this.#isNumber.get(key);
+    if (owner !== undefined) return owner === isNumber;
+    const name = this.#pairing.values.value(key) as string;
+    const isPlain = this.#operations.keys.of(isNumber ? Number(name) : name) === name;
+    this.#isNumber.set(key, isPlain === isNumber);
+    return isPlain;
+  }
+
+  #take(operation: {
+    readonly type: number;
+    readonly process: number;
+    /** An id. */
+    readonly f: number;
+    readonly isRead: boolean;
+    readonly keyNumber: number;
+    /** An id. */
+    readonly value: number;
+    readonly time: number;
+  }): boolean {
+    const { type, process, isRead, keyNumber, value, time } = operation;
+    const pairing = this.#pairing;
+    const f = pairing.functionNumber(operation.f);
+    const isUnknown = type === OK && isRead && value === NULL && !this.#isNilKnown;
+    let step: Step;
+    if (type === INVOKE) {
+      // What a read asks for may say something of the file.
+      if (isRead && value !== NULL) return false;
+      step = pairing.invoke(process, f, keyNumber, value, ABSENT, time);
+    } else if (type === FAIL || isUnknown) {
+      step = pairing.fail(process, f, keyNumber, value);
+    } else if (type === OK) {
+      step = pairing.ok(process, f, keyNumber, value, 1, ABSENT, time);
+    } else if (type === UNKNOWN) {
+      return false;
+    } else {
+      step = pairing.info(process, f, keyNumber, value);
+    }
+    if (step !== FOLLOWS) return false;
+    if (type === INVOKE) this.#operations.count(keyNumber !== ABSENT);
+    if (isUnknown) this.#operations.unknownReads++;
+    this.#operations.processes.seen(process);
+    if (type === INFO) this.#operations.processes.retire(process);
+    this.#reader.skipLine();
+    return true;
+  }
+
+  /** The id of a name, which numbers are as well; NO_VALUE when it is for the general parser. */
+  #name(bytes: Uint8Array, start: number): number {
+    const byte = bytes[start] as number;
+    if (byte === QUOTE) return this.#text(bytes, start);
+    const begin = byte === COLON ? start + 1 : start;
+    this.#end = keywordEnd(bytes, begin);
+    if (byte !== COLON && this.#integer(bytes, start) === NO_VALUE) return NO_VALUE;
+    return this.#end === begin ? NO_VALUE : this.#pairing.values.ascii(bytes, begin, this.#end);
+  }
+
+  #text(bytes: Uint8Array, start: number): number {
+    let at = start + 1;
+    while (KIND[bytes[at] as number] !== 0) at++;
+    if (bytes[at] !== QUOTE) return NO_VALUE;
+    this.#end = at + 1;
+    return this.#pairing.values.ascii(bytes, start + 1, at);
+  }
+
+  /** A number, with its end in `#end`. */
+  #integer(bytes: Uint8Array, start: number): number {
+    const first = bytes[start] === MINUS ? start + 1 : start;
+    let at = first;
+    let number = 0;
+    for (let digit = (bytes[at] as number) - ZERO; digit >>> 0 <= 9;) {
+      number = 10 * number + digit;
+      digit = (bytes[++at] as number) - ZERO;
+    }
+    this.#end = at;
+    const hasZero = bytes[first] === ZERO && (at > first + 1 || first > start);
+    if (at === first || at > first + DIGITS_MAX || hasZero) return NO_VALUE;
+    return first === start ? number : -number;
+  }
+
+  /** The id of a value of any kind that is plain, with its end in `#end`. */
+  #simple(bytes: Uint8Array, start: number): number {
+    const { values } = this.#pairing;
+    const byte = bytes[start] as number;
+    if (byte === QUOTE) return this.#text(bytes, start);
+    if (byte === COLON) return this.#name(bytes, start);
+    if (byte === OPEN_BRACKET) return this.#array(bytes, start);
+    if (byte === LETTER_N) {
+      this.#end = start + 3;
+      const isNil = bytes[start + 1] === 0x69 && bytes[start + 2] === 0x6c;
+      return isNil && KIND[bytes[start + 3] as number] !== 2 ? NULL : NO_VALUE;
+    }
+    const number = this.#integer(bytes, start);
+    return number === NO_VALUE ? NO_VALUE : values.number(number);
+  }
+
+  #array(bytes: Uint8Array, start: number): number {
+    const { values } = this.#pairing;
+    const array = values.beginArray();
+    let at = afterBlanks(bytes, start + 1);
+    while (bytes[at] !== CLOSE_BRACKET) {
+      // An array within another, and whatever is wrong, is the general parser's.
+      const element = bytes[at] === OPEN_BRACKET ? NO_VALUE : this.#simple(bytes, at);
+      if (element === NO_VALUE || KIND[bytes[this.#end] as number] === 2) {
+        values.abandonArrays();
+        return NO_VALUE;
+      }
+      values.element(element);
+      at = afterBlanks(bytes, this.#end);
+    }
+    this.#end = at + 1;
+    return values.endArray(array);
+  }
+}
+
+function bytesOf(word: string): Uint8Array {
+  return new TextEncoder().encode(word);
+}
+
+function isNumberAt(bytes: Uint8Array, at: number): boolean {
+  return bytes[at] !== QUOTE && bytes[at] !== COLON;
+}
+
+/** Commas are blanks. */
+function afterBlanks(bytes: Uint8Array, start: number): number {
+  let at = start;
+  while (bytes[at] === SPACE || bytes[at] === COMMA) at++;
+  return at;
+}
+
+function keywordEnd(bytes: Uint8Array, start: number): number {
+  let at = start;
+  while (KIND[bytes[at] as number] === 2) at++;
+  return at;
+}
+
+/** Which of the words stands there; UNKNOWN when none does. */
+function wordAt(
+  words: readonly Uint8Array[],
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+): number {
+  for (let i = 0; i < words.length; i++) {
+    const word = words[i] as Uint8Array;
+    if (word.length !== end - start) continue;
+    let at = 0;
+    while (at < word.length && word[at] === bytes[start + at]) at++;
+    if (at === word.length) return i;
+  }
+  return UNKNOWN;
+}

@@ -1,0 +1,63 @@
+import type { Json } from '../../history/history.ts';
+import { isExact } from '../json/json-value.ts';
+
+/** Most numbers: a double holds them all. */
+const SHORT_INTEGER = /^-?[1-9]\d{0,14}$/;
+const DECIMAL_INTEGER = /^[+-]?(?:0|[1-9]\d*)N?$/;
+const FLOAT = /^[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?M?$/;
+/** As Clojure's reader has them: hexadecimal, octal, or in any base up to 36. */
+const WITH_BASE = /^([+-]?)(?:0[xX]([\da-fA-F]+)|(0[0-7]+)|([1-9]\d?)[rR]([\da-zA-Z]+))N?$/;
+const RATIO = /^([+-]?\d+)\/(\d+)$/;
+
+/**
+ * A number as Clojure writes and reads it. One that no double holds is a text: its decimal digits, or a ratio in
+ * lowest terms.
+ *
+ * @returns undefined where the word is none
+ */
+export function ednNumber(word: string): Json | undefined {
+  if (SHORT_INTEGER.test(word)) return Number(word);
+  if (DECIMAL_INTEGER.test(word)) return decimal(word);
+  const [, sign, hex, octal, base, digits] = WITH_BASE.exec(word) ?? [];
+  if (hex !== undefined) return integer(BigInt(`0x${hex}`), sign);
+  if (octal !== undefined) return integer(BigInt(`0o${octal}`), sign);
+  if (base !== undefined && digits !== undefined) {
+    const value = inBase(digits, Number(base));
+    return value === undefined ? undefined : integer(value, sign);
+  }
+  // A zero in front says octal, which 08 is not; 08.5 is a number.
+  if (FLOAT.test(word) && !/^[+-]?0\d+$/.test(word)) return decimal(word);
+  const [, numerator, denominator] = RATIO.exec(word) ?? [];
+  return numerator === undefined || denominator === undefined
+    ? undefined
+    : ratio(BigInt(numerator.replace('+', '')), BigInt(denominator));
+}
+
+function decimal(word: string): Json {
+  const digits = word.replace(/[NM]$/, '').replace(/^\+/, '');
+  const number = Number(digits);
+  return isExact(number, digits) ? number + 0 : digits;
+}
+
+function integer(value: bigint, sign: string = ''): Json {
+  return decimal(String(sign === '-' ? -value : value));
+}
+
+function inBase(digits: string, base: number): bigint | undefined {
+  if (base < 2 || base > 36) return undefined;
+  let value = 0n;
+  for (const character of digits) {
+    const digit = Number.parseInt(character, 36);
+    if (digit >= base) return undefined;
+    value = value * BigInt(base) + BigInt(digit);
+  }
+  return value;
+}
+
+function ratio(numerator: bigint, denominator: bigint): Json | undefined {
+  if (denominator === 0n) return undefined;
+  let [a, b] = [numerator < 0n ? -numerator : numerator, denominator];
+  while (b > 0n) [a, b] = [b, a % b];
+  const [over, under] = [numerator / a, denominator / a];
+  return under === 1n ? integer(over) : `${over}/${under}`;
+}

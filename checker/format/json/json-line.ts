@@ -1,0 +1,433 @@
+import type { ColumnPairing, Step } from '../../history/column-pairing.ts';
+import { ABSENT } from '../../history/table.ts';
+import { NULL, type Values } from '../../history/values.ts';
+import { afterSpaces, digitsEnd, IS_PLAIN, literalEnd, UNKNOWN, valueEnd } from './json-bytes.ts';
+import {
+  APPLIED,
+  ERROR,
+  F,
+  FAIL,
+  fieldAt,
+  INDEX,
+  INVOKE,
+  isUnused,
+  KEY,
+  NAME,
+  NODE,
+  OK,
+  PROCESS,
+  SEEN,
+  SERVED_BY,
+  TIME,
+  TYPE,
+  typeAt,
+  VALUE,
+} from './json-fields.ts';
+import { LINE_BYTES_MAX } from './jsonl.ts';
+import { bitOf, type OtherNames } from './other-names.ts';
+
+const NEWLINE = 0x0a;
+const RETURN = 0x0d;
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const MINUS = 0x2d;
+const POINT = 0x2e;
+const ZERO = 0x30;
+const COLON = 0x3a;
+const OPEN_BRACKET = 0x5b;
+const CLOSE_BRACKET = 0x5d;
+const LETTER_N = 0x6e;
+const LETTER_T = 0x74;
+const OPEN_BRACE = 0x7b;
+const CLOSE_BRACE = 0x7d;
+
+/** Digits that an integer of 32 bits holds whatever they are, and what two of them give. */
+const HALF = 9;
+/** More digits are for the general parser, but those of times: these are exact. */
+const DIGITS_MAX = 15;
+const POWERS_OF_10 = Float64Array.from({ length: DIGITS_MAX + 1 }, (_, i) => 10 ** i);
+/** Above its last nine digits an integer may have this at most: times 10⁹ it is still a double. */
+const HIGH_MAX = 2 ** 53 / 5 ** 9;
+
+/** Arrays within arrays; deeper ones are for the general parser. */
+const DEPTH_MAX = 16;
+
+/** No array has this id. */
+const NO_ARRAY = 0;
+/** No value has this id. */
+const NO_ELEMENT = 0x7fff_ffff;
+
+/** 1 for bytes that a value of JSON may begin with that is no text. */
+const BEGINS_JSON = Uint8Array.from({ length: 256 }, (_, byte) =>
+  /[-\d[{tfn]/.test(String.fromCharCode(byte)) ? 1 : 0,
+);
+
+/** JSON types, as far as fields tell them apart. */
+const NUMBER = 0;
+const TEXT = 1;
+const BOOLEAN = 2;
+const NOTHING = 3;
+const ARRAY = 4;
+
+/**
+ * Reads a line with one event, in bytes, without text or objects in between: fields in any order, others
+ * beside them; integers, strings without escapes, `true`, `false`, `null` and arrays of them as values.
+ * Whatever else there is, is for the general parser. What was found stands in the scanner until the next line.
+ */
+export class LineScanner {
+  readonly #values: Values;
+  readonly #others: OtherNames;
+  readonly #isOwn: boolean;
+  /** A bit for each field that is there: that of its constant. */
+  seen = 0;
+  /** Those of them that are `null`, though they need not be there. */
+  nulls = 0;
+  /** Names that are there: the bits of our fields that have ours, and `bitOf` each that stands for none. */
+  names = 0;
+  /** NaN if the line has none. */
+  index = 0;
+  time = 0;
+  /** Of a time that no double holds: all but its last nine digits, and these; else both are 0. */
+  timeHigh = 0;
+  timeLow = 0;
+  /** The fraction of a time. */
+  timeRest = 0;
+  /** A time with a fraction that has too many digits for that, as it is written; else empty. */
+  timeText = '';
+  type = 0;
+  process = 0;
+  /** The id of the name that stands where the number of the process was expected; NULL for none. */
+  processName: number = NULL;
+  /** Ids; NULL for none. */
+  f: number = NULL;
+  key: number = NULL;
+  /** Whether the key is a number, or a text that may look like one, or like another value. */
+  isKeyAmbiguous = false;
+  value: number = NULL;
+  servedBy: number = NULL;
+  /** Where the name of the node stands; completions repeat it, so that it is looked up where it counts. */
+  node = 0;
+  nodeEnd = 0;
+  applied = 1;
+  /** Where the array or element that was read ends. */
+  #end = 0;
+
+  /**
+   * @param others - numbers the names of unknown fields
+   * @param isOwn - false for the lines of other tools: an optional field may be `null`, a process may
+   *   have a name, and a comma may follow
+   */
+  constructor(values: Values, others: OtherNames, isOwn: boolean) {
+    this.#values = values;
+    this.#others = others;
+    this.#isOwn = isOwn;
+  }
+
+  /**
+   * One line, if it is as expected. Nothing in here accepts a newline but as the end of the line, so
+   * nothing reads on beyond it.
+   *
+   * @returns where the next line begins; UNKNOWN: it is for the general parser
+   */
+  scan(bytes: Uint8Array, start: number): number {
+    const values = this.#values;
+    const others = this.#others;
+    const isOwn = this.#isOwn;
+    let at = start;
+    if (bytes[at] !== OPEN_BRACE) return UNKNOWN;
+    at = afterSpaces(bytes, at + 1);
+    let seen = 0;
+    let names = 0;
+    this.nulls = 0;
+    this.index = Number.NaN;
+    this.timeHigh = 0;
+    this.timeLow = 0;
+    this.timeRest = 0;
+    this.timeText = '';
+    this.processName = NULL;
+    this.isKeyAmbiguous = false;
+    this.node = 0;
+    this.applied = 1;
+    let f = NULL;
+    let key = NULL;
+    let value = NULL;
+    let servedBy = NULL;
+    for (;;) {
+      let field = fieldAt(bytes, at);
+      if (field === UNKNOWN) {
+        const begin = at + 1;
+        if (bytes[at] !== QUOTE) return UNKNOWN;
+        do at++;
+        while (IS_PLAIN[bytes[at] as number] === 1);
+        if (bytes[at] !== QUOTE) return UNKNOWN;
+        const number = others.number(bytes, begin, at);
+        if (number < 0) return UNKNOWN;
+        const its = others.fields[number] as number;
+        if (its === 0) names |= bitOf(number);
+        else {
+          if ((seen & its & SEEN) !== 0) return UNKNOWN;
+          seen |= its & SEEN;
+          field = its;
+        }
+        at++;
+      } else {
+        if ((seen & field & SEEN) !== 0) return UNKNOWN;
+        seen |= field & SEEN;
+        names |= field & SEEN;
+        at += field >>> NAME;
+      }
+      at = afterSpaces(bytes, at);
+      if (bytes[at] !== COLON) return UNKNOWN;
+      at = afterSpaces(bytes, at + 1);
+
+      if (field === UNKNOWN || (!isOwn && isUnused(field))) {
+        at = valueEnd(bytes, at, DEPTH_MAX, isOwn);
+        if (at === UNKNOWN) return UNKNOWN;
+      } else {
+        // The value, whatever its field: its type, and what it is.
+        const begin = at;
+        const byte = bytes[at] as number;
+        let kind = NOTHING;
+        let number = 0;
+        let id = NULL;
+        if (byte === QUOTE) {
+          kind = TEXT;
+          do at++;
+          while (IS_PLAIN[bytes[at] as number] === 1);
+          if (bytes[at++] !== QUOTE) return UNKNOWN;
+        } else if ((byte - ZERO) >>> 0 <= 9 || byte === MINUS) {
+          kind = NUMBER;
+          const first = byte === MINUS ? at + 1 : at;
+          let digit = (bytes[first] as number) - ZERO;
+          at = first;
+          while (digit >>> 0 <= 9 && at < first + HALF) {
+            number = (Math.imul(number, 10) + digit) | 0;
+            digit = (bytes[++at] as number) - ZERO;
+          }
+          if (at === first + HALF) {
+            let low = 0;
+            while (digit >>> 0 <= 9 && at < first + DIGITS_MAX) {
+              low = (Math.imul(low, 10) + digit) | 0;
+              digit = (bytes[++at] as number) - ZERO;
+            }
+            number = number * (POWERS_OF_10[at - first - HALF] as number) + low;
+          }
+          // No digits, a needless zero, or -0, which is not 0 everywhere. One digit too many ends the line
+          // below, as anything does that is not expected.
+          if (at === first) return UNKNOWN;
+          if (bytes[first] === ZERO && (at > first + 1 || byte === MINUS)) return UNKNOWN;
+          if (byte === MINUS) number = -number;
+        } else if (byte === OPEN_BRACKET) {
+          kind = ARRAY;
+          id = this.#array(bytes, at, DEPTH_MAX);
+          if (id === NO_ARRAY) return UNKNOWN;
+          at = this.#end;
+        } else {
+          at = literalEnd(bytes, at);
+          if (at === UNKNOWN) return UNKNOWN;
+          if (byte !== LETTER_N) kind = BOOLEAN;
+          else if (!isOwn) this.nulls |= field & SEEN;
+        }
+
+        switch (field) {
+          case INDEX:
+            if (kind !== NUMBER) return UNKNOWN;
+            this.index = number;
+            break;
+          case TIME:
+            if (kind !== NUMBER) {
+              if (isOwn || kind !== NOTHING) return UNKNOWN;
+              break;
+            }
+            this.time = number;
+            if (bytes[at] === POINT || ((bytes[at] as number) - ZERO) >>> 0 <= 9) {
+              at = this.#longTime(bytes, begin);
+              if (at === UNKNOWN) return UNKNOWN;
+            }
+            break;
+          case TYPE:
+            if (kind !== TEXT) return UNKNOWN;
+            this.type = typeAt(bytes, begin);
+            if (this.type === UNKNOWN) return UNKNOWN;
+            break;
+          case PROCESS:
+            if (kind === NUMBER) this.process = number;
+            else if (kind === TEXT && !isOwn) {
+              this.processName = values.ascii(bytes, begin + 1, at - 1);
+            } else return UNKNOWN;
+            break;
+          case F:
+            if (kind !== TEXT) return UNKNOWN;
+            f = values.ascii(bytes, begin + 1, at - 1);
+            break;
+          case VALUE:
+            if (kind === NUMBER) value = values.number(number);
+            else if (kind === TEXT) value = values.ascii(bytes, begin + 1, at - 1);
+            else value = kind === BOOLEAN ? values.boolean(byte === LETTER_T) : id;
+            break;
+          case KEY:
+            if (kind === TEXT) {
+              key = values.ascii(bytes, begin + 1, at - 1);
+              this.isKeyAmbiguous = BEGINS_JSON[bytes[begin + 1] as number] === 1;
+            } else if (kind === NUMBER && !isOwn) {
+              key = values.number(number);
+              this.isKeyAmbiguous = true;
+            } else if (isOwn || kind !== NOTHING) return UNKNOWN;
+            break;
+          case NODE:
+            if (kind === TEXT) {
+              this.node = begin + 1;
+              this.nodeEnd = at - 1;
+            } else if (isOwn || kind !== NOTHING) return UNKNOWN;
+            break;
+          case SERVED_BY:
+            if (kind === TEXT) servedBy = values.ascii(bytes, begin + 1, at - 1);
+            else if (isOwn || kind !== NOTHING) return UNKNOWN;
+            break;
+          case APPLIED:
+            if (kind === BOOLEAN) this.applied = byte === LETTER_T ? 1 : 0;
+            else if (isOwn || kind !== NOTHING) return UNKNOWN;
+            break;
+          case ERROR:
+            if (kind !== TEXT) return UNKNOWN;
+            break;
+          default:
+            if (kind !== NUMBER) return UNKNOWN;
+        }
+      }
+
+      at = afterSpaces(bytes, at);
+      const after = bytes[at++];
+      if (after === COMMA) at = afterSpaces(bytes, at);
+      else if (after === CLOSE_BRACE) break;
+      else return UNKNOWN;
+    }
+    at = afterSpaces(bytes, at);
+    if (!isOwn && bytes[at] === COMMA) at = afterSpaces(bytes, at + 1);
+    if (bytes[at] === RETURN) at++;
+    if (bytes[at] !== NEWLINE || at - start > LINE_BYTES_MAX) return UNKNOWN;
+    this.seen = seen;
+    this.names = names;
+    this.f = f;
+    this.key = key;
+    this.value = value;
+    this.servedBy = servedBy;
+    return at + 1;
+  }
+
+  /** A time with a fraction, or with more digits than other numbers may have. @returns its end, or UNKNOWN */
+  #longTime(bytes: Uint8Array, start: number): number {
+    const point = digitsEnd(bytes, start);
+    if (point === start) return UNKNOWN;
+    if (bytes[point] !== POINT) {
+      const high = integerAt(bytes, start, point - HALF);
+      if (high >= HIGH_MAX) return UNKNOWN;
+      const low = integerAt(bytes, point - HALF, point);
+      this.time = high * 1e9 + low;
+      if (this.time > Number.MAX_SAFE_INTEGER) {
+        this.timeHigh = high;
+        this.timeLow = low;
+      }
+      return point;
+    }
+    const end = digitsEnd(bytes, point + 1);
+    const decimals = end - point - 1;
+    if (decimals === 0 || decimals > DIGITS_MAX || point - start > DIGITS_MAX) return UNKNOWN;
+    const unit = POWERS_OF_10[decimals] as number;
+    const whole = integerAt(bytes, start, point);
+    const part = integerAt(bytes, point + 1, end);
+    if (end - start - 1 <= DIGITS_MAX) {
+      this.timeRest = part / unit;
+      // One division of two numbers that are exact is rounded once, as a parser does it.
+      this.time = (whole * unit + part) / unit;
+      return end;
+    }
+    this.timeText = String.fromCharCode(...bytes.subarray(start, end));
+    this.time = Number(this.timeText);
+    return end;
+  }
+
+  /** @returns the array's id, with its end in `#end`; NO_ARRAY when it is for the general parser */
+  #array(bytes: Uint8Array, start: number, depth: number): number {
+    const values = this.#values;
+    const array = values.beginArray();
+    let at = afterSpaces(bytes, start + 1);
+    if (bytes[at] === CLOSE_BRACKET) {
+      this.#end = at + 1;
+      return values.endArray(array);
+    }
+    for (;;) {
+      const first = at;
+      let digit = (bytes[at] as number) - ZERO;
+      let id = 0;
+      if (digit >>> 0 <= 9) {
+        // Most arrays are sets of small integers, and long.
+        do {
+          id = (Math.imul(id, 10) + digit) | 0;
+          digit = (bytes[++at] as number) - ZERO;
+        } while (digit >>> 0 <= 9);
+        if (at > first + HALF || (bytes[first] === ZERO && at > first + 1)) return NO_ARRAY;
+      } else {
+        id = this.#element(bytes, at, depth);
+        if (id === NO_ELEMENT) return NO_ARRAY;
+        at = this.#end;
+      }
+      values.element(id);
+      if (bytes[at] === SPACE) at = afterSpaces(bytes, at);
+      const after = bytes[at++];
+      if (after === CLOSE_BRACKET) break;
+      if (after !== COMMA) return NO_ARRAY;
+      if (bytes[at] === SPACE) at = afterSpaces(bytes, at);
+    }
+    this.#end = at;
+    return values.endArray(array);
+  }
+
+  /** No small integer. @returns its id, with its end in `#end`; NO_ELEMENT like NO_ARRAY */
+  #element(bytes: Uint8Array, start: number, depth: number): number {
+    const values = this.#values;
+    const byte = bytes[start] as number;
+    if (byte === QUOTE) {
+      let at = start + 1;
+      while (IS_PLAIN[bytes[at] as number] === 1) at++;
+      if (bytes[at] !== QUOTE) return NO_ELEMENT;
+      this.#end = at + 1;
+      return values.ascii(bytes, start + 1, at);
+    }
+    if (byte === OPEN_BRACKET) {
+      const id = depth > 1 ? this.#array(bytes, start, depth - 1) : NO_ARRAY;
+      return id === NO_ARRAY ? NO_ELEMENT : id;
+    }
+    this.#end = literalEnd(bytes, start);
+    if (this.#end === UNKNOWN) return NO_ELEMENT;
+    return byte === LETTER_N ? NULL : values.boolean(byte === LETTER_T);
+  }
+}
+
+/** The event that was scanned. @returns FOLLOWS; or why it cannot, then nothing has changed */
+export function addLine(pairing: ColumnPairing, line: LineScanner, bytes: Uint8Array): Step {
+  const { type, process, value, time, node, servedBy } = line;
+  // Names are numbered here, where the line is known to be one of an operation.
+  const f = pairing.functionNumber(line.f);
+  const key = line.key === NULL ? ABSENT : pairing.keyNumber(line.key);
+  if (type === INVOKE) {
+    const name = node === 0 ? NULL : pairing.values.ascii(bytes, node, line.nodeEnd);
+    const on = name === NULL ? ABSENT : pairing.nodeNumber(name);
+    return pairing.invoke(process, f, key, value, on, time);
+  }
+  if (type === OK) {
+    const by = servedBy === NULL ? ABSENT : pairing.nodeNumber(servedBy);
+    return pairing.ok(process, f, key, value, line.applied, by, time);
+  }
+  return type === FAIL
+    ? pairing.fail(process, f, key, value)
+    : pairing.info(process, f, key, value);
+}
+
+/** At most 15 digits. */
+function integerAt(bytes: Uint8Array, start: number, end: number): number {
+  let number = 0;
+  for (let at = start; at < end; at++) number = 10 * number + (bytes[at] as number) - ZERO;
+  return number;
+}

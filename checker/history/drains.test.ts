@@ -1,0 +1,160 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { checkKey } from '../check.ts';
+import { withoutDrains, type Undrained } from './drains.ts';
+import { pair, type HistoryEvent, type Json, type Operation } from './history.ts';
+import { queue, unorderedQueue } from '../models/queue.ts';
+import type { Model } from '../models/model.ts';
+import { columnsOf, Table } from './table.ts';
+import { mulberry32 } from '../testing/generate.ts';
+import { runs } from '../testing/runs.ts';
+
+const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 2 ** 30 };
+
+type Told = readonly [process: number, type: HistoryEvent['type'], f: string, value?: Json];
+
+function operationsOf(told: readonly Told[]): readonly Operation[] {
+  const paired = pair(
+    told.map(([process, type, f, value = null], index) => {
+      return { index, time: index * 1e6, process, type, f, value };
+    }),
+  );
+  if (!paired.ok) throw new Error(paired.error.message);
+  return paired.history.operations;
+}
+
+function apart(told: readonly Told[]): Undrained {
+  const found = withoutDrains(columnsOf(operationsOf(told)), told.length);
+  if (found?.type !== 'undrained') throw new Error('it has drains');
+  return found;
+}
+
+const verdictOf = (told: readonly Told[], model: Model) =>
+  checkKey(new Table(apart(told).columns), model, BUDGET);
+
+const put = (value: Json, process = 0): readonly Told[] => [
+  [process, 'invoke', 'enqueue', value],
+  [process, 'ok', 'enqueue', value],
+];
+const drained = (value: Json, process = 0): readonly Told[] => [
+  [process, 'invoke', 'drain'],
+  [process, 'ok', 'drain', value],
+];
+
+test('a drain is dequeues, one after the other, of which the last found nothing', () => {
+  const { columns, startOf, crowded } = apart([
+    ...put(1),
+    ...put(2),
+    ...drained([2, 1]),
+    ...put(3),
+  ]);
+  const told = new Table(columns).operations().map(({ f, input, output, invoke, return: end }) => {
+    return [f, input ?? output, invoke, end];
+  });
+  expect(told).toEqual([
+    ['enqueue', 1, 0, 1],
+    ['enqueue', 2, 2, 3],
+    ['dequeue', 2, 4, 5],
+    ['dequeue', 1, 6, 7],
+    ['dequeue', null, 8, 9],
+    ['enqueue', 3, 10, 11],
+  ]);
+  expect(columns.functions).toEqual(['enqueue', 'dequeue']);
+  expect([...startOf]).toEqual([0, 1, 2, 3, 4, 9, 10, 11, 12]);
+  expect(crowded).toBe(0);
+});
+
+test('what a drain returns in another order is right of an unordered queue, and wrong of a FIFO queue', () => {
+  const history = [...put(1), ...put(2), ...drained([2, 1])];
+  expect(verdictOf(history, unorderedQueue).valid).toBe(true);
+  expect(verdictOf(history, queue).valid).toBe(false);
+  expect(verdictOf([...put(1), ...put(2), ...drained([1, 2])], queue).valid).toBe(true);
+});
+
+test.each<readonly [string, readonly Told[], RegExp]>([
+  ['leaves behind', [...put(1), ...put(2), ...drained([2])], /found nothing, but enqueue of 1 had/],
+  [
+    'takes out twice',
+    [...put(1), ...drained([1]), ...drained([1], 1)],
+    /returned 1 .* and .* once/,
+  ],
+  ['makes up', [...put(1), ...drained([1, 5])], /returned 5, but nobody had begun to enqueue it/],
+])('an element that a drain %s is a violation', (_, history, sentence) => {
+  const verdict = verdictOf(history, unorderedQueue);
+  expect(verdict).toMatchObject({ valid: false, sentence: expect.stringMatching(sentence) });
+});
+
+test('a drain that crashed may have taken anything, now or later; nobody else is accused of it', () => {
+  const history: readonly Told[] = [
+    ...put(1),
+    [7, 'invoke', 'drain'],
+    [7, 'info', 'drain'],
+    [8, 'invoke', 'drain'],
+    ...put(2),
+    ...put(3),
+    ...drained([3]),
+    ...put(4),
+  ];
+  for (const model of [queue, unorderedQueue]) {
+    expect(verdictOf(history, model).valid).toBe(true);
+    expect(verdictOf([...history, ...drained([5])], model).valid).toBe(false);
+  }
+});
+
+test('a drain without an array is malformed, at its place', () => {
+  const operations = operationsOf([...put(1), ...drained('exhausted')]);
+  expect(withoutDrains(columnsOf(operations), 4)).toEqual({
+    type: 'malformed',
+    position: 2,
+    message: 'drain returned "exhausted", expected an array of all that it took out',
+  });
+  expect(withoutDrains(columnsOf(operationsOf(put(1))), 2)).toBeUndefined();
+});
+
+/** Clients of a correct queue, of which several drain it at once, an element at a time. */
+function simulated(seed: number, isOrdered: boolean): readonly Told[] {
+  const random = mulberry32(seed);
+  const below = (bound: number): number => Math.floor(random() * bound);
+  const told: Told[] = [];
+  const inside: Json[] = [];
+  const clients = [0, 1, 2].map((process) => ({ process, drain: undefined as Json[] | undefined }));
+  let next = 0;
+  for (let step = 0; step < 60; step++) {
+    const client = clients[below(3)] as (typeof clients)[number];
+    const { process, drain } = client;
+    if (drain === undefined) {
+      if (random() < 0.7) {
+        inside.push(++next);
+        told.push(...put(next, process));
+      } else {
+        client.drain = [];
+        told.push([process, 'invoke', 'drain']);
+      }
+    } else if (random() < 0.1) {
+      client.process += 3;
+      client.drain = undefined;
+      told.push([process, 'info', 'drain']);
+    } else if (inside.length > 0) {
+      drain.push(...inside.splice(isOrdered ? 0 : below(inside.length), 1));
+    } else {
+      client.drain = undefined;
+      told.push([process, 'ok', 'drain', drain]);
+    }
+  }
+  return told;
+}
+
+test('what clients of a correct queue drain is valid, however many of them do it at once, and crash', () => {
+  const met = { drains: 0, crowded: 0 };
+  fc.assert(
+    fc.property(fc.nat(), fc.boolean(), (seed, isOrdered) => {
+      const history = simulated(seed, isOrdered);
+      if (!history.some(([, , f]) => f === 'drain')) return;
+      met.drains++;
+      met.crowded += apart(history).crowded;
+      expect(verdictOf(history, isOrdered ? queue : unorderedQueue).valid).toBe(true);
+    }),
+    { numRuns: runs(2_000) },
+  );
+  expect(Math.min(met.drains, met.crowded)).toBeGreaterThan(runs(500));
+});

@@ -1,0 +1,107 @@
+import type { GroupedColumns } from '../history/by-key.ts';
+import type { Operation } from '../history/history.ts';
+import { ABSENT, type Columns } from '../history/table.ts';
+import type { Beginning } from './beginning.ts';
+
+/**
+ * The operations of a beginning, at negative positions: they stand in no history. Those of one step overlap; each has
+ * a process of its own there, from -1 downwards.
+ *
+ * @param first - the first operation of the object
+ */
+export function operationsOf(
+  beginning: Beginning,
+  first: Pick<Operation, 'key' | 'invokeTime'>,
+): readonly Operation[] {
+  const { key, invokeTime: time } = first;
+  let position = -2 * beginning.reduce((sum, step) => sum + step.length, 0);
+  return beginning.flatMap((step) => {
+    const begin = position;
+    position += 2 * step.length;
+    return step.map(({ f, input, output, process }, i): Operation => ({
+      id: begin + i,
+      process: process ?? -1 - i,
+      f,
+      key,
+      input,
+      output,
+      outcome: 'ok',
+      applied: true,
+      invoke: begin + i,
+      return: begin + step.length + i,
+      invokeTime: time,
+      returnTime: time,
+      node: undefined,
+      servedBy: undefined,
+    }));
+  });
+}
+
+/** One object of a history, and what happened to it before. */
+export interface BegunPart {
+  /** Its number in the history that was grouped. */
+  readonly part: number;
+  readonly first: readonly Operation[];
+}
+
+/**
+ * Parts of a history, each behind operations of its own. The same may come several times, with other beginnings. In
+ * shared memory when the history is.
+ */
+export function beginParts(
+  { columns, starts }: GroupedColumns,
+  parts: readonly BegunPart[],
+): GroupedColumns {
+  const functions = [...columns.functions];
+  const numberOf = (f: string): number => {
+    const known = functions.indexOf(f);
+    return known < 0 ? functions.push(f) - 1 : known;
+  };
+  const begunStarts = new Int32Array(parts.length + 1);
+  for (const [i, { part, first }] of parts.entries()) {
+    const size = (starts[part + 1] as number) - (starts[part] as number);
+    begunStarts[i + 1] = (begunStarts[i] as number) + first.length + size;
+  }
+  const size = begunStarts[parts.length] as number;
+  const { values } = columns;
+  /** Copies what there is, and fills in what stands before it. */
+  const placed = <T extends Int32Array | Float64Array | Uint16Array | Uint8Array>(
+    from: T,
+    to: T,
+    valueOf: (operation: Operation, part: number) => number,
+  ): T => {
+    for (const [i, { part, first }] of parts.entries()) {
+      const begin = begunStarts[i] as number;
+      for (const [at, operation] of first.entries()) to[begin + at] = valueOf(operation, part);
+      to.set(from.subarray(starts[part], starts[part + 1]), begin + first.length);
+    }
+    return to;
+  };
+  const isShared = !(columns.f.buffer instanceof ArrayBuffer);
+  const memory = (bytes: number): ArrayBufferLike =>
+    isShared ? new SharedArrayBuffer(bytes * size) : new ArrayBuffer(bytes * size);
+  const integers = (
+    from: Int32Array,
+    valueOf: (operation: Operation, part: number) => number,
+  ): Int32Array => placed(from, new Int32Array(memory(4)), valueOf);
+  const doubles = (from: Float64Array, valueOf: (operation: Operation) => number): Float64Array =>
+    placed(from, new Float64Array(memory(8)), valueOf);
+  const begun: Columns = {
+    ...columns,
+    size,
+    f: placed(columns.f, new Uint16Array(memory(2)), ({ f }) => numberOf(f)),
+    applied: placed(columns.applied, new Uint8Array(memory(1)), () => 1),
+    input: integers(columns.input, ({ input }) => values.id(input)),
+    output: integers(columns.output, ({ output }) => values.id(output)),
+    invoke: integers(columns.invoke, ({ invoke }) => invoke),
+    return: integers(columns.return, (operation) => operation.return),
+    process: doubles(columns.process, ({ process }) => process),
+    invokeTime: doubles(columns.invokeTime, ({ invokeTime }) => invokeTime),
+    returnTime: doubles(columns.returnTime, ({ returnTime }) => returnTime),
+    key: integers(columns.key, (_, part) => columns.key[starts[part] as number] as number),
+    node: integers(columns.node, () => ABSENT),
+    servedBy: integers(columns.servedBy, () => ABSENT),
+    functions,
+  };
+  return { columns: begun, starts: begunStarts };
+}

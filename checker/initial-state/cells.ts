@@ -1,0 +1,65 @@
+import type { Json, Operation } from '../history/history.ts';
+import { canonicalJson, isArray } from '../history/json.ts';
+import type { Beginnings, FirstOperation } from './beginning.ts';
+import { heldAtFirst, type Demand } from './held-values.ts';
+
+/** What a transaction did to one of several cells. */
+export interface CellDemand extends Demand {
+  readonly cell: Json;
+}
+
+/** Of several cells that transactions read and write: `{"x": 0}`, `[["x", 0]]`, or one value for all. */
+export function cellBeginnings(
+  demandsOf: (operation: Operation) => readonly CellDemand[],
+  hasDelete: boolean,
+): Beginnings {
+  const txn = (cells: readonly (readonly [Json, Json])[]): FirstOperation => {
+    const parts = cells.map(([cell, value]) =>
+      value === null ? ['delete', cell, null] : ['write', cell, value],
+    );
+    return { f: 'txn', input: parts, output: parts };
+  };
+  const byCell = (
+    operations: readonly Operation[],
+  ): readonly (readonly [Json, readonly CellDemand[]])[] => {
+    const demands = Map.groupBy(operations.flatMap(demandsOf), ({ cell }) => canonicalJson(cell));
+    return [...demands.values()].map((its) => [its[0]?.cell ?? null, its]);
+  };
+  const ofCells: NonNullable<Beginnings['ofCells']> = (stateOf, operations) => {
+    const known: (readonly [Json, Json])[] = [];
+    const open: FirstOperation[] = [];
+    for (const [cell, demands] of byCell(operations)) {
+      const state = stateOf(cell);
+      const values = state === undefined ? heldAtFirst(demands) : [state];
+      // Where nothing can be written, something else does as well: what found nothing alone is known.
+      const able = values.filter((value) => hasDelete || value !== null);
+      if (able.length > 1) for (const value of able) open.push(txn([[cell, value]]));
+      else if (able[0] !== undefined && able[0] !== null) known.push([cell, able[0]]);
+    }
+    return [...(known.length === 0 ? [] : [[txn(known)]]), ...(open.length === 0 ? [] : [open])];
+  };
+  return {
+    ofCells,
+    at(state, operations) {
+      const all = (value: Json): readonly (readonly [Json, Json])[] =>
+        byCell(operations()).map(([cell]) => [cell, value]);
+      const cells = cellsIn(state) ?? all(state);
+      const held = cells.filter(([, value]) => value !== null);
+      return held.length === 0 ? [] : [[txn(held)]];
+    },
+    any: (operations) => [ofCells(() => undefined, operations)],
+  };
+}
+
+/** Undefined where the state is no list of cells: a value for each. */
+function cellsIn(state: Json): readonly (readonly [Json, Json])[] | undefined {
+  if (state === null) return [];
+  if (!isArray(state)) return typeof state === 'object' ? Object.entries(state) : undefined;
+  const cells = state.map((each) => {
+    if (!isArray(each) || each.length !== 2) return undefined;
+    const [cell = null, value = null] = each;
+    return [cell, value] as const;
+  });
+  const whole = cells.filter((each) => each !== undefined);
+  return whole.length === cells.length ? whole : undefined;
+}

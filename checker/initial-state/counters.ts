@@ -1,0 +1,61 @@
+import type { Operation } from '../history/history.ts';
+import { BEGINNINGS_MAX, type Beginning, type Beginnings } from './beginning.ts';
+
+/** Any one result gives all possible sums. Further results only narrow them down, up to this cost. */
+const ADDS_EXAMINED_MAX = 2_000_000;
+
+/**
+ * Of counters: a sum. Whoever was told one knows the first, but for what was being added at that time: any part of
+ * it may have been counted.
+ */
+export function counterBeginnings(isGrowing: boolean): Beginnings {
+  const from = (sum: number): Beginning =>
+    sum === 0 ? [] : [[{ f: 'add', input: sum, output: sum }]];
+  const any = (operations: readonly Operation[]): readonly number[] | undefined => {
+    const told = operations.filter(({ f, outcome }) => f !== 'add' && outcome === 'ok');
+    if (told.length === 0) return [0];
+    const adds = operations.filter(({ f, input }) => f !== 'read' && input !== 0);
+    let fewest: ReadonlySet<number> | undefined;
+    let examined = 0;
+    for (const each of told) {
+      const sums = firstSums(each, adds, fewest?.size ?? BEGINNINGS_MAX);
+      if (sums !== undefined) fewest = sums;
+      const later = adds.findIndex(({ invoke }) => invoke > each.return);
+      examined += later < 0 ? adds.length : later;
+      if (fewest?.size === 1 || examined > ADDS_EXAMINED_MAX) break;
+    }
+    if (fewest === undefined) return undefined;
+    const possible = [...fewest].filter((sum) => !isGrowing || sum >= 0);
+    return possible.length === 0 ? [0] : possible;
+  };
+  return {
+    at(state) {
+      if (!Number.isSafeInteger(state)) return 'expected an integer, such as 40';
+      if (isGrowing && Number(state) < 0) return 'expected 0 or more: it never falls';
+      return from(Number(state));
+    },
+    any: (operations) => any(operations)?.map(from),
+    // What was lost looks like a beginning below 0.
+    likely: (operations) => (any(operations) ?? []).filter((sum) => sum > 0).map(from),
+  };
+}
+
+/** What it may have begun with, by one answer; undefined where these are more than are known already. */
+function firstSums(
+  told: Operation,
+  adds: readonly Operation[],
+  most: number,
+): ReadonlySet<number> | undefined {
+  const own = told.f === 'incr' ? Number(told.input) : 0;
+  let certain = Number(told.output) - own;
+  /** Sums of the additions that may or may not have been counted. */
+  let open = new Set([0]);
+  for (const { id, invoke, return: end, input } of adds) {
+    if (invoke > told.return) break;
+    if (id === told.id) continue;
+    if (end < told.invoke) certain -= Number(input);
+    else open = open.union(new Set(open.values().map((sum) => sum + Number(input))));
+    if (open.size > most) return undefined;
+  }
+  return new Set(open.values().map((sum) => certain - sum));
+}

@@ -1,0 +1,113 @@
+import type { Json, Operation } from '../history/history.ts';
+import { textOf } from '../history/json.ts';
+import type { Overwrite } from '../models/model.ts';
+import { sideBySide, type Beginning, type Beginnings, type FirstOperation } from './beginning.ts';
+import { heldAtFirst, type Demand } from './held-values.ts';
+
+type OverwriteOf = (operation: Operation) => Overwrite | undefined;
+
+/** Of registers: any value, which is written. */
+export function registerBeginnings(overwriteOf: OverwriteOf): Beginnings {
+  const write = (value: Json): FirstOperation => ({ f: 'write', input: value, output: value });
+  return {
+    at: (state) => (state === null ? [] : [[write(state)]]),
+    any(operations) {
+      const values = heldAtFirst(operations.map((each) => demandOf(each, overwriteOf(each))));
+      const written = values.filter((value) => value !== null).map(write);
+      // Nobody can write nothing: that is a beginning by itself.
+      const nothing: readonly Beginning[] = values.includes(null) ? [[]] : [];
+      return written.length === 0 ? nothing : [...nothing, sideBySide(written)];
+    },
+  };
+}
+
+/** Of one key of a key-value store, which may be appended to. */
+export function kvBeginnings(overwriteOf: OverwriteOf): Beginnings {
+  const put = (value: Json): FirstOperation =>
+    value === null
+      ? { f: 'delete', input: null, output: null }
+      : { f: 'put', input: value, output: value };
+  return {
+    at: (state) => (state === null ? [] : [[put(state)]]),
+    any(operations) {
+      const appends = operations.filter(({ f }) => f === 'append');
+      const telling = appends.length === 0 ? operations : tellingOf(operations, overwriteOf);
+      const demands = telling.map((operation): Demand => {
+        const { f, output, outcome } = operation;
+        // It may have found nothing, or an empty text.
+        const isEmpty = f === 'get' && outcome === 'ok' && output === '';
+        const demand = demandOf(operation, isEmpty ? { requires: '' } : overwriteOf(operation));
+        const wants = demand.wants?.flatMap((value) => begunWith(value, operation, appends));
+        return {
+          ...demand,
+          ...(wants === undefined ? {} : { wants: isEmpty ? [null, ...wants] : wants }),
+          isPartial: f === 'append',
+        };
+      });
+      const values = heldAtFirst(demands);
+      return [values.length === 1 && values[0] === null ? [] : sideBySide(values.map(put))];
+    },
+  };
+}
+
+/** So many reads that certainly saw the initial value are enough to narrow it down. */
+const FIRST_READS_MAX = 16;
+
+/**
+ * Leaves out reads that are not needed to find the initial value, because each costs a pass over the
+ * appends: those invoked after it was overwritten, and all others once some have certainly seen it.
+ */
+function tellingOf(
+  operations: readonly Operation[],
+  overwriteOf: OverwriteOf,
+): readonly Operation[] {
+  const writes = operations.filter((each) => overwriteOf(each)?.produces !== undefined);
+  const begun = writes[0]?.invoke ?? Infinity;
+  const overwritten = writes.reduce((first, each) => Math.min(first, each.return), Infinity);
+  const certain = operations.filter((each) => each.f === 'get' && each.return < begun);
+  const first = new Set(certain.slice(0, FIRST_READS_MAX));
+  return operations.filter(
+    (each) => each.f !== 'get' || (first.size > 0 ? first.has(each) : each.invoke < overwritten),
+  );
+}
+
+function demandOf(operation: Operation, effect: Overwrite | undefined): Demand {
+  const { f, invoke, return: end, outcome } = operation;
+  const { requires, forbids, produces } = effect ?? {};
+  // Nobody knows what a crashed read has seen.
+  const isKnown = outcome === 'ok' || (f !== 'read' && f !== 'get');
+  return {
+    invoke,
+    return: end,
+    ...(requires === undefined || !isKnown ? {} : { wants: [requires] }),
+    ...(produces === undefined ? {} : { produces }),
+    isOther: forbids !== undefined,
+  };
+}
+
+/**
+ * What a key may have held at first, where an operation found this: what had been appended by then is its end. All
+ * that was acknowledged is part of it, and nothing that began later.
+ */
+function begunWith(found: Json, by: Operation, appends: readonly Operation[]): readonly Json[] {
+  if (typeof found !== 'string' || appends.length === 0) return [found];
+  const before = appends.filter(({ invoke }) => invoke < by.return);
+  const texts = new Set(before.map(({ input }) => textOf(input)));
+  const lengths = [...new Set(texts.values().map(({ length }) => length))];
+  const lengthOf = (each: readonly Operation[]): number =>
+    each.reduce((sum, { input }) => sum + textOf(input).length, 0);
+  const most = lengthOf(before);
+  const least = lengthOf(before.filter((each) => each.return < by.invoke));
+  const begun: Json[] = [];
+  const fits = new Set([found.length]);
+  for (let at = found.length; at >= Math.max(0, found.length - most); at--) {
+    const isEnd =
+      fits.has(at) ||
+      lengths.some((length) => fits.has(at + length) && texts.has(found.slice(at, at + length)));
+    if (!isEnd) continue;
+    fits.add(at);
+    if (found.length - at >= least) begun.push(found.slice(0, at));
+  }
+  // To what is not there can be appended as well.
+  return begun.includes('') && before.length > 0 ? [...begun, null] : begun;
+}

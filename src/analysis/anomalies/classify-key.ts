@@ -1,0 +1,127 @@
+import { type Model, MODELS, type Operation } from '../../../checker/index.ts';
+import { defined } from '../../lib/assert.ts';
+import { checkCollection } from './collections.ts';
+import { allMissWrites, conclusiveReads } from './convergence.ts';
+import { checkCounter } from './counters.ts';
+import { checkLock } from './locks.ts';
+import {
+  checkChunks,
+  checkProvenance,
+  ELEMENTS,
+  REGISTER_VALUES,
+  TRANSACTION_VALUES,
+} from './provenance.ts';
+import { checkQueue } from './queues.ts';
+import { checkRegister, dropConditions, isRegisterHistory } from './registers.ts';
+import { allowStaleReads, isLinearizable, isRead, type SearchLimits } from './relaxation.ts';
+import type { KeyEvidence, Rule } from './violation.ts';
+
+const UNCONFIRMED_LOSS =
+  'is a final read and misses a write that may be lost: the run ended before it could repeat the read often enough';
+
+const REGISTER: readonly Rule[] = [
+  checkProvenance(REGISTER_VALUES),
+  (operations, evidence) =>
+    isRegisterHistory(operations, evidence.model)
+      ? checkRegister(operations, evidence)
+      : operations,
+];
+
+/** The rules for each model of a workload. The violations of any other model are of the kind `other`. */
+const RULES: ReadonlyMap<string, readonly Rule[]> = new Map([
+  ['register', REGISTER],
+  ['cas-register', REGISTER],
+  ['kv', [...REGISTER, checkChunks]],
+  ['txn-kv', [checkProvenance(TRANSACTION_VALUES)]],
+  ['set', [checkProvenance(ELEMENTS), checkCollection]],
+  ['append-list', [checkProvenance(ELEMENTS), checkCollection]],
+  ['queue', [checkProvenance(ELEMENTS), checkQueue]],
+  ['counter', [checkCounter]],
+  ['lease-lock', [checkLock]],
+]);
+
+export function hasRules({ name }: Model): boolean {
+  return RULES.has(name);
+}
+
+/** The model that has rules for the histories of this one. A `lagging-register` only allows more. */
+export function strictModel(model: Model): Model {
+  if (model.name !== 'lagging-register') return model;
+  return defined(MODELS.get('cas-register'), 'cas-register is a built-in model');
+}
+
+/**
+ * Classifies all violations of a key that is not linearizable, and adds them to `evidence`.
+ *
+ * The rules of the model count the violations that single operations prove, and remove them. The
+ * checker then decides the remaining history with stale reads allowed. Unless it finds a legal order,
+ * the key also has a violation of the kind `other`, so no violation stays hidden behind a milder one.
+ */
+export async function classifyKey(
+  operations: readonly Operation[],
+  evidence: KeyEvidence,
+  limits: SearchLimits,
+): Promise<void> {
+  const { model } = evidence;
+  const rules = RULES.get(model.name);
+  if (rules === undefined) return evidence.addForKey('other', null, 'is not linearizable');
+  const known = operations.filter((each) => each.outcome === 'ok' || !isRead(each));
+  const applyRules = async (to: KeyEvidence): Promise<readonly Operation[]> => {
+    const left = rules.reduce<readonly Operation[]>((history, rule) => rule(history, to), known);
+    if (!isRegisterHistory(left, model)) await findLostWrite(left, to, limits);
+    return left;
+  };
+  const rest = await applyRules(evidence);
+  const finalRead = known.find((each) => evidence.isFinal(each) && isRead(each));
+  if (finalRead !== undefined && conclusiveReads(known, evidence).length === 0) {
+    const strong = evidence.withStrongReads();
+    await applyRules(strong);
+    if (strong.has('lost-write')) evidence.add('other', finalRead, () => UNCONFIRMED_LOSS);
+  }
+  const decide = (history: readonly Operation[]): Promise<boolean | undefined> =>
+    isLinearizable(history, model, limits);
+  const isRegister = isRegisterHistory(rest, model);
+
+  // Without conditions, every value that was written may be read later.
+  const isUnconditional = isRegister && rest.every((each) => isUnconditionalStep(each, model));
+  const isOnlyStale = isUnconditional || (await decide(allowStaleReads(rest)));
+  if (isOnlyStale === undefined) {
+    evidence.addForKey('other', null, 'has violations that the budget left unclassified');
+  } else if (isOnlyStale) {
+    const isExplained = (['stale-read', 'stale-or-lost', 'lost-write'] as const).some((kind) =>
+      evidence.has(kind),
+    );
+    const read = rest.find(isRead);
+    if (!isExplained && read !== undefined && (await decide(rest)) !== true) {
+      evidence.addForKey('stale-or-lost', read.f, 'is linearizable only if some reads are stale');
+    }
+  } else if (isRegister && (await decide(allowStaleReads(dropConditions(rest, model))))) {
+    // An operation that missed a lost write is a part of that loss.
+    if (!evidence.has('lost-update') && !evidence.has('lost-write')) {
+      evidence.addForKey('lost-update', 'cas', 'has a conditional update that missed a write');
+    }
+  } else evidence.addForKey('other', null, 'has a violation that fits no other kind');
+  if (evidence.violations.length === 0) evidence.addForKey('other', null, 'is not linearizable');
+}
+
+function isUnconditionalStep(operation: Operation, model: Model): boolean {
+  const { requires, forbids } = model.overwrite?.(operation) ?? {};
+  return isRead(operation) || (requires === undefined && forbids === undefined);
+}
+
+/** Finds a lost write by search, where no rule can tell which write a read has missed. */
+async function findLostWrite(
+  operations: readonly Operation[],
+  evidence: KeyEvidence,
+  limits: SearchLimits,
+): Promise<void> {
+  const { model } = evidence;
+  const reads = conclusiveReads(operations, evidence);
+  const [read] = reads;
+  if (read === undefined || model.structure !== undefined) return;
+  const mutations = operations.filter((each) => !isRead(each));
+  if (!(await allMissWrites(reads, mutations, model, limits))) return;
+  // If the mutations contradict each other, no read fits them, whatever it returns.
+  if ((await isLinearizable(mutations, model, limits)) !== true) return;
+  evidence.add('lost-write', read, () => 'is a final read and misses an acknowledged write');
+}

@@ -1,0 +1,172 @@
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
+import {
+  type Columns,
+  MODELS,
+  type Operation,
+  pickColumns,
+  rowsByKey,
+  Table,
+} from '../../../checker/index.ts';
+import { refusedOn } from '../../../checker/internal.ts';
+import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import { readHistory } from '../histories/read.ts';
+import { textAt } from '../histories/source.ts';
+import { Allowance, type Limits, ReadingStopped } from '../judge/allowance.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { type ClusterEvent, parseClusterLog } from '../../results/cluster-log.ts';
+import type { RunPaths } from '../../results/paths.ts';
+import { culprits, type JudgeVerdict } from '../../results/verdict.ts';
+import { classifyKey, strictModel } from './classify-key.ts';
+import type { InjectedFault } from './excuses.ts';
+import { makeLeaderKillTest } from './leader-kills.ts';
+import { isLinearizable, type SearchLimits } from './relaxation.ts';
+import { classifyIsolation, classifyTransactions } from './transactions.ts';
+import { KeyEvidence, type Violation } from './violation.ts';
+
+export interface ClassifyOptions extends Limits {
+  /** Whether the target admits that its reads may be stale. */
+  readonly hasWeakReads: boolean;
+}
+
+export interface Classification {
+  readonly violations: readonly Violation[];
+  /** The faults of the run, for the excuses that name some. Empty if there is no violation. */
+  readonly faults: readonly InjectedFault[];
+}
+
+/**
+ * Classifies every violation of a run. A valid verdict costs nothing. Violations that cannot be
+ * classified, because the history is missing or the budget has ended, are of the kind `other`.
+ */
+export async function classifyRun(
+  paths: Pick<RunPaths, 'history' | 'cluster'>,
+  verdict: JudgeVerdict | undefined,
+  options: ClassifyOptions,
+): Promise<Classification> {
+  if (verdict?.valid !== false) return { violations: [], faults: [] };
+  const events = await readEvents(paths.cluster);
+  const finalReads = events.find(
+    (event) => event.type === 'stage' && event.stage === 'final-reads',
+  );
+  const run = {
+    ...options,
+    finalReadsNs: finalReads?.time ?? Infinity,
+    followsLeaderKill: makeLeaderKillTest(events),
+  };
+  return {
+    violations: await classifyHistory(paths.history, verdict, run),
+    faults: events.filter((event) => event.type === 'inject'),
+  };
+}
+
+async function classifyHistory(
+  path: string,
+  verdict: JudgeVerdict,
+  run: ClassifyOptions & { readonly finalReadsNs: number },
+): Promise<readonly Violation[]> {
+  const { transactions } = verdict;
+  if (transactions?.by === 'balances') return classifyIsolation(transactions);
+  const allowance = new Allowance(run);
+  try {
+    const { columns } = await readHistory(path, { onRead: () => allowance.requireMore() });
+    allowance.endReading();
+    return transactions === undefined
+      ? await classifyKeys(columns, verdict, run, allowance)
+      : classifyTransactions(transactions, columns, run, allowance);
+  } catch (error) {
+    if (!(error instanceof ReadingStopped || error instanceof UserError)) throw error;
+    if (transactions === undefined) return unclassified(verdict, new Set());
+    // Only the history tells a stale read from a lost write.
+    return classifyIsolation(transactions).map((each) =>
+      each.kind === 'stale-or-lost' ? { ...each, kind: 'other' } : each,
+    );
+  }
+}
+
+/** Classifies the keys that the verdict counts as invalid. It names only the first of them. */
+export async function classifyKeys(
+  columns: Columns,
+  verdict: JudgeVerdict,
+  run: { readonly hasWeakReads: boolean; readonly finalReadsNs: number },
+  limits: SearchLimits,
+): Promise<readonly Violation[]> {
+  const model = MODELS.get(verdict.model);
+  if (model === undefined) return unclassified(verdict, new Set());
+  const named = new Set(verdict.failures.map(({ key }) => key));
+  const undecided = new Set(verdict.unknown.map(({ key }) => key));
+  let unnamed = verdict.keys.invalid - named.size;
+  const found = new Map<string | null, { rows: Int32Array; violations: readonly Violation[] }>();
+  const hasTime = async (): Promise<boolean> => {
+    await yieldToEventLoop();
+    return limits.leftNs > 0 && limits.signal?.aborted !== true;
+  };
+  const classify = async (key: string | null, rows: Int32Array, options = run): Promise<void> => {
+    const failed = failedOperations(columns, rows);
+    const evidence = new KeyEvidence({ ...options, model: strictModel(model), key, failed });
+    await classifyKey(operationsAt(columns, rows), evidence, limits);
+    const violations = evidence.violations.filter(
+      ({ kind }) =>
+        model.allows === undefined || (kind !== 'stale-read' && kind !== 'stale-or-lost'),
+    );
+    if (violations.length > 0) found.set(key, { rows, violations });
+  };
+  for (const rows of rowsByKey(columns)) {
+    const key = columns.keys[keyNumber(columns, rows)] ?? null;
+    if (!named.has(key) && (unnamed === 0 || undecided.has(key))) continue;
+    if (!(await hasTime())) break;
+    if (!named.has(key)) {
+      if ((await isLinearizable(operationsAt(columns, rows), model, limits)) !== false) continue;
+      unnamed--;
+    }
+    await classify(key, rows);
+  }
+  const keysWith = (kind: AnomalyKind): [string | null, { rows: Int32Array }][] =>
+    [...found].filter(([, { violations }]) => violations.some((each) => each.kind === kind));
+  // In a store that has served stale reads, a read of an older value is no proof of a rollback.
+  if (!run.hasWeakReads && keysWith('stale-read').length > 0) {
+    for (const [key, { rows }] of keysWith('dirty-read')) {
+      if (await hasTime()) await classify(key, rows, { ...run, hasWeakReads: true });
+    }
+  }
+  const violations = [...found.values()].flatMap((each) => each.violations);
+  return [...violations, ...unclassified(verdict, new Set(found.keys()))];
+}
+
+function keyNumber({ key }: Columns, rows: Int32Array): number {
+  return key[rows[0] ?? 0] ?? -1;
+}
+
+function operationsAt(columns: Columns, rows: Int32Array): readonly Operation[] {
+  return new Table(pickColumns(columns, rows)).operations();
+}
+
+/** The failed mutations of the key that these rows belong to. */
+function failedOperations(columns: Columns, rows: Int32Array): readonly Operation[] {
+  const { refused } = columns;
+  if (refused === undefined) return [];
+  return operationsAt(refused, refusedOn(refused, keyNumber(columns, rows)));
+}
+
+/** One violation of the kind `other` for each invalid key that is not among `classified`. */
+function unclassified(
+  verdict: JudgeVerdict,
+  classified: ReadonlySet<string | null>,
+): readonly Violation[] {
+  const named = culprits(verdict)
+    .filter(({ key }) => !classified.has(key))
+    .map(({ key, operation: { f }, sentence }): Violation => {
+      return { kind: 'other', key, f, count: 1, explanation: sentence };
+    });
+  const count = verdict.keys.invalid - classified.size - named.length;
+  const explanation = `${count} more keys are not linearizable`;
+  return count > 0 ? [...named, { kind: 'other', key: null, f: null, count, explanation }] : named;
+}
+
+/** A missing or damaged log has no events. The reports of the run say so. */
+async function readEvents(clusterLog: string): Promise<readonly ClusterEvent[]> {
+  try {
+    return parseClusterLog(clusterLog, await textAt(clusterLog));
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,62 @@
+import type { Operation } from '../../../checker/index.ts';
+import { canonicalJson, listOf } from '../../../checker/internal.ts';
+import { conclusiveReads } from './convergence.ts';
+import { isRead } from './relaxation.ts';
+import type { KeyEvidence } from './violation.ts';
+
+/** Finds the duplicate, lost and missed elements of a set or a list whose elements are unique. */
+export function checkCollection(
+  operations: readonly Operation[],
+  evidence: KeyEvidence,
+): readonly Operation[] {
+  const mutations = operations.filter((each) => !isRead(each));
+  const adds = new Map(mutations.map((add) => [canonicalJson(add.input), add]));
+  if (adds.size < mutations.length) return operations;
+  const reads = operations.filter((each) => isRead(each) && each.outcome === 'ok');
+  const elementsOf = ({ output }: Operation): Set<string> =>
+    new Set(listOf(output).map(canonicalJson));
+  const lastSeen = new Map<string, number>();
+  for (const read of reads) {
+    const elements = elementsOf(read);
+    if (elements.size < listOf(read.output).length) {
+      evidence.add('duplicate', read, () => 'returned an element twice');
+    }
+    for (const each of elements) lastSeen.set(each, Math.max(lastSeen.get(each) ?? 0, read.return));
+  }
+
+  const finalReads = conclusiveReads(operations, evidence);
+  const survivors = new Set(finalReads.flatMap((read) => [...elementsOf(read)]));
+  // The elements that never come back. The search for further violations ignores them.
+  const gone = new Set<string>();
+  const [finalRead] = finalReads;
+  for (const [element, add] of adds) {
+    if (finalRead === undefined || survivors.has(element)) continue;
+    gone.add(element);
+    const predicate = (): string => `is a final read and misses ${evidence.describe(add)}`;
+    if (add.outcome === 'ok') evidence.add('lost-write', finalRead, predicate);
+    else if (lastSeen.has(element)) {
+      evidence.add('dirty-read', finalRead, () => `${predicate()}, which an earlier read found`);
+    }
+  }
+
+  const acknowledged = [...adds].filter(
+    ([element, add]) => add.outcome === 'ok' && !gone.has(element),
+  );
+  for (const read of reads) {
+    const elements = elementsOf(read);
+    const missed = acknowledged.filter(([e, add]) => add.return < read.invoke && !elements.has(e));
+    const unseen = missed.filter(([element]) => (lastSeen.get(element) ?? 0) < read.return);
+    const add = (unseen[0] ?? missed[0])?.[1];
+    if (add === undefined) continue;
+    const kind = unseen.length > 0 ? 'stale-or-lost' : 'stale-read';
+    evidence.add(kind, read, () => `missed ${evidence.describe(add)}`);
+    for (const [element] of unseen) gone.add(element);
+  }
+
+  return operations.flatMap((operation) => {
+    if (!isRead(operation)) return gone.has(canonicalJson(operation.input)) ? [] : [operation];
+    const distinct = new Map(listOf(operation.output).map((each) => [canonicalJson(each), each]));
+    const output = [...distinct].filter(([element]) => !gone.has(element)).map(([, each]) => each);
+    return operation.outcome === 'ok' ? [{ ...operation, output }] : [];
+  });
+}

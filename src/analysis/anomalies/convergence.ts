@@ -1,0 +1,35 @@
+import type { Model, Operation } from '../../../checker/index.ts';
+import { isLinearizable, isRead, type SearchLimits } from './relaxation.ts';
+import type { KeyEvidence } from './violation.ts';
+
+/** A run sends a final read that misses a write at least this many times to each node. */
+export const FINAL_READ_ROUNDS_MIN = 5;
+
+/**
+ * The final reads of a key, if a write that all of them miss is lost; otherwise none. Where the
+ * target admits stale reads, a final read may itself be stale. It counts only if the run repeated it
+ * while it waited for the nodes to converge.
+ */
+export function conclusiveReads(
+  operations: readonly Operation[],
+  evidence: KeyEvidence,
+): readonly Operation[] {
+  const reads = operations.filter((each) => evidence.isFinal(each) && isRead(each));
+  const byNode = Map.groupBy(reads, ({ node }) => node);
+  const isRepeated = byNode.values().some(({ length }) => length >= FINAL_READ_ROUNDS_MIN);
+  return isRepeated || !evidence.hasWeakReads ? reads : [];
+}
+
+/** Whether it is proven that no order of the mutations leads to the result of any of these reads. */
+export async function allMissWrites(
+  reads: readonly Operation[],
+  mutations: readonly Operation[],
+  model: Model,
+  limits: SearchLimits,
+): Promise<boolean> {
+  const distinct = new Map(reads.map((read) => [model.effectKey(read), read]));
+  for (const read of distinct.values()) {
+    if ((await isLinearizable([...mutations, read], model, limits)) !== false) return false;
+  }
+  return reads.length > 0;
+}

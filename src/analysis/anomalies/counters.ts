@@ -1,0 +1,89 @@
+import type { Operation } from '../../../checker/index.ts';
+import { conclusiveReads } from './convergence.ts';
+import { reportFailedWrite, reportInvented } from './provenance.ts';
+import { isRead } from './relaxation.ts';
+import { RunningMaximum } from './running-maximum.ts';
+import type { KeyEvidence } from './violation.ts';
+
+/**
+ * Finds the violations of a counter whose increments all have the same step, so that each sum stands
+ * for a number of increments.
+ */
+export function checkCounter(
+  operations: readonly Operation[],
+  evidence: KeyEvidence,
+): readonly Operation[] {
+  const increments = operations.filter((each) => !isRead(each));
+  const attempts = [...increments, ...evidence.failed].toSorted((a, b) => a.invoke - b.invoke);
+  const step = Number(attempts[0]?.input ?? 1);
+  if (step === 0 || attempts.some(({ f, input }) => f !== 'incr' || input !== step)) {
+    return operations;
+  }
+  const countOf = ({ output }: Operation): number => Number(output) / step;
+  const completed = operations.filter(({ outcome }) => outcome === 'ok');
+  const [started, attempted] = [countStarted(increments), countStarted(attempts)];
+  const isTooHigh = (each: Operation): boolean => countOf(each) > attempted(each.return);
+  // An increment that was applied twice raises every later sum. An invented value stands alone.
+  const isRaised =
+    completed.filter((each) => !isRead(each) && isTooHigh(each)).length > 1 ||
+    (completed.length > 1 && completed.slice(-2).every(isTooHigh));
+
+  const possible = completed.filter((operation) => {
+    const count = countOf(operation);
+    const isCount = Number.isInteger(count) && count >= (isRead(operation) ? 0 : 1);
+    if (isCount && count <= started(operation.return)) return true;
+    if (isCount && !isTooHigh(operation)) reportFailedWrite(operation, evidence);
+    else if (isCount && isRaised && count <= 2 * attempted(operation.return)) {
+      evidence.add('duplicate', operation, () => 'counts more increments than were sent');
+    } else reportInvented(operation, evidence);
+    return false;
+  });
+
+  const finalReads = conclusiveReads(completed, evidence);
+  const finalCount = finalReads.reduce((max, read) => Math.max(max, countOf(read)), 0);
+  const lost = increments.filter(({ outcome }) => outcome === 'ok').length - finalCount;
+  if (finalReads[0] !== undefined && lost > 0) {
+    const predicate = `is a final read and misses ${lost} of the acknowledged increments`;
+    evidence.add('lost-write', finalReads[0], () => predicate, lost);
+  }
+
+  const highest = new RunningMaximum(possible, (each) => each.return, countOf);
+  const highestLater = new RunningMaximum(possible, (each) => -each.return, countOf);
+  const bySum = new Map<number, Operation>();
+  for (const operation of possible) {
+    const count = countOf(operation);
+    const earlier = highest.before(operation.invoke);
+    const missed =
+      earlier && countOf(earlier) > count - Number(!isRead(operation)) ? earlier : undefined;
+    if (!isRead(operation)) {
+      const other = missed ?? bySum.get(count);
+      bySum.set(count, operation);
+      if (other) evidence.add('lost-update', operation, () => `missed ${evidence.describe(other)}`);
+    } else if (missed !== undefined && !(lost > 0 && finalReads.includes(operation))) {
+      const later = highestLater.before(-operation.return);
+      const kind = later && countOf(later) >= countOf(missed) ? 'stale-read' : 'stale-or-lost';
+      evidence.add(kind, operation, () => `missed ${evidence.describe(missed)}`);
+    }
+  }
+  // A lost or extra increment shifts every later sum, so a search could not tell more.
+  const isShifted = (['lost-update', 'duplicate', 'failed-write-visible'] as const).some((kind) =>
+    evidence.has(kind),
+  );
+  const impossible = new Set(completed).difference(new Set(possible));
+  if (isShifted) return [];
+  return operations.flatMap((each) => {
+    if (!impossible.has(each)) return [each];
+    return isRead(each) ? [] : [{ ...each, f: 'add' }];
+  });
+}
+
+/** @returns a function from a position to the number of the operations that began before it */
+function countStarted(operations: readonly Operation[]): (position: number) => number {
+  const numbered = operations.map(({ invoke }, i) => ({ invoke, count: i + 1 }));
+  const latest = new RunningMaximum(
+    numbered,
+    ({ invoke }) => invoke,
+    ({ count }) => count,
+  );
+  return (position) => latest.before(position)?.count ?? 0;
+}

@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import { MODELS, type Operation } from '../../../checker/index.ts';
+import { defined } from '../../lib/assert.ts';
+import { classifyKey } from './classify-key.ts';
+import { KeyEvidence } from './violation.ts';
+
+/** Sequential operations: `+1` enqueues 1, `-1` dequeues it, and `-` finds the queue empty. */
+function makeHistory(steps: string): readonly Operation[] {
+  return steps.split(' ').map((step, i) => {
+    const element = step === '-' ? null : Number(step.slice(1));
+    const call = step.startsWith('+')
+      ? { f: 'enqueue', input: element, output: element }
+      : { f: 'dequeue', input: null, output: element };
+    const interval = { invoke: 2 * i, return: 2 * i + 1, invokeTime: i, returnTime: i };
+    return { id: 2 * i, outcome: 'ok', applied: true, ...call, ...interval } as Operation;
+  });
+}
+
+test.each([
+  ['+1 - -1', ['stale-read']],
+  ['+1 +2 - -2 -1', ['stale-read', 'other']],
+  ['+1 - -1 -1', ['duplicate']],
+  ['+1 -', ['other']],
+])('an empty dequeue is stale only if the element is delivered later: %s', async (steps, kinds) => {
+  const model = defined(MODELS.get('queue'), 'a built-in model');
+  const options = { key: 'k', failed: [], hasWeakReads: false, finalReadsNs: Infinity };
+  const evidence = new KeyEvidence({ model, ...options });
+  const limits = { now: () => 0, leftNs: Infinity, memoryBytesMax: 2 ** 30 };
+  await classifyKey(makeHistory(steps), evidence, limits);
+  expect(evidence.violations.map(({ kind }) => kind)).toEqual(kinds);
+});

@@ -1,0 +1,95 @@
+import { ANOMALY_KINDS, type AnomalyKind, type Weakness } from '../../contracts/anomaly.ts';
+import type { FaultName } from '../../contracts/fault-record.ts';
+import type { FoundAnomaly } from '../../results/anomalies.ts';
+import type { AppliedExpectations, Expectation } from '../../results/expectations.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+import type { Violation } from './violation.ts';
+
+/** A fault that was injected during the run. */
+export type InjectedFault = Pick<FaultName, 'kind' | 'shape'>;
+
+/** What decides whether an excuse applies to a violation. */
+export interface ExcuseContext {
+  readonly verdict: Pick<JudgeVerdict, 'failures' | 'transactions'> | undefined;
+  readonly faults: readonly InjectedFault[];
+}
+
+/**
+ * The further kinds that an excuse covers. A stale write that is overwritten before any read shows it
+ * cannot be told from a lost one, and the update that follows a lost write acts on the old version.
+ */
+const IMPLIED: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
+  'stale-read': ['stale-or-lost'],
+  'lost-write': ['stale-or-lost', 'lost-update'],
+};
+
+function allowsKind(allowed: readonly AnomalyKind[], kind: AnomalyKind): boolean {
+  return allowed.some((each) => each === kind || IMPLIED[each]?.includes(kind) === true);
+}
+
+/** @param wanted - kinds of fault such as `kill`, or with a shape, such as `kill:all` */
+export function hasFault(
+  wanted: readonly string[] | undefined,
+  faults: readonly InjectedFault[],
+): boolean {
+  if (wanted === undefined) return true;
+  return faults.some(
+    ({ kind, shape }) => wanted.includes(kind) || wanted.includes(`${kind}:${shape}`),
+  );
+}
+
+/** Whether an entry of `--expect` describes the violation. Its expiry is not considered. */
+export function covers(
+  entry: Expectation,
+  violation: Violation,
+  { verdict, faults }: ExcuseContext,
+): boolean {
+  const { key, f, kinds } = entry;
+  if (!hasFault(entry.faults, faults) || (key !== undefined && key !== violation.key)) return false;
+  if (kinds !== undefined) {
+    return allowsKind(kinds, violation.kind) && (f === undefined || f === violation.f);
+  }
+  if (violation.kind === 'value-never-written') return false;
+  if (f === undefined) return true;
+  // Without kinds, `f` names the first violation of a key, and the entry covers the whole key.
+  if (verdict?.transactions !== undefined) return f === 'txn';
+  return verdict?.failures.find((each) => each.key === violation.key)?.couldNotPlace.f === f;
+}
+
+/** Sums the violations by kind and excuse, the most serious kind first. */
+export function summarizeViolations(
+  violations: readonly Violation[],
+  context: ExcuseContext & {
+    readonly expectations: AppliedExpectations | null | undefined;
+    readonly weaknesses: readonly Weakness[];
+  },
+): readonly FoundAnomaly[] {
+  const entries = (context.expectations?.entries ?? [])
+    .filter(({ isExpired }) => !isExpired)
+    .map(({ expectation }) => expectation);
+  const weaknesses = context.weaknesses.filter(({ faults }) => hasFault(faults, context.faults));
+  const sums = new Map<string, FoundAnomaly>();
+  for (const violation of violations) {
+    const { kind, count, explanation } = violation;
+    const entry = entries.find((each) => covers(each, violation, context));
+    const weakness = weaknesses.find(
+      ({ allows, needsOldLeader }) =>
+        allowsKind(allows, kind) &&
+        !(needsOldLeader === true && violation.followsLeaderKill === true),
+    );
+    const excusedBy = entry ? 'expectation' : weakness ? 'promise' : null;
+    const excuse = entry?.reason ?? weakness?.note;
+    const id = `${kind} ${excusedBy}`;
+    const sum = sums.get(id) ?? {
+      kind,
+      count: 0,
+      explanation,
+      excusedBy,
+      ...(excuse === undefined ? {} : { excuse }),
+    };
+    sums.set(id, { ...sum, count: sum.count + count });
+  }
+  const rank = ({ kind, excusedBy }: FoundAnomaly): number =>
+    2 * ANOMALY_KINDS.indexOf(kind) + Number(excusedBy !== null);
+  return [...sums.values()].toSorted((a, b) => rank(a) - rank(b));
+}

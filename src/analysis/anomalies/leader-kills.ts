@@ -1,0 +1,37 @@
+import type { Operation } from '../../../checker/index.ts';
+import { SECOND } from '../../lib/duration.ts';
+import type { ClusterEvent } from '../../results/cluster-log.ts';
+
+const KILLING: ReadonlySet<string> = new Set(['kill', 'power']);
+
+/** After a heal, a replaced leader may need this long to learn of its successor. */
+const STEP_DOWN_NS = 2 * SECOND;
+
+/** Whether a fault had killed the leader before the operation, and no other fault explains a second leader. */
+export type LeaderKillTest = (operation: Pick<Operation, 'invokeTime' | 'returnTime'>) => boolean;
+
+/** A leader that was killed serves no reads, so a weakness of replaced leaders cannot explain them. */
+export function makeLeaderKillTest(events: readonly ClusterEvent[]): LeaderKillTest {
+  const faults: { injectedNs: number; endNs: number; killsLeader: boolean }[] = [];
+  const healedNs = new Map<number, number>();
+  for (const event of events) {
+    if (event.type === 'fault' && event.outcome === 'injected') {
+      healedNs.set(event.fault, event.healedNs);
+    }
+  }
+  let leader: string | undefined;
+  for (const event of events) {
+    if (event.type === 'status' && event.role === 'leader') leader = event.node;
+    if (event.type !== 'inject') continue;
+    faults.push({
+      injectedNs: event.time,
+      endNs: (healedNs.get(event.fault) ?? Infinity) + STEP_DOWN_NS,
+      killsLeader: KILLING.has(event.kind) && event.victims.some((node) => node === leader),
+    });
+  }
+  return ({ invokeTime, returnTime }) => {
+    const earlier = faults.filter(({ injectedNs }) => injectedNs <= returnTime);
+    if (earlier.at(-1)?.killsLeader !== true) return false;
+    return earlier.every(({ killsLeader, endNs }) => killsLeader || endNs <= invokeTime);
+  };
+}

@@ -1,0 +1,60 @@
+import type { Json, Operation } from '../../../checker/index.ts';
+import { listOf } from '../../../checker/internal.ts';
+import { RunningMaximum } from './running-maximum.ts';
+import type { KeyEvidence } from './violation.ts';
+
+/** Any duration: the model `lease-lock` distinguishes only locks that expire from those that do not. */
+const LEASE = 1;
+
+/** Finds the grants of a `lease-lock` that overlap another grant or repeat its fencing token. */
+export function checkLock(
+  operations: readonly Operation[],
+  evidence: KeyEvidence,
+): readonly Operation[] {
+  const grants = operations.filter(
+    ({ f, outcome, applied }) => f === 'acquire' && outcome === 'ok' && applied,
+  );
+  const endings = Map.groupBy(operations.filter(mayEndGrant), tokenOf);
+  /** The lock was certainly held from the completion of the grant until this position. */
+  const heldUntil = (grant: Operation): number => {
+    if (grant.input !== null) return -1;
+    const ending = endings.get(grant.output)?.find((each) => each.return > grant.invoke);
+    return ending?.invoke ?? Infinity;
+  };
+  const longest = new RunningMaximum(grants, (grant) => grant.return, heldUntil);
+  const byToken = new Map<Json, Operation>();
+  for (const grant of grants) {
+    const holder = longest.before(grant.return);
+    const same = byToken.get(grant.output);
+    byToken.set(grant.output, grant);
+    // The holder rules out every later order, and the earlier one must be impossible too.
+    if (holder && heldUntil(holder) > grant.return && isHeldBeyond(grant, holder, heldUntil)) {
+      evidence.add('two-holders', grant, () => `overlaps ${evidence.describe(holder)}`);
+    } else if (same !== undefined) {
+      evidence.add('duplicate', grant, () => `repeats the token of ${evidence.describe(same)}`);
+    }
+  }
+  // A store that forgets a holder behaves as if the lock had expired.
+  return evidence.has('two-holders') ? operations.map(letExpire) : operations;
+}
+
+function isHeldBeyond(
+  grant: Operation,
+  holder: Operation,
+  heldUntil: (grant: Operation) => number,
+): boolean {
+  return holder.return < grant.invoke || heldUntil(grant) > holder.return;
+}
+
+function mayEndGrant({ f, input, applied }: Operation): boolean {
+  return applied && (f === 'release' || (f === 'renew' && listOf(input)[1] !== null));
+}
+
+function tokenOf({ f, input }: Operation): Json {
+  return f === 'renew' ? (listOf(input)[0] ?? null) : input;
+}
+
+function letExpire(operation: Operation): Operation {
+  if (operation.f === 'acquire') return { ...operation, input: LEASE };
+  return operation.f === 'renew' ? { ...operation, input: [tokenOf(operation), LEASE] } : operation;
+}

@@ -1,0 +1,118 @@
+import type { Json, Operation } from '../../../checker/index.ts';
+import { canonicalJson, listOf } from '../../../checker/internal.ts';
+import { isRead, weaken } from './relaxation.ts';
+import type { KeyEvidence, Rule } from './violation.ts';
+
+/** The values that the operations of a model write and observe, in a comparable form. */
+export interface ValueFlow {
+  /** The values that the operation writes if it takes effect. */
+  readonly writes: (operation: Operation) => readonly Json[];
+  /** The values that a completed operation found. An absent key has none. */
+  readonly observes: (operation: Operation, writers: Writers) => readonly Json[];
+}
+
+/** For each value in canonical form: the position of the first invocation that writes it. */
+export type Writers = ReadonlyMap<string, number>;
+
+/** The elements of sets, lists and queues. */
+export const ELEMENTS: ValueFlow = {
+  writes: ({ f, input }) => (f === 'add' || f === 'append' || f === 'enqueue' ? [input] : []),
+  observes(operation) {
+    if (isRead(operation)) return listOf(operation.output);
+    return operation.f === 'dequeue' && operation.output !== null ? [operation.output] : [];
+  },
+};
+
+/** The values of registers and of the model `kv`, where a string may consist of appended chunks. */
+export const REGISTER_VALUES: ValueFlow = {
+  writes({ f, input }) {
+    if (f === 'cas') return listOf(input).slice(1);
+    return f === 'write' || f === 'put' || f === 'append' ? [input] : [];
+  },
+  observes({ f, input, output, applied }, writers) {
+    const found = f === 'cas' && applied ? listOf(input)[0] : isRead({ f, input }) ? output : null;
+    if (found === undefined || found === null || (f === 'get' && found === '')) return [];
+    return typeof found === 'string' && f !== 'read' ? splitChunks(found, writers) : [found];
+  },
+};
+
+/** The pairs of key and value in the transactions of the model `txn-kv`. */
+export const TRANSACTION_VALUES: ValueFlow = {
+  writes: ({ input }) => pairsOf(input, ['write']),
+  observes: ({ output, applied }) => (applied ? pairsOf(output, ['if', 'read']) : []),
+};
+
+function pairsOf(steps: Json, words: readonly Json[]): readonly Json[] {
+  return listOf(steps)
+    .map((step) => listOf(step))
+    .filter(([word = null, , value]) => words.includes(word) && value !== null)
+    .map((step) => step.slice(1));
+}
+
+/** The longest chunk that is looked for. The workloads write far shorter ones. */
+const CHUNK_LENGTH_MAX = 64;
+
+/** Splits a string into written chunks; returns it unsplit if there is no such split. */
+function splitChunks(text: string, writers: Writers): readonly string[] {
+  if (writers.has(canonicalJson(text))) return [text];
+  const splits = new Map<number, readonly string[]>([[0, []]]);
+  for (const [start, chunks] of splits) {
+    for (let end = start + 1; end <= Math.min(text.length, start + CHUNK_LENGTH_MAX); end++) {
+      const chunk = text.slice(start, end);
+      if (!splits.has(end) && writers.has(canonicalJson(chunk)))
+        splits.set(end, [...chunks, chunk]);
+    }
+  }
+  return splits.get(text.length) ?? [text];
+}
+
+/** Finds observed values that no operation had written, or only one that failed. */
+export function checkProvenance(flow: ValueFlow): Rule {
+  return (operations, evidence) => {
+    const applied = operations.filter((each) => each.applied);
+    const written = indexWriters(applied, flow);
+    const attempted = indexWriters([...operations, ...evidence.failed], flow);
+    return operations.flatMap((operation) => {
+      if (operation.outcome !== 'ok') return [operation];
+      const isMissing = (value: Json, writers: Writers): boolean =>
+        (writers.get(canonicalJson(value)) ?? Infinity) > operation.return;
+      const foreign = flow.observes(operation, attempted).filter((v) => isMissing(v, written));
+      if (foreign.length === 0) return [operation];
+      const invented = foreign.filter((value) => isMissing(value, attempted));
+      if (invented.length < foreign.length) reportFailedWrite(operation, evidence);
+      if (invented.length > 0) reportInvented(operation, evidence);
+      return isRead(operation) ? [] : [weaken(operation)];
+    });
+  };
+}
+
+/** Finds the strings of the model `kv` that contain the chunk of one append twice. */
+export const checkChunks: Rule = (operations, evidence) => {
+  const appends = operations.filter(({ f }) => f === 'append').map(({ input }) => input);
+  if (appends.length === 0 || new Set(appends).size < appends.length) return operations;
+  const writers = indexWriters(operations, REGISTER_VALUES);
+  return operations.flatMap((operation) => {
+    const chunks = operation.outcome === 'ok' ? REGISTER_VALUES.observes(operation, writers) : [];
+    if (new Set(chunks).size === chunks.length) return [operation];
+    evidence.add('duplicate', operation, () => 'found a write that was applied twice');
+    return isRead(operation) ? [] : [weaken(operation)];
+  });
+};
+
+export function reportInvented(observer: Operation, evidence: KeyEvidence): void {
+  evidence.add('value-never-written', observer, () => 'found a value that nobody had written');
+}
+
+export function reportFailedWrite(observer: Operation, evidence: KeyEvidence): void {
+  evidence.add('failed-write-visible', observer, () => 'found the effect of a write that failed');
+}
+
+function indexWriters(operations: readonly Operation[], flow: ValueFlow): Writers {
+  const writers = new Map<string, number>();
+  for (const operation of operations) {
+    for (const value of flow.writes(operation).map(canonicalJson)) {
+      writers.set(value, Math.min(writers.get(value) ?? Infinity, operation.invoke));
+    }
+  }
+  return writers;
+}

@@ -1,0 +1,87 @@
+import type { Operation } from '../../../checker/index.ts';
+import { canonicalJson } from '../../../checker/internal.ts';
+import { RunningMaximum } from './running-maximum.ts';
+import type { KeyEvidence } from './violation.ts';
+
+/** Finds the duplicate and the lost elements of a queue whose elements are unique. */
+export function checkQueue(
+  operations: readonly Operation[],
+  evidence: KeyEvidence,
+): readonly Operation[] {
+  const enqueues = operations.filter(({ f }) => f === 'enqueue');
+  const dequeues = operations.filter(({ f }) => f === 'dequeue');
+  if (new Set(enqueues.map(elementOf)).size < enqueues.length) return operations;
+  const deliveries = Map.groupBy(
+    dequeues.filter(({ output }) => output !== null),
+    elementOf,
+  );
+  const explained = new Set<string>();
+  for (const [element, [first, second, ...more]] of deliveries) {
+    if (first === undefined || second === undefined) continue;
+    explained.add(element);
+    const predicate = (): string => `returned the same element as ${evidence.describe(first)}`;
+    evidence.add('duplicate', second, predicate, 1 + more.length);
+  }
+
+  const drained = dequeues.findLast((each) => evidence.isFinal(each) && each.output === null);
+  const missing = enqueues.filter(
+    (each) => each.outcome === 'ok' && !deliveries.has(elementOf(each)),
+  );
+  const lost = countLost(missing, enqueues, dequeues);
+  if (drained !== undefined && lost > 0) {
+    const predicate = `found the queue empty at the end, but ${lost} of its elements were never delivered`;
+    evidence.add('lost-write', drained, () => predicate, lost);
+    for (const enqueue of missing) explained.add(elementOf(enqueue));
+  }
+  const rest = operations.filter((each) => !explained.has(elementOf(each)));
+  return checkEmptyDequeues(rest, deliveries, evidence);
+}
+
+/** A dequeue that finds nothing only reads. It is stale if it missed an element that was delivered later. */
+function checkEmptyDequeues(
+  operations: readonly Operation[],
+  deliveries: ReadonlyMap<string, readonly Operation[]>,
+  evidence: KeyEvidence,
+): readonly Operation[] {
+  const isEmpty = ({ f, outcome, output }: Operation): boolean =>
+    f === 'dequeue' && outcome === 'ok' && output === null;
+  const deliveredAt = (enqueue: Operation): number =>
+    deliveries.get(elementOf(enqueue))?.[0]?.invoke ?? -1;
+  const enqueues = operations.filter(({ f, outcome }) => f === 'enqueue' && outcome === 'ok');
+  const longestWaiting = new RunningMaximum(enqueues, (each) => each.return, deliveredAt);
+  for (const dequeue of operations.filter(isEmpty)) {
+    const missed = longestWaiting.before(dequeue.invoke);
+    if (missed === undefined || deliveredAt(missed) < dequeue.return) continue;
+    evidence.add('stale-read', dequeue, () => `missed ${evidence.describe(missed)}`);
+  }
+  if (!evidence.has('stale-read')) return operations;
+  return operations.filter((each) => !isEmpty(each) || evidence.isFinal(each));
+}
+
+function elementOf({ f, input, output }: Operation): string {
+  return canonicalJson(f === 'enqueue' ? input : output);
+}
+
+/**
+ * Counts the missing elements that no dequeue without a response can have taken. Such a dequeue must
+ * have begun before another one found the queue empty or delivered a later element.
+ */
+function countLost(
+  missing: readonly Operation[],
+  enqueues: readonly Operation[],
+  dequeues: readonly Operation[],
+): number {
+  const enqueuedAt = new Map(enqueues.map((each) => [elementOf(each), each.invoke]));
+  const earliestPassing = new RunningMaximum(
+    dequeues.filter(({ outcome }) => outcome === 'ok'),
+    (each) => -(enqueuedAt.get(elementOf(each)) ?? each.invoke),
+    (each) => -each.return,
+  );
+  const deadlines = missing
+    .map((enqueue) => earliestPassing.before(-enqueue.return)?.return ?? Number.MAX_VALUE)
+    .toSorted((a, b) => a - b);
+  const unanswered = dequeues.filter(({ outcome }) => outcome === 'info');
+  let taken = 0;
+  for (const deadline of deadlines) if ((unanswered[taken]?.invoke ?? Infinity) < deadline) taken++;
+  return missing.length - taken;
+}

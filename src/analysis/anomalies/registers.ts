@@ -1,0 +1,157 @@
+import type { Json, Model, Operation } from '../../../checker/index.ts';
+import { canonicalJson } from '../../../checker/internal.ts';
+import { conclusiveReads } from './convergence.ts';
+import { isRead } from './relaxation.ts';
+import { RunningMaximum } from './running-maximum.ts';
+import type { KeyEvidence } from './violation.ts';
+
+interface Write {
+  readonly operation: Operation;
+  readonly value: string;
+  /** The operations that found this write. Empty if another write has the same value. */
+  readonly observers: readonly Operation[];
+  /** The position by which the write had certainly taken effect; Infinity if it may never have. */
+  readonly appliedBy: number;
+  /** The position at which the last of the observers completed. */
+  readonly lastSeen: number;
+}
+
+/** An operation that found a value. Every write that began after `appliedBy` replaced that value. */
+interface Observation {
+  readonly operation: Operation;
+  readonly appliedBy: number;
+  /** The same, but without the evidence of other reads where an acknowledgment exists. */
+  readonly completedBy: number;
+}
+
+/** Whether every operation replaces or observes the complete value. An append does not. */
+export function isRegisterHistory(operations: readonly Operation[], model: Model): boolean {
+  return operations.every((each) => model.overwrite?.(each) !== undefined);
+}
+
+/** Replaces each mutation by an unconditional write of the same value, or drops it if it wrote none. */
+export function dropConditions(
+  operations: readonly Operation[],
+  model: Model,
+): readonly Operation[] {
+  return operations.flatMap((operation) => {
+    if (isRead(operation)) return [operation];
+    const value = model.overwrite?.(operation)?.produces;
+    const write = value === undefined ? undefined : model.assign?.(value);
+    return write === undefined ? [] : [{ ...operation, ...write }];
+  });
+}
+
+/** Finds the operations on a register that missed a write, and decides what became of the write. */
+export function checkRegister(
+  operations: readonly Operation[],
+  evidence: KeyEvidence,
+): readonly Operation[] {
+  const { writes, observations } = relate(operations, evidence.model);
+  const byInvocation = ({ operation }: Write): number => operation.invoke;
+  const acknowledged = new RunningMaximum(writes, (w) => w.operation.return, byInvocation);
+  const visible = new RunningMaximum(writes, (w) => w.appliedBy, byInvocation);
+  const lost = findLost(writes, observations, evidence);
+  const dirtyReads = new Set<Operation>();
+  for (const { operation, appliedBy } of observations) {
+    const missed = [acknowledged, visible]
+      .map((candidates) => candidates.before(operation.invoke))
+      .find((write) => write !== undefined && write.operation.invoke > appliedBy);
+    if (missed === undefined || lost.has(missed)) continue;
+    const predicate = (): string => `missed ${evidence.describe(missed.operation)}`;
+    if (isRolledBack(missed, operation, evidence)) {
+      for (const read of missed.observers.filter((each) => !dirtyReads.has(each))) {
+        dirtyReads.add(read);
+        const by = evidence.describe(operation);
+        evidence.add('dirty-read', read, () => `found an unacknowledged write that ${by} missed`);
+      }
+    } else if (!isRead(operation)) evidence.add('lost-update', operation, predicate);
+    else {
+      const kind = missed.lastSeen > operation.return ? 'stale-read' : 'stale-or-lost';
+      evidence.add(kind, operation, predicate);
+    }
+  }
+  return operations.filter((each) => !(dirtyReads.has(each) && isRead(each)));
+}
+
+/** Whether a write without an acknowledgment was read and then undone before `observer`. */
+function isRolledBack(write: Write, observer: Operation, evidence: KeyEvidence): boolean {
+  if (write.operation.outcome === 'ok' || write.lastSeen > observer.return) return false;
+  if (!isRead(observer)) return true;
+  // The write may have been committed, and only the node that missed it may lag.
+  const serverOf = ({ servedBy, node }: Operation): string | undefined => servedBy ?? node;
+  return !evidence.hasWeakReads && write.observers.some((o) => serverOf(o) === serverOf(observer));
+}
+
+/**
+ * Counts the acknowledged writes that are newer than the value of every final read. The run knows only
+ * the writes when it decides to repeat a final read, so the order that other reads imply is no proof.
+ */
+function findLost(
+  writes: readonly Write[],
+  observations: readonly Observation[],
+  evidence: KeyEvidence,
+): ReadonlySet<Write> {
+  const observers = observations.map(({ operation }) => operation);
+  const reads = new Set(conclusiveReads(observers, evidence));
+  const newest = observations
+    .filter(({ operation }) => reads.has(operation))
+    .toSorted(
+      (a, b) => Number(a.completedBy > b.completedBy) - Number(a.completedBy < b.completedBy),
+    )
+    .at(-1);
+  if (newest === undefined) return new Set();
+  const lost = writes.filter(
+    ({ operation }) =>
+      operation.invoke > newest.completedBy && operation.return < newest.operation.invoke,
+  );
+  const [first] = lost;
+  if (first !== undefined) {
+    const predicate = (): string =>
+      `is a final read and misses ${evidence.describe(first.operation)}`;
+    evidence.add('lost-write', newest.operation, predicate, lost.length);
+  }
+  return new Set(lost);
+}
+
+function relate(
+  operations: readonly Operation[],
+  model: Model,
+): { readonly writes: readonly Write[]; readonly observations: readonly Observation[] } {
+  const group = (valueOf: (operation: Operation) => Json | undefined): Map<string, Operation[]> =>
+    Map.groupBy(
+      operations.filter((each) => valueOf(each) !== undefined),
+      (each) => canonicalJson(valueOf(each) ?? null),
+    );
+  const writersOf = group((each) => model.overwrite?.(each)?.produces);
+  const observersOf = group((each) =>
+    each.outcome === 'ok' ? model.overwrite?.(each)?.requires : undefined,
+  );
+  const initial = canonicalJson(model.initial);
+  const writes = [...writersOf].flatMap(([value, writers]) => {
+    const isUnique = writers.length === 1 && value !== initial;
+    const observers = isUnique ? (observersOf.get(value) ?? []) : [];
+    const firstSeen = observers.reduce((min, each) => Math.min(min, each.return), Infinity);
+    const lastSeen = observers.reduce((max, each) => Math.max(max, each.return), -1);
+    return writers.map((operation): Write => {
+      const appliedBy = Math.min(operation.return, firstSeen);
+      return { operation, value, observers, appliedBy, lastSeen };
+    });
+  });
+  const writesOf = Map.groupBy(writes, ({ value }) => value);
+  const observations = [...observersOf].flatMap(([value, observers]) => {
+    // Of several writes of the value, assume the one that makes the observation least stale.
+    const sources = new RunningMaximum(
+      writesOf.get(value) ?? [],
+      (write) => write.operation.invoke,
+      (write) => write.appliedBy,
+    );
+    return observers.map((operation): Observation => {
+      const source = sources.before(operation.return);
+      const appliedBy = source?.appliedBy ?? -1;
+      const completedBy = source?.operation.outcome === 'ok' ? source.operation.return : appliedBy;
+      return { operation, appliedBy, completedBy };
+    });
+  });
+  return { writes, observations: observations.toSorted((a, b) => a.operation.id - b.operation.id) };
+}

@@ -1,0 +1,87 @@
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
+import { decideKey, type Model, type Operation } from '../../../checker/index.ts';
+import { listOf } from '../../../checker/internal.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+
+/** The time and memory that remain for searches. */
+export interface SearchLimits {
+  readonly now: () => number;
+  readonly leftNs: number;
+  readonly memoryBytesMax: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** One hard search must leave time for the other keys. */
+const SEARCH_NS_MIN = 5 * SECOND;
+const SEARCH_NS_PER_OPERATION = MILLISECOND / 10;
+const SLICE_NS = 20 * MILLISECOND;
+
+const READS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
+
+/** Whether a read mode governs the operation. A compare-and-set that fails is not a read. */
+export function isRead({ f, input }: Pick<Operation, 'f' | 'input'>): boolean {
+  return f === 'txn' ? listOf(input).every((step) => listOf(step)[0] === 'read') : READS.has(f);
+}
+
+/** The same operation with an unknown outcome: it may take effect at any later time, or never. */
+export function weaken(operation: Operation): Operation {
+  const unknown = { outcome: 'info', output: null, applied: true } as const;
+  return { ...operation, ...unknown, return: Infinity, returnTime: Infinity };
+}
+
+/**
+ * Lets every read take effect at any time before its completion. A history is linearizable in this
+ * form if and only if stale reads are its only violations.
+ */
+export function allowStaleReads(operations: readonly Operation[]): readonly Operation[] {
+  return operations.map((each) => (isRead(each) ? { ...each, invoke: -1 } : each));
+}
+
+/**
+ * Decides a history whose positions were changed or may be equal. Equal positions are concurrent.
+ *
+ * @returns undefined if the limits ended the search
+ */
+export async function isLinearizable(
+  operations: readonly Operation[],
+  model: Model,
+  limits: SearchLimits,
+): Promise<boolean | undefined> {
+  if (operations.length === 0) return true;
+  const { now, leftNs, memoryBytesMax, signal } = limits;
+  if (leftNs <= 0) return undefined;
+  const searchNs = SEARCH_NS_MIN + SEARCH_NS_PER_OPERATION * operations.length;
+  const budget = { now, memoryBytesMax, deadlineNs: now() + Math.min(leftNs, searchNs) };
+  const search = decideKey(renumber(operations), model, budget);
+  let yieldAtNs = now() + SLICE_NS;
+  for (;;) {
+    const step = search.next();
+    if (step.done === true) return step.value.valid === 'unknown' ? undefined : step.value.valid;
+    // The rest of the search would only explain the violation.
+    if (step.value === 'refuted') return false;
+    if (now() < yieldAtNs) continue;
+    await yieldToEventLoop();
+    yieldAtNs = now() + SLICE_NS;
+    if (signal?.aborted === true) return undefined;
+  }
+}
+
+function renumber(operations: readonly Operation[]): readonly Operation[] {
+  const sorted = operations.toSorted((a, b) => a.invoke - b.invoke).map((each) => ({ ...each }));
+  const completed = sorted
+    .filter(({ outcome }) => outcome === 'ok')
+    .toSorted((a, b) => a.return - b.return);
+  let position = 0;
+  let next = 0;
+  const completeBefore = (limit: number): void => {
+    for (let each = completed[next]; each && each.return < limit; each = completed[++next]) {
+      each.return = position++;
+    }
+  };
+  for (const each of sorted) {
+    completeBefore(each.invoke);
+    each.id = each.invoke = position++;
+  }
+  completeBefore(Infinity);
+  return sorted;
+}

@@ -1,0 +1,231 @@
+import {
+  checkHistory,
+  columnsOf,
+  type HistoryEvent,
+  type Json,
+  type Model,
+  MODELS,
+  type Operation,
+  pair,
+  REJECTED,
+} from '../../../../checker/index.ts';
+import { listOf } from '../../../../checker/internal.ts';
+import { workloads } from '../../../../workloads/index.ts';
+import type { Completion, Invocation } from '../../../contracts/client.ts';
+import { nodeId } from '../../../contracts/names.ts';
+import { FinishedKeys } from '../../../harness/finished-keys.ts';
+import { askEveryNode } from '../../../harness/interpreter/final-reads.ts';
+import { interpret } from '../../../harness/interpreter/interpreter.ts';
+import { closedLoop } from '../../../harness/interpreter/pace.ts';
+import { LossCheck } from '../../../harness/loss-check.ts';
+import { HistoryRecorder } from '../../../harness/recorder.ts';
+import { SimulatedClock } from '../../../harness/testing/simulated-clock.ts';
+import { assert, defined } from '../../../lib/assert.ts';
+import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
+import { makeRandom, type Random } from '../../../lib/prng.ts';
+import type { JudgeVerdict } from '../../../results/verdict.ts';
+import { classifyKeys } from '../classify.ts';
+import { isRead, type SearchLimits } from '../relaxation.ts';
+import type { Violation } from '../violation.ts';
+
+/** The flaws of the store. Rates are probabilities per operation. */
+export interface Flaws {
+  /** A read, even a final one, returns an earlier state. */
+  readonly staleRate?: number;
+  /** The client gets no response, whether or not the operation took effect. */
+  readonly timeoutRate?: number;
+  /** The store acknowledges and drops every mutation in this interval, which counts as a fault. */
+  readonly drops?: { readonly fromNs: number; readonly untilNs: number };
+  /** Whether the store drops the writes although the run has no fault. */
+  readonly dropsWithoutFault?: boolean;
+  /** Reads return the state of this long ago. */
+  readonly lagNs?: number;
+  /** The additional latency of a final read. */
+  readonly finalReadNs?: number;
+  /** The read with this number returns a value that nobody wrote. */
+  readonly inventsAt?: number;
+}
+
+export interface SimulatedRun {
+  readonly events: readonly HistoryEvent[];
+  readonly finalReadsNs: number;
+  /** How many final reads the workload itself has asked of all nodes. */
+  readonly plannedReads: number;
+  /** The acknowledged mutations that the store dropped. */
+  readonly dropped: readonly Invocation[];
+  /** The keys that the judge was told are finished. */
+  readonly released: readonly string[];
+}
+
+const NODES = ['n1', 'n2'].map(nodeId);
+const INVENTED = 987_654;
+/** The clock stands still, so no search depends on the speed of the machine. */
+export const NO_LIMITS: SearchLimits = { now: () => 0, leftNs: Infinity, memoryBytesMax: 2 ** 28 };
+
+/** Runs a workload and the final reads against a flawed store, in simulated time. */
+export async function simulateRun(options: {
+  readonly seed: string;
+  readonly workload: string;
+  readonly flaws: Flaws;
+  readonly durationNs?: number;
+}): Promise<SimulatedRun> {
+  const { flaws, durationNs = SECOND } = options;
+  const workload = defined(workloads.get(options.workload), 'a workload');
+  const clock = new SimulatedClock();
+  const random = makeRandom(options.seed);
+  const store = new Store(modelNamed(workload.model), flaws, random.fork('store'));
+  const network = random.fork('network');
+  const travel = (): Promise<void> => clock.sleep(network.integer(1, 10) * MILLISECOND);
+  const events: HistoryEvent[] = [];
+  const released: string[] = [];
+  const faults = [flaws.drops ?? []]
+    .flat()
+    .filter(() => flaws.dropsWithoutFault !== true)
+    .map(({ fromNs, untilNs }) => {
+      return { fault: 0, name: 'partition', beganNs: fromNs, healedNs: untilNs };
+    });
+  const losses = new LossCheck({
+    workload,
+    hasFaults: faults.length > 0,
+    nowNs: () => clock.now(),
+    faults: () => faults.filter(({ beganNs }) => beganNs <= clock.now()),
+    release: (key) => void released.push(key),
+  });
+  const { generator } = new FinishedKeys(
+    workload.generator({ keyOps: 20, concurrency: 4, values: undefined }, random.fork('load')),
+    (key) => losses.finish(key),
+  );
+  let finalReadsNs = Infinity;
+  let plannedReads = 0;
+  const invoke = async (invocation: Invocation): Promise<Completion> => {
+    await travel();
+    if (finalReadsNs < Infinity && flaws.finalReadNs !== undefined)
+      await clock.sleep(flaws.finalReadNs);
+    const isLost = finalReadsNs === Infinity && network.float() < (flaws.timeoutRate ?? 0);
+    const isServed = !isLost || network.float() < 0.5;
+    const completion = isServed ? store.perform(invocation, clock.now()) : undefined;
+    await travel();
+    const isPlanted = JSON.stringify(completion ?? null).includes(String(INVENTED));
+    return completion && (!isLost || isPlanted) ? completion : { type: 'info', error: 'timeout' };
+  };
+  const ports = {
+    clock,
+    nodes: NODES,
+    recorder: new HistoryRecorder({
+      // As on a real clock, no two events have the same time.
+      clock: { now: () => clock.now() + events.length, sleep: (ns) => clock.sleep(ns) },
+      sink: { append: (line) => void events.push(JSON.parse(line) as HistoryEvent) },
+      onFinished: (operation) => losses.record(operation),
+    }),
+    connect: () => ({ invoke, [Symbol.asyncDispose]: async () => {} }),
+    deadlineNs: SECOND,
+    pauseAfterFailNs: MILLISECOND,
+    signal: new AbortController().signal,
+  };
+  const play = async (): Promise<void> => {
+    const stop = new AbortController();
+    const [firstProcess] = await Promise.all([
+      interpret({ ...ports, generator, pace: closedLoop(), concurrency: 4, signal: stop.signal }),
+      clock.sleep(durationNs).then(() => stop.abort()),
+    ]);
+    await clock.sleep(MILLISECOND);
+    finalReadsNs = clock.now();
+    losses.beginFinalReads();
+    const invocations = generator.finalReads();
+    plannedReads = invocations.length * NODES.length;
+    await askEveryNode({ ...ports, invocations, firstProcess });
+    await losses.readFurther({ ...ports, convergeNs: 3 * SECOND });
+  };
+  await clock.drive(play());
+  return { events, finalReadsNs, plannedReads, dropped: store.dropped, released };
+}
+
+/** Checks a history, and classifies it with a verdict that names none of its invalid keys. */
+export async function classifyEvents(
+  model: string,
+  events: readonly HistoryEvent[],
+  run: { readonly finalReadsNs?: number; readonly hasWeakReads?: boolean } = {},
+  limits: SearchLimits = NO_LIMITS,
+): Promise<readonly Violation[]> {
+  const paired = pair(events);
+  assert(paired.ok, 'the events are a history');
+  const { operations, refused } = paired.history;
+  const budget = { ...NO_LIMITS, deadlineNs: Infinity };
+  const { keys } = checkHistory(operations, modelNamed(model), budget);
+  const invalid = keys.filter(({ valid }) => valid === false).length;
+  const stale = { total: 0, worst: null };
+  const verdict = { model, keys: { invalid }, failures: [], unknown: [], stale };
+  const { finalReadsNs = Infinity, hasWeakReads = false } = run;
+  return classifyKeys(
+    columnsOf(operations, refused),
+    verdict as unknown as JudgeVerdict,
+    { finalReadsNs, hasWeakReads },
+    limits,
+  );
+}
+
+function modelNamed(name: string): Model {
+  return defined(MODELS.get(name), 'a built-in model');
+}
+
+/** Keeps every state of every key, and lets the model compute the next one. */
+class Store {
+  readonly dropped: Invocation[] = [];
+  readonly #model: Model;
+  readonly #flaws: Flaws;
+  readonly #random: Random;
+  readonly #states = new Map<string | undefined, Json[]>();
+  /** When each state after the initial one was written. */
+  readonly #times = new Map<string | undefined, number[]>();
+  #reads = 0;
+
+  constructor(model: Model, flaws: Flaws, random: Random) {
+    this.#model = model;
+    this.#flaws = flaws;
+    this.#random = random;
+  }
+
+  perform(invocation: Invocation, nowNs: number): Completion {
+    const { f, key, value: input } = invocation;
+    const { staleRate = 0, drops, inventsAt, lagNs = 0 } = this.#flaws;
+    const states = this.#states.get(key) ?? [this.#model.initial];
+    this.#states.set(key, states);
+    const state = states.at(-1) ?? null;
+    const times = this.#times.get(key) ?? [];
+    this.#times.set(key, times);
+    if (isRead({ f, input })) {
+      const visible = states[times.findLastIndex((ns) => ns <= nowNs - lagNs) + 1] ?? null;
+      const seen = this.#random.float() < staleRate ? this.#random.pick(states) : visible;
+      const value = respond(invocation, seen);
+      return { type: 'ok', value: ++this.#reads === inventsAt ? corrupt(f, value) : value };
+    }
+    const value = respond(invocation, state);
+    const operation = { f, input, output: value, outcome: 'ok', applied: true } as Operation;
+    const next = this.#model.step(state, operation);
+    if (next === REJECTED) return { type: 'ok', value: input, applied: false };
+    const isDropped = drops !== undefined && nowNs >= drops.fromNs && nowNs < drops.untilNs;
+    if (isDropped && f !== 'dequeue') this.dropped.push(invocation);
+    else {
+      states.push(next);
+      times.push(nowNs);
+    }
+    return { type: 'ok', value };
+  }
+}
+
+function respond({ f, value }: Invocation, state: Json): Json {
+  if (f === 'incr') return Number(state) + Number(value);
+  if (f === 'dequeue') return listOf(state)[0] ?? null;
+  if (f !== 'txn') return isRead({ f, input: value }) ? state : value;
+  // The workload reads before it writes.
+  return listOf(value).map((step) => {
+    const [word, key = null] = listOf(step);
+    const cell = listOf(state).find((each) => listOf(each)[0] === key);
+    return word === 'read' ? [word, key, listOf(cell)[1] ?? null] : step;
+  });
+}
+
+function corrupt(f: string, value: Json): Json {
+  if (f === 'txn') return listOf(value).map((step) => listOf(step).with(2, INVENTED));
+  return Array.isArray(value) ? [...listOf(value), INVENTED] : INVENTED;
+}

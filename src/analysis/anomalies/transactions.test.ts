@@ -1,0 +1,100 @@
+import { expect, test } from 'vitest';
+import {
+  columnsOf,
+  type IsolationLevel,
+  type Json,
+  judgeIsolation,
+  pair,
+  transactionsOf,
+} from '../../../checker/index.ts';
+import { assert } from '../../lib/assert.ts';
+import { NO_LIMITS } from './testing/simulated-run.ts';
+import { type Step, toEvents } from './testing/steps.ts';
+import { classifyTransactions } from './transactions.ts';
+
+type Access = readonly [word: string, key: string, value: Json];
+
+function txn(...accesses: readonly Access[]): Step {
+  const input = accesses.map(([word, key, value]) => [word, key, word === 'r' ? null : value]);
+  return { f: 'txn', input, output: accesses, node: 'n1' };
+}
+
+const append = (value: number, key = 'x'): Access => ['append', key, value];
+const read = (value: Json, key = 'x'): Access => ['r', key, value];
+
+function kindsOf(
+  level: IsolationLevel,
+  steps: readonly (Step | 'final')[],
+  hasWeakReads = false,
+): readonly string[] {
+  const { events, finalReadsNs } = toEvents(steps);
+  const paired = pair(events);
+  assert(paired.ok, 'the events are a history');
+  const columns = columnsOf(paired.history.operations, paired.history.refused);
+  const history = transactionsOf({ columns, lines: undefined });
+  assert(!('message' in history), 'the operations are transactions');
+  const result = judgeIsolation(history, level);
+  assert(!('message' in result), 'no value is written twice');
+  return classifyTransactions(result, columns, { finalReadsNs, hasWeakReads }, NO_LIMITS).map(
+    ({ kind, count }) => `${count} ${kind}`,
+  );
+}
+
+/** A failover undoes the appends 2 and 3 after a transaction has read them. */
+const FAILOVER = [
+  txn(append(1)),
+  txn(append(2)),
+  txn(append(3)),
+  txn(read([1, 2, 3])),
+  txn(append(4)),
+];
+const WRITE_SKEW = [txn(read([], 'a'), append(1, 'b')), txn(read([], 'b'), append(1, 'a'))];
+
+test('the anomalies that lost transactions cause count as lost writes', () => {
+  expect(kindsOf('serializable', [...FAILOVER, 'final', txn(read([1, 4]))], true)).toEqual([
+    '2 lost-write',
+  ]);
+});
+
+test('a loss hides no unrelated anomaly', () => {
+  const steps = [
+    ...FAILOVER,
+    ...WRITE_SKEW,
+    txn(read([9], 'c')),
+    'final' as const,
+    txn(read([1, 4])),
+  ];
+  expect(kindsOf('serializable', steps)).toEqual([
+    '2 lost-write',
+    '1 value-never-written',
+    '1 write-skew',
+  ]);
+});
+
+test('one weak final read that misses the last append proves no loss', () => {
+  const steps = [txn(append(1)), txn(append(2)), 'final' as const, txn(read([1]))];
+  expect(kindsOf('strict-serializable', steps, true)).toEqual(['1 stale-or-lost']);
+  expect(kindsOf('strict-serializable', steps)).toEqual(['1 lost-write']);
+});
+
+test('a write to a register is lost if the final read has an older value', () => {
+  const steps = [txn(['w', 'x', 1]), txn(['w', 'x', 2]), 'final' as const, txn(read(1))];
+  expect(kindsOf('strict-serializable', steps)).toEqual(['1 lost-write']);
+});
+
+test.each<[string, readonly Step[]]>([
+  ['failed-write-visible', [{ ...txn(append(1)), type: 'fail' }, txn(read([1]))]],
+  ['duplicate', [txn(append(1)), txn(read([1, 1]))]],
+  ['read-skew', [txn(append(1), append(1, 'y')), txn(read([1]), read([], 'y'))]],
+  [
+    'long-fork',
+    [
+      txn(append(1)),
+      txn(append(1, 'y')),
+      txn(read([1]), read([], 'y')),
+      txn(read([]), read([1], 'y')),
+    ],
+  ],
+])('the anomaly of the checker maps to %s', (kind, steps) => {
+  expect(kindsOf('snapshot-isolation', steps)).toEqual([`1 ${kind}`]);
+});

@@ -1,0 +1,182 @@
+import {
+  type Columns,
+  Cursor,
+  type IsolationResult,
+  type Json,
+  judgeIsolation,
+  type Operation,
+  type ReportedAnomaly,
+  Table,
+  transactionsOf,
+} from '../../../checker/index.ts';
+import { canonicalJson, listOf } from '../../../checker/internal.ts';
+import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import { anomalySentence, forbiddenAnomalies } from '../../results/run-isolation.ts';
+import type { SearchLimits } from './relaxation.ts';
+import type { Violation } from './violation.ts';
+
+/** By the names of Adya and Elle. */
+const KINDS: ReadonlyMap<string, AnomalyKind> = new Map([
+  ['unwritten-element', 'value-never-written'],
+  ['unwritten-balance', 'value-never-written'],
+  ['duplicate-elements', 'duplicate'],
+  ['G1a', 'failed-write-visible'],
+  ['dirty-update', 'failed-write-visible'],
+  ['G1b', 'dirty-read'],
+  ['G1c', 'dirty-read'],
+  ['lost-update', 'lost-update'],
+  ['G-single', 'read-skew'],
+  ['wrong-total', 'read-skew'],
+  ['G-nonadjacent', 'long-fork'],
+  ['G2-item', 'write-skew'],
+  // These cycles exist only because a transaction missed one that had completed before it began.
+  ...['G-single', 'G-nonadjacent', 'G2-item'].flatMap((cycle): [string, AnomalyKind][] => [
+    [`${cycle}-process`, 'stale-or-lost'],
+    [`${cycle}-realtime`, 'stale-or-lost'],
+  ]),
+]);
+
+/** A lost transaction cannot cause these kinds. */
+const INDEPENDENT_OF_LOSS: ReadonlySet<AnomalyKind> = new Set([
+  'value-never-written',
+  'duplicate',
+  'failed-write-visible',
+]);
+
+export function kindOfIsolationAnomaly({ name }: Pick<ReportedAnomaly, 'name'>): AnomalyKind {
+  return KINDS.get(name) ?? 'other';
+}
+
+/** The anomalies that break the level of a run. All cycles of one name count as one violation. */
+export function classifyIsolation(result: IsolationResult): readonly Violation[] {
+  return forbiddenAnomalies(result).map((anomaly) => ({
+    kind: kindOfIsolationAnomaly(anomaly),
+    key: null,
+    f: 'txn',
+    count: anomaly.count ?? 1,
+    explanation: anomalySentence(anomaly),
+  }));
+}
+
+interface FinalReadOptions {
+  readonly finalReadsNs: number;
+  readonly hasWeakReads: boolean;
+}
+
+/**
+ * Like `classifyIsolation`, but also finds lost writes. A lost write causes cycles of almost every
+ * name, so the history is checked again without the lost transactions and their readers.
+ */
+export function classifyTransactions(
+  result: IsolationResult,
+  columns: Columns,
+  options: FinalReadOptions,
+  limits: SearchLimits,
+): readonly Violation[] {
+  const reported = classifyIsolation(result);
+  const { lost, gone } = findLostWrites(columns, options);
+  const [first] = lost;
+  if (first === undefined) return reported;
+  const explanation =
+    `the final reads of ${first.key} miss ${first.value}, ` +
+    `which a committed transaction wrote (line ${first.id + 1})`;
+  const loss: Violation = {
+    kind: 'lost-write',
+    key: null,
+    f: 'txn',
+    count: lost.length,
+    explanation,
+  };
+  const rest = checkWithout(gone, columns, result, limits);
+  if (rest === undefined) return [loss, ...reported];
+  const isIndependent = ({ kind }: Violation): boolean => INDEPENDENT_OF_LOSS.has(kind);
+  return [loss, ...reported.filter(isIndependent), ...rest.filter((each) => !isIndependent(each))];
+}
+
+/** One step of a transaction that writes or observes a value. Key and value are in canonical form. */
+interface Access extends Pick<Operation, 'id' | 'invoke' | 'return' | 'node'> {
+  readonly key: string;
+  readonly value: string;
+}
+
+function stepsOf({ outcome, input, output }: Operation): readonly (readonly Json[])[] {
+  return listOf(outcome === 'ok' ? output : input).map((step) => listOf(step));
+}
+
+function valuesOf(value: Json | undefined = null): readonly string[] {
+  if (value === null) return [];
+  return Array.isArray(value) ? listOf(value).map(canonicalJson) : [canonicalJson(value)];
+}
+
+/** @returns the acknowledged writes that are lost, and `KEY VALUE` of every write that did not survive */
+function findLostWrites(
+  columns: Columns,
+  { finalReadsNs, hasWeakReads }: FinalReadOptions,
+): { readonly lost: readonly Access[]; readonly gone: ReadonlySet<string> } {
+  const writes: Access[] = [];
+  const finals = new Map<string, { nodes: Set<string | undefined>; values: Set<string> }>();
+  let hasLists = false;
+  const cursor = new Cursor(columns);
+  for (let row = 0; row < columns.size; row++) {
+    const { id, invoke, return: end, node, outcome, invokeTime } = cursor.at(row);
+    for (const [word, name = null, value = null] of stepsOf(cursor)) {
+      const key = canonicalJson(name);
+      hasLists ||= word === 'append';
+      if (word !== 'r')
+        writes.push({ id, invoke, return: end, node, key, value: canonicalJson(value) });
+      else if (outcome === 'ok' && invokeTime >= finalReadsNs) {
+        const final = finals.get(key) ?? { nodes: new Set(), values: new Set() };
+        final.nodes.add(node);
+        for (const each of valuesOf(value)) final.values.add(each);
+        finals.set(key, final);
+      }
+    }
+  }
+  const missing = [...Map.groupBy(writes, ({ key }) => key)].flatMap(([key, own]) => {
+    const final = finals.get(key);
+    if (final === undefined) return [];
+    const shown = own.filter(({ value }) => final.values.has(value));
+    const others = own.filter(({ value }) => !final.values.has(value));
+    // The final reads of transactions are not repeated, so a single weak one may be stale.
+    const isConclusive = !hasWeakReads || final.nodes.size > 1;
+    if (hasLists) {
+      const newest = shown.reduce((max, { invoke }) => Math.max(max, invoke), -1);
+      // A list that has a later append but lacks this one is not merely old.
+      return others.filter((write) => isConclusive || write.return < newest);
+    }
+    const appliedBy = shown.reduce((max, write) => Math.max(max, write.return), -1);
+    const isKnown = isConclusive && shown.length === final.values.size;
+    return isKnown ? others.filter(({ invoke }) => invoke > appliedBy) : [];
+  });
+  return {
+    lost: missing.filter((write) => write.return < Infinity),
+    gone: new Set(missing.map(({ key, value }) => `${key} ${value}`)),
+  };
+}
+
+/**
+ * Checks the history in which every transaction that wrote or read one of these values has an unknown
+ * outcome.
+ *
+ * @returns undefined if the check did not finish
+ */
+function checkWithout(
+  gone: ReadonlySet<string>,
+  columns: Columns,
+  { isolation }: IsolationResult,
+  { now, leftNs, memoryBytesMax }: SearchLimits,
+): readonly Violation[] | undefined {
+  const deadlineNs = now() + leftNs;
+  const cursor = new Cursor(columns);
+  const isAffected = (row: number): boolean =>
+    stepsOf(cursor.at(row)).some(([, key = null, value]) =>
+      valuesOf(value).some((each) => gone.has(`${canonicalJson(key)} ${each}`)),
+    );
+  const rows = Array.from({ length: columns.size }, (_, row) => row);
+  const weakened = new Table(columns).select(rows, isAffected).columns;
+  const read = transactionsOf({ columns: weakened, lines: undefined });
+  if ('message' in read) return undefined;
+  const isOver = (): boolean => now() > deadlineNs;
+  const rest = judgeIsolation(read, isolation, { isOver, memoryBytesMax });
+  return 'message' in rest || rest.valid === 'unknown' ? undefined : classifyIsolation(rest);
+}

@@ -1,0 +1,114 @@
+import type { Model, Operation } from '../../../checker/index.ts';
+import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import type { LeaderKillTest } from './leader-kills.ts';
+
+/** The violations of one kind that one function observed on one key. */
+export interface Violation {
+  readonly kind: AnomalyKind;
+  /** Null: the violation concerns no single key, or its key is unknown. */
+  readonly key: string | null;
+  /** The function of the operations that observed the violation; null if it is unknown. */
+  readonly f: string | null;
+  readonly count: number;
+  /** Describes the first one. */
+  readonly explanation: string;
+  /** Present if the violations were observed after a fault had killed the leader. */
+  readonly followsLeaderKill?: true;
+}
+
+/** The history of a key that is not linearizable, and the violations that were found in it so far. */
+export class KeyEvidence {
+  readonly model: Model;
+  readonly key: string | null;
+  /** Mutations that the store reported as failed. */
+  readonly failed: readonly Operation[];
+  /** Whether the target admits that its reads may be stale. */
+  readonly hasWeakReads: boolean;
+  readonly #finalReadsNs: number;
+  readonly #followsLeaderKill: LeaderKillTest | undefined;
+  readonly #violations = new Map<string, Violation>();
+
+  /** @param options.finalReadsNs - when the final reads began; Infinity if the run had none */
+  constructor(
+    options: Pick<KeyEvidence, 'model' | 'key' | 'failed' | 'hasWeakReads'> & {
+      readonly finalReadsNs: number;
+      readonly followsLeaderKill?: LeaderKillTest;
+    },
+  ) {
+    this.model = options.model;
+    this.key = options.key;
+    this.failed = options.failed;
+    this.hasWeakReads = options.hasWeakReads;
+    this.#finalReadsNs = options.finalReadsNs;
+    this.#followsLeaderKill = options.followsLeaderKill;
+  }
+
+  get violations(): readonly Violation[] {
+    return [...this.#violations.values()];
+  }
+
+  /** Empty evidence for the same key, in which every final read counts as current. */
+  withStrongReads(): KeyEvidence {
+    const { model, key, failed } = this;
+    return new KeyEvidence({
+      model,
+      key,
+      failed,
+      hasWeakReads: false,
+      finalReadsNs: this.#finalReadsNs,
+    });
+  }
+
+  has(kind: AnomalyKind): boolean {
+    return this.violations.some((violation) => violation.kind === kind);
+  }
+
+  isFinal({ invokeTime, outcome }: Operation): boolean {
+    return outcome === 'ok' && invokeTime >= this.#finalReadsNs;
+  }
+
+  describe(operation: Operation): string {
+    return `${this.model.describe(operation)} (line ${operation.id + 1})`;
+  }
+
+  /** Counts violations that `observer` shows. `predicate` completes a sentence about it. */
+  add(kind: AnomalyKind, observer: Operation, predicate: () => string, count: number = 1): void {
+    const explain = (): string => `${this.describe(observer)} ${predicate()}`;
+    this.#count(kind, observer.f, explain, count, this.#followsLeaderKill?.(observer));
+  }
+
+  /** Counts one violation that the search proved without naming an operation. */
+  addForKey(kind: AnomalyKind, f: string | null, predicate: string): void {
+    const subject = this.key === null ? 'the history' : `the history of ${this.key}`;
+    this.#count(kind, f, () => `${subject} ${predicate}`, 1);
+  }
+
+  #count(
+    kind: AnomalyKind,
+    f: string | null,
+    explain: () => string,
+    count: number,
+    followsLeaderKill: boolean = false,
+  ): void {
+    const id = `${kind} ${f} ${followsLeaderKill}`;
+    const known = this.#violations.get(id) ?? {
+      kind,
+      key: this.key,
+      f,
+      count: 0,
+      explanation: explain(),
+      ...(followsLeaderKill && { followsLeaderKill }),
+    };
+    this.#violations.set(id, { ...known, count: known.count + count });
+  }
+}
+
+/**
+ * Counts the violations that single operations prove.
+ *
+ * @returns the history without these violations, for the search for further ones
+ */
+export type Rule = (
+  operations: readonly Operation[],
+  evidence: KeyEvidence,
+) => readonly Operation[];

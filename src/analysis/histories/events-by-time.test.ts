@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import { pair, type HistoryEvent } from '../../../checker/index.ts';
+import { generateHistory } from '../../../checker/testing/generate.ts';
+import type { EventsRead } from './events.ts';
+import { eventsByTime } from './events-by-time.ts';
+
+async function ordered(
+  events: readonly HistoryEvent[],
+  order?: 'lines' | 'time',
+): Promise<readonly HistoryEvent[]> {
+  const source = async function* (): AsyncGenerator<readonly HistoryEvent[], EventsRead, void> {
+    yield events.slice(0, 3);
+    yield events.slice(3);
+    return { remarks: [] };
+  };
+  const all: HistoryEvent[] = [];
+  for await (const some of eventsByTime(source(), order)) all.push(...some);
+  return all;
+}
+
+/** Puts the events of each process behind those of the others, and numbers them anew. */
+function joined(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+  const logs = Map.groupBy(events, ({ process }) => process);
+  return [...logs.values()].flat().map((event, index) => ({ ...event, index }));
+}
+
+test('joined logs are sorted by time, which restores the order of the original log', async () => {
+  for (let seed = 0; seed < 20; seed++) {
+    const options = { seed, model: 'register', operations: 20, processes: 3 } as const;
+    const events = generateHistory(options).map((event, index) => ({ ...event, time: 10 * index }));
+    expect(await ordered(joined(events))).toEqual(events);
+    expect(await ordered(joined(events), 'lines')).toEqual(joined(events));
+  }
+});
+
+test('events with equal times stay in order for each process', async () => {
+  const options = { seed: 1, model: 'register', operations: 30, processes: 3 } as const;
+  const events = generateHistory(options).map((event, index) => ({
+    ...event,
+    time: Math.floor(index / 7),
+  }));
+  const again = await ordered(joined(events), 'time');
+  expect(again).toHaveLength(events.length);
+  expect(pair(again).ok).toBe(true);
+});

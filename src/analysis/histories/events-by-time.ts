@@ -1,0 +1,58 @@
+import { columnsOf, joinedLogs, pair, type HistoryEvent } from '../../../checker/index.ts';
+import type { EventsRead } from './events.ts';
+import type { Reading } from './read.ts';
+
+/**
+ * Sorts events by time where the order of the lines is not the order in which they happened, as in
+ * logs that were joined one after the other. `gong convert` needs this for output formats without
+ * times, where only the order of the lines is left. Memory holds all events until the last one was
+ * read.
+ *
+ * @param order - `time` sorts always; undefined sorts only joined logs
+ */
+export async function* eventsByTime(
+  events: AsyncGenerator<readonly HistoryEvent[], EventsRead, void>,
+  order: Reading['order'],
+): AsyncGenerator<readonly HistoryEvent[], EventsRead, void> {
+  const all: HistoryEvent[] = [];
+  for (;;) {
+    const step = await events.next();
+    if (step.done === true) {
+      const isByTime = order === 'time' || (order === undefined && areJoined(all));
+      yield isByTime ? byTime(all) : all;
+      return step.value;
+    }
+    for (const event of step.value) all.push(event);
+  }
+}
+
+function areJoined(events: readonly HistoryEvent[]): boolean {
+  const paired = pair(events.map((event, index) => ({ ...event, index })));
+  return paired.ok && joinedLogs(columnsOf(paired.history.operations))?.type === 'joined';
+}
+
+/**
+ * At the same time, invocations come before completions, so that such operations count as
+ * concurrent. Events of one process keep their order.
+ */
+function byTime(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+  const moments = Map.groupBy(events, ({ time }) => time);
+  const ordered = [...moments].toSorted(([a], [b]) => a - b).flatMap(([, its]) => atOnce(its));
+  // A later line may have a time before that of the first line, from which times count.
+  const origin = Math.min(0, ordered[0]?.time ?? 0);
+  return ordered.map((event, index) => ({ ...event, index, time: event.time - origin }));
+}
+
+function atOnce(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+  const ordered: HistoryEvent[] = [];
+  let left = events;
+  while (left.length > 0) {
+    const seen = new Set<HistoryEvent['process']>();
+    const next = left.filter(({ process }) => !seen.has(process) && seen.add(process));
+    const begins = next.filter(({ type }) => type === 'invoke');
+    const taken = new Set(begins.length > 0 ? begins : next);
+    for (const event of taken) ordered.push(event);
+    left = left.filter((event) => !taken.has(event));
+  }
+  return ordered;
+}

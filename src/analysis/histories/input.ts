@@ -1,0 +1,129 @@
+import { statSync } from 'node:fs';
+import { mayHaveTransactions } from '../../../checker/startup.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { HEAD_BYTES, headOf, type Source } from './byte-source.ts';
+import { openSource, STANDARD_INPUT, unreadable } from './source.ts';
+
+/** A pipe whose first bytes show no transactions is copied only up to this size. */
+const COPY_BYTES_MAX = 16 << 20;
+
+/**
+ * A file or a pipe that can be read from its first byte more than once. A history of transactions
+ * is read again if the fast reader declines it, or if its shape changes what nil means.
+ */
+export class HistoryInput implements AsyncDisposable {
+  readonly path: string;
+  /** The first bytes, as text. */
+  readonly head: string;
+  /** A guess from `head`, which only chooses the reader that goes first. */
+  readonly mayHaveTransactions: boolean;
+  readonly #source: Source;
+  readonly #isPipe: boolean;
+  readonly #onWait: ((waitedNs: number) => void) | undefined;
+  /** All pieces that `#source` has returned. Undefined once a piece was not copied. */
+  #pieces: Uint8Array[] | undefined;
+  #bytes = 0;
+
+  private constructor(
+    path: string,
+    source: Source,
+    head: Uint8Array,
+    onWait: ((waitedNs: number) => void) | undefined,
+  ) {
+    this.path = path;
+    this.head = new TextDecoder().decode(head.subarray(0, HEAD_BYTES));
+    this.mayHaveTransactions = mayHaveTransactions(this.head);
+    this.#source = source;
+    this.#isPipe = isPipe(path);
+    this.#onWait = onWait;
+    this.#pieces = head.length === 0 ? [] : [new Uint8Array(head)];
+  }
+
+  /**
+   * @param onWait - receives the time spent waiting for the writer of a pipe
+   * @throws UserError like `openSource`; GONG-E101 if the file cannot be read
+   */
+  static async open(path: string, onWait?: (waitedNs: number) => void): Promise<HistoryInput> {
+    const begin = performance.now();
+    let source: Source | undefined;
+    try {
+      source = await openSource(path);
+      const input = new HistoryInput(path, source, await headOf(source, HEAD_BYTES), onWait);
+      input.#waited(begin);
+      return input;
+    } catch (cause) {
+      await source?.[Symbol.asyncDispose]();
+      throw unreadable(path, cause) ?? cause;
+    }
+  }
+
+  /**
+   * The bytes from the start. Use one source at a time.
+   *
+   * @throws UserError GONG-E415 for a long pipe that was not copied
+   */
+  async source(): Promise<Source> {
+    const copied = this.#pieces;
+    if (copied === undefined) {
+      if (this.#isPipe) throw cannotRewind(this.path);
+      return openSource(this.path);
+    }
+    const source = this.#source;
+    let next = 0;
+    return {
+      size: source.size,
+      isCompressed: source.isCompressed,
+      get position() {
+        return source.position;
+      },
+      next: async () => copied[next++] ?? this.#next(),
+      [Symbol.asyncDispose]: () => Promise.resolve(),
+    };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#pieces = undefined;
+    const closed = this.#source[Symbol.asyncDispose]();
+    // A pending read of a silent pipe would delay the closing without limit.
+    if (this.#isPipe) closed.then(undefined, () => undefined);
+    else await closed;
+  }
+
+  async #next(): Promise<Uint8Array> {
+    const begin = performance.now();
+    const piece = await this.#source.next();
+    this.#waited(begin);
+    if (piece.length === 0) return piece;
+    this.#bytes += piece.length;
+    const isCopied = this.#isPipe && (this.mayHaveTransactions || this.#bytes <= COPY_BYTES_MAX);
+    if (isCopied) this.#pieces?.push(new Uint8Array(piece));
+    else this.#pieces = undefined;
+    return piece;
+  }
+
+  #waited(sinceMs: number): void {
+    if (this.#isPipe) this.#onWait?.((performance.now() - sinceMs) * MILLISECOND);
+  }
+}
+
+/** A pipe can be read only once. */
+export function isPipe(path: string): boolean {
+  if (path === STANDARD_INPUT) return true;
+  try {
+    const found = statSync(path);
+    return !found.isFile() && !found.isDirectory();
+  } catch {
+    return false;
+  }
+}
+
+function cannotRewind(path: string): UserError {
+  return new UserError({
+    kind: 'usage',
+    code: 'GONG-E415',
+    what: `${path} is a pipe, and must be read a second time`,
+    why: 'its transactions start so late that the first lines were read as another kind of history',
+    fix: 'save the history to a file, or pass --nil absent',
+  });
+}

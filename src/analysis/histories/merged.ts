@@ -1,0 +1,243 @@
+import { basename } from 'node:path';
+import {
+  joinColumns,
+  orderByTime,
+  TIME_UNITS,
+  type TimeUnit,
+} from '../../../checker/linearizability.ts';
+import { defined } from '../../lib/assert.ts';
+import { UserError } from '../../lib/user-error.ts';
+import type { HistoryInput } from './input.ts';
+import {
+  type ReadHistory,
+  type ReadHistoryOptions,
+  type Reading,
+  readInput,
+  type RepeatableHistory,
+} from './read.ts';
+
+/** One history, which may consist of the logs of several clients. */
+export interface MergedHistory extends Pick<RepeatableHistory, 'shape' | 'reading'> {
+  /** Whether any event names an object. */
+  readonly hasKeys: boolean;
+  /**
+   * The history in the order of its times.
+   *
+   * @param slackNs - how far clocks may be off: operations count as begun so much earlier and ended
+   *   so much later
+   */
+  ordered(slackNs: number): ReadHistory;
+}
+
+interface Log {
+  readonly input: HistoryInput;
+  readonly name: string;
+  readonly history: RepeatableHistory;
+}
+
+interface TimedLog extends Log {
+  readonly clock: NonNullable<ReadHistory['clock']>;
+}
+
+type Options = Omit<ReadHistoryOptions, 'source'>;
+
+/**
+ * Reads one file, or the logs of several clients whose clocks are taken to agree.
+ *
+ * @param isByTime - false: there is one file, and its reader decides the order of its events
+ * @throws UserError like `readHistory`; GONG-E275 when a log has no times that can be compared with
+ *   those of the others
+ */
+export async function readLogs(
+  inputs: readonly HistoryInput[],
+  isByTime: boolean,
+  options: Options,
+): Promise<MergedHistory> {
+  const logs = await readAlike(inputs, options);
+  const first = defined(logs[0], 'a history has a file').history;
+  const { reading } = first;
+  const hasKeys = logs.some(({ history }) => history.columns.keys.length > 0);
+  const active = logs.filter(({ history }) => history.events > 0);
+  if (!isByTime || active.length === 0)
+    return { shape: first.shape, reading, hasKeys, ordered: () => first };
+  const some = (flag: keyof Shape): boolean => logs.some(({ history }) => history.shape?.[flag]);
+  // Most isolation levels need no real time, so logs of transactions can be merged without times.
+  const isUntimed =
+    some('hasCompletionsOnly') ||
+    (some('isTransactional') && active.length > 1 && active.some(({ history }) => !history.clock));
+  const shape = {
+    isIndependent: some('isIndependent'),
+    isTransactional: some('isTransactional'),
+    hasCompletionsOnly: isUntimed,
+  };
+  const timed = isUntimed ? undefined : await withClocks(active, options);
+  return { shape, reading, hasKeys, ordered: joined(timed ?? active, shape) };
+}
+
+type Shape = NonNullable<ReadHistory['shape']>;
+
+function joined(
+  logs: readonly (Log & Partial<TimedLog>)[],
+  shape: Shape,
+): MergedHistory['ordered'] {
+  const zeros = logs.map(({ clock }) => clock?.zeroNs ?? 0n);
+  const first = zeros.reduce((a, b) => (b < a ? b : a));
+  const joinedColumns = joinColumns(
+    logs.map(({ name, history: { columns, events }, clock }) => {
+      return { columns, events, name, offsetNs: Number((clock?.zeroNs ?? 0n) - first) };
+    }),
+  );
+  const events = logs.reduce((sum, { history }) => sum + history.events, 0);
+  const sum = (count: (history: ReadHistory) => number): number =>
+    logs.reduce((total, { history }) => total + count(history), 0);
+  const history = {
+    columns: joinedColumns,
+    shape,
+    lines: undefined,
+    nemesis: [],
+    events,
+    failed: sum(({ failed }) => failed),
+    isTorn: logs.some(({ history: { isTorn } }) => isTorn),
+    isWhole: logs.every(({ history: { isWhole } }) => isWhole),
+    isRearranged: true,
+    remarks: logs.flatMap(({ name, history: { remarks } }) =>
+      remarks.map((remark) => (logs.length === 1 ? remark : `${name}: ${remark}`)),
+    ),
+  } as const;
+  return (slackNs) => {
+    const ordered = shape.hasCompletionsOnly ? history : orderByTime(history, { slackNs });
+    // The merged history has no lines of its own, so `lines` holds the former position of each
+    // event, from 1.
+    const former = ordered.lines ?? Int32Array.from({ length: events }, (_, i) => i + 1);
+    const lines = former.map((position) => placeOf(logs, position - 1).line);
+    const fileOf = (index: number): string => placeOf(logs, (former[index] ?? index + 1) - 1).path;
+    return { ...ordered, lines, ...(logs.length > 1 && { fileOf }) };
+  };
+}
+
+/**
+ * The file and line of an event.
+ *
+ * @param position - counted through all logs, one after the other
+ */
+function placeOf(
+  logs: readonly Log[],
+  position: number,
+): { readonly path: string; readonly line: number } {
+  let before = 0;
+  for (const { input, history } of logs) {
+    const at = position - before;
+    if (at < history.events) return { path: input.path, line: history.lines?.[at] ?? at + 1 };
+    before += history.events;
+  }
+  return { path: logs.at(-1)?.input.path ?? '', line: 0 };
+}
+
+function readOne(input: HistoryInput, options: Options, more: Reading): Promise<RepeatableHistory> {
+  return readInput(input, { ...options, reading: { ...options.reading, ...more } });
+}
+
+/** The log of one client may not show the shape that the others show, for example if it only writes. */
+async function readAlike(
+  inputs: readonly HistoryInput[],
+  options: Options,
+): Promise<readonly Log[]> {
+  const names = namesOf(inputs.map(({ path }) => path));
+  const logs: Log[] = [];
+  for (const [i, input] of inputs.entries()) {
+    logs.push({ input, name: names[i] ?? input.path, history: await readOne(input, options, {}) });
+  }
+  if (!logs.some(({ history }) => history.shape?.isIndependent)) return logs;
+  for (const [i, log] of logs.entries()) {
+    if (log.history.shape?.isIndependent === true) continue;
+    logs[i] = { ...log, history: await readOne(log.input, options, { isIndependent: true }) };
+  }
+  return logs;
+}
+
+async function withClocks(read: readonly Log[], options: Options): Promise<readonly TimedLog[]> {
+  const timed = (log: Log): TimedLog => {
+    const { clock } = log.history;
+    if (clock === undefined) throw untimed(log.input.path);
+    return { ...log, clock };
+  };
+  const logs = read.map(timed);
+  for (const [i, log] of logs.entries()) {
+    const timeUnit = betterUnit(log, logs);
+    if (timeUnit === undefined) continue;
+    const isIndependent = log.history.shape?.isIndependent ?? false;
+    logs[i] = timed({
+      ...log,
+      history: await readOne(log.input, options, { timeUnit, isIndependent }),
+    });
+  }
+  if (new Set(logs.map(isNearTheFirst)).size > 1) throw incomparable(logs);
+  return logs;
+}
+
+/**
+ * The unit of times is guessed for each log alone, from fractions and names of columns. A log
+ * without such hints may get a unit that is too small. It takes the unit of another log when that
+ * brings their times closer together.
+ */
+function betterUnit(log: TimedLog, logs: readonly TimedLog[]): TimeUnit | undefined {
+  const { nsPerUnit, isTold } = log.clock;
+  const others = logs.filter(({ clock }) => clock.nsPerUnit > nsPerUnit);
+  const [other] = others;
+  if (isTold || other === undefined) return undefined;
+  const [from, to] = spanOf(other);
+  const [begin, end] = spanOf(log);
+  const gapIn = (factor: number): number => Math.max(0, begin * factor - to, from - end * factor);
+  const factor = other.clock.nsPerUnit / nsPerUnit;
+  const unit = TIME_UNITS[Math.round(Math.log10(other.clock.nsPerUnit) / 3)];
+  return gapIn(factor) < gapIn(1) ? unit : undefined;
+}
+
+/** When the first and the last operation began, in nanoseconds, by the clock of this log. */
+function spanOf({ clock, history }: TimedLog): readonly [number, number] {
+  const { size, invokeTime } = history.columns;
+  let [least, greatest] = [Infinity, -Infinity];
+  for (let row = 0; row < size; row++) {
+    least = Math.min(least, invokeTime[row] as number);
+    greatest = Math.max(greatest, invokeTime[row] as number);
+  }
+  return [Number(clock.zeroNs) + least, Number(clock.zeroNs) + greatest];
+}
+
+/**
+ * True when the clock counts from the start of a program, not from 1970: then its first time is
+ * small.
+ */
+function isNearTheFirst({ clock }: TimedLog): boolean {
+  return clock.zeroNs < YEAR_NS;
+}
+
+const YEAR_NS = 31_536_000_000_000_000n;
+
+/** File names without directories when these differ, else whole paths. */
+function namesOf(paths: readonly string[]): readonly string[] {
+  const short = paths.map((path) => basename(path));
+  return new Set(short).size === paths.length ? short : paths;
+}
+
+function untimed(path: string): UserError {
+  return new UserError({
+    kind: 'usage',
+    code: 'GONG-E275',
+    what: `${path} cannot be merged with other logs`,
+    why: 'its operations have no times that could be compared with theirs',
+    fix: 'record when each operation began and ended, or check the file by itself',
+  });
+}
+
+function incomparable(logs: readonly TimedLog[]): UserError {
+  const late = logs.find((log) => !isNearTheFirst(log));
+  const early = logs.find(isNearTheFirst);
+  return new UserError({
+    kind: 'usage',
+    code: 'GONG-E275',
+    what: `${early?.input.path} and ${late?.input.path} cannot be merged`,
+    why: 'one has dates or counts from 1970, the other counts from a beginning that it does not tell',
+    fix: 'record both by the same kind of clock',
+  });
+}

@@ -1,0 +1,227 @@
+import { isUtf8 } from 'node:buffer';
+import { createReadStream } from 'node:fs';
+import { Readable } from 'node:stream';
+import { PlainText } from '../../../checker/startup.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { headOf, openFile, streamSource, unreadable, type Source } from './byte-source.ts';
+import { archivedPath, clientFiles, findHistory, STANDARD_INPUT } from './find-history.ts';
+import { refusePacked } from './packed.ts';
+
+export { clientFiles, STANDARD_INPUT, unreadable };
+export type { Source };
+
+/**
+ * Opens the history that a path names (see `findHistory`), or standard input (`-`). The source is
+ * decompressed and gives UTF-8 without a byte-order mark, also for files in UTF-16.
+ *
+ * @throws an error of the system; UserError as `findHistory`; GONG-E271 (also from `next`) for text
+ *   that is not UTF-8; GONG-E274 for formats that Gong cannot unpack
+ */
+export async function openSource(path: string): Promise<Source> {
+  const isArchived = (await archivedPath(path)) !== undefined;
+  // The path of a file inside an archive is complete: there is nothing to find.
+  const name = isArchived ? path : (await findHistory(path)).path;
+  const bytes = await openBytes(name);
+  try {
+    const head = await headOf(bytes);
+    refusePacked(name, head, (await archivedPath(name)) !== undefined);
+    return new TextSource(name, bytes, head);
+  } catch (error) {
+    await bytes[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+async function openBytes(name: string): Promise<Source> {
+  if (name === STANDARD_INPUT) return streamSource(process.stdin, undefined);
+  const ofClients = clientFiles(name);
+  if (ofClients.length > 0) return streamSource(Readable.from(inTurn(ofClients)), undefined);
+  const archived = await archivedPath(name);
+  if (archived === undefined) return openFile(name);
+  const { readArchived } = await import('./archive.ts');
+  return streamSource(Readable.from(readArchived(archived)), undefined);
+}
+
+async function* inTurn(files: readonly string[]): AsyncGenerator<Buffer, void, void> {
+  for (const file of files) yield* createReadStream(file) as AsyncIterable<Buffer>;
+}
+
+const NEWLINE = 10;
+
+/** Checks that text is UTF-8 before it passes it on. */
+class TextSource implements Source {
+  readonly #name: string;
+  readonly #bytes: Source;
+  readonly #text = new PlainText();
+  #head: Uint8Array | undefined;
+  /** False for binary files. They are not checked: the reader of the format gives a better error. */
+  readonly #isText: boolean;
+  /** The first bytes of a character that continues in the next piece. */
+  #cut: Uint8Array = new Uint8Array(0);
+  /** How many bytes of text were passed on. */
+  #given = 0;
+  /** Counts lines of standard input, which cannot be read again for an error message. */
+  #lines = 0;
+
+  constructor(name: string, bytes: Source, head: Uint8Array) {
+    this.#name = name;
+    this.#bytes = bytes;
+    this.#head = head;
+    this.#isText = !new PlainText().push(head).includes(0);
+  }
+
+  get size(): number | undefined {
+    return this.#bytes.size;
+  }
+
+  get position(): number {
+    return this.#bytes.position;
+  }
+
+  get isCompressed(): boolean {
+    return this.#bytes.isCompressed;
+  }
+
+  async next(): Promise<Uint8Array> {
+    for (;;) {
+      const bytes = this.#head ?? (await this.#bytes.next());
+      this.#head = undefined;
+      const text = bytes.length === 0 ? this.#text.end() : this.#text.push(bytes);
+      if (this.#isText) await this.#check(text);
+      if (text.length > 0 || bytes.length === 0) return text;
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#bytes[Symbol.asyncDispose]();
+  }
+
+  /** @throws UserError GONG-E271 */
+  async #check(text: Uint8Array): Promise<void> {
+    // A character that is cut at the end of the file is no error here: the last line of a history
+    // may be torn.
+    const begin = this.#cut.length === 0 ? 0 : firstCharacter(text);
+    const seam = begin === 0 ? this.#cut : Buffer.concat([this.#cut, text.subarray(0, begin)]);
+    if (begin === text.length && seam.length < 4) {
+      this.#cut = seam;
+    } else {
+      const end = Math.max(begin, lastCharacter(text));
+      if (!isUtf8(seam) || !isUtf8(text.subarray(begin, end))) {
+        throw await this.#notText(Buffer.concat([this.#cut, text]));
+      }
+      this.#cut = new Uint8Array(text.subarray(end));
+    }
+    this.#given += text.length;
+    if (this.#name === STANDARD_INPUT) this.#lines += linesIn(text);
+  }
+
+  /** @param text - the first piece that is not valid UTF-8 */
+  async #notText(text: Buffer): Promise<UserError> {
+    const at = firstWrong(text);
+    const before =
+      this.#name === STANDARD_INPUT ? this.#lines : await linesBefore(this.#name, this.#given);
+    const line = before + linesIn(text.subarray(0, at)) + 1;
+    const begin = text.lastIndexOf(NEWLINE, at - 1) + 1;
+    const left = at === 0 ? '' : text.toString('utf8', Math.max(begin, at - 20), at);
+    const found = `0x${(text[at] ?? 0).toString(16).toUpperCase().padStart(2, '0')}`;
+    return notUtf8(`${this.#name}:${line}`, found, left);
+  }
+}
+
+function notUtf8(place: string, byte: string, left: string): UserError {
+  const after = left.trim() === '' ? '' : ` after "${left.replace(/^\uFFFD+/, '').trimStart()}"`;
+  return new UserError({
+    kind: 'usage',
+    code: 'GONG-E271',
+    what: `${place}: the byte ${byte}${after} is no character of UTF-8`,
+    why: 'the file is damaged, or was saved in an older encoding, which nothing in it names',
+    fix:
+      'save it as UTF-8 (a spreadsheet calls that "CSV UTF-8"), or ' +
+      'iconv -f WINDOWS-1252 -t UTF-8 FILE > NEW',
+  });
+}
+
+/** Counts the lines before a byte of the text. */
+async function linesBefore(name: string, end: number): Promise<number> {
+  await using bytes = await openBytes(name);
+  const text = new PlainText();
+  let lines = 0;
+  for (let left = end; left > 0;) {
+    const piece = await bytes.next();
+    if (piece.length === 0) break;
+    const plain = text.push(piece);
+    lines += linesIn(plain.subarray(0, left));
+    left -= plain.length;
+  }
+  return lines;
+}
+
+function linesIn(text: Uint8Array): number {
+  // `indexOf` of a Buffer is twice as fast as that of a Uint8Array.
+  const buffer = Buffer.from(text.buffer, text.byteOffset, text.length);
+  let lines = 0;
+  for (let at = buffer.indexOf(NEWLINE); at >= 0; at = buffer.indexOf(NEWLINE, at + 1)) lines++;
+  return lines;
+}
+
+/**
+ * Where the first whole character begins. Before it may be the end of one that the last piece has
+ * cut.
+ */
+function firstCharacter(text: Uint8Array): number {
+  let at = 0;
+  while (at < text.length && at < 3 && isInside(text[at])) at++;
+  return at;
+}
+
+/**
+ * Where the last character begins when it continues in the next piece (RFC 3629). Otherwise the
+ * length.
+ */
+function lastCharacter(text: Uint8Array): number {
+  for (let back = 1; back <= Math.min(3, text.length); back++) {
+    const byte = text[text.length - back] ?? 0;
+    if (isInside(byte)) continue;
+    const length = byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : byte >= 0xc0 ? 2 : 1;
+    return back < length ? text.length - back : text.length;
+  }
+  return text.length;
+}
+
+function isInside(byte: number = 0): boolean {
+  return byte >= 0x80 && byte < 0xc0;
+}
+
+/** Finds the first byte that is not UTF-8, by bisection. @param text - must contain such a byte */
+function firstWrong(text: Uint8Array): number {
+  const wholeBefore = (end: number): Uint8Array => {
+    const piece = text.subarray(0, end);
+    return piece.subarray(0, lastCharacter(piece));
+  };
+  let [right, wrong] = [0, text.length];
+  while (wrong - right > 1) {
+    const middle = (right + wrong) >>> 1;
+    if (isUtf8(wholeBefore(middle))) right = middle;
+    else wrong = middle;
+  }
+  return wholeBefore(right).length;
+}
+
+/**
+ * Reads a small text as a whole, such as the manifest of a run.
+ *
+ * @throws UserError as `openSource`, GONG-E101
+ */
+export async function textAt(path: string): Promise<string> {
+  try {
+    await using source = await openSource(path);
+    const decoder = new TextDecoder();
+    let text = '';
+    for (let piece = await source.next(); piece.length > 0; piece = await source.next()) {
+      text += decoder.decode(piece, { stream: true });
+    }
+    return text + decoder.decode();
+  } catch (cause) {
+    throw unreadable(path, cause) ?? cause;
+  }
+}

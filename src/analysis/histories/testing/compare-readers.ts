@@ -1,0 +1,214 @@
+import { deepStrictEqual } from 'node:assert';
+import { Readable } from 'node:stream';
+import {
+  describeTransaction,
+  type Json,
+  Table,
+  type TransactionHistory,
+  transactionsOf,
+} from '../../../../checker/index.ts';
+import { Sessions } from '../../../../checker/sessions.ts';
+import { canonicalJson } from '../../../../checker/history/json.ts';
+import { ABORTED } from '../../../../checker/transactions/history.ts';
+import { FastTransactionReader } from '../../../../checker/transactions/index.ts';
+import { makeRandom, type Random } from '../../../lib/prng.ts';
+import { UserError } from '../../../lib/user-error.ts';
+import { type Source, streamSource } from '../byte-source.ts';
+import { type ReadHistory, type Reading, readInput, textOf } from '../read.ts';
+import { drawRecording, type Recording } from './draw-recording.ts';
+import { spell, type Spelled } from './spell.ts';
+
+/** What happened in one case, so that a caller can see that all paths were reached. */
+export type Path = 'objects' | 'fast' | 'declined' | 'damaged, fast' | 'damaged, declined';
+
+const INFERRING: Reading = { isIndependent: 'auto', isTransactional: 'auto' };
+/** Bytes that mean something in JSON or EDN. */
+const DAMAGE = new TextEncoder().encode('{}[]():"\\ \n,09-.e#;_');
+
+/**
+ * Writes one random history in a random spelling. Every reader must return the operations that were
+ * written. If the text is damaged and the fast reader accepts it, the general reader must agree.
+ *
+ * @throws AssertionError with the seed and the text
+ */
+async function compareReaders(seed: string): Promise<Path> {
+  const random = makeRandom(seed);
+  const recording = drawRecording(random);
+  const spelled = spell(recording, random);
+  const bytes = new TextEncoder().encode(spelled.text);
+  try {
+    return recording.kind.endsWith('transactions')
+      ? await compareTransactions(recording, spelled, bytes, random)
+      : await compareObjects(recording, spelled, bytes);
+  } catch (cause) {
+    const text = new TextDecoder().decode(bytes).replace(/ {100,}/, ' ');
+    throw new Error(`the readers disagree with seed ${seed}:\n${text}\n${String(cause)}`, {
+      cause,
+    });
+  }
+}
+
+async function read(bytes: Uint8Array, reading: Reading): Promise<ReadHistory> {
+  const source = (): Promise<Source> =>
+    streamSource(Readable.from([Buffer.from(bytes)]), bytes.length);
+  return readInput({ path: 'history', head: textOf(bytes), source }, { reading });
+}
+
+/** A mapping, even an empty one, turns off all fast paths. */
+function general(reading: Reading): Reading {
+  return { ...reading, mapping: {} };
+}
+
+async function compareObjects(
+  { operations }: Recording,
+  spelled: Spelled,
+  bytes: Uint8Array,
+): Promise<Path> {
+  // Without a key field, only a read or a CAS shows that values are pairs.
+  const showsKeys = operations.some(
+    ({ f, key }) => f === 'read' || (f === 'cas' && !Array.isArray(key)),
+  );
+  const reading: Reading = {
+    ...INFERRING,
+    ...(spelled.format === 'edn' && { nil: 'absent' }),
+    ...(spelled.hasPairs && !showsKeys && { isIndependent: true }),
+  };
+  const [fast, slow] = [await read(bytes, reading), await read(bytes, general(reading))];
+  const viewOf = ({ columns, lines, failed }: ReadHistory) => ({
+    failed,
+    operations: new Table(columns)
+      .operations()
+      .map((its) => ({ ...its, line: lines?.[its.id] ?? its.id + 1 })),
+  });
+  deepStrictEqual(viewOf(fast), viewOf(slow));
+  const happened = operations.filter(({ outcome }) => outcome !== 'fail');
+  const sessions = new Sessions(fast.columns);
+  const keyNumbers = (keys: readonly (Json | undefined)[]): readonly number[] =>
+    keys.map((key) =>
+      keys.findIndex((its) => canonicalJson(its ?? null) === canonicalJson(key ?? null)),
+    );
+  const found = viewOf(fast).operations;
+  deepStrictEqual(
+    found.map(({ f, input, output, outcome, process, invokeTime, returnTime }) => {
+      const client = sessions.names[sessions.next(process, invokeTime, returnTime)];
+      return { f, input, output, outcome, client: client?.replace('process ', '') };
+    }),
+    happened.map(({ f, input, output, outcome, client }) => {
+      return {
+        f,
+        input,
+        output: outcome === 'ok' ? output : null,
+        outcome,
+        client: spelled.nameOf(client),
+      };
+    }),
+  );
+  deepStrictEqual(
+    keyNumbers(found.map(({ key }) => key)),
+    keyNumbers(happened.map(({ key }) => key)),
+  );
+  deepStrictEqual(
+    found.map((a) => found.map((b) => a.return < b.invoke)),
+    happened.map((a) => happened.map((b) => a.outcome === 'ok' && a.end < b.start)),
+  );
+  return 'objects';
+}
+
+async function compareTransactions(
+  { operations }: Recording,
+  spelled: Spelled,
+  bytes: Uint8Array,
+  random: Random,
+): Promise<Path> {
+  const isDamaged = random.float() < 0.3;
+  if (isDamaged) {
+    // Most of a padded text is its padding.
+    const places = [...bytes.keys()].filter((at) => bytes[at] !== 0x20 || bytes[at + 1] !== 0x20);
+    bytes[random.pick(places)] = random.pick([...DAMAGE]);
+  }
+  const fast = readFast(bytes, random);
+  if (isDamaged && fast === undefined) return 'damaged, declined';
+  const reading: Reading = { ...INFERRING, nil: 'absent', isTransactional: true };
+  const slow = transactionsIn(await read(bytes, general(reading)));
+  deepStrictEqual(viewOf(transactionsIn(await read(bytes, reading))), viewOf(slow));
+  if (fast !== undefined) deepStrictEqual(viewOf(fast), viewOf(slow));
+  if (isDamaged) return 'damaged, fast';
+  const stepsOf = (history: TransactionHistory, rows: readonly number[]): readonly string[] =>
+    rows.map((row) => describeTransaction(history, row).replace(/^line \d+, /, ''));
+  const [aborted, rows] = [true, false].map((isAborted) =>
+    [...slow.outcome.keys()].filter((row) => (slow.outcome[row] === ABORTED) === isAborted),
+  ) as [number[], number[]];
+  const happened = operations.filter(({ outcome }) => outcome !== 'fail');
+  const failed = operations.filter(({ outcome }) => outcome === 'fail');
+  deepStrictEqual(
+    stepsOf(slow, rows),
+    happened.map((its) => expected(its, spelled)),
+  );
+  // The position of an aborted transaction has no meaning.
+  deepStrictEqual(
+    stepsOf(slow, aborted).toSorted(),
+    failed.map((its) => expected(its, spelled)).toSorted(),
+  );
+  deepStrictEqual(
+    rows.map((a) => rows.map((b) => (slow.complete[a] as number) < (slow.invoke[b] as number))),
+    happened.map((a) => happened.map((b) => a.outcome === 'ok' && a.end < b.start)),
+  );
+  return fast === undefined ? 'declined' : 'fast';
+}
+
+function readFast(bytes: Uint8Array, random: Random): TransactionHistory | undefined {
+  const reader = new FastTransactionReader();
+  const cut = random.integer(0, bytes.length);
+  const isAccepted = reader.push(bytes.subarray(0, cut)) && reader.push(bytes.subarray(cut));
+  return isAccepted ? reader.finish() : undefined;
+}
+
+function transactionsIn(history: ReadHistory): TransactionHistory {
+  const transactions = transactionsOf(history);
+  if (!('message' in transactions)) return transactions;
+  const what = `${transactions.line}: ${transactions.message}`;
+  throw new UserError({ kind: 'usage', code: 'GONG-E391', what, why: '', fix: '' });
+}
+
+/** A description has the line, the client, the steps and the outcome. */
+function viewOf(history: TransactionHistory) {
+  const { size, invoke, complete, process } = history;
+  const rows = Array.from({ length: size }, (_, row) => row);
+  return rows.map((row) => ({
+    description: describeTransaction(history, row),
+    session: process.indexOf(process[row] as number),
+    precedes: rows.map((other) => (complete[row] as number) < (invoke[other] as number)),
+  }));
+}
+
+function expected(
+  { client, outcome, input, output }: Recording['operations'][number],
+  spelled: Spelled,
+): string {
+  const name = (value: Json = null): string => {
+    if (value === null) return 'nil';
+    return typeof value === 'string' && /^[a-zé]/.test(value) && value !== 'nil'
+      ? value
+      : canonicalJson(value);
+  };
+  const steps = ((outcome === 'ok' ? output : input) as readonly (readonly Json[])[]).map(
+    ([verb, key, value = null]) => {
+      const result = Array.isArray(value)
+        ? `[${value.map((its: Json) => name(its)).join(' ')}]`
+        : name(value);
+      return `${name(verb)} ${name(key)} ${verb === 'r' && outcome !== 'ok' ? '?' : result}`;
+    },
+  );
+  const fate = { ok: '', fail: ' (aborted)', info: ' (outcome unknown)' }[outcome];
+  return `process ${spelled.nameOf(client)}: ${steps.join(', ')}${fate}`;
+}
+
+/** Runs so many cases. @returns how many took each path */
+export async function compareMany(
+  seed: string,
+  count: number,
+): Promise<Readonly<Record<Path, number>>> {
+  const paths = { objects: 0, fast: 0, declined: 0, 'damaged, fast': 0, 'damaged, declined': 0 };
+  for (let i = 0; i < count; i++) paths[await compareReaders(`${seed}/${i}`)]++;
+  return paths;
+}

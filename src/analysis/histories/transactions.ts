@@ -1,0 +1,89 @@
+import type { TransactionError } from '../../../checker/index.ts';
+import {
+  FastTransactionReader,
+  type RecordedTransactions,
+} from '../../../checker/transactions/index.ts';
+import { UserError } from '../../lib/user-error.ts';
+import type { HistoryInput } from './input.ts';
+import type { ReadHistory, ReadHistoryOptions } from './read.ts';
+import { unreadable } from './source.ts';
+
+export interface ReadTransactions {
+  readonly history: RecordedTransactions;
+  /** The last event was cut off, because its writer was interrupted. */
+  readonly isTorn: boolean;
+  /** False when the signal came before the end of the file. */
+  readonly isWhole: boolean;
+  /** Notes on what was left out, and on how ambiguous input was read. */
+  readonly remarks: readonly string[];
+}
+
+type Options = Pick<ReadHistoryOptions, 'signal' | 'onRead'>;
+
+/**
+ * Reads a file that is known to have transactions, such as the history of a run.
+ *
+ * @throws UserError like `readHistory`; GONG-E391 if the operations are no transactions
+ */
+export async function readTransactions(
+  input: HistoryInput,
+  options: Options,
+): Promise<ReadTransactions> {
+  const fast = await readPlainTransactions(input, options);
+  if (fast !== undefined) return fast;
+  const { readHistory } = await import('./read.ts');
+  const reading = { nil: 'absent', isTransactional: true } as const;
+  const read = await readHistory(input.path, { ...options, reading, source: await input.source() });
+  const transactions = await transactionsIn(read);
+  if ('message' in transactions) throw noTransactions(input.path, transactions);
+  return transactions;
+}
+
+/** @returns undefined if the fast reader declines the file */
+export async function readPlainTransactions(
+  input: HistoryInput,
+  { signal, onRead }: Options,
+): Promise<ReadTransactions | undefined> {
+  const reader = new FastTransactionReader();
+  let isWhole = false;
+  try {
+    await using source = await input.source();
+    while (!isWhole) {
+      if (signal?.aborted === true) break;
+      const piece = await source.next();
+      isWhole = piece.length === 0;
+      if (!reader.push(piece)) return undefined;
+      onRead?.({ position: source.position, size: source.size });
+    }
+  } catch (cause) {
+    throw unreadable(input.path, cause) ?? cause;
+  }
+  const history = isWhole ? reader.finish() : reader.prefix();
+  return history && { history, isTorn: false, isWhole, remarks: [] };
+}
+
+/** The operations that the general reader has read, as transactions. */
+export async function transactionsIn(
+  read: ReadHistory,
+  guard: ReadHistoryOptions['guard'] = (work) => work(),
+): Promise<ReadTransactions | (TransactionError & { readonly hasLists: boolean })> {
+  const { transactionsOf } = await import('../../../checker/index.ts');
+  const history = guard(() => transactionsOf(read));
+  const { isTorn, isWhole, remarks } = read;
+  return 'message' in history ? history : { history, isTorn, isWhole, remarks };
+}
+
+export function noTransactions(
+  path: string,
+  { line, message, file = path }: TransactionError,
+): UserError {
+  return new UserError({
+    kind: 'usage',
+    code: 'GONG-E391',
+    what: `${file}:${line}: ${message}`,
+    why: 'isolation is checked on transactions on lists or on registers, in which no value is written twice to a key',
+    fix:
+      'record each transaction as an invoke and a completion with a value such as ' +
+      '[["append","x",1],["r","x",[1]]] or [["w","x",1],["r","x",1]]',
+  });
+}

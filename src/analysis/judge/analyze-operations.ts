@@ -1,0 +1,61 @@
+import { formatDuration } from '../../lib/duration.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+import type { Allowance } from './allowance.ts';
+import type { AnalysisRequest, ModelAnalysis } from './analysis.ts';
+import type { ModelledHistory } from './choose-model.ts';
+import { interruptible } from './interruptible.ts';
+import { judgeModelled } from './judge.ts';
+import type { LoadedOperations } from './load-operations.ts';
+
+/**
+ * Checks operations for linearizability. If clocks may have been off, a history is invalid only if
+ * no such error of the clocks explains it.
+ */
+export async function analyzeOperations(
+  loaded: LoadedOperations,
+  request: AnalysisRequest,
+  allowance: Allowance,
+): Promise<ModelAnalysis> {
+  const { interpretation, reading } = loaded;
+  const { engine, isVerified, explainNs, onProgress, clockErrorNs = 0 } = request;
+  const { memoryBytesMax, signal, now, readNs } = allowance;
+  const guard = <T>(work: () => T): T => interruptible(work, allowance);
+  const judge = async (modelled: ModelledHistory, isHinting: boolean): Promise<ModelAnalysis> => {
+    const limits = { budgetNs: allowance.leftNs, memoryBytesMax, signal, now, readNs, guard };
+    const options = { ...limits, engine, isVerified, explainNs, onProgress, reading, isHinting };
+    const { verdict, remarks, elements } = await judgeModelled(modelled, options);
+    return { type: 'model', interpretation, reading, verdict, remarks, elements };
+  };
+  // The model of a run is known, and so is the initial state of its objects.
+  const exact = await judge(loaded.modelled, request.run === undefined);
+  if (clockErrorNs === 0 || exact.verdict.valid !== false) return exact;
+  const apart = await judge(loaded.withSlack(clockErrorNs), false);
+  if (apart.verdict.valid !== true) return apart;
+  const remark =
+    `if clocks agreed it would not be linearizable: ${exact.verdict.failures[0]?.sentence}; clocks that are ` +
+    `${formatDuration(clockErrorNs)} off explain it`;
+  return { ...exact, verdict: undecided(exact.verdict), remarks: [...apart.remarks, remark] };
+}
+
+/** Turns failed keys into undecided ones, because an error of the clocks would explain the failures. */
+function undecided(verdict: JudgeVerdict): JudgeVerdict {
+  const { keys, failures, unknown } = verdict;
+  return {
+    ...verdict,
+    valid: 'unknown',
+    keys: { ...keys, invalid: 0, unknown: keys.unknown + keys.invalid },
+    failures: [],
+    stale: { total: 0, worst: null },
+    unknown: [
+      ...unknown,
+      ...failures.map(({ key, engine, stuck }) => ({
+        key,
+        reason: 'clocks' as const,
+        operations: stuck.placed + 1,
+        engine,
+        completionsProven: stuck.placed,
+        completions: stuck.placed + 1,
+      })),
+    ],
+  };
+}

@@ -1,0 +1,533 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, describe, expect, test } from 'vitest';
+import type { Json } from '../../../checker/index.ts';
+import type { FirstStates } from '../histories/read.ts';
+import { SECOND } from '../../lib/duration.ts';
+import type { AnalysisRequest } from './analysis.ts';
+import { analyze } from './analyze.ts';
+
+const directory = mkdtempSync(path.join(tmpdir(), 'gong-analyze-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+let files = 0;
+
+/** @param texts - one for each log */
+async function analyzed(texts: string | readonly string[], options: Partial<AnalysisRequest> = {}) {
+  const paths = [texts].flat().map((text) => {
+    const file = path.join(directory, `log-${++files}`);
+    writeFileSync(file, text);
+    return file;
+  });
+  const analysis = await analyze({
+    name: 'history',
+    paths,
+    isMerged: paths.length > 1,
+    ...options,
+  });
+  const { valid } = analysis.type === 'model' ? analysis.verdict : analysis.result;
+  return { ...analysis, valid };
+}
+
+/** Events of Jepsen, each written as `process type f value`, and optionally `@time`. */
+function edn(...events: readonly string[]): string {
+  return events
+    .map((event) => {
+      const [, process, type, f, value, time] =
+        /^(\S+) (\S+) (\S+) (.*?)(?: @(\d+))?$/.exec(event) ?? [];
+      const when = time === undefined ? '' : `, :time ${time}`;
+      return `{:process ${process}, :type :${type}, :f :${f}, :value ${value}${when}}\n`;
+    })
+    .join('');
+}
+
+function done(f: string, value: string, result: string = value): readonly string[] {
+  return [`0 invoke ${f} ${value}`, `0 ok ${f} ${result}`];
+}
+
+/** Committed transactions in JSON, one after the other. */
+function serial(...transactions: readonly Json[]): string {
+  return transactions
+    .flatMap((value) => ['invoke', 'ok'].map((type) => ({ type, process: 0, f: 'txn', value })))
+    .map((event) => `${JSON.stringify(event)}\n`)
+    .join('');
+}
+
+/** Events in Gong's format. */
+function own(...events: readonly object[]): string {
+  return events
+    .map((its, index) => `${JSON.stringify({ index, time: index, process: 0, ...its })}\n`)
+    .join('');
+}
+
+function both(f: string, value: Json, completion: object = {}): readonly object[] {
+  return [
+    { type: 'invoke', f, value },
+    { type: 'ok', f, value, ...completion },
+  ];
+}
+
+function initially(state: Json): { readonly reading: { readonly firstStates: FirstStates } } {
+  return { reading: { firstStates: { all: { type: 'known', state } } } };
+}
+
+describe('independent keys', () => {
+  const WRITES = [...done('write', '[1 10]'), ...done('write', '[2 20]')];
+
+  test.each([
+    ['a valid history', '[1 10]', true],
+    ['a history that would be valid as one register', '[1 20]', false],
+  ])('the shape decides in %s', async (_, result, valid) => {
+    const text = edn(...WRITES, ...done('read', '[1 nil]', result));
+    const interpretation = { isIndependent: true, model: 'register' };
+    expect(await analyzed(text)).toMatchObject({ valid, interpretation });
+    expect(await analyzed(text, { model: 'CAS_Register' })).toMatchObject({ valid });
+  });
+
+  test('the first read may come after many writes', async () => {
+    const adds = Array.from({ length: 2000 }, (_, i) => done('add', `[${i % 2} ${i}]`)).flat();
+    const evens = Array.from({ length: 1000 }, (_, i) => 2 * i).join(' ');
+    const text = edn(...adds, ...done('read', '[0 nil]', `[0 [${evens}]]`));
+    expect(await analyzed(text)).toMatchObject({ valid: true, verdict: { keys: { total: 2 } } });
+  });
+
+  test('a register that holds pairs stays one register, although keys would make it valid', async () => {
+    const text = edn(...WRITES, ...done('read', 'nil', '[1 10]'));
+    expect(await analyzed(text)).toMatchObject({
+      valid: false,
+      interpretation: { isIndependent: false },
+    });
+  });
+
+  test('a history with and without pairs is refused, and the flag chooses', async () => {
+    const text = edn(...done('read', '[1 nil]', '[1 nil]'), ...done('write', '5'));
+    await expect(analyzed(text)).rejects.toThrow(/--no-independent/);
+    expect(await analyzed(text, { reading: { isIndependent: false } })).toMatchObject({
+      valid: false,
+    });
+  });
+
+  test("pairs are recognized in Gong's format, and in a log that only writes", async () => {
+    const text = own(
+      ...both('write', ['a', 1]),
+      ...both('write', ['b', 2]),
+      ...both('read', ['a', null], { value: ['a', 1] }),
+    );
+    expect(await analyzed(text)).toMatchObject({ valid: true });
+    const writer = edn(
+      '0 invoke write [1 5] @1',
+      '0 ok write [1 5] @2',
+      '0 invoke write [2 6] @3',
+      '0 ok write [2 6] @4',
+    );
+    const reader = edn('0 invoke read [1 nil] @5', '0 ok read [1 5] @6');
+    expect(await analyzed([writer, reader])).toMatchObject({ valid: true });
+  });
+});
+
+describe("files that resemble Gong's format", () => {
+  const MANY = Array.from({ length: 600 }, () => both('write', 1)).flat();
+
+  test.each([
+    ['output in the first lines', [...both('write', 1), ...both('read', null, { output: 1 })]],
+    ['an alias of output after 64 KiB', [...MANY, ...both('read', null, { out: 1 })]],
+    [
+      'a result that is only a status',
+      [...both('write', 1, { result: 'ok' }), ...both('read', null, { value: 1, result: 'ok' })],
+    ],
+    [
+      'an alias of key',
+      [1, 2].flatMap((k) =>
+        both('write', k)
+          .concat(both('read', null, { value: k }))
+          .map((its) => ({ ...its, k })),
+      ),
+    ],
+    [
+      'an error that is an object',
+      [
+        { type: 'invoke', f: 'write', value: 2 },
+        { type: 'info', f: 'write', value: 2, error: {} },
+        ...both('write', 1),
+      ],
+    ],
+  ])('%s is read, with and without a flag', async (_, events) => {
+    expect(await analyzed(own(...events))).toMatchObject({ valid: true });
+    expect(await analyzed(own(...events), { reading: { order: 'lines' } })).toMatchObject({
+      valid: true,
+    });
+  });
+
+  test('a missing line is an error, whose line counts blank lines', async () => {
+    const [first, , ...rest] = own(...both('write', 1), ...both('write', 2)).split('\n');
+    await expect(analyzed(['', first, '', ...rest].join('\n'))).rejects.toThrow(/:4: index is 2/);
+  });
+});
+
+describe('a read of 0', () => {
+  test.each([
+    [
+      'is an absent key if nobody writes 0',
+      [[['r', 'x', 0]], [['w', 'x', 1]]],
+      'linearizability',
+      true,
+    ],
+    [
+      'is a value if absent keys read as nil',
+      [
+        [
+          ['r', 'x', 0],
+          ['r', 'y', null],
+        ],
+        [['w', 'x', 0]],
+      ],
+      'isolation',
+      false,
+    ],
+    [
+      'is a value also if values repeat',
+      [
+        [
+          ['r', 'x', 0],
+          ['r', 'y', null],
+        ],
+        [['w', 'x', 0]],
+        [['w', 'x', 0]],
+      ],
+      'linearizability',
+      false,
+    ],
+  ] as const)('%s', async (_, transactions, type, valid) => {
+    expect(await analyzed(serial(...transactions))).toMatchObject({
+      valid,
+      interpretation: { type },
+    });
+  });
+
+  test('is refused if it may be both', async () => {
+    const text = serial(
+      [['w', 'x', 0]],
+      [
+        ['r', 'x', 0],
+        ['r', 'y', null],
+        ['r', 'z', 0],
+      ],
+    );
+    await expect(analyzed(text)).rejects.toMatchObject({ code: 'GONG-E416' });
+    expect(await analyzed(text, { model: 'multi-register' })).toMatchObject({ valid: true });
+    expect(await analyzed(text, { isolation: 'PL-SS' })).toMatchObject({ valid: false });
+  });
+});
+
+describe('transactions', () => {
+  const STALE = ['0 invoke txn [[:append 1 1]] @10', '0 ok txn [[:append 1 1]] @20'];
+  const MISS = ['0 invoke txn [[:r 1 nil]] @22', '0 ok txn [[:r 1 []]] @30'];
+
+  test.each(['READ COMMITTED', ':read_committed', 'pl-2'])('%s is a level', async (isolation) => {
+    const { interpretation } = await analyzed(edn(...STALE), { isolation });
+    expect(interpretation).toMatchObject({ isolation: 'read-committed', decidedBy: 'user' });
+  });
+
+  test('a workload must fit the steps, and a level is no model', async () => {
+    await expect(analyzed(edn(...STALE), { model: 'RW-Register' })).rejects.toMatchObject({
+      code: 'GONG-E392',
+    });
+    await expect(analyzed(edn(...STALE), { model: 'serializable' })).rejects.toMatchObject({
+      fix: 'pass --isolation serializable',
+    });
+  });
+
+  test('lists may have an initial state', async () => {
+    const text = serial([['append', 7, 3]], [['r', 7, [1, 2, 3]]]);
+    expect(await analyzed(text, initially([1, 2]))).toMatchObject({ valid: true });
+    expect(await analyzed(text, initially({ 7: [1, 2] }))).toMatchObject({ valid: true });
+    expect(await analyzed(text, initially([2, 1]))).toMatchObject({ valid: false });
+    await expect(analyzed(text, initially(0))).rejects.toMatchObject({ code: 'GONG-E276' });
+  });
+
+  test('merged logs name their files, and an error of the clocks leaves a level undecided', async () => {
+    const logs = [edn(...STALE), edn(...MISS)];
+    const exact = await analyzed(logs);
+    expect(exact).toMatchObject({
+      valid: false,
+      result: {
+        anomalies: [{ transactions: [expect.stringMatching(/log-\d+:1/), expect.anything()] }],
+      },
+    });
+    const levels = { serializable: true, 'strict-serializable': 'unknown' };
+    expect(await analyzed(logs, { clockErrorNs: 2 })).toMatchObject({
+      valid: 'unknown',
+      undecided: 'clocks',
+      result: { levels },
+    });
+  });
+
+  test('logs without times are merged only for levels without real time', async () => {
+    const logs = [STALE, MISS].map((events) =>
+      edn(...events.map((its) => its.replace(/ @.*/, ''))),
+    );
+    await expect(analyzed(logs)).rejects.toMatchObject({ code: 'GONG-E391' });
+    expect(await analyzed(logs, { isolation: 'strong-session-serializable' })).toMatchObject({
+      valid: true,
+    });
+  });
+
+  test('a history of completions has sessions, and no real time', async () => {
+    const text = edn('0 ok txn [[:append 1 1]]', '0 ok txn [[:r 1 []]]');
+    expect(await analyzed(text, { isolation: 'strong-session-serializable' })).toMatchObject({
+      valid: false,
+    });
+    const apart = await analyzed(text.replace(':process 0', ':process 1'), {
+      isolation: 'serializable',
+    });
+    expect(apart).toMatchObject({
+      valid: true,
+      result: { levels: { 'strict-serializable': 'unknown' } },
+    });
+    await expect(analyzed(text, { model: 'multi-register' })).rejects.toMatchObject({
+      code: 'GONG-E391',
+    });
+  });
+
+  test('a transaction without recorded steps may have written anything', async () => {
+    const text = edn('1 invoke txn nil', ...done('txn', '[[:r 1 nil]]', '[[:r 1 [5]]]'));
+    await expect(analyzed(text)).rejects.toThrow(
+      /:1: a transaction has an unknown outcome and no steps/,
+    );
+  });
+
+  test.each([
+    ['a cut last line', `${edn(...STALE)}{:process 0, :type :invoke, :value [[:r`],
+    ['a fault of a process with another name', edn(':chaos info kill nil', ...STALE)],
+    ['two arrays of events', `[${edn(...STALE)}]\n[${edn('1 invoke txn [[:r 2 nil]] @40')}]`],
+  ])('%s is accepted', async (_, text) => {
+    expect(await analyzed(text)).toMatchObject({ valid: true, result: { completed: 1 } });
+  });
+
+  test('steps of another model are left to that model', async () => {
+    const text = serial(
+      [['write', 'x', 1]],
+      [
+        ['if', 'x', 1],
+        ['delete', 'x', null],
+      ],
+    );
+    expect(await analyzed(text)).toMatchObject({
+      valid: true,
+      interpretation: { model: 'txn-kv' },
+    });
+  });
+});
+
+test('a client of a table owns its lock when it releases at the time at which it acquired', async () => {
+  const text = 'process,f,start,end\na,acquire,1,2\na,release,2,3\nb,acquire,4,5\n';
+  expect(await analyzed(text, { model: 'reentrant-mutex' })).toMatchObject({ valid: true });
+  const stolen = text.replace('a,release', 'c,release');
+  expect(await analyzed(stolen, { model: 'reentrant-mutex' })).toMatchObject({ valid: false });
+});
+
+test('joined logs with times since 1970 may start before their first line', async () => {
+  const at = (ms: number): number => 1_700_000_000_000 + ms;
+  const rows = [`b,invoke,read,,${at(50)}`, `b,ok,read,1,${at(60)}`];
+  const writes = [1, 2].flatMap((n) => [
+    `a,invoke,write,${n},${at(10 * n)}`,
+    `a,ok,write,${n},${at(10 * n + 5)}`,
+  ]);
+  const text = ['process,type,f,value,time', ...rows, ...writes, ''].join('\n');
+  expect(await analyzed(text)).toMatchObject({ valid: false });
+});
+
+function jsonl(...entries: readonly object[]): string {
+  return entries.map((entry) => `${JSON.stringify(entry)}\n`).join('');
+}
+
+test('registers that start at 0 may be set to 0 again', async () => {
+  const step = (from: number, to: number) => [
+    ['r', 'k', from],
+    ['w', 'k', to],
+  ];
+  expect(await analyzed(serial(step(0, 7), step(7, 0)))).toMatchObject({
+    valid: true,
+    type: 'model',
+  });
+  const opened = serial([['w', 'k', 0]], step(0, 7), step(0, 8));
+  expect(await analyzed(opened)).toMatchObject({ valid: false, type: 'isolation' });
+});
+
+describe('additional fields', () => {
+  const pair = (f: string, input: Json, value: Json, more: object) => [
+    { type: 'invoke', f, value: input },
+    { type: 'ok', f, value, ...more },
+  ];
+
+  test.each([null, 0, 600])(
+    "a status does not replace the value %j in Gong's format",
+    async (value) => {
+      const reply = { reply: 200 };
+      const loads = Array.from({ length: value === 600 ? 600 : 0 }, (_, i) =>
+        pair('write', i + 1, i + 1, reply),
+      );
+      const zero = value === 0 ? pair('write', 0, 0, reply) : [];
+      const text = own(
+        ...loads.flat(),
+        ...zero,
+        ...pair('read', null, value, reply),
+        ...pair('write', 9, 9, reply),
+      );
+      expect(await analyzed(text)).toMatchObject({ valid: true });
+    },
+  );
+
+  test.each([
+    { result: 'committed' },
+    { response: { code: 200 } },
+    { start_time: 5, end_time: 7 },
+    { completed: true },
+  ])('transactions may have %j', async (more) => {
+    const append = [['append', 'k', 1]];
+    const log = (seen: Json) =>
+      jsonl(
+        ...[
+          ...pair('txn', append, append, {}),
+          ...pair('txn', [['r', 'k', null]], [['r', 'k', seen]], {}),
+        ].map((event) => ({ process: 0, ...event, ...more })),
+      );
+    expect(await analyzed(log([1]))).toMatchObject({ valid: true });
+    expect(await analyzed(log([]))).toMatchObject({ valid: false });
+  });
+
+  test.each([
+    ['success', 'True', 'False'],
+    ['ok', '1', '0'],
+    ['timed_out', 'no', 'yes'],
+    ['Failed', 'FALSE', 'TRUE'],
+  ])('the column %s marks a write whose outcome is unknown', async (name, good, bad) => {
+    // The fast reader takes over after the first rows.
+    const rows = Array.from(
+      { length: 3000 },
+      (_, i) => `1,write,k,${i},${2 * i},${2 * i + 1},${good}\n`,
+    );
+    const table = (seen: number) =>
+      `client,op,key,value,start,end,${name}\n${rows.join('')}1,write,k,-1,7000,7001,${bad}\n2,read,k,${seen},7002,7003,${good}\n`;
+    expect(await analyzed(table(2999))).toMatchObject({ valid: true });
+    expect(await analyzed(table(-1))).toMatchObject({ valid: true });
+    expect(await analyzed(table(5))).toMatchObject({ valid: false });
+  });
+
+  test('a timeout of 1 is a duration', async () => {
+    const text = 'client,op,value,start,end,timeout\n1,write,1,0,1,1\n1,read,2,2,3,1\n';
+    expect(await analyzed(text)).toMatchObject({ valid: false });
+  });
+});
+
+describe('the start of a file', () => {
+  test('the first entry may be longer than the sample from which field names are learned', async () => {
+    const steps = Array.from({ length: 5000 }, (_, i) => ['append', `k${i}`, 1]);
+    const text = serial(steps, [['r', 'k1', []]]);
+    expect(await analyzed(text, { reading: { order: 'lines' } })).toMatchObject({ valid: false });
+  });
+
+  test('faults may fill the head of the file', async () => {
+    const faults = Array.from({ length: 80 }, () => ({
+      process: 'nemesis',
+      type: 'info',
+      f: 'start',
+      value: 'n'.repeat(1000),
+    }));
+    const events = [
+      ['write', [1, 5], [1, 5]],
+      ['write', [2, 6], [2, 6]],
+      ['read', [1, null], [1, 5]],
+    ].flatMap(([f, input, value]) => [
+      { type: 'invoke', f, value: input },
+      { type: 'ok', f, value },
+    ]);
+    expect(await analyzed(own(...faults, ...events))).toMatchObject({ valid: true });
+  });
+
+  test('steps may appear only in the completions of any function', async () => {
+    const text = edn(
+      ...done('update', 'nil', '[[:append :k 1]]'),
+      ...done('query', 'nil', '[[:r :k []]]'),
+    );
+    expect(await analyzed(text)).toMatchObject({ valid: false, type: 'isolation' });
+  });
+
+  test('a register may hold values that resemble steps', async () => {
+    const [a, b] = ['[["read" "a"]]', '[["read" "b"]]'];
+    const text = edn(...done('write', a), ...done('write', b), ...done('read', 'nil', a));
+    expect(await analyzed(text)).toMatchObject({ valid: false, type: 'model' });
+  });
+});
+
+test('a torn last transaction may span several lines', async () => {
+  const whole = edn(...done('txn', '[[:append :k 1]]'));
+  expect(await analyzed(`${whole}{:type :invoke,\n :process 0,\n :value [[:r`)).toMatchObject({
+    valid: true,
+  });
+});
+
+test("joined logs in Gong's format count in the order of their times", async () => {
+  const operation = (process: number, f: string, value: number, time: number) => [
+    { process, type: 'invoke', f, value: f === 'read' ? null : value, time },
+    { process, type: 'ok', f, value, time: time + 1 },
+  ];
+  const text = own(
+    ...operation(0, 'write', 1, 10),
+    ...operation(0, 'write', 2, 30),
+    ...operation(1, 'read', 1, 20),
+  );
+  expect(await analyzed(text)).toMatchObject({ valid: true });
+  expect(await analyzed(text, { reading: { format: 'jsonl', nil: 'absent' } })).toMatchObject({
+    valid: true,
+  });
+});
+
+test('initial states do not count as completed operations', async () => {
+  const firstStates: FirstStates = { all: { type: 'known', state: 4 } };
+  const analysis = await analyzed(edn('0 invoke write 1', '0 info write 1'), {
+    reading: { firstStates },
+  });
+  expect(analysis).toMatchObject({ verdict: { operations: 1, completed: 0 } });
+});
+
+test('possible initial states that exceed the memory budget leave a refutation undecided', async () => {
+  const crashed = [1, 2, 4].flatMap((n) => [`${n} invoke add ${n}`, `${n} info add ${n}`]);
+  const text = edn(...crashed, ...done('read', 'nil', '50'), ...done('read', 'nil', '500'));
+  const reading = { firstStates: { all: { type: 'unknown' } } } as const;
+  expect(await analyzed(text, { reading, model: 'counter' })).toMatchObject({ valid: false });
+  const limits = { memoryBytesMax: 1000, isMemoryShared: true };
+  expect(await analyzed(text, { reading, model: 'counter', ...limits })).toMatchObject({
+    valid: 'unknown',
+  });
+});
+
+test('a comment that may be an operation gets a note', async () => {
+  const { remarks } = await analyzed(
+    'client,op,value,start,end\n# notes\n#1,write,1,0,1\n2,read,1,2,3\n',
+  );
+  expect(remarks).toContainEqual(expect.stringContaining('skipped as comments (1)'));
+});
+
+describe('limits while reading', () => {
+  const text = serial([['append', 'x', 1]]);
+
+  test.each([undefined, 'serializable'])(
+    'the time budget applies, with --isolation %s',
+    async (isolation) => {
+      let time = 0;
+      const options = { isolation, budgetNs: SECOND, now: () => (time += SECOND) };
+      expect(await analyzed(text, options)).toMatchObject({ valid: 'unknown', stopped: 'time' });
+    },
+  );
+
+  test('a signal ends the analysis', async () => {
+    const analysis = await analyzed(text, { signal: AbortSignal.abort() });
+    expect(analysis).toMatchObject({ valid: 'unknown', stopped: 'interrupted' });
+  });
+
+  test('the memory budget applies', async () => {
+    const analysis = await analyzed(text, { memoryBytesMax: -(2 ** 40) });
+    expect(analysis).toMatchObject({ valid: 'unknown', stopped: 'memory' });
+  });
+});

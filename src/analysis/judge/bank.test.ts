@@ -1,0 +1,77 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import type { Json } from '../../../checker/index.ts';
+import { judgeFile, type JudgeOptions, type Judgement } from './judge.ts';
+
+const directory = await mkdtemp(join(tmpdir(), 'gong-bank-'));
+afterAll(() => rm(directory, { recursive: true }));
+
+/**
+ * Judges transfers and reads that happen one after the other.
+ *
+ * @param calls - values as EDN: a transfer, or what a read returned
+ */
+async function judged(calls: readonly string[], options: JudgeOptions = {}): Promise<Judgement> {
+  const file = join(directory, 'history.edn');
+  const lines = calls.flatMap((value, process) => {
+    const f = value.includes(':from') ? 'transfer' : 'read';
+    const asked = f === 'read' ? 'nil' : value;
+    return [
+      `{:process ${process}, :type :invoke, :f :${f}, :value ${asked}}\n`,
+      `{:process ${process}, :type :ok, :f :${f}, :value ${value}}\n`,
+    ];
+  });
+  await writeFile(file, lines.join(''));
+  return judgeFile(file, options);
+}
+
+const from = (state: Json): JudgeOptions => ({
+  reading: { firstStates: { all: { type: 'known', state } } },
+});
+
+const MOVED = '{:from 0, :to 1, :amount 5}';
+
+test('a bank is valid if moved money arrives, with the total taken from the first read', async () => {
+  const calls = ['{0 40, 1 60}', MOVED, '{0 35, 1 65}', '[[1 65] [0 35]]', '100'];
+  const { verdict, remarks } = await judged(calls);
+  expect(verdict).toMatchObject({ valid: true, model: 'bank' });
+  expect(remarks).toEqual([expect.stringMatching(/first read \(100\); --total/)]);
+});
+
+test.each([
+  ['another total', ['{0 40, 1 60}', MOVED, '{0 35, 1 60}'], /found 95 .* hold 100 together/],
+  ['another sum', ['{0 40, 1 60}', '99'], /found 99 .* hold 100 together/],
+  ['no account', ['{0 40, 1 60}', '{0 100}'], /did not find the account "1"/],
+  ['a new account', ['{0 40, 1 60}', '{0 40, 1 50, 2 10}'], /found an account "2"/],
+  ['an overdrawn account', ['{0 -5, 1 105}'], /found -5 in "0", which is overdrawn/],
+  ['money that was moved already', ['{0 40, 1 60}', MOVED, '{0 40, 1 60}'], /no order of these/],
+])('a bank read that finds %s is a violation', async (_, calls, sentence) => {
+  const { verdict } = await judged(calls, { model: 'bank' });
+  expect(verdict).toMatchObject({
+    valid: false,
+    failures: [{ sentence: expect.stringMatching(sentence) }],
+  });
+});
+
+test('the initial state of a bank may be given as all balances or as their total', async () => {
+  const calls = [MOVED, '{0 35, 1 65}'];
+  for (const [state, valid] of [
+    [100, true],
+    [{ '0': 40, '1': 60 }, true],
+    [99, false],
+    [{ '0': 35, '1': 65 }, false],
+  ] as const) {
+    const { verdict, remarks } = await judged(calls, from(state));
+    expect(verdict.valid, JSON.stringify(state)).toBe(valid);
+    expect(remarks.join()).not.toContain('--total');
+  }
+});
+
+test('accounts may be overdrawn only in the model overdraft-bank', async () => {
+  const calls = ['{0 3, 1 0}', MOVED, '{0 -2, 1 5}'];
+  expect((await judged(calls)).verdict.valid).toBe(false);
+  const overdrawn = await judged(calls, { model: 'overdraft-bank' });
+  expect(overdrawn.verdict.valid).toBe(true);
+});

@@ -1,0 +1,113 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import type { Json } from '../../../checker/index.ts';
+import type { FirstState, FirstStates } from '../histories/read.ts';
+import { judgeFile, type Judgement } from './judge.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'gong-beginnings-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+type Call = readonly [f: string, input: Json, output: Json, more?: { key?: string; type?: string }];
+
+/** Judges calls that one client makes one after the other. */
+async function judged(
+  calls: readonly Call[],
+  firstStates?: FirstStates,
+  model?: string,
+): Promise<Judgement> {
+  const file = join(directory, 'history.jsonl');
+  const events = calls.flatMap(([f, input, output, { key, type = 'ok' } = {}], i) => {
+    const common = { process: 1, time: i, f, ...(key === undefined ? {} : { key }) };
+    return [
+      { index: 2 * i, type: 'invoke', ...common, value: input },
+      { index: 2 * i + 1, type, ...common, value: output },
+    ];
+  });
+  writeFileSync(file, events.map((event) => `${JSON.stringify(event)}\n`).join(''));
+  return judgeFile(file, { model, reading: { firstStates } });
+}
+
+const known = (state: Json): FirstState => ({ type: 'known', state });
+const UNKNOWN: FirstState = { type: 'unknown' };
+
+test('each key begins with its own initial state, and all others with the common one', async () => {
+  const calls: readonly Call[] = [
+    ['read', null, 5, { key: 'x' }],
+    ['read', null, 0, { key: 'y' }],
+    ['read', null, 'what nobody knows', { key: 'z' }],
+  ];
+  const byKey = new Map([
+    ['x', known(5)],
+    ['z', UNKNOWN],
+  ]);
+  const { verdict } = await judged(calls, { all: known(0), byKey });
+  expect(verdict).toMatchObject({ valid: true, completed: 3, keys: { total: 3 } });
+  expect((await judged(calls, { all: known(0) })).verdict.keys).toMatchObject({ invalid: 2 });
+  const { remarks } = await judged(calls, { byKey: new Map([['w', known(1)]]) });
+  expect(remarks[0]).toBe('--initial names keys that no operation has: w');
+});
+
+test.each([
+  [
+    'a counter that began below 0',
+    [
+      ['add', 1, 1],
+      ['read', null, -4],
+    ],
+    known(-5),
+    'counter',
+  ],
+  ['a set that only its initial state reveals', [['add', 1, 1]], known([2]), 'set'],
+  ['a counter that only its initial state reveals', [['add', 1, 1]], known(2), 'grow-counter'],
+] as const)('the initial state helps to guess the model: %s', async (_, calls, all, model) => {
+  expect((await judged(calls, { all })).verdict).toMatchObject({ valid: true, model });
+});
+
+test('failed operations help to guess the model', async () => {
+  const refused = { type: 'fail' };
+  const { verdict } = await judged([
+    ['add', 12, 12, refused],
+    ['read', null, 0],
+  ]);
+  expect(verdict).toMatchObject({ valid: true, model: 'grow-counter', operations: 1, failed: 1 });
+  const negative = await judged([
+    ['add', -12, -12, refused],
+    ['read', null, 0],
+  ]);
+  expect(negative.verdict.model).toBe('counter');
+  // An unknown function does not stop the judge if all its operations failed.
+  const foreign = await judged([
+    ['ping', null, null, refused],
+    ['read', null, null],
+  ]);
+  expect(foreign.verdict).toMatchObject({ valid: true, model: 'register' });
+});
+
+test('an initial state that does not fit the model is refused, and the error says what does', async () => {
+  const calls: readonly Call[] = [['enqueue', 1, 1]];
+  await expect(judged(calls, { all: known(7) })).rejects.toMatchObject({
+    code: 'GONG-E276',
+    message: '--initial 7 is no state of the model queue',
+    why: expect.stringContaining('expected an array'),
+  });
+  const lease: readonly Call[] = [['acquire', null, 3]];
+  await expect(judged(lease, { all: UNKNOWN }, 'lease-lock')).rejects.toMatchObject({
+    code: 'GONG-E276',
+    why: 'its objects always begin the same',
+  });
+});
+
+test('violations are found even if nothing is known about the initial state', async () => {
+  const { verdict } = await judged(
+    [
+      ['read', null, 3],
+      ['write', 4, 4],
+      ['read', null, 3],
+    ],
+    { all: UNKNOWN },
+  );
+  expect(verdict.valid).toBe(false);
+  expect(verdict.failures[0]?.couldNotPlace.line).toBe(5);
+});

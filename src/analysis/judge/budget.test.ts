@@ -1,0 +1,132 @@
+// The clocks of these tests count work, so the speed of the machine decides nothing.
+import { expect, test } from 'vitest';
+import {
+  columnsOf,
+  GRACE_NS,
+  groupByKey,
+  MODELS,
+  Table,
+  type Json,
+  type Model,
+  type Operation,
+} from '../../../checker/index.ts';
+import { finish } from '../../../checker/engines/run.ts';
+import { defined } from '../../lib/assert.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
+import { decideAll } from './decide-all.ts';
+import { partsOf } from './part.ts';
+import { prove } from './prove.ts';
+import { Tally } from './tally.ts';
+
+/** More than a function call takes as arguments. */
+const MANY = 150_000;
+const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
+
+type Call = readonly [f: string, input: Json, output: Json];
+
+function modelNamed(name: string): Model {
+  return defined(MODELS.get(name), 'a model');
+}
+
+function times(count: number, call: (i: number) => Call): readonly Call[] {
+  return Array.from({ length: count }, (_, i) => call(i));
+}
+
+function operationsOf(calls: readonly Call[], isConcurrent = false): readonly Operation[] {
+  return calls.map(([f, input, output], i) => {
+    const [invoke, end] = isConcurrent ? [i, calls.length + i] : [2 * i, 2 * i + 1];
+    return {
+      id: invoke,
+      process: i,
+      f,
+      key: undefined,
+      input,
+      output,
+      outcome: 'ok',
+      applied: true,
+      invoke,
+      return: end,
+      invokeTime: invoke,
+      returnTime: end,
+      node: undefined,
+      servedBy: undefined,
+    };
+  });
+}
+
+/** A model whose clock advances with each step that is asked of it. */
+function clocked(model: Model): { readonly model: Model; readonly now: () => number } {
+  let steps = 0;
+  const step: Model['step'] = (state, operation) => {
+    steps++;
+    return model.step(state, operation);
+  };
+  return { model: { ...model, step }, now: () => steps * MILLISECOND };
+}
+
+test('the search checks its deadline often when thousands of operations are pending', () => {
+  const calls = times(5_000, (i) => (i % 2 === 0 ? ['add', i + 1, i + 1] : ['read', null, -i]));
+  const { model, now } = clocked(modelNamed('counter'));
+  const table = Table.of(operationsOf(calls, true));
+  const { verdict } = finish(prove(table, model, { ...UNLIMITED, now, deadlineNs: 1 }, {}));
+  expect(verdict).toMatchObject({ valid: 'unknown', reason: 'time' });
+  expect(now() / MILLISECOND).toBeLessThan(1_000_000);
+});
+
+test('a witness whose replay exceeds the budget leaves the key unknown', () => {
+  const { model, now } = clocked(modelNamed('register'));
+  const table = Table.of(operationsOf(times(5_000, (i) => ['write', i, i])));
+  const proved = finish(prove(table, model, { ...UNLIMITED, now, deadlineNs: 1 }, {}));
+  expect(proved).toMatchObject({
+    isVerified: false,
+    verdict: { valid: 'unknown', reason: 'time' },
+  });
+  expect(now()).toBeLessThan(2 * GRACE_NS);
+});
+
+test('small keys that remain after the deadline are unknown', async () => {
+  const writes = operationsOf(times(2_000, (i) => ['write', i, i]));
+  const parts = partsOf(
+    groupByKey(columnsOf(writes.map((one) => ({ ...one, key: `k${one.id}` })))),
+  );
+  const { model, now } = clocked(modelNamed('register'));
+  const proved = await decideAll(parts, model, { ...UNLIMITED, now, deadlineNs: GRACE_NS });
+  const valid = proved.filter(({ verdict }) => verdict.valid === true);
+  expect(valid).toHaveLength((2 * GRACE_NS) / MILLISECOND);
+  expect(proved.at(-1)?.verdict).toMatchObject({ valid: 'unknown', reason: 'time' });
+});
+
+test('only the stale reads that the verdict holds are described', () => {
+  const calls: readonly Call[] = [
+    ['write', 1, 1],
+    ['write', 2, 2],
+    ...times(5_000, () => ['read', null, 1]),
+  ];
+  const register = modelNamed('register');
+  let described = 0;
+  const describe: Model['describe'] = (operation) => `${++described} ${operation.f}`;
+  const tally = new Tally({ ...register, describe });
+  const part = defined(partsOf(groupByKey(columnsOf(operationsOf(calls))))[0], 'a key');
+  tally.add(finish(prove(part.table(), register, UNLIMITED, {})), part, []);
+  const counts = { operations: 0, completed: 0, failed: 0, torn: false, isWhole: true };
+  expect(tally.verdict({ ...counts, elapsedNs: 0, readNs: 0 }, []).stale.total).toBe(5_000);
+  expect(described).toBeLessThan(100);
+});
+
+test('a value that stays in a stack is found after very many pops', () => {
+  const pairs = times(2 * MANY, (i) =>
+    i % 2 === 0 ? ['push', i + 2, i + 2] : ['pop', null, i + 1],
+  );
+  const calls: readonly Call[] = [['push', 0, 0], ['push', 1, 1], ...pairs, ['pop', null, 0]];
+  const table = Table.of(operationsOf(calls));
+  const deciding = prove(table, modelNamed('stack'), UNLIMITED, {});
+  expect(deciding.find((step) => step === 'refuted')).toBe('refuted');
+});
+
+test.each([
+  ['one value', (): Call => ['dequeue', null, 1], MANY],
+  ['nothing', (i: number): Call => ['dequeue', null, i === 0 ? 1 : null], 1],
+])('the initial state of a queue is found after very many dequeues of %s', (_, call, size) => {
+  const [initial] = modelNamed('queue').begins?.any(operationsOf(times(MANY, call))) ?? [];
+  expect(initial?.flat()).toHaveLength(size);
+});

@@ -1,0 +1,88 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import {
+  checkHistory,
+  detectFormat,
+  MODELS,
+  openHistory,
+  Pairing,
+  toldNil,
+  writeJsonlLine,
+  WRITERS,
+  type FormatName,
+  type HistoryEvent,
+  type Json,
+  type ReadOptions,
+  type WritableFormat,
+} from '../../../checker/index.ts';
+import { defined } from '../../lib/assert.ts';
+import { CORPUS } from '../../dev/testing/needs.ts';
+import { present } from '../../dev/testing/present.ts';
+
+const isPresent = await present('corpus');
+
+interface Entry {
+  readonly file: string;
+  readonly format: string;
+  readonly model: string;
+  readonly valid: boolean;
+  readonly initial?: Json;
+  readonly nil?: 'absent' | 'unknown';
+}
+
+const entries = isPresent
+  ? (JSON.parse(readFileSync(`${CORPUS}index.json`, 'utf8')) as readonly Entry[])
+  : [];
+const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 4e9 };
+
+function eventsOf(text: string, options: ReadOptions): readonly HistoryEvent[] {
+  const events: HistoryEvent[] = [];
+  const pairing = new Pairing();
+  const add = (event: HistoryEvent): ReturnType<Pairing['add']> => {
+    events.push(event);
+    return pairing.add(event);
+  };
+  const format: FormatName = defined(detectFormat(text.slice(0, 65_536)), 'a known format');
+  const nil = options.nil ?? toldNil(text);
+  const reader = openHistory(
+    format,
+    { ...options, ...(nil === undefined ? {} : { nil }) },
+    { add },
+  );
+  expect(reader.push(new TextEncoder().encode(text)) ?? reader.end()).toBeUndefined();
+  return events;
+}
+
+function isValid(events: readonly HistoryEvent[], model: string): boolean | 'unknown' {
+  const pairing = new Pairing();
+  for (const event of events) expect(pairing.add(event)).toBeUndefined();
+  const { operations } = pairing.finish();
+  return checkHistory(operations, defined(MODELS.get(model), 'a model'), BUDGET).valid;
+}
+
+describe.runIf(isPresent)('corpus histories converted to other formats', () => {
+  test.each(entries)('$file keeps its verdict', ({ file, model, valid, initial = null, nil }) => {
+    const text = readFileSync(`${CORPUS}${file}`, 'utf8');
+    const events = eventsOf(text, {
+      ...(initial === null ? {} : { initial }),
+      ...(nil === undefined ? {} : { nil }),
+    });
+    const own = events.map(writeJsonlLine).join('');
+    expect(file.endsWith('.jsonl') ? own : text).toBe(text);
+    for (const format of ['edn', 'csv', 'txt'] satisfies WritableFormat[]) {
+      const writer = defined(WRITERS.get(format), 'a writer')();
+      const written = writer.head + events.map((event) => writer.write(event)).join('');
+      // The text format has keys only within pairs, and does not say what nil means.
+      const hasKeys = events.some(({ key }) => key !== undefined);
+      const read = eventsOf(
+        written,
+        format === 'txt' ? { nil: 'absent', isIndependent: hasKeys } : {},
+      );
+      // An identical history has the same verdict. Judge it again only if the format lost
+      // something.
+      const isSame = read.map(writeJsonlLine).join('') === own;
+      expect(isSame || format === 'txt', `${file} as ${format}`).toBe(true);
+      expect(isSame ? valid : isValid(read, model), `${file} as ${format}`).toBe(valid);
+    }
+  });
+});

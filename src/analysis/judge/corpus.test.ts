@@ -1,0 +1,50 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { MODELS, type Json } from '../../../checker/index.ts';
+import { CORPUS } from '../../dev/testing/needs.ts';
+import { present } from '../../dev/testing/present.ts';
+import { judgeFile } from './judge.ts';
+
+const isPresent = await present('corpus');
+
+interface Entry {
+  readonly file: string;
+  readonly format: string;
+  readonly model: string;
+  readonly valid: boolean;
+  readonly fail?: number;
+  readonly ops: number;
+  readonly initial?: Json;
+  readonly nil?: 'absent' | 'unknown';
+}
+
+const entries = isPresent
+  ? (JSON.parse(readFileSync(`${CORPUS}index.json`, 'utf8')) as readonly Entry[]).filter((entry) =>
+      MODELS.has(entry.model),
+    )
+  : [];
+
+describe.runIf(isPresent)('the corpus of histories with known verdicts', () => {
+  test('has many valid and many invalid histories', () => {
+    expect(entries.filter((entry) => entry.valid).length).toBeGreaterThan(50);
+    expect(entries.filter((entry) => !entry.valid).length).toBeGreaterThan(40);
+  });
+
+  test('has histories in four formats', () => {
+    expect(new Set(entries.map(({ format }) => format)).size).toBe(4);
+  });
+
+  test.each(entries)('has the right verdict for $file (valid: $valid)', async (entry) => {
+    const { file, model, valid, ops, initial = null, nil } = entry;
+    // The format is detected. But no file says what nil means, or what a register held at first.
+    const reading = {
+      ...(nil === undefined ? {} : { nil }),
+      ...(initial === null ? {} : { initial }),
+    };
+    const { verdict } = await judgeFile(`${CORPUS}${file}`, { model, reading });
+    expect({ valid: verdict.valid, unknown: verdict.unknown }).toEqual({ valid, unknown: [] });
+    expect(verdict.operations + verdict.failed).toBe(ops);
+    expect(verdict.failures.every((failure) => failure.stuck.isExact)).toBe(true);
+    expect(verdict.witnessesVerified).toBe(verdict.keys.valid);
+  });
+});

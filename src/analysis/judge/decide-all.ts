@@ -1,0 +1,304 @@
+import { setImmediate } from 'node:timers/promises';
+import { GRACE_NS, type GroupedColumns, type Model } from '../../../checker/linearizability.ts';
+import { defined } from '../../lib/assert.ts';
+import { MILLISECOND } from '../../lib/duration.ts';
+import { untouched, type Part } from './part.ts';
+import type { Pool, PoolOptions } from './pool.ts';
+import { isUnsettled, prove, settled, unproved, type Proved, type ProveOptions } from './prove.ts';
+import {
+  interrupt,
+  operationsLeft,
+  shareNs,
+  take,
+  workQueue,
+  type WorkQueue,
+} from './work-queue.ts';
+
+export interface JudgeProgress {
+  readonly keysDecided: number;
+  readonly keysTotal: number;
+  readonly keysInvalid: number;
+}
+
+/** What other threads need to decide some of the keys. */
+export interface Sharing extends Pick<
+  PoolOptions,
+  'threads' | 'program' | 'heapMebibytesMax' | 'patienceNs'
+> {
+  /** The history that contains the keys to decide. */
+  readonly history: GroupedColumns;
+  /** Threads start when this one has worked for so long and expects to need as much time again. */
+  readonly afterNs?: number | undefined;
+}
+
+export interface DecideOptions extends ProveOptions {
+  /** Monotonic clock in nanoseconds. */
+  readonly now: () => number;
+  /** When the time for all keys together is over, by the clock `now`. */
+  readonly deadlineNs: number;
+  /** What the search may hold for all keys that are decided at once. */
+  readonly memoryBytesMax: number;
+  /** When it aborts, keys that are not decided yet become `unknown`. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called after each key. */
+  readonly onProgress?: ((progress: JudgeProgress) => void) | undefined;
+  /** Absent: this thread decides all keys. */
+  readonly sharing?: Sharing | undefined;
+}
+
+/** The search lets the event loop run about this often. */
+const TURN_NS = 20 * MILLISECOND;
+/** About twice the time that it takes to start a thread. */
+const SHARING_PAYS_NS = 60 * MILLISECOND;
+/** Share of the time for the first round. A single key may use all of it. */
+const FIRST_ROUND = 0.25;
+/** A key is only tried again when it gets this many times as much time as before. */
+const RETRY_GAIN = 1.5;
+
+/**
+ * Decides every key, in rounds.
+ *
+ * 1. The first round uses a quarter of the time, and each key gets a share of it, so that one hard
+ *    key does not take the time of all others. Large keys go first: otherwise one thread could be
+ *    left with a large key at the end.
+ * 2. Undecided keys share the remaining time equally, small keys first. Time that a key does not
+ *    need goes to others.
+ * 3. Keys that ran out of memory while others were searched at the same time are tried alone.
+ *
+ * Keys that are still waiting shortly after the deadline become `unknown`.
+ *
+ * The event loop keeps running. The number of threads changes the verdict only for keys that run
+ * out of time or memory.
+ *
+ * @returns one result for each part, in the same order
+ */
+export async function decideAll(
+  parts: readonly Part[],
+  model: Model,
+  options: DecideOptions,
+): Promise<readonly Proved[]> {
+  using rounds = new Rounds(parts, model, options);
+  return await rounds.decide();
+}
+
+class Rounds implements Disposable {
+  readonly #parts: readonly Part[];
+  readonly #model: Model;
+  readonly #options: DecideOptions;
+  readonly #begin: number;
+  readonly #proved: (Proved | undefined)[];
+  /** How much time each key got in its last round, in nanoseconds. */
+  readonly #shares: Float64Array;
+  /** Keys of this round that are not decided yet. */
+  #open = new Set<number>();
+  #queue: WorkQueue | undefined;
+  #pool: Pool | undefined;
+  #isPoolPossible: boolean;
+  #turnEnds: number;
+  #operationsDone = 0;
+  #keysDecided = 0;
+  #keysInvalid = 0;
+  readonly #onAbort = (): void => {
+    if (this.#queue !== undefined) interrupt(this.#queue);
+    this.#pool?.interrupted();
+  };
+
+  constructor(parts: readonly Part[], model: Model, options: DecideOptions) {
+    this.#parts = parts;
+    this.#model = model;
+    this.#options = options;
+    this.#proved = parts.map(() => undefined);
+    this.#shares = new Float64Array(parts.length);
+    this.#begin = options.now();
+    this.#turnEnds = this.#begin + TURN_NS;
+    this.#isPoolPossible = parts.length > 1 && (options.sharing?.threads ?? 0) > 0;
+    options.signal?.addEventListener('abort', this.#onAbort);
+  }
+
+  [Symbol.dispose](): void {
+    this.#options.signal?.removeEventListener('abort', this.#onAbort);
+    this.#pool?.[Symbol.dispose]();
+  }
+
+  async decide(): Promise<readonly Proved[]> {
+    const { now, deadlineNs } = this.#options;
+    const keys = this.#parts.map((_, key) => key);
+    const isOnly = keys.length === 1;
+    const first = isOnly ? deadlineNs : this.#begin + FIRST_ROUND * (deadlineNs - this.#begin);
+    const size = (key: number): number => this.#part(key).operations;
+    const { memoryBytesMax } = this.#options;
+    const mostLanes = this.#isPoolPossible ? 1 + (this.#options.sharing?.threads ?? 0) : 1;
+    const isCrowded = mostLanes > 1;
+    const memory = memoryBytesMax / mostLanes;
+    const bySize = keys.toSorted((a, b) => size(b) - size(a));
+    await this.#round(bySize, { deadlineNs: first, memory, isBySize: true });
+    const crowdedOut = (key: number): boolean =>
+      isCrowded && isShortOfMemory(defined(this.#proved[key], 'it was decided'));
+    for (;;) {
+      const left = deadlineNs - now();
+      if (this.#isOver() || left <= 0) break;
+      const unsettled = bySize.filter((key) => isUnsettled(this.#result(key))).toReversed();
+      // Keys that need more time and keys that need more memory get about the same share.
+      const crowded = bySize.filter(crowdedOut).length;
+      const forThese = left * (unsettled.length / Math.max(1, unsettled.length + crowded));
+      const share = Math.min(forThese, (forThese * this.#lanes()) / unsettled.length);
+      const worthwhile = unsettled.filter(
+        (key) => share > RETRY_GAIN * (this.#shares[key] as number),
+      );
+      if (worthwhile.length === 0) break;
+      await this.#round(worthwhile, { deadlineNs: now() + forThese, memory, isBySize: false });
+    }
+    const alone = bySize.filter(crowdedOut).toReversed();
+    if (!this.#isOver() && alone.length > 0) {
+      this.#pool?.[Symbol.dispose]();
+      this.#isPoolPossible = false;
+      await this.#round(alone, { deadlineNs, memory: memoryBytesMax, isBySize: false });
+    }
+    return this.#proved.map((proved) => defined(proved, 'every key was decided'));
+  }
+
+  async #round(keys: readonly number[], limits: RoundLimits): Promise<void> {
+    this.#open = new Set(keys);
+    this.#queue = workQueue(keys, (key) => this.#part(key).operations, limits.isBySize);
+    const left = limits.deadlineNs - this.#options.now();
+    // An estimate for keys that other threads will take; this thread corrects its own.
+    for (const [at, key] of keys.entries()) {
+      this.#shares[key] = shareNs(this.#queue, at, left, this.#lanes());
+    }
+    this.#lendToPool(limits);
+    await this.#work(this.#queue, limits);
+    await this.#pool?.through();
+    for (const [key, reason] of this.#pool?.unbearable ?? []) {
+      this.#record(key, unproved(untouched(this.#part(key), reason)));
+    }
+    // A thread that ended or threw has left its key undecided: this thread decides it.
+    if (this.#open.size > 0 && !this.#isOver() && !this.#isOverdue()) {
+      this.#queue = workQueue(
+        [...this.#open],
+        (key) => this.#part(key).operations,
+        limits.isBySize,
+      );
+      await this.#work(this.#queue, limits);
+    }
+    const reason = this.#isOver() ? 'interrupted' : 'time';
+    for (const key of this.#open)
+      this.#proved[key] ??= unproved(untouched(this.#part(key), reason));
+  }
+
+  /** Decides keys in this thread until the queue is empty. */
+  async #work(queue: WorkQueue, limits: RoundLimits): Promise<void> {
+    const { now } = this.#options;
+    if (this.#isOver()) interrupt(queue);
+    for (let at = take(queue); at !== undefined; at = take(queue)) {
+      const key = queue.order[at] as number;
+      // A small key never checks the clock, but there may be millions of them.
+      if (this.#isOverdue()) {
+        while (take(queue) !== undefined) continue;
+        return;
+      }
+      const begin = now();
+      const share = shareNs(queue, at, limits.deadlineNs - begin, this.#lanes());
+      this.#shares[key] = share;
+      const budget = { now, memoryBytesMax: limits.memory, deadlineNs: begin + share };
+      const proving = prove(this.#part(key).table(), this.#model, budget, this.#options);
+      let step = proving.next();
+      while (step.done !== true) {
+        if (now() >= this.#turnEnds) await this.#turn(limits);
+        if (this.#isOver()) return;
+        step = proving.next();
+      }
+      this.#record(key, step.value);
+      if (now() >= this.#turnEnds) await this.#turn(limits);
+    }
+  }
+
+  async #turn(limits: RoundLimits): Promise<void> {
+    if (this.#isPoolPossible && this.#pool === undefined && this.#pays()) {
+      await this.#startPool();
+      this.#lendToPool(limits);
+    }
+    await setImmediate();
+    this.#turnEnds = this.#options.now() + TURN_NS;
+  }
+
+  /** Whether other threads would save more time than it takes to start them. */
+  #pays(): boolean {
+    const { now, sharing } = this.#options;
+    const afterNs = sharing?.afterNs ?? SHARING_PAYS_NS;
+    const elapsed = now() - this.#begin;
+    const left = this.#queue === undefined ? 0 : operationsLeft(this.#queue);
+    if (left === 0 || elapsed < afterNs) return false;
+    return this.#operationsDone === 0 || (left / this.#operationsDone) * elapsed >= afterNs;
+  }
+
+  async #startPool(): Promise<void> {
+    const { sharing, engine, isVerified, explainNs } = this.#options;
+    const { history, ...rest } = defined(sharing, 'it is shared');
+    const [{ Pool: Threads }, { share }] = await Promise.all([
+      import('./pool.ts'),
+      import('./shared-history.ts'),
+    ]);
+    this.#pool = new Threads({
+      ...rest,
+      engine,
+      isVerified,
+      explainNs,
+      history: share(history),
+      model: this.#model.name,
+      onProved: (key, proved) => this.#record(key, proved),
+    });
+  }
+
+  #lendToPool({ deadlineNs, memory }: RoundLimits): void {
+    if (this.#pool === undefined || this.#queue === undefined) return;
+    const leftNs = deadlineNs - this.#options.now();
+    const lanes = this.#lanes();
+    this.#pool.begin({ queue: this.#queue, leftNs, lanes, memoryBytesMax: memory });
+  }
+
+  #record(key: number, proved: Proved): void {
+    if (!this.#open.delete(key)) return;
+    const before = this.#proved[key];
+    this.#proved[key] = settled(before, proved);
+    this.#operationsDone += this.#part(key).operations;
+    if (before === undefined) {
+      this.#keysDecided++;
+      if (proved.verdict.valid === false) this.#keysInvalid++;
+    }
+    const keysTotal = this.#parts.length;
+    const { onProgress } = this.#options;
+    onProgress?.({ keysDecided: this.#keysDecided, keysTotal, keysInvalid: this.#keysInvalid });
+  }
+
+  #isOver(): boolean {
+    return this.#options.signal?.aborted === true;
+  }
+
+  #isOverdue(): boolean {
+    return this.#options.now() >= this.#options.deadlineNs + GRACE_NS;
+  }
+
+  /** How many keys are decided at once. */
+  #lanes(): number {
+    return 1 + (this.#pool?.threads ?? 0);
+  }
+
+  #part(key: number): Part {
+    return this.#parts[key] as Part;
+  }
+
+  #result(key: number): Proved {
+    return defined(this.#proved[key], 'every key was decided');
+  }
+}
+
+interface RoundLimits {
+  readonly deadlineNs: number;
+  /** For each key that is decided at once. */
+  readonly memory: number;
+  readonly isBySize: boolean;
+}
+
+function isShortOfMemory({ verdict }: Proved): boolean {
+  return verdict.valid === 'unknown' && verdict.reason === 'memory';
+}

@@ -1,0 +1,51 @@
+import type { HistoryEvent, Json } from '../../../checker/index.ts';
+import type { FaultWindow } from '../../results/verdict.ts';
+
+/**
+ * Finds when each fault was in force, by pairing its `start` and `heal` events. Other events of the
+ * nemesis are ignored.
+ */
+export function faultWindows(nemesis: readonly HistoryEvent[]): readonly FaultWindow[] {
+  const windows: FaultWindow[] = [];
+  const open = new Map<string, number>();
+  for (const event of nemesis) {
+    const phase = field(event.value, 'phase');
+    const id = `${event.f} ${JSON.stringify(field(event.value, 'fault') ?? null)}`;
+    if (phase === 'start') {
+      const shape = field(event.value, 'shape');
+      const victims = field(event.value, 'victims');
+      open.set(id, windows.length);
+      windows.push({
+        kind: event.f,
+        shape: typeof shape === 'string' ? shape : null,
+        victims: Array.isArray(victims) ? victims.filter((node) => typeof node === 'string') : [],
+        startTime: event.time,
+        healTime: null,
+        start: event.index,
+        heal: null,
+      });
+    } else if (phase === 'heal') {
+      const at = open.get(id);
+      const window = at === undefined ? undefined : windows[at];
+      if (at === undefined || window === undefined) continue;
+      windows[at] = { ...window, healTime: event.time, heal: event.index };
+      open.delete(id);
+    }
+  }
+  return windows;
+}
+
+/** Faults that were in force at some moment between two positions of the history. */
+export function overlapping(
+  windows: readonly FaultWindow[],
+  interval: { readonly from: number; readonly to: number },
+): readonly FaultWindow[] {
+  return windows.filter(
+    (window) => window.start < interval.to && (window.heal ?? Infinity) > interval.from,
+  );
+}
+
+function field(value: Json, name: string): Json | undefined {
+  if (value === null || typeof value !== 'object' || Array.isArray(value)) return undefined;
+  return (value as Readonly<Record<string, Json>>)[name];
+}

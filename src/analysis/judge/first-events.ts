@@ -1,0 +1,133 @@
+import {
+  columnsOf,
+  groupByKey,
+  pair,
+  withoutDrains,
+  type Columns,
+  type HistoryEvent,
+  type Model,
+  type Operation,
+} from '../../../checker/index.ts';
+import { beginHistory } from './beginnings.ts';
+import { decideAll } from './decide-all.ts';
+import { historyEvents, type EventsRead } from '../histories/events.ts';
+import { BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './allowance.ts';
+import { guessModel } from './choose-model.ts';
+import { readHistory, type ReadHistory, type Reading } from '../histories/read.ts';
+import { STANDARD_INPUT } from '../histories/source.ts';
+
+/**
+ * Like `historyEvents`, but writes the first states of objects as operations before all others. So
+ * a checker that takes objects for new ones reaches the same verdict. The model is guessed from the
+ * functions. When the first state of an object is unknown, one possible beginning is written: one
+ * that makes the object linearizable, if there is any.
+ *
+ * @throws UserError like `historyEvents` and `beginHistory`; GONG-E106 no model knows the functions
+ */
+export async function* eventsFromBeginning(
+  path: string,
+  reading: Reading,
+): AsyncGenerator<readonly HistoryEvent[], EventsRead, void> {
+  // Standard input can be read only once, so its events are kept.
+  const held = path === STANDARD_INPUT ? await allEvents(path, reading) : undefined;
+  const history = held === undefined ? await readHistory(path, { reading }) : paired(held.events);
+  const { first, remarks } = await firstEvents(path, history, reading);
+  yield first;
+  const later = (events: readonly HistoryEvent[]): readonly HistoryEvent[] =>
+    events.map((event) => ({ ...event, index: event.index + first.length }));
+  if (held !== undefined) {
+    yield later(held.events);
+    return { remarks: [...held.remarks, ...remarks] };
+  }
+  const events = historyEvents(path, reading);
+  for (;;) {
+    const step = await events.next();
+    if (step.done === true) return { remarks: [...step.value.remarks, ...remarks] };
+    yield later(step.value);
+  }
+}
+
+async function allEvents(
+  path: string,
+  reading: Reading,
+): Promise<EventsRead & { readonly events: readonly HistoryEvent[] }> {
+  const all: HistoryEvent[] = [];
+  const events = historyEvents(path, reading);
+  for (;;) {
+    const step = await events.next();
+    if (step.done === true) return { ...step.value, events: all };
+    for (const event of step.value) all.push(event);
+  }
+}
+
+function paired(events: readonly HistoryEvent[]): Pick<ReadHistory, 'columns' | 'events'> {
+  const result = pair(events);
+  // This cannot fail: reading them has already paired them.
+  const { operations, refused } = result.ok ? result.history : { operations: [], refused: [] };
+  return { columns: columnsOf(operations, refused), events: events.length };
+}
+
+async function firstEvents(
+  path: string,
+  history: Pick<ReadHistory, 'columns' | 'events'>,
+  { firstStates }: Reading,
+): Promise<EventsRead & { readonly first: readonly HistoryEvent[] }> {
+  // Drains are replaced by dequeues, from which the model is recognized as a queue.
+  const apart = withoutDrains(history.columns, history.events);
+  const columns = apart?.type === 'undrained' ? apart.columns : history.columns;
+  if (columns.size === 0) return { first: [], remarks: [] };
+  const model = guessModel(path, { columns }, firstStates);
+  const begun = beginHistory(groupByKey(columns), model, firstStates);
+  const { parts, objects } = begun;
+  const remarks = [...begun.remarks, ...remarkOnModel(path, begun.grouped.columns, model)];
+  let chosen = parts;
+  if (parts.length > objects) {
+    const now = monotonicNs;
+    const limits = { now, deadlineNs: now() + BUDGET_NS, memoryBytesMax: MEMORY_BYTES_MAX };
+    const decided = begun.choose(await decideAll(parts, model, limits));
+    chosen = decided.map(({ part }) => part);
+    const open = decided.filter(({ proved }) => proved.verdict.valid === 'unknown');
+    if (open.length > 0) {
+      remarks.push(
+        `it could not be decided what ${open[0]?.part.key ?? 'the object'} held at first` +
+          `${open.length > 1 ? `, nor of ${open.length - 1} more keys` : ''}: one possible beginning is written`,
+      );
+    }
+  }
+  const time = chosen[0]?.firstTime ?? 0;
+  const first = chosen.flatMap((part) => {
+    const table = part.table();
+    const before: Operation[] = [];
+    for (let row = 0; row < table.size && table.id(row) < 0; row++) {
+      before.push(table.operation(row));
+    }
+    return eventsOf(before, time);
+  });
+  return { first: first.map((event, index) => ({ ...event, index })), remarks };
+}
+
+/**
+ * The first states may have decided which model was guessed. Readers of the converted history see
+ * only its functions and could guess another model, so this remark names the right one.
+ */
+function remarkOnModel(path: string, columns: Columns, model: Model): readonly string[] {
+  const told = guessModel(path, { columns });
+  const areCounters = [told, model].every(({ functions }) => functions.includes('incr'));
+  if (told.name === model.name || areCounters) return [];
+  return [
+    `what it held at first is a state of the model ${model.name}: judge it with --model ${model.name}`,
+  ];
+}
+
+function eventsOf(operations: readonly Operation[], time: number): readonly HistoryEvent[] {
+  return operations
+    .flatMap((operation): HistoryEvent[] => {
+      const { process, f, key, input, output, invoke, return: end } = operation;
+      const common = { time, process, f, ...(key === undefined ? {} : { key }) };
+      return [
+        { ...common, index: invoke, type: 'invoke', value: input },
+        { ...common, index: end, type: 'ok', value: output },
+      ];
+    })
+    .toSorted((a, b) => a.index - b.index);
+}

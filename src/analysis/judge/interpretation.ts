@@ -1,0 +1,98 @@
+import type { IsolationLevel } from '../../../checker/index.ts';
+import { ISOLATION_LEVELS, levelCalled, plainName } from '../../../checker/startup.ts';
+import { isModulePath } from '../../lib/module-path.ts';
+import { UserError } from '../../lib/user-error.ts';
+import type { Interpretation } from '../../results/interpretation.ts';
+import type { RunIsolation } from '../../results/run-isolation.ts';
+
+export const STRICT: IsolationLevel = 'strict-serializable';
+
+/** What a run knows about its history, from its configuration or from its manifest. */
+export interface RunFacts {
+  readonly model: string;
+  /** The level that the run was checked at. */
+  readonly isolation?: string | undefined;
+  /** How the workload shows isolation. Absent if it has no transactions. */
+  readonly isolationBy?: RunIsolation['by'] | undefined;
+}
+
+/** What the user has said about a history. */
+export interface Choice<Model = string> {
+  /** The name of a built-in model, or the path of a custom one. */
+  readonly model?: Model;
+  readonly isolation?: IsolationLevel;
+  /** Set by the name of one of Elle's workloads. */
+  readonly objects?: 'lists' | 'registers';
+}
+
+/** The workloads of Elle, Jepsen and Maelstrom whose histories are checked for isolation. */
+const TRANSACTION_WORKLOADS: ReadonlyMap<string, 'lists' | 'registers'> = new Map([
+  ...['list-append', 'txn-list-append', 'append'].map(
+    (name) => [plainName(name), 'lists'] as const,
+  ),
+  ...['rw-register', 'txn-rw-register', 'wr', 'long-fork', 'write-skew'].map(
+    (name) => [plainName(name), 'registers'] as const,
+  ),
+]);
+
+/** @throws UserError GONG-E390 for an unknown level; GONG-E392 if the two flags contradict each other */
+export function choiceOf(flags: {
+  readonly model?: string | undefined;
+  readonly isolation?: string | undefined;
+}): Choice {
+  const { model } = flags;
+  const level = flags.isolation === undefined ? {} : { isolation: levelNamed(flags.isolation) };
+  if (model === undefined) return level;
+  const objects = isModulePath(model) ? undefined : TRANSACTION_WORKLOADS.get(plainName(model));
+  if (objects !== undefined) return { ...level, objects };
+  if (flags.isolation !== undefined) throw notOfTransactions(model);
+  return { model };
+}
+
+/**
+ * How the history of a run is checked. `gong run` asks before the history exists, and `gong check`
+ * and `gong stale` ask for a run directory.
+ *
+ * @throws UserError GONG-E392 if the user asks for isolation and the workload has no transactions
+ */
+export function interpretRun(run: RunFacts, choice: Choice = {}): Interpretation {
+  const { model, isolationBy } = run;
+  const recorded = run.isolation === undefined ? undefined : levelNamed(run.isolation);
+  const isolation = choice.isolation ?? recorded ?? (choice.objects && STRICT);
+  const byModel = {
+    type: 'linearizability',
+    model,
+    decidedBy: 'run',
+    isIndependent: false,
+  } as const;
+  if (isolation === undefined) return byModel;
+  if (isolationBy === undefined) throw notOfTransactions(model);
+  // A bank is strictly serializable exactly when it is linearizable, and its model decides that in full.
+  if (isolationBy === 'balances' && isolation === STRICT) return byModel;
+  const objects =
+    isolationBy === 'balances' ? 'balances' : model === 'list-append' ? 'lists' : 'registers';
+  return { type: 'isolation', isolation, objects, decidedBy: 'run', hasRealTime: true };
+}
+
+/** @throws UserError GONG-E390 */
+function levelNamed(name: string): IsolationLevel {
+  const level = levelCalled(name);
+  if (level !== undefined) return level;
+  throw new UserError({
+    kind: 'usage',
+    code: 'GONG-E390',
+    what: `there is no isolation level "${name}"`,
+    why: `known levels: ${ISOLATION_LEVELS.join(', ')}`,
+    fix: 'pass one of them with --isolation',
+  });
+}
+
+function notOfTransactions(model: string): UserError {
+  return new UserError({
+    kind: 'usage',
+    code: 'GONG-E392',
+    what: `--isolation does not apply to a history of the model ${model}`,
+    why: 'that model is checked for linearizability; isolation is checked on transactions on lists or registers',
+    fix: 'leave --isolation out',
+  });
+}

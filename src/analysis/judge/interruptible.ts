@@ -1,0 +1,39 @@
+import { createContext, Script } from 'node:vm';
+import { isMainThread } from 'node:worker_threads';
+import { MILLISECOND } from '../../lib/duration.ts';
+import { type Allowance, ReadingStopped } from './allowance.ts';
+
+/** The longest timeout that `node:vm` accepts. */
+const TIMEOUT_MS_MAX = 2 ** 32 - 1;
+
+let runner: { readonly script: Script; readonly context: { work?: () => unknown } } | undefined;
+
+/**
+ * Runs synchronous work that has no point at which it could poll, such as sorting millions of events.
+ * V8 aborts the work when the time budget ends or SIGINT arrives.
+ *
+ * @param work - must leave no shared state inconsistent if it is aborted
+ * @throws ReadingStopped
+ */
+export function interruptible<T>(work: () => T, allowance: Allowance): T {
+  allowance.requireMore();
+  runner ??= { script: new Script('work()'), context: createContext({}) };
+  const { script, context } = runner;
+  context.work = work;
+  try {
+    return script.runInContext(context, {
+      timeout: Math.min(TIMEOUT_MS_MAX, Math.max(1, Math.ceil(allowance.leftNs / MILLISECOND))),
+      breakOnSigint: isMainThread && process.listenerCount('SIGINT') > 0,
+      displayErrors: false,
+    }) as T;
+  } catch (error) {
+    const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : '';
+    if (code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw new ReadingStopped('time');
+    if (code !== 'ERR_SCRIPT_EXECUTION_INTERRUPTED') throw error;
+    // The listeners of the process were suspended, and have not seen the signal.
+    process.emit('SIGINT', 'SIGINT');
+    throw new ReadingStopped('interrupted');
+  } finally {
+    delete context.work;
+  }
+}

@@ -1,0 +1,42 @@
+import { assert } from '../../../lib/assert.ts';
+import { UserError } from '../../../lib/user-error.ts';
+import type { IsolationInterpretation } from '../../../results/interpretation.ts';
+import { BUDGET_NS, MEMORY_BYTES_MAX } from '../allowance.ts';
+import type { AnalysisRequest, ModelAnalysis } from '../analysis.ts';
+import { judgeRun } from './judge.ts';
+import { taskOf } from './verdict.ts';
+
+/**
+ * Checks the transactions of a run directory as the run did.
+ *
+ * @throws UserError GONG-E392 for a flag that has no meaning there: to ignore it could change the verdict
+ */
+export async function analyzeRun(
+  interpretation: IsolationInterpretation,
+  request: AnalysisRequest,
+): Promise<ModelAnalysis> {
+  const { name, paths, run, reading, signal } = request;
+  const { budgetNs = BUDGET_NS, memoryBytesMax = MEMORY_BYTES_MAX } = request;
+  const given = {
+    '--engine': request.engine !== undefined,
+    '--merge': request.isMerged === true,
+    '--clock-error': request.clockErrorNs !== undefined,
+    '--initial': reading?.firstStates !== undefined,
+    '--nil': reading?.nil === 'unknown',
+  };
+  const [flag] = Object.entries(given).find(([, isGiven]) => isGiven) ?? [];
+  if (flag !== undefined) {
+    throw new UserError({
+      kind: 'usage',
+      code: 'GONG-E392',
+      what: `${flag} does not apply to ${name}, a run with transactions`,
+      why: 'a run has one clock, its keys are empty at first, and its isolation is checked without a model',
+      fix: `leave ${flag} out`,
+    });
+  }
+  const [path] = paths;
+  assert(path !== undefined && run !== undefined, 'a run has a history');
+  const task = taskOf(path, run.model, interpretation);
+  const verdict = await judgeRun(task, { budgetNs, memoryBytesMax, signal });
+  return { type: 'model', interpretation, verdict, remarks: [] };
+}

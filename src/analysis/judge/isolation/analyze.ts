@@ -1,0 +1,114 @@
+import type { IsolationResult } from '../../../../checker/index.ts';
+import { withoutNilReads } from '../../../../checker/transactions/index.ts';
+import type { ReadTransactions } from '../../histories/transactions.ts';
+import { formatDuration, SECOND } from '../../../lib/duration.ts';
+import { UserError } from '../../../lib/user-error.ts';
+import { worstAnomalySentence } from '../../../results/run-isolation.ts';
+import { Allowance, ReadingStopped } from '../allowance.ts';
+import type { AnalysisRequest, IsolationAnalysis, ModelAnalysis } from '../analysis.ts';
+import type { LoadedTransactions } from './load.ts';
+import { decideLevels } from './decide.ts';
+
+/** Work that only adds to a known verdict takes at most this long, and stays within the budget. */
+const EXTRA_NS_MAX = 5 * SECOND;
+
+/** Checks transactions for isolation. */
+export async function analyzeTransactions(
+  loaded: LoadedTransactions,
+  request: AnalysisRequest,
+  allowance: Allowance,
+): Promise<IsolationAnalysis> {
+  const { interpretation } = loaded;
+  const { name, isVerified, clockErrorNs = 0 } = request;
+  const begin = allowance.now();
+  const judge = async (read: ReadTransactions): Promise<IsolationAnalysis> => {
+    const { isolation } = interpretation;
+    const { result, verifyNs } = await decideLevels(
+      name,
+      read.history,
+      isolation,
+      allowance,
+      isVerified,
+    );
+    const times = { readNs: allowance.readNs, elapsedNs: allowance.now() - begin, verifyNs };
+    const hints = result.anomalies.some((anomaly) => anomaly.name === 'unwritten-element')
+      ? await (await import('./unwritten.ts')).hintsOnUnwritten(read.history, request, allowance)
+      : [];
+    const undecided = result.valid === 'unknown' && ({ undecided: 'budget' } as const);
+    const remarks = [...read.remarks, ...hints];
+    return {
+      type: 'isolation',
+      interpretation,
+      result,
+      torn: read.isTorn,
+      remarks,
+      ...times,
+      ...undecided,
+    };
+  };
+  const exact = await judge(loaded.read);
+  if (clockErrorNs > 0 && exact.result.valid === false) {
+    const apart = await judge(await loaded.withSlack(clockErrorNs));
+    return apart.result.valid === true ? explainedByClocks(exact, apart, clockErrorNs) : apart;
+  }
+  if (interpretation.objects !== 'registers' || interpretation.decidedBy !== 'shape') return exact;
+  const isBrokenByNil =
+    exact.result.valid === false && (await dependsOnNil(loaded, extra(allowance)));
+  const needsModel = request.needsModelVerdict === true && exact.result.valid !== 'unknown';
+  const byModel = needsModel ? await modelVerdict(loaded, request, allowance) : undefined;
+  return {
+    ...exact,
+    isBrokenByNil,
+    ...(byModel?.verdict.valid === exact.result.valid && { byModel }),
+  };
+}
+
+function extra({ leftNs, memoryBytesMax, signal, now }: Allowance): Allowance {
+  const budgetNs = Math.min(leftNs, EXTRA_NS_MAX);
+  return new Allowance({ budgetNs, memoryBytesMax, signal, now, freeReadNs: 0 });
+}
+
+/** Levels that only an error of the clocks breaks are undecided. */
+function explainedByClocks(
+  exact: IsolationAnalysis,
+  apart: IsolationAnalysis,
+  clockErrorNs: number,
+): IsolationAnalysis {
+  const entries = Object.entries(apart.result.levels).map(([level, valid]) => [
+    level,
+    valid === exact.result.levels[level as IsolationResult['isolation']] ? valid : 'unknown',
+  ]);
+  const levels = Object.fromEntries(entries) as IsolationResult['levels'];
+  const caveat =
+    `if clocks agreed, the level would be broken (${worstAnomalySentence(exact.result)}); ` +
+    `clocks that are ${formatDuration(clockErrorNs)} off explain that`;
+  const { strongest } = exact.result;
+  const result = { ...apart.result, valid: 'unknown', levels, strongest, caveat } as const;
+  return { ...apart, result, undecided: 'clocks' };
+}
+
+/** Whether the history would keep its level if reads of nil had no result, as they have for Knossos. */
+async function dependsOnNil(loaded: LoadedTransactions, allowance: Allowance): Promise<boolean> {
+  if (!(await loaded.overridesNil())) return false;
+  const history = withoutNilReads(loaded.read.history);
+  const { isolation } = loaded.interpretation;
+  const { result } = await decideLevels('', history, isolation, allowance, false);
+  return result.valid === true;
+}
+
+/** Programs read the JSON and the files of the model `multi-register`, so those stay available. */
+async function modelVerdict(
+  loaded: LoadedTransactions,
+  request: AnalysisRequest,
+  allowance: Allowance,
+): Promise<ModelAnalysis | undefined> {
+  const { analyzeOperations } = await import('../analyze-operations.ts');
+  try {
+    const operations = await loaded.asOperations();
+    return await analyzeOperations(operations, request, extra(allowance));
+  } catch (error) {
+    // The model takes fewer spellings of a transaction than the isolation checker.
+    if (error instanceof ReadingStopped || error instanceof UserError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,117 @@
+import { expect, test } from 'vitest';
+import type {
+  HistoryEvent,
+  IsolationLevel,
+  IsolationResult,
+  Json,
+} from '../../../../checker/index.ts';
+import { recordPlanted } from '../../../dev/testing/record-planted.ts';
+import { BalanceCheck } from './balances.ts';
+
+function judged(events: readonly HistoryEvent[], level: IsolationLevel): IsolationResult {
+  const check = new BalanceCheck();
+  for (const event of events) check.add(event);
+  return check.finish(level);
+}
+
+test.each([
+  ['txn-none', 'serializable', true, []],
+  ['txn-session', 'serializable', true, []],
+  ['txn-g2-item', 'snapshot-isolation', true, []],
+  ['txn-g-single', 'snapshot-isolation', false, ['wrong-total']],
+  ['txn-g-single', 'repeatable-read', false, ['wrong-total']],
+  ['txn-lost-update', 'read-committed', true, ['wrong-total', 'lost-update']],
+  ['txn-dirty-update', 'read-committed', false, ['G1a', 'lost-update']],
+  ['txn-dirty-update', 'read-uncommitted', true, ['G1a', 'lost-update']],
+] as const)('a bank on %s keeps %s: %s, with %j', async (store, level, valid, names) => {
+  const result = judged(await recordPlanted({ store, workload: 'bank' }), level);
+  expect(result.anomalies.map(({ name }) => name)).toEqual(names);
+  expect(result).toMatchObject({ valid, strongest: [] });
+  expect(Object.values(result.levels)).not.toContain(true);
+});
+
+test.each([
+  ['info', 5, []],
+  ['fail', 5, ['G1a']],
+  ['ok', 6, ['unwritten-balance', 'wrong-total']],
+] as const)('after an opening with 5 that ends %s, a read of %i shows %j', (end, read, names) => {
+  const opening = [
+    ['if', 'a', null],
+    ['write', 'a', 5],
+  ];
+  const steps: readonly [number, HistoryEvent['type'], Json][] = [
+    [0, 'invoke', opening],
+    [1, 'invoke', [['read', 'a', null]]],
+    [1, 'ok', [['read', 'a', read]]],
+    [0, end, opening],
+  ];
+  const events = steps.map(([process, type, value], index) => {
+    return { index, time: index, process, type, f: 'txn', key: 'k0', value };
+  });
+  expect(judged(events, 'serializable').anomalies.map(({ name }) => name)).toEqual(names);
+});
+
+test.each([
+  [
+    'a store that acknowledges transfers and applies none',
+    [
+      [null, 5],
+      [5, 4],
+      [5, 3],
+    ],
+    false,
+  ],
+  [
+    'a balance that comes back and is replaced again',
+    [
+      [null, 5],
+      [5, 4],
+      [4, 5],
+      [5, 3],
+    ],
+    true,
+  ],
+  [
+    'an account that is opened twice',
+    [
+      [null, 5],
+      [5, 4],
+      [null, 5],
+    ],
+    false,
+  ],
+  [
+    'a transfer that finds a balance that nobody wrote',
+    [
+      [null, 5],
+      [6, 4],
+    ],
+    false,
+  ],
+] as const)('%s: %j keeps snapshot isolation: %s', (_, changes, valid) => {
+  const events = changes.flatMap(([from, to], i) =>
+    (['invoke', 'ok'] as const).map((type, j) => {
+      const value = [
+        ['if', 'a', from],
+        ['write', 'a', to],
+      ];
+      return { index: 2 * i + j, time: 0, process: 0, type, f: 'txn', key: 'k0', value };
+    }),
+  );
+  expect(judged(events, 'snapshot-isolation').valid).toBe(valid);
+});
+
+test.each([
+  ['ok', [{ name: 'lost-update', lines: [1, 3], isAllowed: false }]],
+  ['info', []],
+  ['fail', []],
+] as const)('a second opening that ends %s shows %j', (end, anomalies) => {
+  const value = [
+    ['if', 'a', null],
+    ['write', 'a', 5],
+  ];
+  const events = (['invoke', 'ok', 'invoke', end] as const).map((type, index) => {
+    return { index, time: index, process: 0, type, f: 'txn', key: 'k0', value };
+  });
+  expect(judged(events, 'serializable').anomalies).toMatchObject(anomalies);
+});

@@ -1,0 +1,180 @@
+import type {
+  HistoryEvent,
+  IsolationLevel,
+  IsolationResult,
+  Json,
+} from '../../../../checker/index.ts';
+import { type Found, refutedBy } from './verdict.ts';
+
+type Part = readonly [word: string, account: string, balance: Json];
+
+/** The weakest levels that forbid each anomaly, the worst anomaly first. */
+const BREAKS = {
+  'unwritten-balance': ['read-uncommitted'],
+  G1a: ['read-committed'],
+  'wrong-total': ['snapshot-isolation', 'repeatable-read'],
+  'lost-update': ['snapshot-isolation', 'repeatable-read'],
+} as const satisfies Record<string, readonly IsolationLevel[]>;
+
+const CAVEAT =
+  'only balances were checked: they can refute a level, but it takes list-append to prove one';
+
+/** One balance of one account. Several transactions may write the same. */
+interface Written {
+  /** How many of them have not aborted. */
+  writers: number;
+  aborted?: HistoryEvent;
+  reader?: HistoryEvent;
+  /** The committed transfers that found this balance and replaced it. */
+  readonly replacers: HistoryEvent[];
+}
+
+/**
+ * Judges the workload `bank` by the rules that hold below strict serializability. Balances repeat,
+ * so a read does not tell which transfer it saw, and no dependencies can be drawn.
+ *
+ * - At every level, a balance that is read was written by somebody.
+ * - From read committed on, not all of its writers aborted.
+ * - From snapshot isolation and repeatable read on, a read of all accounts finds the opening total,
+ *   or no account yet. A transfer writes both accounts that it reads, so write skew cannot occur.
+ *   Also, transfers replace a balance no more often than it was written, and only one transaction
+ *   opens an account.
+ *
+ * The condition of a committed transaction counts as a read.
+ */
+export class BalanceCheck {
+  readonly #counts = { completed: 0, crashed: 0, failed: 0 };
+  readonly #pending = new Map<HistoryEvent['process'], HistoryEvent>();
+  /** By bank. */
+  readonly #totals = new Map<string | undefined, number>();
+  /** By the words of `balanceOf`. */
+  readonly #written = new Map<string, Written>();
+  /** By the words of `accountOf`: the committed transactions that found the account absent. */
+  readonly #openers = new Map<string, HistoryEvent[]>();
+  readonly #found = new Map<string, Found['anomalies'][number]>();
+
+  add(event: HistoryEvent): void {
+    if (event.process === 'nemesis') return;
+    if (event.type === 'invoke') return this.#begin(event);
+    const invoke = this.#pending.get(event.process);
+    this.#pending.delete(event.process);
+    if (invoke === undefined || event.type === 'info') return;
+    this.#counts.crashed--;
+    const isAborted = event.type === 'fail' || event.applied === false;
+    this.#counts[isAborted ? 'failed' : 'completed']++;
+    if (isAborted) return this.#abort(invoke);
+    this.#read({ ...invoke, value: event.value });
+    for (const part of partsOf(invoke, 'if')) {
+      if (part[2] !== null) this.#observe(invoke, part)?.replacers.push(invoke);
+      else {
+        const account = accountOf(invoke, part);
+        if (this.#openers.get(account)?.push(invoke) === undefined)
+          this.#openers.set(account, [invoke]);
+      }
+    }
+  }
+
+  /** Call it once, after the last event. */
+  finish(isolation: IsolationLevel): IsolationResult {
+    for (const [balance, { writers, reader, aborted, replacers }] of this.#written) {
+      if (writers > 0 && replacers.length > writers) {
+        const sentence = `${replacers.length} transfers each found ${balance} and replaced it, but only ${writers} wrote it`;
+        this.#note('lost-update', sentence, replacers);
+      }
+      if (writers > 0 || reader === undefined || aborted === undefined) continue;
+      const sentence = `T1 read ${balance}, which only aborted transactions wrote, such as T2`;
+      this.#note('G1a', sentence, [reader, aborted]);
+    }
+    for (const [account, openers] of this.#openers) {
+      if (openers.length < 2) continue;
+      const sentence = `${openers.length} transactions each found ${account} absent and opened it`;
+      this.#note('lost-update', sentence, openers);
+    }
+    const anomalies = Object.keys(BREAKS).flatMap((name) => this.#found.get(name) ?? []);
+    const result = { ...refutedBy({ ...this.#counts, anomalies }, isolation), caveat: CAVEAT };
+    return { ...result, valid: result.valid !== false };
+  }
+
+  #begin(invoke: HistoryEvent): void {
+    this.#pending.set(invoke.process, invoke);
+    this.#counts.crashed++;
+    const writes = partsOf(invoke, 'write');
+    const isOpening = partsOf(invoke, 'if').some(([, , balance]) => balance === null);
+    if (isOpening) this.#totals.set(invoke.key, sumOf(writes));
+    for (const part of writes) {
+      const written = this.#written.get(balanceOf(invoke, part)) ?? { writers: 0, replacers: [] };
+      written.writers++;
+      this.#written.set(balanceOf(invoke, part), written);
+    }
+  }
+
+  #abort(invoke: HistoryEvent): void {
+    for (const part of partsOf(invoke, 'write')) {
+      const written = this.#written.get(balanceOf(invoke, part));
+      if (written !== undefined && --written.writers === 0) written.aborted = invoke;
+    }
+  }
+
+  #read(reader: HistoryEvent): void {
+    const reads = partsOf(reader, 'read');
+    const open = reads.filter(([, , balance]) => balance !== null);
+    if (open.length === 0) return;
+    for (const part of open) this.#observe(reader, part);
+    const total = this.#totals.get(reader.key);
+    if (total === undefined || (sumOf(open) === total && open.length === reads.length)) return;
+    const sentence =
+      `T1 found ${sumOf(open)} in ${open.length} accounts of bank ${reader.key}, ` +
+      `which was opened with ${total} in ${reads.length} accounts`;
+    this.#note('wrong-total', sentence, [reader]);
+  }
+
+  /** Records that a committed transaction found a balance. */
+  #observe(reader: HistoryEvent, part: Part): Written | undefined {
+    const balance = balanceOf(reader, part);
+    const written = this.#written.get(balance);
+    if (written !== undefined) written.reader ??= reader;
+    else this.#note('unwritten-balance', `T1 read ${balance}, which nobody had written`, [reader]);
+    return written;
+  }
+
+  #note(name: keyof typeof BREAKS, sentence: string, events: readonly HistoryEvent[]): void {
+    const known = this.#found.get(name) ?? {
+      name,
+      knownAs: null,
+      breaks: BREAKS[name],
+      transactions: events.map(describe),
+      lines: events.map(lineOf),
+      sentences: [sentence],
+      reasons: [],
+      edges: [],
+      count: 0,
+    };
+    this.#found.set(name, { ...known, count: (known.count ?? 0) + 1 });
+  }
+}
+
+function partsOf({ value }: HistoryEvent, word?: string): readonly Part[] {
+  const parts = Array.isArray(value) ? (value as readonly Part[]) : [];
+  return parts.filter((part) => word === undefined || part[0] === word);
+}
+
+function sumOf(parts: readonly Part[]): number {
+  return parts.reduce((sum, [, , balance]) => sum + Number(balance), 0);
+}
+
+function accountOf({ key }: HistoryEvent, [, account]: Part): string {
+  return `account ${account} of bank ${key}`;
+}
+
+function balanceOf(event: HistoryEvent, part: Part): string {
+  return `${JSON.stringify(part[2])} in ${accountOf(event, part)}`;
+}
+
+function lineOf({ index }: HistoryEvent): number {
+  return index + 1;
+}
+
+function describe(event: HistoryEvent): string {
+  const parts = partsOf(event).map(([word, name, its]) => `${word} ${name} ${JSON.stringify(its)}`);
+  return `line ${lineOf(event)}, process ${event.process}: ${parts.join(', ')}`;
+}

@@ -1,0 +1,55 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { SECOND } from '../../../lib/duration.ts';
+import { linesOf, recordPlanted } from '../../../dev/testing/record-planted.ts';
+import { judgeRun } from './judge.ts';
+import { IsolationJudge } from './running-judge.ts';
+import type { IsolationTask } from './verdict.ts';
+
+const BUDGET = { budgetNs: 600 * SECOND, memoryBytesMax: 1024 ** 3 };
+const directory = mkdtempSync(join(tmpdir(), 'gong-isolation-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+async function taskOf(store: string, length = Infinity): Promise<IsolationTask> {
+  const path = join(directory, `${store}.jsonl`);
+  writeFileSync(
+    path,
+    linesOf(await recordPlanted({ store, workload: 'write-skew' })).slice(0, length),
+  );
+  return { path, model: 'list-append', by: 'dependencies', isolation: 'serializable' };
+}
+
+test('a correct history that ends in the middle of its transactions is not accused', async () => {
+  const verdict = await judgeRun(await taskOf('txn-none', 30_001), BUDGET);
+  expect(verdict).toMatchObject({ valid: true, torn: true });
+  expect(verdict.crashed).toBeGreaterThan(0);
+});
+
+test('a history beyond the memory budget is unknown, unless its beginning has a violation', async () => {
+  const small = { ...BUDGET, memoryBytesMax: 1024 };
+  expect(await judgeRun(await taskOf('txn-none'), small)).toMatchObject({
+    valid: 'unknown',
+    unknown: [{ reason: 'memory' }],
+    transactions: { strongest: [] },
+  });
+  expect((await judgeRun(await taskOf('txn-g2-item'), small)).valid).toBe(false);
+});
+
+test('an interrupted judge says unknown', async () => {
+  const verdict = await judgeRun(await taskOf('txn-none'), {
+    ...BUDGET,
+    signal: AbortSignal.abort(),
+  });
+  expect(verdict).toMatchObject({ valid: 'unknown', unknown: [{ reason: 'interrupted' }] });
+});
+
+test('a violation that was seen during the run counts when the judge is interrupted', async () => {
+  const options = { ...BUDGET, isWatching: true, now: () => 0, note: expect.unreachable };
+  await using judge = new IsolationJudge(await taskOf('txn-g2-item'), options);
+  await once(judge.violated, 'abort');
+  expect(judge.violation?.sentence).toMatch(/^G2-item: T1 /);
+  expect((await judge.verdict({ ...BUDGET, signal: AbortSignal.abort() })).valid).toBe(false);
+});

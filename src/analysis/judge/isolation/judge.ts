@@ -1,0 +1,58 @@
+import { addAbortListener } from 'node:events';
+import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
+import type { JudgeVerdict } from '../../../results/verdict.ts';
+import { type Conversation, Thread, ThreadLostError } from '../../../lib/threads/thread.ts';
+import { type Counts, type IsolationTask, partialVerdict } from './verdict.ts';
+
+const PROGRAM = new URL('./thread.ts', import.meta.url);
+const MEBIBYTE = 1024 ** 2;
+/** The thread needs so much to start. */
+const HEAP_MEBIBYTES_MIN = 128;
+/** The checker's search ends with the budget. The thread is ended when it takes so much longer. */
+const GRACE_NS = 10 * SECOND;
+
+export interface IsolationBudget {
+  readonly budgetNs: number;
+  /** How long reading may take without using the budget. Default: as for any history. */
+  readonly freeReadNs?: number;
+  readonly memoryBytesMax: number;
+  /** When it aborts, the verdict is `unknown`. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface IsolationThread extends Conversation {
+  readonly question: IsolationTask & Omit<IsolationBudget, 'signal'>;
+  readonly answer: JudgeVerdict;
+  readonly progress: Counts;
+}
+
+/**
+ * Judges the transactions in the history of a run, in a thread. When the budget ends, the verdict is
+ * `unknown`.
+ *
+ * @throws UserError when the file cannot be read, or holds something else
+ */
+export async function judgeRun(
+  task: IsolationTask,
+  { signal, ...budget }: IsolationBudget,
+): Promise<JudgeVerdict> {
+  const begin = performance.now();
+  let counts: Counts = { completed: 0, crashed: 0, failed: 0 };
+  await using thread: Thread<IsolationThread> = new Thread(PROGRAM, {
+    name: 'isolation',
+    heapMebibytesMax: Math.max(HEAP_MEBIBYTES_MIN, Math.ceil(budget.memoryBytesMax / MEBIBYTE)),
+    onProgress(read) {
+      counts = read;
+      thread.expectAnswer(budget.budgetNs + GRACE_NS);
+    },
+  });
+  using _listening = signal && addAbortListener(signal, () => void thread[Symbol.asyncDispose]());
+  try {
+    return await thread.ask({ ...task, ...budget });
+  } catch (error) {
+    if (!(error instanceof ThreadLostError) || error.reason === 'ended') throw error;
+    const reason = error.reason === 'disposed' ? 'interrupted' : error.reason;
+    const elapsedNs = Math.round((performance.now() - begin) * MILLISECOND);
+    return partialVerdict(task, { ...counts, anomalies: [] }, { elapsedNs, reason });
+  }
+}

@@ -1,0 +1,87 @@
+import {
+  APPEND,
+  COMMITTED,
+  findRepeatedWrite,
+  type RecordedTransactions,
+  valueAt,
+} from '../../../../checker/transactions/index.ts';
+import type { Reading } from '../../histories/read.ts';
+import { UserError } from '../../../lib/user-error.ts';
+
+/**
+ * What a read of 0 means in transactions on registers.
+ *
+ * - `absent`: absent registers read as 0. A key to which nobody writes 0 is read as 0; or no read
+ *   returned nil, and a read of 0 started before any write to its key had completed.
+ * - `value`: every 0 that is read was written, and absent registers read as nil.
+ * - `unstated`: every 0 that is read was written, and no read returned nil.
+ * - `mixed`: there is evidence for both `absent` and `value`.
+ */
+export type ZeroMeaning = 'absent' | 'value' | 'unstated' | 'mixed';
+
+export function meaningOfZero(history: RecordedTransactions): ZeroMeaning {
+  const { appended, detail, key, version, versions } = history;
+  const [written, read] = [new Set<number>(), new Set<number>()];
+  let hasNil = false;
+  for (let row = 0; row < version.length; row++) {
+    const its = version[row] as number;
+    if (its === APPEND) {
+      if (appended[detail[row] as number] === 0) written.add(key[row] as number);
+    } else if (its >= 0 && detail[row] === 0) hasNil = true;
+    else if (its >= 0 && versions[its]?.values[0] === 0) read.add(key[row] as number);
+  }
+  if (read.isSubsetOf(written)) {
+    if (hasNil) return 'value';
+    return read.size > 0 && mayReadInitialZero(history) ? 'absent' : 'unstated';
+  }
+  return hasNil && !read.isDisjointFrom(written) ? 'mixed' : 'absent';
+}
+
+/** Whether a read of 0 started before any committed write to its key had completed. */
+function mayReadInitialZero(history: RecordedTransactions): boolean {
+  const { size, begin, end, invoke, complete, outcome, key, version } = history;
+  const firstWrite = new Float64Array(history.keys).fill(Infinity);
+  const firstRead = new Float64Array(history.keys).fill(Infinity);
+  const lastWriter = new Int32Array(history.keys).fill(-1);
+  for (let txn = 0; txn < size; txn++) {
+    if (outcome[txn] !== COMMITTED) continue;
+    for (let row = begin[txn] as number; row < (end[txn] as number); row++) {
+      const its = key[row] as number;
+      if (version[row] === APPEND) {
+        firstWrite[its] = Math.min(firstWrite[its] as number, complete[txn] as number);
+        lastWriter[its] = txn;
+      } else if (lastWriter[its] !== txn && valueAt(history, row) === 0) {
+        firstRead[its] = Math.min(firstRead[its] as number, invoke[txn] as number);
+      }
+    }
+  }
+  return firstRead.some((read, its) => read < (firstWrite[its] as number));
+}
+
+/**
+ * Whether transactions on registers are checked by the model `multi-register` when the user has not
+ * asked for isolation. The model needs no unique values, and lets an absent register read as 0.
+ *
+ * @param hasEventKeys - whether events name separate databases
+ * @throws UserError GONG-E416 if the meaning of 0 is ambiguous
+ */
+export function needsModel(
+  name: string,
+  history: RecordedTransactions,
+  { reading, hasEventKeys }: { readonly reading: Reading; readonly hasEventKeys: boolean },
+): boolean {
+  if (reading.firstStates !== undefined || !history.hasElleWrites || hasEventKeys) return true;
+  const zero = meaningOfZero(history);
+  if (zero === 'mixed') {
+    throw new UserError({
+      kind: 'usage',
+      code: 'GONG-E416',
+      what: `${name}: the meaning of a read of 0 is ambiguous`,
+      why: 'absent keys read as nil and 0 is a written value, but 0 is also read from a key to which nobody writes it',
+      fix:
+        'pass --isolation strict-serializable if 0 is an ordinary value, --initial KEY=0 for keys that ' +
+        'start at 0, or --model multi-register if any absent key may read as 0',
+    });
+  }
+  return zero === 'absent' || findRepeatedWrite(history) !== undefined;
+}

@@ -1,0 +1,62 @@
+// The program of the thread that judges the transactions of a run.
+import { historyEvents } from '../../histories/events.ts';
+import { HistoryInput } from '../../histories/input.ts';
+import { readTransactions } from '../../histories/transactions.ts';
+import { MILLISECOND } from '../../../lib/duration.ts';
+import type { JudgeVerdict } from '../../../results/verdict.ts';
+import { Host } from '../../../lib/threads/host.ts';
+import { Allowance, type Exhaustion } from '../allowance.ts';
+import { BalanceCheck } from './balances.ts';
+import { decideLevels } from './decide.ts';
+import type { IsolationThread } from './judge.ts';
+import { isolationVerdict, partialVerdict } from './verdict.ts';
+
+type Question = IsolationThread['question'];
+
+/** The checker needs about so many bytes of memory for each byte of a run's history. */
+const MEMORY_PER_BYTE = { lists: 2, registers: 4 };
+
+const host = new Host<IsolationThread>();
+const now = (): number => Math.round(performance.now() * MILLISECOND);
+
+host.serve((task) => (task.by === 'balances' ? judgeBalances(task) : judgeDependencies(task)));
+
+async function judgeBalances(task: Question): Promise<JudgeVerdict> {
+  const begin = now();
+  const check = new BalanceCheck();
+  const allowance = new Allowance({ ...task, isMemoryShared: true });
+  for await (const events of historyEvents(task.path)) {
+    for (const event of events) check.add(event);
+    const reason = allowance.exhaustion();
+    if (reason === undefined) continue;
+    return partialVerdict(task, check.finish(task.isolation), { elapsedNs: now() - begin, reason });
+  }
+  return isolationVerdict(task, check.finish(task.isolation), { elapsedNs: now() - begin });
+}
+
+/** Judges as much of the history as fits into memory: an anomaly in its beginning is one of the whole. */
+async function judgeDependencies(task: Question): Promise<JudgeVerdict> {
+  const begin = now();
+  const perByte = MEMORY_PER_BYTE[task.model === 'list-append' ? 'lists' : 'registers'];
+  const full = new AbortController();
+  const allowance = new Allowance({ ...task, isMemoryShared: true });
+  await using input = await HistoryInput.open(task.path);
+  const { history, isTorn, isWhole } = await readTransactions(input, {
+    signal: full.signal,
+    onRead({ position }) {
+      const reason = position * perByte > task.memoryBytesMax ? 'memory' : allowance.exhaustion();
+      if (reason !== undefined) full.abort(reason);
+    },
+  });
+  allowance.endReading();
+  const read = now();
+  const outcomes = [0, 0, 0];
+  for (const outcome of history.outcome) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
+  const [completed = 0, crashed = 0, failed = 0] = outcomes;
+  host.report({ completed, crashed, failed });
+  const { result } = await decideLevels(task.path, history, task.isolation, allowance);
+  const times = { readNs: read - begin, elapsedNs: now() - read };
+  return isWhole
+    ? isolationVerdict(task, result, { ...times, torn: isTorn })
+    : partialVerdict(task, result, { ...times, reason: full.signal.reason as Exhaustion });
+}

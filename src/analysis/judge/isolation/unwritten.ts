@@ -1,0 +1,58 @@
+import { type Json, plainTexts } from '../../../../checker/index.ts';
+import {
+  CRASHED,
+  type RecordedTransactions,
+  unwrittenValues,
+} from '../../../../checker/transactions/index.ts';
+import { UserError } from '../../../lib/user-error.ts';
+import type { Allowance } from '../allowance.ts';
+import type { HistoryRequest } from '../analysis.ts';
+import { inTurns } from './decide.ts';
+
+/**
+ * For a history in which a read returned a value that no transaction wrote: names the flag that
+ * would account for such values.
+ *
+ * @throws UserError GONG-E391 if a transaction without recorded steps may have written the value
+ */
+export async function hintsOnUnwritten(
+  history: RecordedTransactions,
+  { name, reading }: HistoryRequest,
+  allowance: Allowance,
+): Promise<readonly string[]> {
+  const { begin, end, line, outcome, values } = history;
+  const silent = outcome.findIndex((its, row) => its === CRASHED && begin[row] === end[row]);
+  if (silent >= 0) {
+    throw new UserError({
+      kind: 'usage',
+      code: 'GONG-E391',
+      what: `${history.fileOf?.(silent) ?? name}:${line[silent]}: a transaction has an unknown outcome and no steps`,
+      why: 'a read returned a value that no recorded step wrote, and this transaction may have written it',
+      fix: 'record the steps of each transaction in its invoke event, or in its info event',
+    });
+  }
+  const twinOf = (id: number): number => values.id(otherSpelling(values.value(id)));
+  const isOver = (): boolean => allowance.exhaustion() !== undefined;
+  const unwritten = await inTurns(unwrittenValues(history, twinOf, isOver), allowance);
+  if (unwritten.length === 0) return [];
+  if (reading?.values !== 'text' && unwritten.every(({ hasTwin }) => hasTwin)) {
+    return ['the unwritten values equal written ones if 7 and "7" are one value: --values text'];
+  }
+  if (reading?.firstStates !== undefined || !unwritten.every(({ isLeading }) => isLeading))
+    return [];
+  const distinct = new Set(unwritten.map(({ value }) => value));
+  const [value = 0] = distinct;
+  const isOneNumber = distinct.size === 1 && typeof values.value(value) === 'number';
+  const state =
+    history.hasRegisters === true && isOneNumber ? history.nameOfValue(value) : 'unknown';
+  return [
+    `keys count as empty at first; if the unwritten values are initial values: --initial ${state}`,
+  ];
+}
+
+/** A number as text, or the text of a number as that number. */
+function otherSpelling(value: Json): Json {
+  if (typeof value !== 'string') return plainTexts(value);
+  if (value === 'true' || value === 'false') return value === 'true';
+  return String(Number(value)) === value && Number.isFinite(Number(value)) ? Number(value) : value;
+}

@@ -1,0 +1,167 @@
+// The thread that judges a history while it is being written.
+import { closeSync, openSync, readlinkSync, readSync } from 'node:fs';
+import { getPriority, setPriority } from 'node:os';
+import { setImmediate, setTimeout } from 'node:timers/promises';
+import { assertNever, defined } from '../../lib/assert.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { Host } from '../../lib/threads/host.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+import { monotonicNs as now } from './allowance.ts';
+import { modelNamed } from './choose-model.ts';
+import { LiveJudge } from './live-judge.ts';
+import type { LiveThread } from './live-messages.ts';
+
+/** How much of the file is read at a time. */
+const CHUNK_BYTES = 256 * 1024;
+/** How often to look whether the file has grown. */
+const POLL_MS = 100;
+/** How often to judge keys that are not finished. */
+const LOOK_NS = SECOND;
+/**
+ * Time for one finished key. It is shorter while the file has more to read, so that the judge does
+ * not fall behind.
+ */
+const KEY_NS = SECOND;
+const KEY_NS_BEHIND = 50 * MILLISECOND;
+const COUNTS_NS = 500 * MILLISECOND;
+/** Messages wait about so long at most. */
+const TURN_NS = 20 * MILLISECOND;
+/**
+ * Lower priority than clients and the store, so that judging does not slow them down. It must not
+ * be much lower: to keep up with 30,000 requests per second, judging needs a seventh of a core. At
+ * this priority it still gets a quarter of a core that others keep busy.
+ */
+const NICE = 5;
+const NICE_MAX = 19;
+
+const host = new Host<LiveThread>();
+const { path, model, isWatching } = host.data;
+const interruption = new AbortController();
+const woken = { end: undefined as Extract<LiveThread['notice'], { type: 'end' }> | undefined };
+let wake = new AbortController();
+
+const judge = new LiveJudge({
+  model: modelNamed(model),
+  now,
+  isWatching,
+  onViolation: (violation, failure) => host.report({ type: 'violation', violation, failure }),
+});
+
+function take(notice: LiveThread['notice']): void {
+  switch (notice.type) {
+    case 'finished':
+      judge.finished(notice.key, notice.line);
+      break;
+    case 'end':
+      woken.end = notice;
+      wake.abort();
+      break;
+    case 'interrupt':
+      interruption.abort();
+      break;
+    default:
+      assertNever(notice);
+  }
+}
+
+/**
+ * Lowers the priority of this thread. That works on Linux only, where a thread can be named by its
+ * id.
+ */
+function yieldToOthers(): void {
+  try {
+    const thread = Number(readlinkSync('/proc/thread-self').split('/').at(-1));
+    setPriority(thread, Math.min(NICE_MAX, getPriority() + NICE));
+  } catch {
+    // Without it, judging only takes more time from the others.
+  }
+}
+
+async function pause(): Promise<void> {
+  wake = new AbortController();
+  if (woken.end === undefined) {
+    await setTimeout(POLL_MS, undefined, { signal: wake.signal }).catch(() => {});
+  }
+}
+
+/** Does the work in slices. Between them it handles messages and reports progress. */
+async function drain(work: Generator<void, void>): Promise<void> {
+  let turnEnds = now() + TURN_NS;
+  for (const _ of work) {
+    if (interruption.signal.aborted) return;
+    if (now() < turnEnds) continue;
+    sayCounts();
+    await setImmediate();
+    turnEnds = now() + TURN_NS;
+  }
+}
+
+const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
+
+/** Reads the next piece of the file. @returns true when there may be more */
+function readOn(file: number): boolean {
+  const length = readSync(file, buffer, 0, CHUNK_BYTES, null);
+  judge.push(buffer.subarray(0, length));
+  return length === CHUNK_BYTES;
+}
+
+async function opened(): Promise<number> {
+  for (;;) {
+    try {
+      return openSync(path, 'r');
+    } catch (error) {
+      if (woken.end !== undefined) throw error;
+      await pause();
+    }
+  }
+}
+
+let countsAt = 0;
+
+function sayCounts(): void {
+  if (now() < countsAt) return;
+  host.report({ type: 'counts', counts: judge.counts });
+  countsAt = now() + COUNTS_NS;
+}
+
+async function watch(file: number): Promise<void> {
+  let lookAt = 0;
+  while (woken.end === undefined) {
+    const isBehind = readOn(file);
+    await drain(judge.decideFinished(isBehind ? KEY_NS_BEHIND : KEY_NS));
+    if (isWatching && now() >= lookAt) {
+      await drain(judge.decideUnfinished());
+      lookAt = now() + LOOK_NS;
+    }
+    sayCounts();
+    if (isBehind) await setImmediate();
+    else await pause();
+  }
+}
+
+async function end(file: number): Promise<JudgeVerdict> {
+  const { budgetNs, memoryBytesMax } = defined(woken.end, 'the end was asked for');
+  const { signal } = interruption;
+  let leftNs = budgetNs;
+  let isWhole = false;
+  while (!signal.aborted) {
+    isWhole = !readOn(file);
+    if (isWhole) break;
+    const begin = now();
+    await drain(judge.decideFinished(KEY_NS_BEHIND));
+    leftNs -= now() - begin;
+    sayCounts();
+    await setImmediate();
+  }
+  const options = { budgetNs: Math.max(0, leftNs), memoryBytesMax, now, signal, isWhole };
+  return judge.finish(options);
+}
+
+host.serve(async () => {
+  yieldToOthers();
+  const file = await opened();
+  await watch(file);
+  const verdict = await end(file);
+  closeSync(file);
+  return verdict;
+}, take);

@@ -1,0 +1,48 @@
+// Judges a history by a model of the user's own. It is a thread of its own so that such code can
+// end no more than that.
+import { assert } from '../../lib/assert.ts';
+import { Host } from '../../lib/threads/host.ts';
+import { analyzeAs } from './analyze.ts';
+import { loadModelFile } from './model-file.ts';
+import { WATCHED, type OwnJudgeThread } from './own-judge-messages.ts';
+
+const host = new Host<OwnJudgeThread>();
+const interruption = new AbortController();
+
+const REPORT_EVERY_MS = 250;
+let reportedMs = -Infinity;
+
+function report(progress: OwnJudgeThread['progress']): void {
+  if (performance.now() - reportedMs < REPORT_EVERY_MS) return;
+  reportedMs = performance.now();
+  host.report(progress);
+}
+
+async function judge({
+  model,
+  request,
+  watch,
+}: OwnJudgeThread['question']): Promise<OwnJudgeThread['answer']> {
+  const own = await loadModelFile(model, {
+    enter(operation) {
+      Atomics.store(watch, WATCHED.operation, operation + 1);
+      Atomics.add(watch, WATCHED.calls, 1);
+    },
+    leave() {
+      Atomics.store(watch, WATCHED.operation, 0);
+    },
+  });
+  const analysis = await analyzeAs(
+    { model: own },
+    {
+      ...request,
+      signal: interruption.signal,
+      onRead: (read) => report({ type: 'read', read }),
+      onProgress: (progress) => report({ type: 'decided', progress }),
+    },
+  );
+  assert(analysis.type === 'model', 'a history with a model is checked by that model');
+  return analysis;
+}
+
+host.serve(judge, () => interruption.abort());

@@ -1,0 +1,77 @@
+import { STANDARD_INPUT } from '../histories/source.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { Thread, ThreadLostError } from '../../lib/threads/thread.ts';
+import type { AnalysisRequest, ModelAnalysis } from './analysis.ts';
+import { modelFault } from './choose-model.ts';
+import { WATCHED, type OwnJudgeThread } from './own-judge-messages.ts';
+
+const PROGRAM = new URL('./own-judge-thread.ts', import.meta.url);
+/** Models answer within microseconds, so one that takes this long is in an endless loop. */
+const ANSWER_LIMIT_NS = 5 * SECOND;
+const LOOK_EVERY_MS = 250;
+const HEAP_MEBIBYTES_MAX = 4096;
+
+/** Options for judging by a model of the user's own. */
+export interface OwnJudgeOptions extends Omit<AnalysisRequest, 'now'> {
+  /** How long the model may take for one answer. Default 5 s. */
+  readonly answerLimitNs?: number;
+}
+
+/**
+ * Judges like `analyze`, by a model that the user wrote. The model runs on a thread of its own,
+ * because it may throw, loop, exit or use up all memory. Then the error names the operation that
+ * the model was asked about.
+ *
+ * @param model - path of the file with the model
+ * @throws UserError like `analyze` and `loadModelFile`; GONG-E109 when the model does one of
+ *   these things
+ */
+export async function judgeByOwnModel(
+  model: string,
+  { signal, answerLimitNs = ANSWER_LIMIT_NS, onRead, onProgress, ...request }: OwnJudgeOptions,
+): Promise<ModelAnalysis> {
+  const { name } = request;
+  const watch = new Int32Array(new SharedArrayBuffer(8));
+  await using thread = new Thread<OwnJudgeThread>(PROGRAM, {
+    name: 'judge by an own model',
+    hasStdin: request.paths.includes(STANDARD_INPUT),
+    heapMebibytesMax: HEAP_MEBIBYTES_MAX,
+    onProgress(said) {
+      if (said.type === 'read') onRead?.(said.read);
+      else onProgress?.(said.progress);
+    },
+  });
+  const interrupt = (): void => thread.notify('interrupt');
+  signal?.addEventListener('abort', interrupt);
+  const guard = watchOver(watch, answerLimitNs, () => thread.expectAnswer(0));
+  try {
+    return await thread.ask({ model, request, watch });
+  } catch (error) {
+    if (!(error instanceof ThreadLostError)) throw error;
+    const operation = Atomics.load(watch, WATCHED.operation);
+    // Only the thread knows the line of an event, so name its position instead.
+    const where = operation === 0 ? name : `${name}, event ${operation}`;
+    const late = `it did not answer within ${answerLimitNs / SECOND} s`;
+    throw modelFault({ where, model, why: error.reason === 'time' ? late : error.message });
+  } finally {
+    clearInterval(guard);
+    signal?.removeEventListener('abort', interrupt);
+  }
+}
+
+/** Calls `late` when a single call of the model takes longer than the limit. */
+function watchOver(watch: Int32Array, limitNs: number, late: () => void): NodeJS.Timeout {
+  let calls = -1;
+  let since = 0;
+  return setInterval(() => {
+    const now = performance.now();
+    const isAsked = Atomics.load(watch, WATCHED.operation) !== 0;
+    const seen = Atomics.load(watch, WATCHED.calls);
+    if (!isAsked || seen !== calls) {
+      calls = seen;
+      since = now;
+    } else if ((now - since) * 1e6 > limitNs) {
+      late();
+    }
+  }, LOOK_EVERY_MS);
+}

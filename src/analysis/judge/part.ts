@@ -1,0 +1,77 @@
+import {
+  NEVER,
+  sliceColumns,
+  Table,
+  type GroupedColumns,
+  type KeyVerdict,
+  type Operation,
+} from '../../../checker/linearizability.ts';
+
+/** The operations on one key. The table is built on request, because most keys need it only once. */
+export interface Part {
+  readonly key: string | undefined;
+  readonly operations: number;
+  readonly firstId: number;
+  /** Nanoseconds since the run began. */
+  readonly firstTime: number;
+  readonly table: () => Table;
+  /** How many operations completed. */
+  readonly completions: () => number;
+}
+
+/** Splits a history by key. Keys are in the order of their first invocations. */
+export function partsOf(grouped: GroupedColumns): readonly Part[] {
+  const { columns, starts } = grouped;
+  return Array.from({ length: starts.length - 1 }, (_, key): Part => {
+    const begin = starts[key] as number;
+    const end = starts[key + 1] as number;
+    return {
+      key: columns.keys[columns.key[begin] as number],
+      operations: end - begin,
+      firstId: columns.invoke[begin] as number,
+      firstTime: columns.invokeTime[begin] as number,
+      table: () => tableOf(grouped, key),
+      completions: () => completionsOf(columns.return.subarray(begin, end)),
+    };
+  });
+}
+
+/** The operations on one key. @param key - its number in the grouped history */
+export function tableOf({ columns, starts }: GroupedColumns, key: number): Table {
+  return new Table(sliceColumns(columns, starts[key] as number, starts[key + 1] as number));
+}
+
+/** @param returns - the column `return` of a history */
+export function completionsOf(returns: Int32Array): number {
+  let count = 0;
+  for (const position of returns) if (position !== NEVER) count++;
+  return count;
+}
+
+/**
+ * @param operations - operations on one key, at least one, ordered by invocation
+ * @param refused - operations on the same key that certainly did not happen
+ */
+export function partOfOperations(
+  operations: readonly Operation[],
+  refused: readonly Operation[] = [],
+): Part {
+  return {
+    key: operations[0]?.key,
+    operations: operations.length,
+    firstId: operations[0]?.id ?? 0,
+    firstTime: operations[0]?.invokeTime ?? 0,
+    table: () => Table.of(operations, refused),
+    completions: () => operations.filter((each) => each.outcome === 'ok').length,
+  };
+}
+
+/** The verdict `unknown` for a key that was not searched at all. */
+export function untouched(
+  part: Part,
+  reason: 'interrupted' | 'memory' | 'time',
+): Extract<KeyVerdict, { readonly valid: 'unknown' }> {
+  const progress = { completionsProven: 0, completions: part.completions() };
+  const { key, operations } = part;
+  return { valid: 'unknown', key, operations, engine: undefined, reason, progress };
+}

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { prove, type Proved } from './prove.ts';
+import { keyedHistory } from './testing/keyed-histories.ts';
+
+const BROKEN = keyedHistory({
+  seed: 9,
+  model: 'cas-register',
+  operations: 600,
+  processes: 6,
+  keys: 12,
+  values: 5,
+  crashRate: 0.02,
+  plant: { kind: 'stale-read', at: 0.6 },
+});
+
+/** Decides the key with the violation. Each look at the clock takes a millisecond. */
+function proved(explainNs: number | undefined): Proved {
+  let timeNs = 0;
+  const budget = {
+    now: () => (timeNs += MILLISECOND),
+    deadlineNs: 3600 * SECOND,
+    memoryBytesMax: 2 ** 30,
+  };
+  for (const part of BROKEN.parts) {
+    const proving = prove(part.table(), BROKEN.model, budget, { explainNs });
+    let step = proving.next();
+    while (step.done !== true) step = proving.next();
+    if (step.value.verdict.valid === false) return step.value;
+  }
+  throw new Error('one key has a violation');
+}
+
+test('a violation stays one when there is no time to explain it, and is told at once', () => {
+  const whole = proved(undefined);
+  const hasty = proved(0);
+  expect(hasty.verdict).toMatchObject({ valid: false, key: whole.verdict.key });
+  expect(hasty.decideNs).toBe(whole.decideNs);
+  expect(hasty.evidenceNs).toBeLessThan(whole.evidenceNs);
+  expect(hasty.isCutShort).toBe(false);
+});

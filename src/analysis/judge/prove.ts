@@ -1,0 +1,136 @@
+import {
+  decideKey,
+  verifyInSlices,
+  withGrace,
+  within,
+  type Budget,
+  type EngineName,
+  type KeyVerdict,
+  type Model,
+  type Step,
+  type Table,
+} from '../../../checker/linearizability.ts';
+import { SECOND } from '../../lib/duration.ts';
+
+/** How a key is decided. */
+export interface ProveOptions {
+  /** Forces one engine; the best is chosen when absent. */
+  readonly engine?: EngineName | undefined;
+  /** Replays the witness of a valid key with the separate verifier. Default true. */
+  readonly isVerified?: boolean | undefined;
+  /** Time to look for a small counterexample once a violation is certain. Default: what is left. */
+  readonly explainNs?: number | undefined;
+}
+
+/** Enough for most violations; nobody should wait for more before a run ends. */
+export const EXPLAIN_NS: number = 5 * SECOND;
+
+/** The verdict on one key, and what the verifier says about it. Can be posted to another thread. */
+export interface Proved {
+  readonly verdict: KeyVerdict;
+  /** True when the key is valid and the verifier has replayed its witness. */
+  readonly isVerified: boolean;
+  /** What is wrong with the witness. Undefined when nothing is, or when it was not replayed. */
+  readonly wrong: string | undefined;
+  /** Nanoseconds spent on the decision, on evidence for a violation, and on replaying the witness. */
+  readonly decideNs: number;
+  readonly evidenceNs: number;
+  readonly verifyNs: number;
+  /** True when the time ran out before all of this was done. */
+  readonly isCutShort: boolean;
+}
+
+/**
+ * Decides one key and replays its witness. It works in slices, so that the caller can do other
+ * things between them.
+ */
+export function* prove(
+  table: Table,
+  model: Model,
+  budget: Budget,
+  { engine, isVerified = true, explainNs = Infinity }: ProveOptions,
+): Generator<Step, Proved> {
+  const begin = budget.now();
+  let { deadlineNs } = budget;
+  const limits: Budget = {
+    now: budget.now,
+    memoryBytesMax: budget.memoryBytesMax,
+    get deadlineNs() {
+      return deadlineNs;
+    },
+  };
+  const decision = decideKey(table, model, limits, { engine });
+  let refuted: number | undefined;
+  let step = decision.next();
+  while (step.done !== true) {
+    if (step.value === 'refuted') {
+      refuted = budget.now();
+      deadlineNs = Math.min(deadlineNs, refuted + explainNs);
+    }
+    yield step.value;
+    step = decision.next();
+  }
+  let verdict = step.value;
+  const told = budget.now();
+  const decided = refuted ?? told;
+  const isReplayed = verdict.valid === true && isVerified;
+  let replayed: { readonly result: string | undefined } | undefined;
+  if (verdict.valid === true && isVerified) {
+    replayed = yield* within(withGrace(budget), verifyInSlices(table, model, verdict.witness));
+    if (replayed === undefined) {
+      // An order that was not replayed proves nothing.
+      const { key, operations, engine: decidedBy } = verdict;
+      const progress = { completionsProven: 0, completions: table.completed };
+      verdict = { valid: 'unknown', reason: 'time', key, operations, engine: decidedBy, progress };
+    }
+  }
+  return {
+    verdict,
+    isVerified: replayed !== undefined && replayed.result === undefined,
+    wrong: replayed?.result,
+    decideNs: decided - begin,
+    evidenceNs: told - decided,
+    verifyNs: isReplayed ? budget.now() - told : 0,
+    isCutShort: told >= budget.deadlineNs,
+  };
+}
+
+/** Wraps a verdict that was reached without a search. */
+export function unproved(verdict: KeyVerdict): Proved {
+  return {
+    verdict,
+    isVerified: false,
+    wrong: undefined,
+    decideNs: 0,
+    evidenceNs: 0,
+    verifyNs: 0,
+    isCutShort: false,
+  };
+}
+
+/** Whether more time could change the verdict or improve its evidence. */
+export function isUnsettled({ verdict, isCutShort }: Proved): boolean {
+  if (verdict.valid === 'unknown') return verdict.reason === 'time';
+  return !verdict.valid && isCutShort && !verdict.stuck.isExact;
+}
+
+/**
+ * Combines two attempts at one key. A later attempt that ran out of time or memory never replaces
+ * an earlier verdict, so no violation is lost.
+ */
+export function settled(before: Proved | undefined, after: Proved): Proved {
+  if (before === undefined) return after;
+  const took = {
+    decideNs: before.decideNs + after.decideNs,
+    evidenceNs: before.evidenceNs + after.evidenceNs,
+    verifyNs: before.verifyNs + after.verifyNs,
+  };
+  return { ...better(before, after), ...took };
+}
+
+function better(before: Proved, after: Proved): Proved {
+  if (after.verdict.valid !== 'unknown') return after;
+  if (before.verdict.valid !== 'unknown' || after.verdict.reason === 'interrupted') return before;
+  const proven = before.verdict.progress.completionsProven;
+  return proven > after.verdict.progress.completionsProven ? before : after;
+}

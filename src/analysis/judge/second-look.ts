@@ -1,0 +1,367 @@
+import { setImmediate } from 'node:timers/promises';
+import {
+  decideKey,
+  findMalformed,
+  groupByKey,
+  MODELS,
+  operationsOf,
+  pickColumns,
+  REJECTED,
+  rowsByKey,
+  Table,
+  withPlainTexts,
+  type Beginning,
+  type Budget,
+  type Columns,
+  type Json,
+  type Model,
+  type Operation,
+} from '../../../checker/linearizability.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { beginHistory, canBegin } from './beginnings.ts';
+import type { FirstState, FirstStates, Reading } from '../histories/read.ts';
+
+/** In larger histories only keys that failed are tried again. */
+const WHOLE_MAX = 20_000;
+/**
+ * At most so many failed keys are tried, the smallest first, and only those with at most so many
+ * operations.
+ */
+const FAILED_MAX = 8;
+const OPERATIONS_MAX = 5_000;
+/** Larger valid histories are not tried with other models. */
+const VALID_MAX = 2_000;
+/** How many first states are tried for one key. */
+const BEGINNINGS_MAX = 16;
+/** At most so many keys are named with a first state of their own. */
+const NAMED_MAX = 3;
+/** Share of the budget, and the longest time that it may be. */
+const SHARE = 0.05;
+const LIMIT_NS = 3 * SECOND;
+const TURN_NS = 20 * MILLISECOND;
+
+/** What was judged, and how. */
+export interface Judged {
+  /** The history as it was read, divided by the keys of the model. */
+  readonly columns: Columns;
+  readonly model: Model;
+  /**
+   * Guesses the model again, because another flag may lead to another model. Undefined when the
+   * user named the model.
+   */
+  readonly guess: ((columns: Columns, states: FirstStates | undefined) => Model) | undefined;
+  readonly reading: Reading | undefined;
+  readonly valid: boolean;
+  /** Keys that failed. It contains undefined for operations without a key. */
+  readonly failed: ReadonlySet<string | undefined>;
+  readonly budgetNs: number;
+  readonly memoryBytesMax: number;
+  readonly now: () => number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Another way to read the same history, and the flags that ask for it. */
+interface Change {
+  readonly flags: string;
+  /** Completes the sentence "linearizable …", such as `where every object held 0 at first`. */
+  readonly condition: string;
+  readonly model?: Model;
+  readonly states?: FirstStates;
+  readonly values?: 'text';
+}
+
+/**
+ * Looks for flags that would change the verdict, because many first runs fail only for lack of one.
+ * For failed keys these are flags that make them linearizable. For a valid history whose model was
+ * guessed, it is a stricter model that it breaks. Each suggestion was tried. The search takes a
+ * small part of the budget and finds nothing when that is too short.
+ *
+ * @returns one sentence for each suggestion
+ */
+export async function secondLook(judged: Judged): Promise<readonly string[]> {
+  const look = new Look(judged);
+  return judged.valid ? look.atValid() : look.atFailures();
+}
+
+class Look {
+  readonly #judged: Judged;
+  readonly #budget: Budget;
+  /** The operations to try: all of the history, or some keys that failed. */
+  readonly #columns: Columns;
+  readonly #isWhole: boolean;
+  #turnEnds: number;
+
+  constructor(judged: Judged) {
+    const { columns, now, budgetNs, memoryBytesMax } = judged;
+    const deadlineNs = now() + Math.min(LIMIT_NS, SHARE * budgetNs);
+    this.#judged = judged;
+    this.#budget = { now, deadlineNs, memoryBytesMax: memoryBytesMax / 8 };
+    this.#turnEnds = now() + TURN_NS;
+    this.#isWhole = columns.size <= WHOLE_MAX;
+    this.#columns = this.#isWhole ? columns : failedOf(judged);
+  }
+
+  async atValid(): Promise<readonly string[]> {
+    const { guess, model, columns } = this.#judged;
+    if (guess === undefined || columns.size > VALID_MAX) return [];
+    for (const other of this.#otherModels()) {
+      const { illegal } = await this.#outcome({ flags: '', condition: '', model: other });
+      if (illegal > 0) {
+        return [
+          `the model was guessed: ${model.name} accepts this history, ${other.name} (${other.about ?? ''}) ` +
+            `does not; --model ${other.name} judges by that`,
+        ];
+      }
+    }
+    return [];
+  }
+
+  async atFailures(): Promise<readonly string[]> {
+    if (this.#columns.size === 0) return [];
+    const told: string[] = [];
+    for (const change of await this.#beginnings()) {
+      const sentence = await this.#sentence(change);
+      if (sentence === undefined) continue;
+      told.push(sentence);
+      break;
+    }
+    const others = this.#otherModels().map((model): Change => {
+      const condition = `as ${model.name} (${model.about ?? ''})`;
+      return { flags: `--model ${model.name}`, condition, model };
+    });
+    for (const change of [...others, ...this.#asTexts()]) {
+      const sentence = await this.#sentence(change);
+      if (sentence !== undefined) told.push(sentence);
+    }
+    return told;
+  }
+
+  /** Says how many failed keys the change would make linearizable. Undefined when these are too few. */
+  async #sentence(change: Change): Promise<string | undefined> {
+    const { failed } = this.#judged;
+    const { legal, illegal, isAll } = await this.#outcome(change);
+    const { condition, flags } = change;
+    if (isAll && this.#isWhole) return `linearizable ${condition}: ${flags}`;
+    if (legal === 0 || legal < illegal) return undefined;
+    return `of ${failed.size} ${failed.size === 1 ? 'key' : 'keys'} that failed ${legal} ${legal === 1 ? 'is' : 'are'} linearizable ${condition}: ${flags}`;
+  }
+
+  /**
+   * Counts how many failed keys are legal after a change. `isAll` is true when all other keys are
+   * still legal, too.
+   */
+  async #outcome({ model, states, values }: Change): Promise<{
+    readonly legal: number;
+    readonly illegal: number;
+    readonly isAll: boolean;
+  }> {
+    const { reading, guess, failed, valid } = this.#judged;
+    const columns = values === 'text' ? withPlainTexts(this.#columns) : this.#columns;
+    const first = states ?? reading?.firstStates;
+    const its = model ?? guess?.(columns, first) ?? this.#judged.model;
+    const none = { legal: 0, illegal: 0, isAll: false };
+    if (findMalformed(columns, its) !== undefined || !canBegin(its, first)) return none;
+    const begun = beginHistory(groupByKey(columns), its, first);
+    let legal = 0;
+    let illegal = 0;
+    const others: number[] = [];
+    for (let object = 0; object < begun.objects; object++) {
+      if (!valid && !failed.has(begun.versions(object)[0]?.key)) {
+        others.push(object);
+        continue;
+      }
+      const isLegal = await this.#isLegal(
+        begun.versions(object).map((part) => part.table()),
+        its,
+      );
+      if (isLegal === true) legal++;
+      if (isLegal === false) illegal++;
+    }
+    let isAll = legal > 0 && legal === begun.objects - others.length;
+    for (const object of others) {
+      if (!isAll) break;
+      const tables = begun.versions(object).map((part) => part.table());
+      isAll = (await this.#isLegal(tables, its)) === true;
+    }
+    return { legal, illegal, isAll };
+  }
+
+  /** Whether one of the versions of an object is linearizable. Undefined when that is not known. */
+  async #isLegal(tables: readonly Table[], model: Model): Promise<boolean | undefined> {
+    let isOpen = false;
+    for (const table of tables) {
+      const order = await this.#order(table, model);
+      if (typeof order === 'object') return true;
+      isOpen ||= order === undefined;
+    }
+    return isOpen ? undefined : false;
+  }
+
+  /**
+   * Ids of the operations in a legal order. False when there is none, undefined when the time was
+   * too short.
+   */
+  async #order(table: Table, model: Model): Promise<Int32Array | false | undefined> {
+    const { now, deadlineNs } = this.#budget;
+    const deciding = decideKey(table, model, this.#budget);
+    for (let step = deciding.next(); ; step = deciding.next()) {
+      if (step.done === true) return step.value.valid === true ? step.value.witness : undefined;
+      // The search would now gather evidence, which is not needed here.
+      if (step.value === 'refuted') return false;
+      if (now() < this.#turnEnds) continue;
+      await setImmediate();
+      this.#turnEnds = now() + TURN_NS;
+      if (this.#judged.signal?.aborted === true || now() > deadlineNs) return undefined;
+    }
+  }
+
+  /** Other models that have the same functions and fit the history. */
+  #otherModels(): readonly Model[] {
+    const { model, reading } = this.#judged;
+    const functions = new Set(model.functions);
+    return [...MODELS.values()].filter(
+      (other) =>
+        other.name !== model.name &&
+        other.allows === undefined &&
+        functions.symmetricDifference(new Set(other.functions)).size === 0 &&
+        canBegin(other, reading?.firstStates) &&
+        findMalformed(this.#columns, other) === undefined,
+    );
+  }
+
+  /**
+   * Some stores return numbers as text. Suggests to treat them as equal when the history contains
+   * both.
+   */
+  #asTexts(): readonly Change[] {
+    if (this.#judged.reading?.values === 'text') return [];
+    const { input, output, values, size } = this.#columns;
+    let hasNumbers = false;
+    let hasTexts = false;
+    for (let row = 0; row < size && !(hasNumbers && hasTexts); row++) {
+      for (const value of [input[row], output[row]]) {
+        const text = JSON.stringify(values.value(value as number));
+        hasNumbers ||= /^\d|[[,:]-?\d/.test(text);
+        hasTexts ||= /"(?:-?\d|true"|false")/.test(text);
+      }
+    }
+    if (!hasNumbers || !hasTexts) return [];
+    const condition = 'where a number and its text (7 and "7") are one value';
+    return [{ flags: '--values text', condition, values: 'text' }];
+  }
+
+  /**
+   * Suggests first states with which failed keys are legal: the same one for all, or one for each
+   * of a few keys.
+   */
+  async #beginnings(): Promise<readonly Change[]> {
+    const { model, reading, failed } = this.#judged;
+    if (reading?.firstStates !== undefined || model.begins === undefined) return [];
+    const states = new Map<string | undefined, Json>();
+    for (const rows of rowsByKey(this.#columns)) {
+      const table = new Table(pickColumns(this.#columns, rows));
+      if (!failed.has(table.key) || table.size > OPERATIONS_MAX) continue;
+      const state = await this.#firstState(table, model);
+      if (state !== undefined) states.set(table.key, state);
+      if (states.size === FAILED_MAX) break;
+    }
+    const counts = new Map<string, number>();
+    for (const state of states.values()) {
+      const text = JSON.stringify(state);
+      counts.set(text, (counts.get(text) ?? 0) + 1);
+    }
+    const [common] = [...counts].toSorted(([, a], [, b]) => b - a);
+    if (common === undefined) return [];
+    const known = (state: Json): FirstState => ({ type: 'known', state });
+    const [text] = common;
+    const object = failed.has(undefined) && failed.size === 1 ? 'it' : 'every object';
+    const forAll: Change = {
+      flags: flag(text),
+      condition: `where ${object} held ${text} at first`,
+      states: { all: known(JSON.parse(text) as Json) },
+    };
+    const named = [...states].flatMap(([key, state]) =>
+      key === undefined ? [] : [[key, state] as const],
+    );
+    if (named.length !== failed.size || named.length > NAMED_MAX) return [forAll];
+    const texts = named.map(([key, state]) => `${key} held ${JSON.stringify(state)}`);
+    const forEach: Change = {
+      flags: named.map(([key, state]) => flag(`${key}=${JSON.stringify(state)}`)).join(' '),
+      condition: `where ${texts.join(' and ')} at first`,
+      states: { byKey: new Map(named.map(([key, state]) => [key, known(state)])) },
+    };
+    return [forAll, forEach];
+  }
+
+  /** Finds a first state that makes an object legal. It differs from the state of a new object. */
+  async #firstState(table: Table, model: Model): Promise<Json | undefined> {
+    const { begins } = model;
+    const operations = table.operations();
+    const likely = begins?.likely?.(operations) ?? begins?.any(operations) ?? [];
+    const refused = refusedValues(table);
+    for (const beginning of likely.slice(0, BEGINNINGS_MAX)) {
+      const first = firstOf(beginning, operations);
+      // Do not suggest the value of a failed write: it was most likely written after all, which is
+      // a violation.
+      if (first.length === 0 || first.some(({ input }) => refused.has(JSON.stringify(input)))) {
+        continue;
+      }
+      const order = await this.#order(Table.of([...first, ...operations]), model);
+      if (typeof order === 'object') return stateAfter(first, order, model);
+    }
+    return undefined;
+  }
+}
+
+function firstOf(beginning: Beginning, [operation]: readonly Operation[]): readonly Operation[] {
+  return operation === undefined ? [] : operationsOf(beginning, operation);
+}
+
+/** Values that failed operations tried to write, as JSON. */
+function refusedValues({ columns }: Table): ReadonlySet<string> {
+  const { refused, values, key } = columns;
+  const found = new Set<string>();
+  if (refused === undefined) return found;
+  for (let row = 0; row < refused.size; row++) {
+    if (refused.key[row] !== key[0] || found.size > OPERATIONS_MAX) continue;
+    const value = values.value(refused.input[row] as number);
+    found.add(JSON.stringify(value));
+    // A compare-and-set writes the second value of its pair.
+    if (Array.isArray(value) && value.length === 2) found.add(JSON.stringify(value[1]));
+  }
+  return found;
+}
+
+/**
+ * The state after the operations `first`.
+ *
+ * @param order - ids in the order in which operations took effect
+ */
+function stateAfter(first: readonly Operation[], order: Int32Array, model: Model): Json {
+  const byId = new Map(first.map((operation) => [operation.id, operation]));
+  let state = model.initial;
+  for (const id of order) {
+    const operation = byId.get(id);
+    if (operation === undefined) continue;
+    const next = model.step(state, operation);
+    if (next !== REJECTED) state = next;
+  }
+  return state;
+}
+
+/** The smallest keys that failed. */
+function failedOf({ columns, failed }: Judged): Columns {
+  const keys = rowsByKey(columns)
+    .filter((rows) => rows.length <= OPERATIONS_MAX)
+    .filter((rows) => failed.has(columns.keys[columns.key[rows[0] as number] as number]))
+    .toSorted((a, b) => a.length - b.length)
+    .slice(0, FAILED_MAX);
+  const rows = keys.flatMap((its) => [...its]).toSorted((a, b) => a - b);
+  return pickColumns(columns, rows);
+}
+
+/** The flag with its value quoted for a shell. */
+function flag(value: string): string {
+  const isPlain = /^[\w=.:/-]+$/.test(value);
+  return `--initial ${isPlain ? value : `'${value.replaceAll("'", `'\\''`)}'`}`;
+}

@@ -1,0 +1,146 @@
+import type { EngineName, Model, Progress } from '../../../checker/index.ts';
+import { assert } from '../../lib/assert.ts';
+import { FailureSelection } from './failure-selection.ts';
+
+import type { Part } from './part.ts';
+import type { Proved } from './prove.ts';
+import { ownLine, reportFailure, type LineOf, type Telling } from './verdict.ts';
+import type { FaultWindow, JudgeVerdict, UndecidedReason } from '../../results/verdict.ts';
+
+/** Counts of a whole history. */
+export interface HistoryCounts {
+  readonly operations: number;
+  readonly completed: number;
+  readonly failed: number;
+  readonly torn: boolean;
+  /** False when an interruption left the rest of the history unread. */
+  readonly isWhole: boolean;
+  /** Time for deciding all keys, in nanoseconds. */
+  readonly elapsedNs: number;
+  /** Time for reading the history before that. 0 when it was read while it was written. */
+  readonly readNs: number;
+}
+
+/** An error describes at most so many witnesses that do not replay. */
+const UNPROVED_MAX = 5;
+
+interface UndecidedKey {
+  readonly told: JudgeVerdict['unknown'][number];
+  readonly firstId: number;
+}
+
+/**
+ * Builds the verdict on a history from the verdicts on its keys, which may come in any order. Its
+ * memory does not grow with the number of valid or invalid keys.
+ */
+export class Tally {
+  readonly #telling: Telling;
+  readonly #failures = new FailureSelection();
+  readonly #unknown: UndecidedKey[] = [];
+  readonly #unproved: string[] = [];
+  readonly #engines = new Map<EngineName, number>();
+  #valid = 0;
+  #verified = 0;
+  #decideNs = 0;
+  #evidenceNs = 0;
+  #verifyNs = 0;
+
+  constructor(model: Model, lineOf: LineOf = ownLine) {
+    this.#telling = { model, lineOf };
+  }
+
+  get keysInvalid(): number {
+    return this.#failures.keys;
+  }
+
+  get keysDecided(): number {
+    return this.#valid + this.#failures.keys + this.#unknown.length;
+  }
+
+  /**
+   * @param part - all operations on the key
+   * @param windows - must contain all faults that began before the last completion on the key
+   * @returns true when the key is valid and no witness failed to replay
+   */
+  add(proved: Proved, part: Part, windows: readonly FaultWindow[]): boolean {
+    const { verdict, wrong } = proved;
+    this.#decideNs += proved.decideNs;
+    this.#evidenceNs += proved.evidenceNs;
+    this.#verifyNs += proved.verifyNs;
+    const { engine } = verdict;
+    if (engine !== undefined) this.#engines.set(engine, (this.#engines.get(engine) ?? 0) + 1);
+    if (verdict.valid === false) {
+      if (this.#failures.countIfLeftOut(verdict)) return false;
+      this.#failures.add(reportFailure(verdict, part.table(), this.#telling, windows));
+    } else if (verdict.valid === 'unknown') {
+      this.#undecided(part, verdict, verdict.reason);
+    } else if (wrong === undefined) {
+      this.#valid++;
+      if (proved.isVerified) this.#verified++;
+      return true;
+    } else {
+      const completions = part.completions();
+      this.#undecided(part, { engine, progress: { completionsProven: 0, completions } }, 'witness');
+      if (this.#unproved.length < UNPROVED_MAX) {
+        const { key = '(none)' } = verdict;
+        this.#unproved.push(`the witness of key ${key} does not replay: ${wrong}`);
+      }
+    }
+    return false;
+  }
+
+  #undecided(
+    part: Part,
+    { engine, progress }: { readonly engine: EngineName | undefined; readonly progress: Progress },
+    reason: UndecidedReason,
+  ): void {
+    const { key = null, operations, firstId } = part;
+    const { completionsProven, completions } = progress;
+    const told = {
+      key,
+      reason,
+      operations,
+      engine: engine ?? null,
+      completionsProven,
+      completions,
+    };
+    this.#unknown.push({ told, firstId });
+  }
+
+  /**
+   * The verdict on all keys that were added.
+   *
+   * @param windows - all faults of the history
+   * @throws InvariantError when a witness did not replay (a bug in Gong) and no key is invalid
+   */
+  verdict(counts: HistoryCounts, windows: readonly FaultWindow[]): JudgeVerdict {
+    const { failures, stale, keys: invalid } = this.#failures.selected(windows);
+    // A witness that does not replay is a bug in Gong, and then no history can be called valid. A
+    // violation still counts, because its proof does not depend on that witness. So throw only when
+    // no key is invalid.
+    assert(this.#unproved.length === 0 || invalid > 0, this.#unproved.join('; '));
+    const unknown = this.#unknown.length;
+    const byFirst = this.#unknown.toSorted((a, b) => a.firstId - b.firstId);
+    return {
+      schema: 1,
+      valid: invalid > 0 ? false : unknown > 0 || !counts.isWhole ? 'unknown' : true,
+      model: this.#telling.model.name,
+      operations: counts.operations,
+      completed: counts.completed,
+      crashed: counts.operations - counts.completed,
+      failed: counts.failed,
+      keys: { total: this.keysDecided, valid: this.#valid, invalid, unknown },
+      witnessesVerified: this.#verified,
+      engines: Object.fromEntries([...this.#engines].toSorted(([a], [b]) => (a < b ? -1 : 1))),
+      torn: counts.torn,
+      failures,
+      stale,
+      unknown: byFirst.map(({ told }) => told),
+      elapsedNs: counts.elapsedNs,
+      readNs: Math.round(counts.readNs),
+      decideNs: Math.round(this.#decideNs),
+      evidenceNs: Math.round(this.#evidenceNs),
+      verifyNs: Math.round(this.#verifyNs),
+    };
+  }
+}

@@ -1,0 +1,25 @@
+// A judge's thread that finds a violation, reports it, and fails when it is asked for the verdict.
+import { readFileSync } from 'node:fs';
+import { Host } from '../../../lib/threads/host.ts';
+import { monotonicNs as now } from '../allowance.ts';
+import { modelNamed } from '../choose-model.ts';
+import { LiveJudge } from '../live-judge.ts';
+import type { LiveThread } from '../live-messages.ts';
+
+const host = new Host<LiveThread>();
+const { path, model } = host.data;
+const judge = new LiveJudge({
+  model: modelNamed(model),
+  now,
+  onViolation: (violation, failure) => host.report({ type: 'violation', violation, failure }),
+});
+
+host.serve(
+  () => new Promise(() => {}),
+  (notice) => {
+    if (notice.type !== 'finished') throw new Error('planted in the thread');
+    judge.push(readFileSync(path));
+    judge.finished(notice.key, 0);
+    for (const _ of judge.decideFinished(1e15));
+  },
+);

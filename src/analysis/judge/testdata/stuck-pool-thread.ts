@@ -1,0 +1,12 @@
+// A thread that takes a key and never comes back.
+import { Host } from '../../../lib/threads/host.ts';
+import type { PoolThread } from '../pool-messages.ts';
+import { take } from '../work-queue.ts';
+
+const host = new Host<PoolThread>();
+const { busy, lane } = host.data;
+host.serve(({ queue }) => {
+  busy[lane] = lane;
+  take(queue);
+  for (;;);
+});

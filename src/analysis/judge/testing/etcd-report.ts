@@ -1,0 +1,114 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import type { Json } from '../../../../checker/index.ts';
+
+/** The largest int64. It is a text, because a number in JavaScript cannot hold it. */
+export const NEVER = '9223372036854775807';
+
+export type Members = { readonly [name: string]: Json };
+/** One operation as JSON text. */
+export type Operation = string;
+
+/** @param end - a text of digits when a number cannot hold it */
+function written(client: number, [start, end]: readonly [Json, Json], parts: Members): Operation {
+  const { Input = null, Output = null, ...more } = parts;
+  const operation = { ClientId: client, Input, Call: start, Output, Return: end, ...more };
+  const text = JSON.stringify(operation, undefined, 2);
+  return `${text.replaceAll(/"(Call|Return)": "(\d+)"/g, '"$1": $2')}\n`;
+}
+
+/** An operation in the format of etcd 3.7, which also writes members that are not set, except in values. */
+export function operation(
+  client: number,
+  times: readonly [Json, Json],
+  input: Members,
+  output: Members,
+): Operation {
+  const none = {
+    Txn: null,
+    Range: null,
+    LeaseGrant: null,
+    LeaseRevoke: null,
+    Defragment: null,
+    Compact: null,
+  };
+  const Input = { Type: '', ...none, ...input };
+  const unset = { ClientError: '', Revision: 0, Persisted: false, PersistedRevision: 0, Error: '' };
+  return written(client, times, {
+    Input,
+    Output: { ...none, ...unset, ...output },
+    Metadata: null,
+  });
+}
+
+/** An operation in the format of etcd's first robustness tests (etcd 3.5). Times count from 1970. */
+export function oldestOperation(
+  client: number,
+  times: readonly [Json, Json],
+  txn: Members,
+  output: Members,
+): Operation {
+  const none = { LeaseGrant: null, LeaseRevoke: null, Defragment: null };
+  const Input = { Type: 'txn', ...none, Txn: { Conds: null, ...txn } };
+  const unset = { Err: null, Revision: 0, ResultUnknown: false, Txn: null };
+  return written(client, times, { Input, Output: { ...unset, ...none, ...output } });
+}
+
+const ALL = { Start: '', End: '', Limit: 0, KeysOnly: false, CountOnly: false };
+
+const NOTHING = {
+  Type: '',
+  Range: ALL,
+  Put: { Key: '', Value: {}, LeaseID: 0 },
+  Delete: { Key: '' },
+};
+
+export function getPart(options: Members): Json {
+  return { ...NOTHING, Type: 'range-operation', Range: { ...ALL, ...options } };
+}
+
+export function putPart(Key: string, text: string, LeaseID: Json = 0): Json {
+  return { ...NOTHING, Type: 'put-operation', Put: { Key, Value: { Value: text }, LeaseID } };
+}
+
+export function deletePart(Key: string): Json {
+  return { ...NOTHING, Type: 'delete-operation', Delete: { Key } };
+}
+
+export function txn(
+  onSuccess: readonly Json[],
+  conditions: readonly Json[] | null = null,
+  onFailure: readonly Json[] | null = null,
+): Members {
+  const parts = { OperationsOnSuccess: onSuccess, OperationsOnFailure: onFailure };
+  return { Type: 'txn', Txn: { Conditions: conditions, ...parts } };
+}
+
+export function range(options: Members, Revision: number = 0): Members {
+  return { Type: 'range', Range: { ...ALL, ...options, Revision } };
+}
+
+export function kv(Key: string, text: string, ModRevision: number, Version: number = 1): Json {
+  return { Key, Value: text === '' ? {} : { Value: text }, ModRevision, Version };
+}
+
+export function found(Revision: number, KVs: readonly Json[], Count: number = KVs.length): Members {
+  return { Revision, Range: { KVs, Count } };
+}
+
+/** The output of a transaction. */
+export function done(Revision: number, ...results: readonly Members[]): Members {
+  const Results = results.map((each) => ({ KVs: null, Count: 0, Deleted: 0, ...each }));
+  return { Revision, Txn: { Failure: false, Results } };
+}
+
+/** Writes a report with the operations of these clients. @returns its directory */
+export function writeReport(root: string, clients: readonly (readonly Operation[])[]): string {
+  for (const [i, operations] of clients.entries()) {
+    const folder = path.join(root, `client-${i + 1}`);
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(path.join(folder, 'operations.json'), operations.join(''));
+    writeFileSync(path.join(folder, 'watch.json'), '{"Request": {"Key": ""}, "Responses": []}\n');
+  }
+  return root;
+}

@@ -1,0 +1,103 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import {
+  HistoryScanner,
+  MODELS,
+  writeJsonlLine,
+  type Columns,
+  type HistoryEvent,
+  type Json,
+} from '../../../checker/index.ts';
+import { defined } from '../../lib/assert.ts';
+import { explain } from '../../report/text/verdict.ts';
+import { judgeFile } from './judge.ts';
+import { LiveJudge } from './live-judge.ts';
+import { partsOf } from './part.ts';
+import { prove } from './prove.ts';
+import { Tally } from './tally.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'gong-told-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const MODEL = defined(MODELS.get('register'), 'a register');
+const now = (): number => 0;
+
+function textOf(
+  events: readonly (readonly [HistoryEvent['type'], number, string, Json])[],
+): string {
+  const lines = events.map(([type, process, f, value], index) =>
+    writeJsonlLine({ index, time: index * 1_000_000, type, process, f, key: 'k', value }),
+  );
+  return lines.join('');
+}
+
+test('a dirty read is explained in the same words during the run and after it', async () => {
+  const text = textOf([
+    ['invoke', 3, 'write', 55],
+    ['fail', 3, 'write', 55],
+    ['invoke', 6, 'read', null],
+    ['ok', 6, 'read', 55],
+  ]);
+  const file = join(directory, 'history.jsonl');
+  writeFileSync(file, text);
+  const { verdict } = await judgeFile(file, { model: MODEL });
+  const judge = new LiveJudge({ model: MODEL, now });
+  judge.push(Buffer.from(text));
+  const live = await judge.finish({ budgetNs: 1e15, memoryBytesMax: 2 ** 30, now });
+  const sentences = [verdict, live].map(({ failures }) => failures[0]?.sentence);
+  expect(sentences[0]).toContain('which only a write that failed had written (by process 3 at');
+  expect(sentences[1]).toBe(sentences[0]);
+});
+
+/** Judges a history with some columns replaced, as other sources would fill them. */
+function judged(source: Partial<Columns>): JudgeVerdict {
+  const scanner = new HistoryScanner({});
+  const text = textOf([
+    ['invoke', 0, 'write', 5],
+    ['ok', 0, 'write', 5],
+    ['invoke', 2, 'write', 6],
+    ['ok', 2, 'write', 6],
+    ['invoke', 0, 'read', null],
+    ['ok', 0, 'read', 5],
+  ]);
+  scanner.push(Buffer.from(text));
+  const result = scanner.finish();
+  if (!result.ok) throw new Error(result.error.message);
+  const columns = { ...result.history.columns, ...source };
+  const tally = new Tally(MODEL, (index) => index + 10);
+  for (const part of partsOf({ columns, starts: Int32Array.of(0, columns.size) })) {
+    const budget = { now, deadlineNs: Infinity, memoryBytesMax: Infinity };
+    const proving = prove(part.table(), MODEL, budget, {});
+    let step = proving.next();
+    while (step.done !== true) step = proving.next();
+    tally.add(step.value, part, []);
+  }
+  const counts = { operations: 3, completed: 3, failed: 0, torn: false, isWhole: true };
+  return tally.verdict({ ...counts, elapsedNs: 0, readNs: 0 }, []);
+}
+
+test('the name of a process is shown everywhere, and stands beside its number in JSON', () => {
+  const verdict = judged({ processNames: new Map([[0, 'client-0']]) });
+  expect(verdict.failures[0]?.couldNotPlace).toMatchObject({ process: 0, processName: 'client-0' });
+  const text = explain(verdict);
+  expect(text).toContain('read of k → 5, client-0, 0.004 s to 0.005 s, line 14');
+  expect(text).toContain('process 2');
+  expect(text).not.toContain('process 0');
+});
+
+test('a verdict on a history without times gives lines instead, and no durations', () => {
+  const verdict = judged({ linesForTimes: Int32Array.of(10, 11, 12, 13, 14, 15) });
+  const [failure] = verdict.failures;
+  expect(failure?.couldNotPlace).toMatchObject({
+    invokeTime: null,
+    returnTime: null,
+    returnLine: 15,
+  });
+  expect(failure?.staleReads[0]?.staleByNs).toBeNull();
+  const text = explain(verdict);
+  expect(text).toContain('read of k → 5, process 0, line 14 to line 15');
+  expect(text.replace(/decided in .*/, '')).not.toMatch(/\d (?:n|µ|m)?s\b/);
+});

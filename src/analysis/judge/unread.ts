@@ -1,0 +1,43 @@
+import type { Model } from '../../../checker/index.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+import type { Exhaustion } from './allowance.ts';
+import type { Analysis } from './analysis.ts';
+import { type Choice, STRICT } from './interpretation.ts';
+import { refutedBy } from './isolation/verdict.ts';
+
+/**
+ * The result for a history that was not read to its end. Its first part proves nothing: in a table
+ * or in joined logs, a later line may have happened earlier.
+ */
+export function unread(
+  choice: Choice<string | Model>,
+  stopped: Exhaustion,
+  readNs: number,
+): Analysis {
+  const counts = { completed: 0, crashed: 0, failed: 0 };
+  const common = { remarks: [], stopped };
+  const times = { torn: false, readNs: Math.round(readNs), elapsedNs: 0, verifyNs: 0 };
+  if (choice.isolation !== undefined || choice.objects !== undefined) {
+    const found = refutedBy({ ...counts, anomalies: [] }, choice.isolation ?? STRICT);
+    const result = { ...found, caveat: 'the history was not read to its end' };
+    return { type: 'isolation', ...common, ...times, result, undecided: 'budget' };
+  }
+  const progress = { operations: 0, engine: null, completionsProven: 0, completions: 0 };
+  const verdict: JudgeVerdict = {
+    schema: 1,
+    valid: 'unknown',
+    model: typeof choice.model === 'object' ? choice.model.name : (choice.model ?? 'unknown'),
+    operations: 0,
+    ...counts,
+    keys: { total: 1, valid: 0, invalid: 0, unknown: 1 },
+    witnessesVerified: 0,
+    engines: {},
+    failures: [],
+    stale: { total: 0, worst: null },
+    unknown: [{ key: null, reason: stopped, ...progress }],
+    ...times,
+    decideNs: 0,
+    evidenceNs: 0,
+  };
+  return { type: 'model', ...common, verdict };
+}

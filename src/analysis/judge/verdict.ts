@@ -1,0 +1,179 @@
+import {
+  asOpen,
+  instantForm,
+  Phrases,
+  processNameOf,
+  staleSentence,
+  type Columns,
+  type Counterexample,
+  type Json,
+  type KeyVerdict,
+  type Model,
+  type Operation,
+  type StaleRead,
+  type Table,
+} from '../../../checker/linearizability.ts';
+import { defined } from '../../lib/assert.ts';
+
+import { reportableStaleReads } from './failure-selection.ts';
+import { overlapping } from './faults.ts';
+import type {
+  FaultWindow,
+  ReportedCounterexample,
+  ReportedFailure,
+  ReportedOperation,
+  ReportedPart,
+  ReportedStaleRead,
+} from '../../results/verdict.ts';
+
+/** Maps the index of an event to its line in the file. Lines count from 1. */
+export type LineOf = (index: number) => number;
+
+/** For files with one event on each line. */
+export const ownLine: LineOf = (index) => index + 1;
+
+/** What is needed to describe failures. */
+export interface Telling {
+  readonly model: Model;
+  readonly lineOf: LineOf;
+}
+
+/** Describes a failed key for the verdict: its evidence, stale reads, and faults that were in force. */
+export function reportFailure(
+  verdict: Extract<KeyVerdict, { readonly valid: false }>,
+  table: Table,
+  telling: Telling,
+  windows: readonly FaultWindow[],
+): ReportedFailure {
+  const { columns } = table;
+  const { stuck, staleReads, counterexample } = verdict;
+  const { model, lineOf } = telling;
+  // The evidence may contain an operation without its completion, so look up the recorded one.
+  const recorded = (id: number): Operation =>
+    table.operation(defined(table.rowOf(id), 'the evidence names known operations'));
+  const report = ({ id }: Operation): ReportedOperation =>
+    reportOperation(recorded(id), telling, columns);
+  const reportInOrder = (id: number): ReportedOperation => {
+    const operation = recorded(id);
+    const isResultIgnored =
+      operation.return > stuck.operation.return &&
+      model.effectKey(operation) !== model.effectKey(asOpen(operation));
+    const reported = reportOperation(operation, telling, columns);
+    return isResultIgnored ? { ...reported, isResultIgnored } : reported;
+  };
+  const faultsDuring = (operation: Operation): readonly FaultWindow[] => {
+    const faults = overlapping(windows, { from: operation.invoke, to: operation.return });
+    if (columns.linesForTimes === undefined) return faults;
+    return faults.map((fault) => {
+      const heal = fault.heal === null ? null : lineOf(fault.heal);
+      return { ...fault, lines: { start: lineOf(fault.start), heal } };
+    });
+  };
+  const form = instantForm(columns);
+  const reported = (state: Json): Json => model.reportState?.(state) ?? state;
+  return {
+    key: verdict.key ?? null,
+    engine: verdict.engine,
+    sentence: verdict.sentence,
+    couldNotPlace: report(stuck.operation),
+    counterexample:
+      counterexample === undefined ? null : reportCounterexample(counterexample, telling, columns),
+    staleReads: reportableStaleReads(staleReads, windows).map((stale) =>
+      reportStale(stale, { report, faultsDuring, columns }),
+    ),
+    staleReadsTotal: staleReads.length,
+    stuck: {
+      isExact: stuck.isExact,
+      placed: stuck.placed,
+      lastPlaced: stuck.order.map(reportInOrder),
+      state: reported(stuck.state),
+      states: stuck.states.map(reported),
+      rejection: stuck.rejection ?? null,
+      note: stuck.note ?? null,
+      concurrent: stuck.candidates.map(({ operation, isPlaced, rejection }) => ({
+        operation: reportInOrder(operation.id),
+        isPlaced,
+        rejection: rejection ?? null,
+      })),
+    },
+    duringFaults: faultsDuring(stuck.operation),
+    ...(form === 3 ? {} : { instantForm: form }),
+  };
+}
+
+/** Describes every operation as it was recorded, and marks those whose results are not needed. */
+function reportCounterexample(
+  { isMinimal, operations, before }: Counterexample,
+  telling: Telling,
+  columns: Columns,
+): ReportedCounterexample {
+  const { model } = telling;
+  const parts = operations.map(({ recorded, isWeak, isOwn }): ReportedPart => {
+    const returnIndex = Number.isFinite(recorded.return) ? recorded.return : null;
+    return {
+      ...reportOperation(recorded, telling, columns),
+      ...(isWeak ? { returnIndex: null, recordedReturnIndex: returnIndex } : { returnIndex }),
+      isWeak,
+      isOwn: isOwn || recorded.id < 0,
+    };
+  });
+  return {
+    isMinimal,
+    before:
+      before === undefined
+        ? null
+        : new Phrases(columns).ofModel(model.describeState(before.state), model),
+    operations: parts,
+  };
+}
+
+function reportStale(
+  stale: StaleRead,
+  parts: {
+    readonly report: (operation: Operation) => ReportedOperation;
+    readonly faultsDuring: (operation: Operation) => readonly FaultWindow[];
+    readonly columns: Columns;
+  },
+): ReportedStaleRead {
+  const { report, faultsDuring, columns } = parts;
+  const isTimed = columns.linesForTimes === undefined && stale.overwrittenBy.id >= 0;
+  return {
+    read: report(stale.read),
+    value: stale.value,
+    overwrittenBy: report(stale.overwrittenBy),
+    newerValue: stale.newerValue,
+    staleByNs: isTimed ? stale.staleByNs : null,
+    sentence: staleSentence(stale, columns),
+    duringFaults: faultsDuring(stale.read),
+  };
+}
+
+function reportOperation(
+  operation: Operation,
+  { model, lineOf }: Telling,
+  columns: Columns,
+): ReportedOperation {
+  const name = processNameOf(columns, operation.process);
+  const isTimed = columns.linesForTimes === undefined;
+  const isCompleted = Number.isFinite(operation.return);
+  return {
+    id: operation.id,
+    line: operation.id < 0 ? 0 : lineOf(operation.id),
+    process: operation.process,
+    ...(name === undefined ? {} : { processName: name }),
+    f: operation.f,
+    key: operation.key ?? null,
+    description: model.describe(operation),
+    input: operation.input,
+    output: operation.output,
+    outcome: operation.outcome,
+    applied: operation.applied,
+    invokeTime: isTimed ? operation.invokeTime : null,
+    returnTime: isTimed && isCompleted ? operation.returnTime : null,
+    ...(isTimed || !isCompleted || operation.id < 0
+      ? {}
+      : { returnLine: lineOf(operation.return) }),
+    node: operation.node ?? null,
+    servedBy: operation.servedBy ?? null,
+  };
+}

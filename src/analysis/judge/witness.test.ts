@@ -1,0 +1,76 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { writeJsonlLine, type HistoryEvent } from '../../../checker/index.ts';
+import { InvariantError } from '../../lib/assert.ts';
+import { explain } from '../../report/text/verdict.ts';
+import { judgeFile } from './judge.ts';
+
+// Test files share their modules. Reset them, so that the mock stays in this file.
+vi.hoisted(() => vi.resetModules());
+afterAll(() => void vi.resetModules());
+
+/** Rejects every order that the search finds for the key "bad", as if the search had a bug. */
+vi.mock(import('../../../checker/linearizability.ts'), async (original) => {
+  const checker = await original();
+  return {
+    ...checker,
+    *verifyInSlices(table, model, witness) {
+      if (table.key === 'bad') return 'the order is wrong';
+      return yield* checker.verifyInSlices(table, model, witness);
+    },
+  };
+});
+
+let path = '';
+beforeAll(async () => {
+  path = await mkdtemp(join(tmpdir(), 'gong-witness-'));
+});
+afterAll(async () => {
+  await rm(path, { recursive: true });
+});
+
+/** A history in which each key is written once with 1, and read once with the given value. */
+async function history(reads: Readonly<Record<string, number>>): Promise<string> {
+  const lines = Object.entries(reads).flatMap(([key, read]) => [
+    { key, f: 'write', value: 1 },
+    { key, f: 'read', value: read },
+  ]);
+  const events = lines.flatMap((line, i): readonly HistoryEvent[] => [
+    { ...line, index: 2 * i, time: i, type: 'invoke', process: 0 },
+    { ...line, index: 2 * i + 1, time: i, type: 'ok', process: 0 },
+  ]);
+  const file = join(path, 'history.jsonl');
+  await writeFile(file, events.map(writeJsonlLine).join(''));
+  return file;
+}
+
+test('a witness that cannot be replayed is an error of Gong, not a verdict', async () => {
+  const judged = judgeFile(await history({ bad: 1, good: 1 }));
+  await expect(judged).rejects.toThrow(InvariantError);
+  await expect(judged).rejects.toThrow(
+    'the witness of key bad does not replay: the order is wrong',
+  );
+});
+
+test('a witness that cannot be replayed does not hide a violation of another key', async () => {
+  for (const reads of [
+    { bad: 1, good: 1, broken: 2 },
+    { broken: 2, good: 1, bad: 1 },
+  ]) {
+    const { verdict, witnesses } = await judgeFile(await history(reads));
+    expect(verdict).toMatchObject({
+      valid: false,
+      keys: { total: 3, valid: 1, invalid: 1, unknown: 1 },
+      witnessesVerified: 1,
+      failures: [{ key: 'broken' }],
+      unknown: [{ key: 'bad', reason: 'witness', operations: 2 }],
+    });
+    expect([...witnesses.keys()]).toEqual(['good']);
+    expect(explain(verdict)).toMatch(/^NOT LINEARIZABLE\n/);
+    expect(explain(verdict)).toContain(
+      'not decided (the order that was found does not replay: a bug in Gong): bad',
+    );
+  }
+});

@@ -1,0 +1,94 @@
+import type { Table } from '../../../checker/index.ts';
+import { earlierBegins, withEarlierReads } from './earlier-reads.ts';
+import type { ReadGuarantee } from './guarantees.ts';
+import { isTwoAtomic } from './k-atomic.ts';
+import type { Register } from './register.ts';
+import { hasLegalOrder, type ReadRules } from './search.ts';
+
+/**
+ * Checks one register for linearizability; undefined if that takes too long.
+ *
+ * @param buildTable - takes linear time, so it is only called when the check will run
+ */
+export type Linearizability = (buildTable: () => Table) => boolean | undefined;
+
+/**
+ * Limits on the search, in steps, so that a history has the same result on every machine. All
+ * searches share one budget that grows with the history, and no single search may use all of it.
+ */
+const STEPS_SHARED = 20_000_000;
+const STEPS_SHARED_PER_OPERATION = 40;
+const STEPS_PER_SEARCH = 1_000_000;
+const STEPS_PER_SEARCH_PER_OPERATION = 25;
+
+/**
+ * Answers questions about a register with the cheapest method that can: the linear-time checks,
+ * then the search, then the checker. Every method returns undefined if none of them decides.
+ */
+export class Decider {
+  readonly #isLinearizable: Linearizability;
+  #steps = STEPS_SHARED;
+
+  constructor(isLinearizable: Linearizability) {
+    this.#isLinearizable = isLinearizable;
+  }
+
+  /** Adds the share of one register to the budget. */
+  fund({ effects }: Register): void {
+    this.#steps += STEPS_SHARED_PER_OPERATION * effects.table.size;
+  }
+
+  /**
+   * @param isShortcut - a positive answer only saves other searches, so the effort is small. A
+   *   refutation must exhaust all orders and usually costs more than those searches
+   */
+  isAtomic(register: Register, isShortcut: boolean): boolean | undefined {
+    if (register.isExact || !register.mayBeAtomic) return register.mayBeAtomic;
+    const { table } = register.effects;
+    const rules = { begins: table.invoke };
+    if (isShortcut) return this.#search(register, rules, 0);
+    return this.#search(register, rules) ?? this.#isLinearizable(() => table);
+  }
+
+  /** @param deltaNs - positive */
+  isDeltaAtomic(register: Register, deltaNs: number): boolean | undefined {
+    const { effects, times } = register;
+    if (times === undefined) return undefined;
+    const begins = earlierBegins(effects.table, times, deltaNs);
+    return (
+      this.#search(register, { begins }) ??
+      this.#isLinearizable(() => withEarlierReads(effects, begins))
+    );
+  }
+
+  isTwoAtomic(register: Register): boolean | undefined {
+    const { effects, versions, chains, isExact } = register;
+    if (versions !== undefined && chains !== undefined) {
+      if (!isTwoAtomic(versions, chains)) return false;
+      if (isExact) return true;
+    }
+    return this.#search(register, { begins: effects.table.invoke, k: 2 });
+  }
+
+  /** Whether some order of the writes explains the history, if reads may be arbitrarily stale. */
+  hasOrder(register: Register): boolean | undefined {
+    if (register.isExact || !register.mayHaveOrder) return register.mayHaveOrder;
+    return this.#search(register, {});
+  }
+
+  /** Whether such an order satisfies a guarantee that the linear-time checks did not refute. */
+  satisfies(register: Register, guarantee: ReadGuarantee): boolean | undefined {
+    const after = register.predecessors[guarantee];
+    const result = register.isExact ? register.mayHaveOrder : this.#search(register, { after });
+    return result === true && !after.isComplete ? undefined : result;
+  }
+
+  #search({ effects }: Register, rules: ReadRules, steps = STEPS_PER_SEARCH): boolean | undefined {
+    const limit = steps + STEPS_PER_SEARCH_PER_OPERATION * effects.table.size;
+    const granted = Math.min(this.#steps, limit);
+    const budget = { steps: granted };
+    const result = hasLegalOrder(effects, rules, budget);
+    this.#steps -= granted - budget.steps;
+    return result;
+  }
+}

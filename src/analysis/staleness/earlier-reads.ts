@@ -1,0 +1,60 @@
+import { pickColumns, Table } from '../../../checker/index.ts';
+import { READ, type Effects } from './effects.ts';
+
+/** The time of each event by its rank; undefined if there are no times, or if they decrease. */
+export function eventTimes({ events, columns }: Table): Float64Array | undefined {
+  if (columns.linesForTimes !== undefined) return undefined;
+  const times = new Float64Array(events.length);
+  let last = -Infinity;
+  for (let rank = 0; rank < events.length; rank++) {
+    const event = events[rank] as number;
+    const column = (event & 1) === 0 ? columns.invokeTime : columns.returnTime;
+    const time = column[event >>> 1] as number;
+    if (time < last) return undefined;
+    times[rank] = time;
+    last = time;
+  }
+  return times;
+}
+
+/**
+ * Per row: the rank of the first event that follows its invocation if that is moved `deltaNs`
+ * earlier. The moved invocation precedes all events with the same time. Other events keep their
+ * recorded order, also where their times are equal.
+ *
+ * @param times - from `eventTimes`
+ * @param deltaNs - positive
+ */
+export function earlierBegins(table: Table, times: Float64Array, deltaNs: number): Int32Array {
+  const begins = new Int32Array(table.size);
+  const { invokeTime } = table.columns;
+  let rank = 0;
+  for (let row = 0; row < table.size; row++) {
+    while ((invokeTime[row] as number) - (times[rank] as number) > deltaNs) rank++;
+    begins[row] = rank;
+  }
+  return begins;
+}
+
+/** The history of one register in which each read is invoked just before the event `readBegins[row]`. */
+export function withEarlierReads({ table, kind }: Effects, readBegins: Int32Array): Table {
+  const { events, columns, size } = table;
+  const invoke = new Int32Array(size);
+  const returns = columns.return.slice(0, size);
+  const rows: number[] = [];
+  let position = 0;
+  let read = 0;
+  const begin = (row: number): void => {
+    invoke[row] = position++;
+    rows.push(row);
+  };
+  for (const [rank, event] of events.entries()) {
+    for (; read < size && (readBegins[read] as number) <= rank; read++) {
+      if (kind[read] === READ) begin(read);
+    }
+    const row = event >>> 1;
+    if ((event & 1) === 1) returns[row] = position++;
+    else if (kind[row] !== READ) begin(row);
+  }
+  return new Table(pickColumns({ ...columns, invoke, return: returns }, rows));
+}

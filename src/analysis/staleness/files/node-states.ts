@@ -1,0 +1,48 @@
+import { existsSync } from 'node:fs';
+import { readClusterLog } from '../../../results/cluster-log.ts';
+
+/** What a node said of itself. */
+export interface NodeState {
+  readonly role: string | null;
+  readonly term: number | null;
+}
+
+const UNKNOWN: NodeState = { role: null, term: null };
+
+/** What each node of a run had last said of itself at any time. */
+export class NodeStates {
+  readonly #byNode = new Map<string, { readonly times: number[]; readonly states: NodeState[] }>();
+
+  /** @param path - of a `cluster.jsonl`. What is damaged ends it; where there is none nothing is known. */
+  static async read(path: string): Promise<NodeStates> {
+    const states = new NodeStates();
+    if (!existsSync(path)) return states;
+    try {
+      for await (const event of readClusterLog(path)) {
+        if (event.type === 'status') states.#add(event.node, event.time, event);
+      }
+    } catch {
+      // Whoever reads the whole run tells that its log is damaged.
+    }
+    return states;
+  }
+
+  at(node: string | null, timeNs: number): NodeState {
+    const its = node === null ? undefined : this.#byNode.get(node);
+    if (its === undefined) return UNKNOWN;
+    let [low, high] = [0, its.times.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((its.times[middle] ?? Infinity) <= timeNs) low = middle + 1;
+      else high = middle;
+    }
+    return its.states[low - 1] ?? UNKNOWN;
+  }
+
+  #add(node: string, timeNs: number, { role, term }: NodeState): void {
+    const its = this.#byNode.get(node) ?? { times: [], states: [] };
+    this.#byNode.set(node, its);
+    its.times.push(timeNs);
+    its.states.push({ role, term });
+  }
+}

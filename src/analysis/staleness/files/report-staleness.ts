@@ -1,0 +1,155 @@
+import {
+  decideKey,
+  MODELS,
+  operationsOf,
+  processNameOf,
+  Table,
+  type Json,
+  type Model,
+} from '../../../../checker/index.ts';
+import type { FirstState, FirstStates, ReadHistory } from '../../histories/read.ts';
+import { faultWindows, overlapping } from '../../judge/faults.ts';
+import type { Linearizability } from '../decider.ts';
+import { measureStaleness, type StaleRead } from '../measure.ts';
+import {
+  STALENESS_SCHEMA,
+  type ReportedRead,
+  type ReportedStaleRead,
+  type StalenessReport,
+} from '../report.ts';
+import { nodeOf, staleRows } from '../rows.ts';
+import type { NodeStates } from './node-states.ts';
+
+export interface StalenessContext {
+  /** How reads were asked for; null: the history does not say. */
+  readonly readMode: string | null;
+  /** Absent where no nodes were observed. */
+  readonly nodes?: NodeStates | undefined;
+  readonly firstStates?: FirstStates | undefined;
+}
+
+/**
+ * How often the checker may read its clock, for all registers that are left to it: some seconds at most.
+ * It is no real clock, so that the same history has the same figures on every machine.
+ */
+const SEARCH_TICKS = 1_000;
+const SEARCH_BYTES = 512 * 1024 ** 2;
+
+/**
+ * The model by which the staleness of a history is measured: a register of one value, or more of them by key.
+ *
+ * @returns undefined where objects are no registers
+ */
+export function registerModelOf(model: Model): Model | undefined {
+  // It has the operations of a register, and lets old reads pass, which are to be found here.
+  if (model.name === 'lagging-register') return MODELS.get('cas-register');
+  return model.overwrite === undefined ? undefined : model;
+}
+
+/**
+ * Measures a history, and tells of each stale read where it was answered.
+ *
+ * @param model - by `registerModelOf`; its operations are well formed
+ */
+export function reportStaleness(
+  history: ReadHistory,
+  model: Model,
+  { readMode, nodes, firstStates }: StalenessContext,
+): StalenessReport {
+  const { columns, lines, nemesis } = history;
+  const hasTimes = columns.linesForTimes === undefined;
+  const windows = faultWindows(nemesis);
+  const lineOf = (index: number): number => lines?.[index] ?? index + 1;
+  const found = measureStaleness(columns, model, {
+    initialOf: (key) => initialOf(model, key, firstStates),
+    isLinearizable: checkerFor(model, firstStates),
+  });
+  const told = (read: StaleRead['read']): ReportedRead => {
+    const node = nodeOf(read);
+    const state = nodes?.at(node, read.invokeTime);
+    return {
+      line: lineOf(read.id),
+      key: read.key ?? null,
+      process:
+        processNameOf(columns, read.process)?.replace(/^process /, '') ?? String(read.process),
+      atNs: hasTimes ? read.invokeTime : null,
+      node,
+      role: state?.role ?? null,
+      term: state?.term ?? null,
+      readMode,
+      faults: overlapping(windows, { from: read.invoke, to: read.return }).map(({ kind, shape }) =>
+        shape === null ? kind : `${kind}:${shape}`,
+      ),
+      value: read.output,
+    };
+  };
+  const toldStale = (stale: StaleRead): ReportedStaleRead => ({
+    ...told(stale.read),
+    lateNs: stale.lateNs,
+    versionsBehind: stale.versionsBehind,
+    newerValue: stale.newer.value,
+    newerLine: lineOf(stale.newer.id),
+    proofLine: lineOf(stale.proof),
+    broke: [
+      ...(stale.missedOwnWrite ? (['readYourWrites'] as const) : []),
+      ...(stale.wentBack ? (['monotonicReads'] as const) : []),
+    ],
+  });
+  return {
+    schema: STALENESS_SCHEMA,
+    model: model.name,
+    readMode,
+    rows: staleRows(found),
+    unmeasured: found.unmeasured,
+    stale: found.stale.map(toldStale),
+    corrupt: found.corrupt.map(({ read, why }) => ({ ...told(read), why })),
+    delta: found.delta ?? null,
+    k: found.k,
+    guarantees: found.guarantees,
+  };
+}
+
+function initialOf(
+  model: Model,
+  key: string | undefined,
+  states: FirstStates | undefined,
+): Json | undefined {
+  const state: FirstState | undefined =
+    (key === undefined ? undefined : states?.byKey?.get(key)) ?? states?.all;
+  if (state === undefined) return model.initial;
+  return state.type === 'known' ? state.state : undefined;
+}
+
+/** Checks registers for linearizability, each from its initial state and all within one budget. */
+function checkerFor(model: Model, states: FirstStates | undefined): Linearizability {
+  let ticks = 0;
+  const budget = {
+    now: () => ticks++,
+    deadlineNs: SEARCH_TICKS,
+    memoryBytesMax: SEARCH_BYTES,
+  };
+  const check = (table: Table): boolean | undefined => {
+    const decision = decideKey(table, model, budget);
+    for (;;) {
+      const step = decision.next();
+      // Why it is none would take as long again.
+      if (step.value === 'refuted') return false;
+      if (step.done === true) return step.value.valid === 'unknown' ? undefined : step.value.valid;
+    }
+  };
+  return (buildTable) => {
+    if (ticks++ >= SEARCH_TICKS) return undefined;
+    const table = buildTable();
+    const initial = initialOf(model, table.key, states);
+    if (initial === model.initial) return check(table);
+    const operations = table.operations();
+    const known = initial === undefined ? undefined : model.begins?.at(initial, () => operations);
+    if (typeof known === 'string') return undefined;
+    const beginnings = known === undefined ? model.begins?.any(operations) : [known];
+    const results = beginnings?.map((beginning) =>
+      check(Table.of([...operationsOf(beginning, table.operation(0)), ...operations])),
+    );
+    if (results?.includes(true) === true) return true;
+    return results?.includes(undefined) === false ? false : undefined;
+  };
+}

@@ -1,0 +1,33 @@
+import { MODELS } from '../../../../checker/index.ts';
+import { readHistory } from '../../histories/read.ts';
+import type { Manifest } from '../../../results/manifest.ts';
+import type { RunPaths } from '../../../results/paths.ts';
+import type { StalenessReport } from '../report.ts';
+import { NodeStates } from './node-states.ts';
+import { registerModelOf, reportStaleness } from './report-staleness.ts';
+
+/** Whether the objects of a run are registers, so that a read can be compared with what was written. */
+export function isMeasurable({ model }: Pick<Manifest, 'model'>): boolean {
+  const known = MODELS.get(model);
+  return known !== undefined && registerModelOf(known) !== undefined;
+}
+
+/**
+ * How stale the reads of a run were; the same for the same directory.
+ *
+ * @returns undefined when its objects are no registers
+ * @throws UserError when its history cannot be read
+ */
+export async function stalenessOfRun(
+  paths: Pick<RunPaths, 'history' | 'cluster'>,
+  manifest: Pick<Manifest, 'model' | 'config'>,
+): Promise<StalenessReport | undefined> {
+  const known = MODELS.get(manifest.model);
+  const model = known === undefined ? undefined : registerModelOf(known);
+  if (model === undefined) return undefined;
+  const { readMode } = manifest.config;
+  return reportStaleness(await readHistory(paths.history), model, {
+    readMode: typeof readMode === 'string' ? readMode : null,
+    nodes: await NodeStates.read(paths.cluster),
+  });
+}

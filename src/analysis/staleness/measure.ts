@@ -1,0 +1,157 @@
+import {
+  Cursor,
+  groupByKey,
+  sliceColumns,
+  Table,
+  type Columns,
+  type Json,
+  type Model,
+  type Operation,
+} from '../../../checker/index.ts';
+import { decideConsistency, type Consistency } from './consistency.ts';
+import type { Linearizability } from './decider.ts';
+import { findEffects, NONE, READ } from './effects.ts';
+import { analyzeRegister, type Register } from './register.ts';
+import type { Corruption } from './versions.ts';
+
+/** A read that is stale by proof. */
+export interface StaleRead {
+  readonly read: Operation;
+  /**
+   * From the first proof that its value was overwritten to the beginning of the read, nanoseconds. It is never later
+   * than it was. Null: the history has no times.
+   */
+  readonly lateNs: number | null;
+  /** At least so many newer versions were there when it began. */
+  readonly versionsBehind: number;
+  /** Index of the invocation of a mutation that had overwritten the value, and what that left; null: nothing. */
+  readonly newer: { readonly id: number; readonly value: Json };
+  /** Index of the invocation of the operation that proves it: that mutation, or a read that saw its value. */
+  readonly proof: number;
+  readonly missedOwnWrite: boolean;
+  readonly wentBack: boolean;
+}
+
+/** A read of a value that the register cannot have held. */
+export interface CorruptRead {
+  readonly read: Operation;
+  readonly why: Corruption;
+}
+
+/** How many completed reads say nothing, and why. */
+export interface UnmeasuredReads {
+  readonly why: 'repeated' | 'unknown-beginning' | 'depends-on-state';
+  readonly reads: number;
+}
+
+export interface Staleness extends Consistency {
+  /** False if the history records only the order of its events. */
+  readonly hasTimes: boolean;
+  /** Completed reads that were measured, by the node that served them; null where the history names none. */
+  readonly readsByNode: ReadonlyMap<string | null, number>;
+  readonly unmeasured: readonly UnmeasuredReads[];
+  /** In the order in which they began. */
+  readonly stale: readonly StaleRead[];
+  readonly corrupt: readonly CorruptRead[];
+}
+
+export interface MeasureOptions {
+  /** What a key held at first; undefined: nobody knows. Default: what new ones hold. */
+  readonly initialOf?: (key: string | undefined) => Json | undefined;
+  /** Called for a register that the built-in search does not decide. Default: it never knows. */
+  readonly isLinearizable?: Linearizability;
+}
+
+/** Measures how stale the reads of a history are, register by register. */
+export function measureStaleness(
+  history: Columns,
+  model: Model,
+  { initialOf = () => model.initial, isLinearizable = () => undefined }: MeasureOptions = {},
+): Staleness {
+  const { columns, starts } = groupByKey(history);
+  const refused = refusedValues(history, model);
+  const reads = new ReadTotals();
+  // One register at a time, so that only those that need a search stay in memory.
+  function* registers(): Generator<Register> {
+    for (let part = 0; part + 1 < starts.length; part++) {
+      const [begin, end] = [starts[part] as number, starts[part + 1] as number];
+      const table = new Table(sliceColumns(columns, begin, end));
+      const effects = findEffects(table, model, initialOf(table.key));
+      const register = analyzeRegister(effects, refused.get(table.columns.key[0] ?? NONE));
+      reads.add(register);
+      yield register;
+    }
+  }
+  const consistency = decideConsistency(registers(), isLinearizable);
+  return { hasTimes: history.linesForTimes === undefined, ...reads.result(), ...consistency };
+}
+
+/** What writes that certainly failed were to write, as ids of values, by the number of the key. */
+function refusedValues(
+  { refused }: Columns,
+  model: Model,
+): ReadonlyMap<number, ReadonlySet<number>> {
+  const byKey = new Map<number, Set<number>>();
+  if (refused === undefined) return byKey;
+  const cursor = new Cursor(refused);
+  for (let row = 0; row < refused.size; row++) {
+    const produces = model.overwrite?.(cursor.at(row))?.produces;
+    if (produces === undefined) continue;
+    const key = refused.key[row] ?? NONE;
+    const its = byKey.get(key) ?? new Set();
+    byKey.set(key, its.add(refused.values.id(produces)));
+  }
+  return byKey;
+}
+
+/** The reads of all registers so far. */
+class ReadTotals {
+  readonly #readsByNode = new Map<string | null, number>();
+  readonly #unmeasured = new Map<UnmeasuredReads['why'], number>();
+  readonly #stale: StaleRead[] = [];
+  readonly #corrupt: CorruptRead[] = [];
+
+  add({ effects: { table, kind }, versions, late, violations }: Register): void {
+    if (versions === undefined) {
+      this.#countUnmeasured('depends-on-state', kind.filter((each) => each === READ).length);
+      return;
+    }
+    const { of, corrupt, unmeasured } = versions;
+    for (const [why, reads] of unmeasured) this.#countUnmeasured(why, reads);
+    for (const { row, why } of corrupt) this.#corrupt.push({ read: table.operation(row), why });
+    const { nodes, node, servedBy, values } = table.columns;
+    const nameOf = (number: number): string | undefined => (number < 0 ? undefined : nodes[number]);
+    for (let row = 0; row < table.size; row++) {
+      if (kind[row] !== READ || of[row] === NONE) continue;
+      const name = nameOf(servedBy[row] as number) ?? nameOf(node[row] as number) ?? null;
+      this.#readsByNode.set(name, (this.#readsByNode.get(name) ?? 0) + 1);
+    }
+    for (const { row, newer, proof, lateNs, versionsBehind } of late) {
+      this.#stale.push({
+        read: table.operation(row),
+        lateNs,
+        versionsBehind,
+        newer: {
+          id: table.id(newer),
+          value: values.value(versions.value[of[newer] as number] as number),
+        },
+        proof: table.id(proof),
+        missedOwnWrite: violations.readYourWrites.has(row),
+        wentBack: violations.monotonicReads.has(row),
+      });
+    }
+  }
+
+  result(): Pick<Staleness, 'readsByNode' | 'unmeasured' | 'stale' | 'corrupt'> {
+    return {
+      readsByNode: this.#readsByNode,
+      unmeasured: [...this.#unmeasured].map(([why, reads]) => ({ why, reads })),
+      stale: this.#stale.sort((a, b) => a.read.id - b.read.id),
+      corrupt: this.#corrupt.sort((a, b) => a.read.id - b.read.id),
+    };
+  }
+
+  #countUnmeasured(why: UnmeasuredReads['why'], reads: number): void {
+    if (reads > 0) this.#unmeasured.set(why, (this.#unmeasured.get(why) ?? 0) + reads);
+  }
+}

@@ -1,0 +1,133 @@
+import { NEVER } from '../../../checker/index.ts';
+import { chainsOf, spansOf, type Chains } from './chains.ts';
+import { eventTimes } from './earlier-reads.ts';
+import { NONE, READ, WRITE, type Effects } from './effects.ts';
+import type { Guarantee, ReadGuarantee } from './guarantees.ts';
+import { findLateReads, overwritersOf, type LateRead } from './late-reads.ts';
+import { findPredecessors, numberSessions, type Predecessors } from './session-order.ts';
+import { countWriteViolations, findPossiblyInitialReads, findReadViolations } from './sessions.ts';
+import { findVersions, type Versions } from './versions.ts';
+import { isAllSaid } from './whole.ts';
+import { isLinearizableByZones } from './zones.ts';
+
+/** What the linear-time checks establish about one register. Every violation is certain. */
+export interface Register {
+  readonly effects: Effects;
+  /** From `eventTimes`. */
+  readonly times: Float64Array | undefined;
+  /** Undefined if the effect of an operation depends on the state. */
+  readonly versions: Versions | undefined;
+  /** Undefined if there are no versions, or if they have no valid order. */
+  readonly chains: Chains | undefined;
+  /** True if the versions describe every operation. Then the absence of a violation is certain too. */
+  readonly isExact: boolean;
+  /** False if the versions are not linearizable when reads are invoked at these ranks. */
+  readonly mayBeLinearizable: (readBegins: Int32Array) => boolean;
+  /** False if the versions are not linearizable as recorded. */
+  readonly mayBeAtomic: boolean;
+  /** False if no order of the writes explains the history, however stale the reads may be. */
+  readonly mayHaveOrder: boolean;
+  readonly late: readonly LateRead[];
+  readonly predecessors: Readonly<Record<ReadGuarantee, Predecessors>>;
+  /** Rows of the reads that broke a guarantee. */
+  readonly violations: Readonly<Record<ReadGuarantee, ReadonlySet<number>>>;
+  readonly tested: Readonly<Record<Guarantee, number>>;
+  readonly broken: Readonly<Record<Guarantee, number>>;
+  /** True if monotonic reads can hold only when the unknown initial value was written again later. */
+  readonly needsRepeatedInitial: boolean;
+}
+
+const NO_ROWS: ReadonlySet<number> = new Set();
+
+const NO_VIOLATIONS: Pick<Register, 'late' | 'violations' | 'broken' | 'needsRepeatedInitial'> = {
+  late: [],
+  violations: { readYourWrites: NO_ROWS, monotonicReads: NO_ROWS },
+  broken: { readYourWrites: 0, monotonicReads: 0, monotonicWrites: 0, writesFollowReads: 0 },
+  needsRepeatedInitial: false,
+};
+
+/** @param failed - ids of the values of writes that certainly failed */
+export function analyzeRegister(
+  effects: Effects,
+  failed: ReadonlySet<number> | undefined,
+): Register {
+  const { table } = effects;
+  const times = eventTimes(table);
+  const sessions = numberSessions(table);
+  const predecessors = {
+    readYourWrites: findPredecessors(effects, sessions, WRITE),
+    monotonicReads: findPredecessors(effects, sessions, READ),
+  };
+  const versions = effects.dependsOnState ? undefined : findVersions(effects, failed);
+  const swaps = countSwaps(effects, versions);
+  const tested = {
+    readYourWrites: predecessors.readYourWrites.reads,
+    monotonicReads: predecessors.monotonicReads.reads,
+    monotonicWrites: swaps,
+    writesFollowReads: swaps,
+  };
+  const common = { effects, times, versions, predecessors, tested, ...NO_VIOLATIONS };
+  if (versions === undefined) {
+    const unknown = { mayBeLinearizable: () => true, mayBeAtomic: true, mayHaveOrder: true };
+    return { ...common, ...unknown, chains: undefined, isExact: false };
+  }
+  const linked = versions.hasImpossibleValue ? undefined : chainsOf(versions);
+  const spans = spansOf(versions);
+  const mayBeLinearizable = (readBegins: Int32Array): boolean =>
+    linked !== undefined && isLinearizableByZones(linked, spans, readBegins);
+  const mayBeAtomic = mayBeLinearizable(table.invoke);
+  const mayHaveOrder = mayBeAtomic || mayBeLinearizable(new Int32Array(table.size));
+  const chains = mayHaveOrder ? linked : undefined;
+  const overwriters = overwritersOf(versions);
+  const isExact = isAllSaid(versions, overwriters);
+  const register = { ...common, chains, isExact, mayBeLinearizable, mayBeAtomic, mayHaveOrder };
+  if (mayBeAtomic && !hasTies(register)) return register;
+  return {
+    ...register,
+    late: findLateReads(versions, overwriters, times),
+    ...findViolations(register, versions, sessions),
+  };
+}
+
+/** Whether a session orders operations that real time does not, so that atomicity proves no guarantee. */
+export function hasTies({ predecessors }: Pick<Register, 'predecessors'>): boolean {
+  return predecessors.readYourWrites.hasTies || predecessors.monotonicReads.hasTies;
+}
+
+/** Counts the compare-and-set operations that certainly took effect. */
+function countSwaps({ table, kind, expected }: Effects, versions: Versions | undefined): number {
+  let swaps = 0;
+  for (let row = 0; row < table.size; row++) {
+    if (kind[row] !== WRITE || expected[row] === NONE) continue;
+    const shownAt = versions?.shownAt[versions.of[row] as number] ?? table.return[row];
+    if (shownAt !== NEVER) swaps++;
+  }
+  return swaps;
+}
+
+function findViolations(
+  { effects, chains, predecessors }: Pick<Register, 'effects' | 'chains' | 'predecessors'>,
+  versions: Versions,
+  sessions: Int32Array,
+): Pick<Register, 'violations' | 'broken' | 'needsRepeatedInitial'> {
+  const ownWrites = findReadViolations(versions, predecessors.readYourWrites, { chains });
+  const apparent = findReadViolations(versions, predecessors.monotonicReads, { chains });
+  const monotonic =
+    apparent.isBroken && effects.initial === NONE
+      ? findReadViolations(versions, predecessors.monotonicReads, {
+          chains,
+          ignored: findPossiblyInitialReads(effects, predecessors.monotonicReads),
+        })
+      : apparent;
+  return {
+    violations: { readYourWrites: ownWrites.rows, monotonicReads: monotonic.rows },
+    broken: {
+      ...NO_VIOLATIONS.broken,
+      // A valid order of the writes satisfies the two guarantees about writes.
+      ...(chains === undefined ? countWriteViolations(versions, sessions) : {}),
+      readYourWrites: Math.max(ownWrites.rows.size, Number(ownWrites.isBroken)),
+      monotonicReads: Math.max(monotonic.rows.size, Number(monotonic.isBroken)),
+    },
+    needsRepeatedInitial: apparent.isBroken && !monotonic.isBroken,
+  };
+}

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import { columnsOf, MODELS, pair, type Json } from '../../../checker/index.ts';
+import { defined } from '../../lib/assert.ts';
+import { GUARANTEES } from './guarantees.ts';
+import { measureStaleness } from './measure.ts';
+
+type Step = readonly [process: number, f: 'read' | 'write' | 'cas', value: Json];
+
+/** Which guarantees are broken where these operations follow one another. */
+function brokenBy(...steps: readonly Step[]): readonly string[] {
+  const events = steps.flatMap(([process, f, value], i) => [
+    { process, f, value: f === 'read' ? null : value, type: 'invoke' as const, time: 20 * i },
+    { process, f, value, type: 'ok' as const, time: 20 * i + 10 },
+  ]);
+  const paired = pair(events.map((event, index) => ({ index, ...event })));
+  if (!paired.ok) throw new Error(paired.error.message);
+  const model = defined(MODELS.get('cas-register'), 'it is known');
+  const { guarantees } = measureStaleness(columnsOf(paired.history.operations), model);
+  return GUARANTEES.filter((name) => guarantees[name].broken > 0);
+}
+
+test('a process that misses its own write has lost read-your-writes', () => {
+  expect(brokenBy([1, 'write', 1], [2, 'write', 2], [2, 'read', 1])).toEqual(['readYourWrites']);
+});
+
+test('a process that goes back behind what it has read has lost monotonic reads', () => {
+  const writes: readonly Step[] = [
+    [1, 'write', 1],
+    [1, 'write', 2],
+  ];
+  expect(brokenBy(...writes, [2, 'read', 2], [2, 'read', 1])).toEqual(['monotonicReads']);
+});
+
+test('old reads by processes that saw nothing newer break no guarantee', () => {
+  expect(brokenBy([1, 'write', 1], [1, 'write', 2], [2, 'read', 1], [3, 'read', 2])).toEqual([]);
+});
+
+test('a compare-and-set that finds the older of two writes by one process breaks monotonic writes', () => {
+  expect(brokenBy([1, 'write', 1], [1, 'write', 2], [2, 'cas', [1, 3]])).toEqual([
+    'monotonicWrites',
+  ]);
+});
+
+test('a compare-and-set that finds what a writer had read before it wrote breaks writes-follow-reads', () => {
+  const steps: readonly Step[] = [
+    [1, 'write', 1],
+    [2, 'read', 1],
+    [2, 'write', 2],
+    [3, 'cas', [1, 3]],
+  ];
+  expect(brokenBy(...steps)).toEqual(['writesFollowReads']);
+});

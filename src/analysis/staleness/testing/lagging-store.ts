@@ -1,0 +1,79 @@
+import { pair, type HistoryEvent, type Operation } from '../../../../checker/index.ts';
+import { mulberry32 } from '../../../../checker/testing/generate.ts';
+
+export interface LaggingStoreOptions {
+  readonly seed: number;
+  /** No request takes longer, nanoseconds. */
+  readonly requestNs: number;
+  /** How far the slowest replica is behind, nanoseconds; 0: all reads are fresh. */
+  readonly lagNs: number;
+  readonly writers: number;
+  readonly readers: number;
+  readonly durationNs: number;
+}
+
+/** A history, and what only the store knows. */
+export interface LaggingStoreRun {
+  readonly operations: readonly Operation[];
+  /** When each value was overwritten; absent for the last one. */
+  readonly overwrittenAt: ReadonlyMap<number | null, number>;
+  /** Values in the order in which they were written. */
+  readonly log: readonly (number | null)[];
+}
+
+interface Request {
+  readonly process: number;
+  readonly f: 'read' | 'write';
+  readonly beginNs: number;
+  readonly effectNs: number;
+  readonly endNs: number;
+  value: number | null;
+}
+
+/**
+ * Clients that ask a register without a pause, simulated. Writes take effect at a random instant while they are under
+ * way. Each read is answered by a replica that shows what the register held a while ago.
+ */
+export function runLaggingStore(options: LaggingStoreOptions): LaggingStoreRun {
+  const { seed, requestNs, lagNs, writers, readers, durationNs } = options;
+  const random = mulberry32(seed);
+  const requests: Request[] = [];
+  for (let process = 0; process < writers + readers; process++) {
+    for (let beginNs = 1 + random(); beginNs < durationNs;) {
+      const endNs = beginNs + requestNs * (0.1 + 0.9 * random());
+      const effectNs = beginNs + (endNs - beginNs) * random();
+      const f = process < writers ? 'write' : 'read';
+      requests.push({ process, f, beginNs, effectNs, endNs, value: null });
+      beginNs = endNs + random() / 1e3;
+    }
+  }
+  const writes = requests
+    .filter(({ f }) => f === 'write')
+    .toSorted((a, b) => a.effectNs - b.effectNs);
+  const log: (number | null)[] = [null];
+  const overwrittenAt = new Map<number | null, number>();
+  for (const [i, write] of writes.entries()) {
+    write.value = i + 1;
+    overwrittenAt.set(log.at(-1) ?? null, write.effectNs);
+    log.push(write.value);
+  }
+  for (const read of requests) {
+    if (read.f === 'write') continue;
+    const shownNs = read.effectNs - lagNs * random();
+    read.value = writes.findLast(({ effectNs }) => effectNs <= shownNs)?.value ?? null;
+  }
+  return { operations: operationsOf(requests), overwrittenAt, log };
+}
+
+function operationsOf(requests: readonly Request[]): readonly Operation[] {
+  const events = requests
+    .flatMap(({ process, f, beginNs, endNs, value }) => [
+      { time: beginNs, type: 'invoke' as const, process, f, value: f === 'read' ? null : value },
+      { time: endNs, type: 'ok' as const, process, f, value },
+    ])
+    .toSorted((a, b) => a.time - b.time)
+    .map((event, index): HistoryEvent => ({ index, ...event }));
+  const paired = pair(events);
+  if (!paired.ok) throw new Error(paired.error.message);
+  return paired.history.operations;
+}

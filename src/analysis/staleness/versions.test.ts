@@ -1,0 +1,102 @@
+import { expect, test } from 'vitest';
+import { columnsOf, MODELS, pair, type HistoryEvent, type Json } from '../../../checker/index.ts';
+import { defined } from '../../lib/assert.ts';
+import { measureStaleness, type Staleness } from './measure.ts';
+
+type Step = readonly [type: HistoryEvent['type'], process: number, f: string, value: Json];
+
+function measured(
+  steps: readonly Step[],
+  initial?: { readonly value: Json | undefined },
+): Staleness {
+  const events = steps.map(([type, process, f, value], index) => {
+    return { index, time: 10 * index, type, process, f, value };
+  });
+  const paired = pair(events);
+  if (!paired.ok) throw new Error(paired.error.message);
+  const { operations, refused } = paired.history;
+  const model = defined(MODELS.get('cas-register'), 'it is known');
+  const options = initial === undefined ? {} : { initialOf: () => initial.value };
+  return measureStaleness(columnsOf(operations, refused), model, options);
+}
+
+const write = (process: number, value: Json): readonly Step[] => [
+  ['invoke', process, 'write', value],
+  ['ok', process, 'write', value],
+];
+const read = (process: number, value: Json): readonly Step[] => [
+  ['invoke', process, 'read', null],
+  ['ok', process, 'read', value],
+];
+
+test('values that were never there are corrupt, each for its reason, and not stale', () => {
+  const { corrupt, stale } = measured([
+    ...read(1, 7),
+    ...read(1, 1),
+    ...write(1, 1),
+    ['invoke', 2, 'write', 2],
+    ['fail', 2, 'write', 2],
+    ...read(1, 2),
+  ]);
+  expect(corrupt.map(({ why }) => why)).toEqual(['never-written', 'written-later', 'write-failed']);
+  expect(stale).toEqual([]);
+});
+
+test('a read is not called stale that may have seen a value from before the history', () => {
+  const steps: readonly Step[] = [
+    ['invoke', 1, 'write', 5],
+    ...read(2, 5),
+    ...write(3, 6),
+    ...read(2, 5),
+    ['ok', 1, 'write', 5],
+  ];
+  expect(measured(steps).stale).toHaveLength(1);
+  const { stale, corrupt, delta, unmeasured } = measured(steps, { value: undefined });
+  expect({ stale, corrupt, delta }).toEqual({
+    stale: [],
+    corrupt: [],
+    delta: { value: 0, isExact: true },
+  });
+  expect(unmeasured).toEqual([{ why: 'unknown-beginning', reads: 2 }]);
+});
+
+test('a write without an answer overwrites from the first read on that saw it', () => {
+  const { stale } = measured([
+    ...write(1, 1),
+    ['invoke', 2, 'write', 2],
+    ['info', 2, 'write', 2],
+    ...read(3, 1),
+    ...read(3, 2),
+    ...read(3, 1),
+  ]);
+  // The write began at 20 ns; a read saw it at 70 ns; the stale read began at 80 ns.
+  expect(stale.map(({ read: { id }, lateNs, proof }) => [id, lateNs, proof])).toEqual([[8, 10, 6]]);
+});
+
+test('of two writes at the same time neither makes a read of the other stale', () => {
+  const { stale, delta, k } = measured([
+    ['invoke', 1, 'write', 1],
+    ['invoke', 2, 'write', 2],
+    ['ok', 1, 'write', 1],
+    ['ok', 2, 'write', 2],
+    ...read(3, 2),
+    ...read(3, 1),
+  ]);
+  expect(stale).toEqual([]);
+  // One of the reads is stale all the same: only the history as a whole shows it.
+  expect({ delta, k }).toEqual({
+    delta: { value: 20, isExact: true },
+    k: { value: 2, isExact: true },
+  });
+});
+
+test('a compare-and-set that overlaps the write it replaces counts as a newer version', () => {
+  const { stale } = measured([
+    ['invoke', 2, 'cas', [1, 2]],
+    ...write(1, 1),
+    ['ok', 2, 'cas', [1, 2]],
+    ...write(1, 3),
+    ...read(3, 1),
+  ]);
+  expect(stale.map(({ versionsBehind }) => versionsBehind)).toEqual([2]);
+});

@@ -1,0 +1,183 @@
+import { NEVER, type Table } from '../../../checker/index.ts';
+import { MISMATCH, NONE, READ, WRITE, type Effects } from './effects.ts';
+
+/** The version that was there before the first write. */
+export const INITIAL = 0;
+
+/** Why a read says nothing about how old its value is. */
+export type Unmeasured = 'repeated' | 'unknown-beginning';
+
+/** Why a value that was read is no version of the register. */
+export type Corruption =
+  /** No operation wrote it. */
+  | 'never-written'
+  /** The read had returned before the write began. */
+  | 'written-later'
+  /** Only a write that certainly failed had it. */
+  | 'write-failed';
+
+/**
+ * The values of one register as versions. Each write makes one, numbered in the order in which the
+ * writes began. Positions are ranks of events, as in `Table`.
+ *
+ * A version *shows* when the first operation completes which proves that it had been written: its own
+ * write, a read of it, or a compare-and-set from it that shows itself. Nobody knows the order of two
+ * writes that overlap, so the order of versions is a partial one: see `findLateReads`.
+ */
+export interface Versions {
+  readonly table: Table;
+  readonly count: number;
+  /** Per version: the row of its write; NONE for the initial one. */
+  readonly writer: Int32Array;
+  /** Per version: the id of its value; 0 for the initial one. */
+  readonly value: Int32Array;
+  /** Per version: the one that its write, a compare-and-set, expects; NONE where it expects none. */
+  readonly from: Int32Array;
+  /** Per version: the rank at which it shows; NEVER where nothing proves that it was written. */
+  readonly shownAt: Int32Array;
+  /** Per version: the row whose completion shows it first. */
+  readonly shownBy: Int32Array;
+  /** Per version: how many operations had been invoked when it showed. */
+  readonly invokedBefore: Int32Array;
+  /** Per row: the version that it wrote or read; NONE for what says nothing. */
+  readonly of: Int32Array;
+  /** Per row, as in `Effects`. */
+  readonly kind: Uint8Array;
+  /** Reads of values that are no version, by completion. */
+  readonly corrupt: readonly { readonly row: number; readonly why: Corruption }[];
+  /** Compare-and-set operations that found another value than the one of this version, by their rows. */
+  readonly notFound: readonly { readonly row: number; readonly version: number }[];
+  /** Completed reads that say nothing, and why. */
+  readonly unmeasured: ReadonlyMap<Unmeasured, number>;
+  /**
+   * True when every operation counts. Otherwise the history may be worse than its versions show: a read of a
+   * value that was written twice, say, is left out.
+   */
+  readonly isWhole: boolean;
+  /**
+   * True if a read, or a compare-and-set that took effect, found a value that the register cannot
+   * have held.
+   */
+  readonly hasImpossibleValue: boolean;
+}
+
+/** Stands for the version of a value that was written more than once. */
+const REPEATED = -2;
+
+/**
+ * Finds the versions of one register.
+ *
+ * @param effects - none of them depends on the state
+ * @param failed - ids of the values of writes that certainly failed
+ */
+export function findVersions(effects: Effects, failed: ReadonlySet<number> | undefined): Versions {
+  const { table, kind, expected, initial, valueIds } = effects;
+  const { size, invoke, return: returns } = table;
+  const { count, writer, value, of, byValue } = numberWrites(effects);
+  const from = new Int32Array(count).fill(NONE);
+  const corrupt: { row: number; why: Corruption }[] = [];
+  const notFound: { row: number; version: number }[] = [];
+  const unmeasured = new Map<Unmeasured, number>();
+  /** Versions of compare-and-set operations that cannot have found the value they expect. */
+  const impossible: number[] = [];
+  let isWhole = true;
+  const problemOf = (row: number, version: number): Unmeasured | Corruption | undefined => {
+    if (version === REPEATED) return 'repeated';
+    if (version === INITIAL) return undefined;
+    if (version === NONE) {
+      if (initial === NONE) return 'unknown-beginning';
+      const id = valueIds[expected[row] as number] as number;
+      return failed?.has(id) === true ? 'write-failed' : 'never-written';
+    }
+    const write = writer[version] as number;
+    if (initial === NONE) {
+      // The register may have held the same value before the history began.
+      const isAfterWrite = (returns[write] as number) < (invoke[row] as number);
+      return kind[row] === READ && isAfterWrite ? undefined : 'unknown-beginning';
+    }
+    return (invoke[write] as number) > (returns[row] as number) ? 'written-later' : undefined;
+  };
+  for (let row = 0; row < size; row++) {
+    if (expected[row] === NONE) continue;
+    const version = byValue[expected[row] as number] as number;
+    if (kind[row] === MISMATCH) {
+      if (version === REPEATED) isWhole = false;
+      else if (version !== NONE) notFound.push({ row, version });
+      continue;
+    }
+    const isRead = kind[row] === READ;
+    const why = problemOf(row, version);
+    if (why === undefined) {
+      if (isRead) of[row] = version;
+      else from[of[row] as number] = version;
+    } else if (why === 'repeated' || why === 'unknown-beginning') {
+      isWhole = false;
+      if (isRead) unmeasured.set(why, (unmeasured.get(why) ?? 0) + 1);
+    } else if (isRead) {
+      corrupt.push({ row, why });
+    } else {
+      impossible.push(of[row] as number);
+    }
+  }
+  corrupt.sort((a, b) => (returns[a.row] as number) - (returns[b.row] as number));
+  const shown = showings(table, { count, from, of });
+  const hasImpossibleValue =
+    corrupt.length > 0 || impossible.some((version) => shown.shownAt[version] !== NEVER);
+  const common = { table, count, writer, value, from, of, kind };
+  return { ...common, corrupt, notFound, unmeasured, isWhole, hasImpossibleValue, ...shown };
+}
+
+/** Gives each mutation a version. `byValue` holds the version of each value, NONE or REPEATED. */
+function numberWrites({ table, kind, written, initial, valueCount, valueIds }: Effects): Pick<
+  Versions,
+  'count' | 'writer' | 'value' | 'of'
+> & {
+  readonly byValue: Int32Array;
+} {
+  const writer = new Int32Array(table.size + 1).fill(NONE);
+  const value = new Int32Array(table.size + 1);
+  const of = new Int32Array(table.size).fill(NONE);
+  const byValue = new Int32Array(valueCount).fill(NONE);
+  if (initial !== NONE) byValue[initial] = INITIAL;
+  let count = 1;
+  for (let row = 0; row < table.size; row++) {
+    if (kind[row] !== WRITE) continue;
+    const number = written[row] as number;
+    byValue[number] = byValue[number] === NONE ? count : REPEATED;
+    writer[count] = row;
+    value[count] = valueIds[number] as number;
+    of[row] = count++;
+  }
+  return { count, writer, value, of, byValue };
+}
+
+/** Looks at the completions in order: each version shows at the first that proves it. */
+function showings(
+  { events }: Table,
+  { count, from, of }: Pick<Versions, 'count' | 'from' | 'of'>,
+): Pick<Versions, 'shownAt' | 'shownBy' | 'invokedBefore'> {
+  const shownAt = new Int32Array(count).fill(NEVER);
+  const shownBy = new Int32Array(count).fill(NONE);
+  const invokedBefore = new Int32Array(count);
+  shownAt[INITIAL] = NONE;
+  let invoked = 0;
+  for (let rank = 0; rank < events.length; rank++) {
+    const event = events[rank] as number;
+    if ((event & 1) === 0) {
+      invoked++;
+      continue;
+    }
+    const row = event >>> 1;
+    // A compare-and-set that took effect found the version which it expects, and so on backwards.
+    for (
+      let version = of[row] as number;
+      version !== NONE && shownAt[version] === NEVER;
+      version = from[version] as number
+    ) {
+      shownAt[version] = rank;
+      shownBy[version] = row;
+      invokedBefore[version] = invoked;
+    }
+  }
+  return { shownAt, shownBy, invokedBefore };
+}

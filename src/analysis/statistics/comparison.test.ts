@@ -1,0 +1,133 @@
+import { expect, test } from 'vitest';
+import { makeRandom, type Random } from '../../lib/prng.ts';
+import { comparePairs, type Comparison, type Pair, pValueOfPairs } from './comparison.ts';
+
+/** Approximately normal, mean 0 and standard deviation 1. */
+function scatter(random: Random): number {
+  return Array.from({ length: 12 }, () => random.float()).reduce((sum, x) => sum + x, -6);
+}
+
+/** Log-normal runs on a machine that becomes slower; which variant runs first does not matter to them. */
+function drawPairs(random: Random, count: number, ratio: number, spread: number): Pair[] {
+  return Array.from({ length: count }, (_, i) => {
+    const run = (): number => (10 + i / 10) * Math.exp((spread / Math.SQRT2) * scatter(random));
+    return { base: run(), other: ratio * run() };
+  });
+}
+
+/** Asks after every pair, as a measurement does. */
+function measure(pairs: readonly Pair[], precision: number): Comparison {
+  for (let count = 1; count < pairs.length; count++) {
+    const found = comparePairs(pairs.slice(0, count), { precision });
+    if (found.isDone) return found;
+  }
+  return comparePairs(pairs, { precision });
+}
+
+const share = <T>(all: readonly T[], is: (one: T) => boolean): number =>
+  all.filter(is).length / all.length;
+
+test('asked after every pair, identical variants are seldom called different', () => {
+  const random = makeRandom(1);
+  const found = Array.from({ length: 300 }, () => measure(drawPairs(random, 60, 1, 0.1), 0.05));
+  expect(share(found, ({ answer }) => answer === 'greater' || answer === 'less')).toBeLessThan(
+    0.06,
+  );
+  expect(share(found, ({ answer }) => answer === 'same')).toBeGreaterThan(0.5);
+});
+
+test('all intervals together hold the true ratio nearly always', () => {
+  const random = makeRandom(2);
+  const isOnceWrong = Array.from({ length: 300 }, () => {
+    const pairs = drawPairs(random, 40, 1.3, 0.2);
+    return pairs.some((_, i) => {
+      const { low, high } = comparePairs(pairs.slice(0, i + 1), { precision: 0.05 });
+      return low !== null && high !== null && (low > 1.3 || high < 1.3);
+    });
+  });
+  expect(share(isOnceWrong, Boolean)).toBeLessThan(0.07);
+  expect(share(isOnceWrong, Boolean)).toBeGreaterThan(0.01);
+});
+
+test('a slow-down of 10 % is found in 60 pairs that scatter by 15 %, a speed-up as well', () => {
+  const random = makeRandom(3);
+  const answers = (ratio: number): string[] =>
+    Array.from({ length: 80 }, () => measure(drawPairs(random, 60, ratio, 0.15), 0.05).answer);
+  expect(share(answers(1.1), (answer) => answer === 'greater')).toBeGreaterThan(0.8);
+  expect(share(answers(1 / 1.1), (answer) => answer === 'less')).toBeGreaterThan(0.8);
+});
+
+test('a great difference ends the measurement long before it is known to the precision', () => {
+  const random = makeRandom(4);
+  const found = measure(drawPairs(random, 400, 3, 0.3), 0.05);
+  expect(found.answer).toBe('greater');
+  expect(found.pairs).toBeLessThan(15);
+  expect(found.ratio).toBeCloseTo(3, 0);
+});
+
+test('it says how many more pairs it takes, about', () => {
+  const random = makeRandom(5);
+  const told: number[] = [];
+  for (let round = 0; round < 30; round++) {
+    const pairs = drawPairs(random, 200, 1, 0.1);
+    const early = comparePairs(pairs.slice(0, 15), { precision: 0.05 });
+    if (early.pairsLeft !== null) told.push((15 + early.pairsLeft) / measure(pairs, 0.05).pairs);
+  }
+  expect(told).toHaveLength(30);
+  const median = told.toSorted((a, b) => a - b)[15];
+  expect(median).toBeGreaterThan(0.5);
+  expect(median).toBeLessThan(2);
+});
+
+test('sides swapped give the mirrored answer', () => {
+  const random = makeRandom(6);
+  const pairs = drawPairs(random, 30, 1.4, 0.1);
+  const swapped = pairs.map(({ base, other }) => ({ base: other, other: base }));
+  const found = comparePairs(pairs, { precision: 0.05 });
+  const mirrored = comparePairs(swapped, { precision: 0.05 });
+  expect([found.answer, mirrored.answer]).toEqual(['greater', 'less']);
+  expect((found.low ?? NaN) * (mirrored.high ?? NaN)).toBeCloseTo(1, 10);
+  expect(mirrored.isDone).toBe(found.isDone);
+});
+
+test('a difference smaller than the precision is none, however certain it is', () => {
+  const pairs = Array.from({ length: 20 }, (_, i) => ({ base: 100, other: 101 + (i % 5) / 10 }));
+  expect(comparePairs(pairs, { precision: 0.05 })).toMatchObject({ answer: 'same', isDone: true });
+  expect(comparePairs(pairs, { precision: 0.005 })).toMatchObject({ answer: 'greater' });
+});
+
+test('too few pairs have no interval, and fewer than eight no answer', () => {
+  const pairs = Array.from({ length: 8 }, (_, i) => ({ base: 1, other: 5 + i / 10 }));
+  expect(comparePairs(pairs.slice(1), { precision: 0.05 })).toEqual({
+    pairs: 7,
+    ratio: null,
+    low: null,
+    high: null,
+    answer: 'unknown',
+    isDone: false,
+    pairsLeft: null,
+  });
+  expect(comparePairs([], { precision: 0.05 }).pairs).toBe(0);
+  expect(comparePairs(pairs, { precision: 0.05 }).answer).toBe('greater');
+  expect(comparePairs(pairs, { precision: 0.05, alpha: 0.01 }).answer).toBe('unknown');
+});
+
+test('0 counts as the resolution of the measurement, and without one it is refused', () => {
+  const pairs = Array.from({ length: 12 }, () => ({ base: 0, other: 0.4 }));
+  expect(comparePairs(pairs, { precision: 0.05, floor: 0.5 }).answer).toBe('same');
+  expect(comparePairs(pairs, { precision: 0.05, floor: 0.01 }).ratio).toBeCloseTo(40, 8);
+  expect(() => comparePairs(pairs, { precision: 0.05 })).toThrow(/0\.4 to 0: both must be/);
+  expect(() => comparePairs([{ base: 1, other: NaN }], { precision: 0.05 })).toThrow(RangeError);
+});
+
+test('p-values hold at any look, and are below alpha when the answer says so', () => {
+  const random = makeRandom(7);
+  for (let round = 0; round < 60; round++) {
+    const pairs = drawPairs(random, 8 + round, 1.1, 0.1);
+    const { answer } = comparePairs(pairs, { precision: 0 });
+    expect(pValueOfPairs(pairs) <= 0.05, `round ${round}`).toBe(answer !== 'unknown');
+  }
+  expect(pValueOfPairs(drawPairs(random, 60, 3, 0.1))).toBe(0.001);
+  expect(pValueOfPairs([{ base: 1, other: 2 }])).toBe(1);
+  expect(pValueOfPairs([])).toBe(1);
+});

@@ -1,0 +1,131 @@
+import { onOneLine } from '../../lib/one-line.ts';
+
+/** Errors with the same outcome and the same message, apart from the numbers in it. */
+export interface ErrorKind {
+  readonly outcome: 'failed' | 'unanswered';
+  readonly kind: string;
+  readonly count: number;
+  /** The longest time that a client waited for one of these operations. */
+  readonly maxNs: number;
+}
+
+/** The outcomes of a set of operations: `started = succeeded + failed + unanswered`. */
+export interface OperationCounts {
+  /** In an open loop an operation starts when it is due, even if no client is free to send it. */
+  readonly started: number;
+  readonly succeeded: number;
+  /** Ended with an error before the timeout: an error response, or a refused or lost connection. */
+  readonly failed: number;
+  /** Timed out, or were due and never sent. */
+  readonly unanswered: number;
+  /** The most frequent kind comes first. */
+  readonly errorKinds: readonly ErrorKind[];
+}
+
+/** The share of the operations that did not succeed, from 0 to 1. */
+export function errorRateOf({ started, succeeded }: OperationCounts): number {
+  return started === 0 ? 0 : (started - succeeded) / started;
+}
+
+/** Three significant digits, so that a few errors are never shown as 0 %. */
+export function formatPercent(share: number): string {
+  return `${Number((100 * share).toPrecision(3))} %`;
+}
+
+/** `400 started, 390 succeeded, 8 failed, 2 unanswered (error rate 2.5 %)`. */
+export function describeCounts(counts: OperationCounts): string {
+  const { started, succeeded, failed, unanswered } = counts;
+  const rate = formatPercent(errorRateOf(counts));
+  return `${started} started, ${succeeded} succeeded, ${failed} failed, ${unanswered} unanswered (error rate ${rate})`;
+}
+
+const KINDS_LISTED = 3;
+
+/** The counts and the most frequent kinds of error in one line; undefined without errors. */
+export function summarizeErrors(counts: OperationCounts | null | undefined): string | undefined {
+  if (!counts || counts.errorKinds.length === 0) return undefined;
+  const kinds = counts.errorKinds.map(({ count, kind }) => `${count} × ${kind}`);
+  const more = kinds.length > KINDS_LISTED ? ['…'] : [];
+  return `${describeCounts(counts)}: ${[...kinds.slice(0, KINDS_LISTED), ...more].join('; ')}`;
+}
+
+/** The kind of operations of an open loop that were due while every client was busy. */
+export const NEVER_SENT = 'never sent: all connections were busy';
+
+/** A client's timer starts before ours and may fire early, so a timeout can look a little short. */
+const TIMEOUT_SHARE = 0.95;
+/** Further kinds are counted as `other`: a store may put a unique text into every message. */
+const KINDS_MAX = 20;
+const KIND_LENGTH_MAX = 120;
+/** Matches every number, and captures a number that looks like an HTTP status. */
+const NUMBER = /(?<![\w.:-])([1-5]\d\d)(?![\w.])|\d+/g;
+
+export function sumCounts(all: readonly OperationCounts[]): OperationCounts {
+  const sum = new Tally(Infinity);
+  for (const counts of all) sum.add(counts);
+  return sum.counts();
+}
+
+/** Counts operations by outcome, and errors by kind, in constant memory. */
+export class Tally {
+  readonly #timeoutNs: number;
+  readonly #kinds = new Map<string, ErrorKind>();
+  #succeeded = 0;
+
+  constructor(timeoutNs: number) {
+    this.#timeoutNs = timeoutNs;
+  }
+
+  recordSuccess(): void {
+    this.#succeeded += 1;
+  }
+
+  /**
+   * Counts an operation as unanswered if its timeout passed, otherwise as failed. The completion type
+   * cannot decide this: a read that times out is `fail`, and a write that gets a 500 is `info`.
+   *
+   * @param waitedNs - since the operation was sent
+   */
+  recordError(message: string, waitedNs: number): void {
+    const isTimeout = waitedNs >= TIMEOUT_SHARE * this.#timeoutNs;
+    const kind = isTimeout ? 'timeout' : onOneLine(message.slice(0, KIND_LENGTH_MAX));
+    this.recordErrors({
+      outcome: isTimeout ? 'unanswered' : 'failed',
+      kind,
+      count: 1,
+      maxNs: Math.round(waitedNs),
+    });
+  }
+
+  recordErrors(errors: ErrorKind): void {
+    const { outcome, count, maxNs } = errors;
+    const pattern = errors.kind.replace(NUMBER, (_, status?: string) => status ?? '#');
+    // The few kinds of unanswered operations are Gong's own.
+    const fits =
+      outcome === 'unanswered' ||
+      this.#kinds.size < KINDS_MAX ||
+      this.#kinds.has(`${outcome} ${pattern}`);
+    const group = fits ? pattern : 'other';
+    const known = this.#kinds.get(`${outcome} ${group}`);
+    this.#kinds.set(`${outcome} ${group}`, {
+      outcome,
+      // The numbers stay as long as all messages of the kind are equal.
+      kind: fits && (known?.kind ?? errors.kind) === errors.kind ? errors.kind : group,
+      count: (known?.count ?? 0) + count,
+      maxNs: Math.max(known?.maxNs ?? 0, maxNs),
+    });
+  }
+
+  add({ succeeded, errorKinds }: Pick<OperationCounts, 'succeeded' | 'errorKinds'>): void {
+    this.#succeeded += succeeded;
+    for (const errors of errorKinds) this.recordErrors(errors);
+  }
+
+  counts(): OperationCounts {
+    const errorKinds = [...this.#kinds.values()].toSorted((a, b) => b.count - a.count);
+    const total = (outcome: ErrorKind['outcome']): number =>
+      errorKinds.reduce((sum, one) => sum + (one.outcome === outcome ? one.count : 0), 0);
+    const [succeeded, failed, unanswered] = [this.#succeeded, total('failed'), total('unanswered')];
+    return { started: succeeded + failed + unanswered, succeeded, failed, unanswered, errorKinds };
+  }
+}

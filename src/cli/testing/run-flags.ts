@@ -1,5 +1,0 @@
-import type { RunFlags } from '../run/config.ts';
-import { USUAL_FLAGS } from '../run/usual-flags.ts';
-
-/** What the parser makes of `gong run --seed 7`, but that the workload is named. */
-export const RUN_FLAGS: RunFlags = { ...USUAL_FLAGS, workload: 'register', seed: '7' };

@@ -1,0 +1,118 @@
+import { globSync } from 'node:fs';
+import path from 'node:path';
+import { describe, expect, test, vi } from 'vitest';
+import packageJson from '../../../package.json' with { type: 'json' };
+import { judgeFile } from '../../analysis/judge/index.ts';
+import { listRuns, readRunRecord } from '../../report/index.ts';
+import { differences, fieldsOf, valuesOf } from './documents.ts';
+import { ROOT } from './gong.ts';
+import { kitDirectories, readKitJson } from './released/kit.ts';
+import { commandsOf, ENTRY_POINTS, type Surface, surfaceOf } from './surface.ts';
+
+// Generous: a busy machine is no bug.
+vi.setConfig({ testTimeout: 120_000 });
+
+const KITS = kitDirectories().map((directory) => [path.basename(directory), directory]);
+
+/** `--set` takes nothing else; whatever takes a word takes this one. */
+const SOME_VALUE = 'a=b';
+
+describe.each(KITS)('what worked with %s', (_, directory) => {
+  const surface = readKitJson(directory, 'surface.json') as Surface;
+
+  test('is exported under the same names', async () => {
+    const { exports } = await surfaceOf(ROOT);
+    for (const [entryPoint, names] of Object.entries(surface.exports)) {
+      expect(names.length).toBeGreaterThan(0);
+      expect(exports[entryPoint], entryPoint).toEqual(expect.arrayContaining([...names]));
+    }
+  });
+
+  test('is asked for with the same flags and words', async () => {
+    const commands = await commandsOf(ROOT);
+    const refused: string[] = [];
+    for (const [name, flags] of Object.entries(surface.commands)) {
+      const command = commands.get(name);
+      if (command === undefined) refused.push(name);
+      for (const { flag, takes, choices = [SOME_VALUE] } of flags) {
+        const words = takes === 'nothing' ? [[flag]] : choices.map((value) => [flag, value]);
+        if (takes === 'a value or nothing') words.push([flag]);
+        for (const line of words) {
+          // What is no value of a flag is left over.
+          const left = command?.parseOptions(line);
+          if (left?.unknown.length !== 0 || left.operands.length !== 0) {
+            refused.push([name, ...line].join(' '));
+          }
+        }
+      }
+    }
+    expect(refused).toEqual([]);
+    const { words } = await surfaceOf(ROOT);
+    for (const [kind, names] of Object.entries(surface.words)) {
+      expect(words[kind], kind).toEqual(expect.arrayContaining([...names]));
+    }
+  });
+
+  test('is read from its run directories, and judged as it was', async () => {
+    // Comparisons and sweeps have results directories of their own.
+    const histories = globSync('results/**/history.jsonl', { cwd: directory });
+    const folders = new Set(histories.map((file) => path.join(directory, file, '../../..')));
+    const lists = await Promise.all(Array.from(folders, async (folder) => listRuns(folder, 10)));
+    const runs = lists.flatMap((list) => list.runs);
+    expect(runs.length).toBeGreaterThan(0);
+    expect(runs.length).toBe(histories.length);
+    for (const run of runs) {
+      const record = await readRunRecord(run.directory);
+      const { verdict, manifest, outcome } = record;
+      expect(record.missing).toEqual([]);
+      expect(run).toMatchObject({
+        exit: outcome?.exit,
+        valid: verdict?.valid,
+        seed: manifest?.seed,
+      });
+      // The scenario `released` judges transactions again, with `gong check`.
+      if (verdict?.transactions !== undefined) continue;
+      const model = manifest?.model ?? '';
+      const again = await judgeFile(record.paths.history, { model, now: () => 0 });
+      const { valid, keys, operations, completed, crashed, stale } = again.verdict;
+      expect({ valid, keys, operations, completed, crashed }).toEqual({
+        valid: verdict?.valid,
+        keys: verdict?.keys,
+        operations: verdict?.operations,
+        completed: verdict?.completed,
+        crashed: verdict?.crashed,
+      });
+      expect(stale.total).toBe(verdict?.stale.total);
+      expect(again.verdict.failures.map(({ key }) => key)).toEqual(
+        verdict?.failures.map(({ key }) => key),
+      );
+    }
+  });
+});
+
+// The test of the test: what is not there is found.
+test('a flag that no command has is refused', async () => {
+  const run = (await commandsOf(ROOT)).get('run');
+  expect(run?.parseOptions(['--worklaod', 'x']).unknown).toEqual(['--worklaod', 'x']);
+});
+
+test('every export of the package is an entry point that the kits record', () => {
+  const subpaths = Object.keys(packageJson.exports).filter((name) => name !== './package.json');
+  expect(subpaths.map((name) => name.replace('./', 'gong/'))).toEqual(Object.keys(ENTRY_POINTS));
+});
+
+test('a missing field, a new type and a changed value are found, and a new field is accepted', () => {
+  const of = (document: unknown) => ({
+    fields: fieldsOf(document),
+    values: valuesOf(document, /^runs\[0\]\.exit$/),
+  });
+  const before = of({ runs: [{ exit: 1, seed: null }, { exit: null }], total: 1 });
+  expect(differences(before, of({ runs: [{ exit: 1, seed: '7', more: 1 }], total: 2 }))).toEqual(
+    [],
+  );
+  expect(differences(before, of({ runs: [{ exit: '1', seed: null }] }))).toEqual([
+    'runs[].exit was null or number, and is string',
+    'no total',
+    'runs[0].exit was 1, and is "1"',
+  ]);
+});

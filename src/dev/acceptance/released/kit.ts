@@ -1,0 +1,24 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { ROOT } from '../gong.ts';
+
+const KITS = path.join(ROOT, 'src/dev/acceptance/testdata/released');
+
+/** A kit, and the version of Gong that is run on it. */
+export interface KitTrial {
+  /** The directory of the kit. It is copied before anything runs, and never written to. */
+  readonly kit: string;
+  /** A checkout of Gong whose packages are installed. */
+  readonly root: string;
+  /** Marks the processes that are started. */
+  readonly id: string;
+}
+
+/** The directory of each kit: the programs and stored data of one released commit. */
+export function kitDirectories(): readonly string[] {
+  return readdirSync(KITS).map((commit) => path.join(KITS, commit));
+}
+
+export function readKitJson(kit: string, name: string): unknown {
+  return JSON.parse(readFileSync(path.join(kit, name), 'utf8'));
+}

@@ -1,0 +1,168 @@
+import { cpSync } from 'node:fs';
+import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { RUNTIME_FLAGS } from '../../../raft/node/config.ts';
+import { fieldsOf, type Output } from '../documents.ts';
+import { start, temporary } from '../gong.ts';
+import { until } from '../processes.ts';
+import { freePort } from '../raft-nodes.ts';
+import { must } from '../scenario.ts';
+import { type KitTrial, readKitJson } from './kit.ts';
+
+/** One request for each route of docs/node-api.md, with its body. No lock has token 1, and no session has id 1. */
+const REQUESTS: Readonly<Record<string, object | undefined>> = {
+  'PUT /kv/new': { value: '1' },
+  'GET /kv/new': undefined,
+  'POST /kv/new/cas': { from: '1', to: '2' },
+  'POST /kv/new/incr': { by: 1 },
+  'POST /kv/new/append': { value: 'x' },
+  'DELETE /kv/new': undefined,
+  'POST /txn': { compares: [], success: [{ type: 'get', key: 'a' }], failure: [] },
+  'POST /set/new': { add: 'x' },
+  'GET /set/new': undefined,
+  'POST /queue/new/enqueue': { value: 'x' },
+  'GET /queue/new': undefined,
+  'POST /queue/new/dequeue': undefined,
+  'POST /lock/new/acquire': { owner: 'me', ttlMs: 3_600_000 },
+  'GET /lock/new': undefined,
+  'POST /lock/new/renew': { token: 1, ttlMs: 1000 },
+  'POST /lock/new/release': { token: 1 },
+  'POST /sessions': undefined,
+  'POST /sessions/1': undefined,
+  'DELETE /sessions/1': undefined,
+  'GET /cluster/members': undefined,
+  'POST /cluster/members': { voters: ['n1'] },
+  'POST /cluster/transfer': { to: 'n1' },
+  'GET /status': undefined,
+  'GET /config': undefined,
+  'GET /metrics': undefined,
+  'GET /healthz': undefined,
+};
+
+/** The body of an answer about a stored object. */
+interface Answer {
+  readonly value?: unknown;
+  readonly applied?: boolean;
+  readonly role?: string;
+}
+
+type Send = (route: string, more?: RequestInit) => Promise<Response>;
+type Ask = (route: string, more?: RequestInit) => Promise<Answer>;
+
+/** An entry of `held.json`: the session and the lock that a client held when the data were stored. */
+interface Held {
+  readonly session: number;
+  /** A key with a number, which the session increments. */
+  readonly counter: string;
+  /** The stored answer to the session's first write, if it made one. That write incremented the counter. */
+  readonly firstAnswer?: number;
+  readonly lock: string;
+  readonly owner: string;
+  readonly token: number;
+}
+
+/**
+ * Starts a node on a copy of `node-data`, verifies its values, sessions and locks, and then calls every route.
+ *
+ * @returns the answers by route
+ * @throws when the node has lost any of the stored state
+ */
+export async function runNode({
+  kit,
+  root,
+  id,
+}: KitTrial): Promise<Readonly<Record<string, Output>>> {
+  await using data = await temporary();
+  cpSync(path.join(kit, 'node-data'), data.path, { recursive: true });
+  const [clientPort, peerPort] = [await freePort(), await freePort()];
+  const flags = [
+    '--id=n1',
+    `--data-dir=${data.path}`,
+    `--client-port=${clientPort}`,
+    `--peer-port=${peerPort}`,
+    // A slow disk must not turn a write into a timeout.
+    '--set=raft.requestTimeout=30s',
+  ];
+  const node = start([...RUNTIME_FLAGS, path.join(root, 'src/raft/node/main.ts'), ...flags], {
+    id,
+  });
+  const send: Send = async (route, more = {}) => {
+    const [method = '', url = ''] = route.split(' ');
+    const options = { method, signal: AbortSignal.timeout(60_000), ...more };
+    return fetch(`http://127.0.0.1:${clientPort}${url}`, options);
+  };
+  const ask: Ask = async (route, more) => (await (await send(route, more)).json()) as Answer;
+  try {
+    await until('the node to lead', 60_000, async () => {
+      must(node.child.exitCode === null, `the node ended: ${node.said()}`);
+      const status = await ask('GET /status').catch(() => undefined);
+      return status?.role === 'leader';
+    });
+    const expected = readKitJson(kit, 'node-data/expected.json') as Record<string, unknown>;
+    for (const [route, value] of Object.entries(expected)) {
+      const answer = await ask(route);
+      must(isDeepStrictEqual(answer.value, value), `${route}: ${JSON.stringify(answer)}`);
+    }
+    for (const held of readKitJson(kit, 'held.json') as readonly Held[]) {
+      await verifySession(ask, held);
+      await verifyLock(ask, held);
+    }
+    return await callRoutes(send);
+  } finally {
+    node.child.kill('SIGTERM');
+    await node.ended;
+  }
+}
+
+function expectAnswer(what: string, answer: Answer, isRight: boolean): void {
+  must(isRight, `${what}: ${JSON.stringify(answer)}`);
+}
+
+/** The session is alive, and a write that is sent again takes effect once, also across the upgrade. */
+async function verifySession(ask: Ask, { session, counter, firstAnswer }: Held): Promise<void> {
+  const kept = await ask(`POST /sessions/${session}`);
+  expectAnswer('a keep-alive', kept, kept.applied === true);
+  const increment = async (sequence: number): Promise<Answer> => {
+    const headers = { 'gong-session': `${session}/${sequence}` };
+    return ask(`POST /kv/${counter}/incr`, { headers, body: '{"by":1}' });
+  };
+  if (firstAnswer !== undefined) {
+    const stored = await increment(1);
+    expectAnswer('a retry of a stored write', stored, stored.value === firstAnswer);
+  }
+  const [first, second] = [await increment(2), await increment(2)];
+  const isOnce = typeof first.value === 'number' && first.value === second.value;
+  expectAnswer('a retry of a new write', second, isOnce);
+}
+
+/** The lock belongs to its owner until the owner releases it, and the next token is greater. */
+async function verifyLock(ask: Ask, { lock, owner, token }: Held): Promise<void> {
+  const holder = await ask(`GET /lock/${lock}`);
+  const { value } = holder;
+  const isHeld = typeof value === 'object' && value !== null && 'owner' in value;
+  expectAnswer('the holder of the lock', holder, isHeld && value.owner === owner);
+  const acquire = { body: '{"owner":"another","ttlMs":1000}' };
+  const refused = await ask(`POST /lock/${lock}/acquire`, acquire);
+  expectAnswer('acquiring a held lock', refused, refused.applied === false);
+  const released = await ask(`POST /lock/${lock}/release`, { body: JSON.stringify({ token }) });
+  expectAnswer('releasing the lock', released, released.applied === true);
+  const taken = await ask(`POST /lock/${lock}/acquire`, acquire);
+  expectAnswer('the next token', taken, typeof taken.value === 'number' && taken.value > token);
+}
+
+async function callRoutes(send: Send): Promise<Readonly<Record<string, Output>>> {
+  const outputs: Record<string, Output> = {};
+  for (const [route, body] of Object.entries(REQUESTS)) {
+    const response = await send(route, body && { body: JSON.stringify(body) });
+    const text = await response.text();
+    const fields = route === 'GET /metrics' ? metricTypes(text) : fieldsOf(JSON.parse(text));
+    outputs[route] = { fields, values: { status: response.status } };
+  }
+  return outputs;
+}
+
+/** The type of each of Gong's own metrics, by name. */
+function metricTypes(text: string): Output['fields'] {
+  const declarations = text.matchAll(/^# TYPE (gong_\w+) (\w+)$/gm);
+  return Object.fromEntries(Array.from(declarations, ([, name = '', type = '']) => [name, type]));
+}

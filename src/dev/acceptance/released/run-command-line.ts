@@ -1,0 +1,97 @@
+import { cpSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { machineKind } from '../../../results/machine.ts';
+import { fieldsOf, type Output, type Values, valuesOf } from '../documents.ts';
+import { type Ended, start, temporary } from '../gong.ts';
+import { must } from '../scenario.ts';
+import { type CommandLine, prerequisitesOf } from './command-lines.ts';
+import type { KitTrial } from './kit.ts';
+
+/** JSON fields whose values depend on neither the machine nor the date, for any command. */
+const CONSTANT = /^(schema|exit|(verdict\.)?valid|earlierControls\.\w+)$/;
+/** JSON fields whose values follow from stored data alone. */
+const DERIVED =
+  /(^|\.)(schema|exit|valid|invalid|model|isolation|seed|target|workload|operations|completed|crashed|failed|total|reads|stale|maxNs|answer|medians\[\d\]|runs|judged|violated|cells?|planted|found)$/;
+const HEADLINE = /^((NOT )?LINEARIZABLE|ISOLATION (KEPT|BROKEN)|UNKNOWN)\b/m;
+
+/**
+ * Runs a command line on a fresh copy of the kit, so that it sees the data exactly as the release stored them.
+ *
+ * @param all - every line of the kit, in order
+ * @throws when the exit code is not the expected one
+ */
+export async function runCommandLine(
+  line: CommandLine,
+  all: readonly CommandLine[],
+  { kit, root, id }: KitTrial,
+): Promise<Output> {
+  await using place = await temporary();
+  const [copy, out] = [path.join(place.path, 'kit'), path.join(place.path, 'out')];
+  cpSync(kit, copy, { recursive: true });
+  mkdirSync(out);
+  adoptBaseline(path.join(copy, 'results/baseline.json'));
+  const expand = (arg: string): readonly string[] =>
+    /^DIR\b.*\*/.test(arg)
+      ? globSync(arg.slice('DIR/'.length), { cwd: copy }).map((name) => path.join(copy, name))
+      : [arg.replace(/^DIR\b/, copy).replace(/^OUT\b/, out)];
+  const run = async ({ args, exit }: CommandLine): Promise<Ended> => {
+    // In CI, the violations of the kit must not appear in the job's own summary.
+    const env = { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' };
+    const words = [path.join(root, 'src/cli/gong.mjs'), ...args.flatMap(expand)];
+    const ended = await start(words, { id, cwd: out, env }).ended;
+    const { code, stdout, stderr } = ended;
+    must(
+      code === exit,
+      `${line.text}: exit ${code}, not ${exit}\n${stderr}\n${stdout.slice(0, 2_000)}`,
+    );
+    return ended;
+  };
+  for (const earlier of prerequisitesOf(line, all)) await run(earlier);
+  const ended = await run(line);
+  const document: unknown = line.args.includes('--json') ? JSON.parse(ended.stdout) : {};
+  return {
+    fields: fieldsOf(document),
+    values: {
+      ...valuesOf(document, line.type === 'stored' ? DERIVED : CONSTANT),
+      ...valuesInText(line, ended),
+      ...filesIn(out),
+    },
+  };
+}
+
+/** A baseline applies to one kind of machine. On any other kind Gong would not read the stored runs. */
+function adoptBaseline(file: string): void {
+  if (!existsSync(file)) return;
+  const baseline = JSON.parse(readFileSync(file, 'utf8'));
+  const [stored] = Object.values<{ manifest: object }>(baseline.machines);
+  const machine = machineKind();
+  const machines = { [machine]: { ...stored, manifest: { ...stored?.manifest, machine } } };
+  writeFileSync(file, JSON.stringify({ ...baseline, machines }));
+}
+
+/** The parts of plain output that scripts rely on. Sentences may be reworded, so they are left out. */
+function valuesInText({ args, type }: CommandLine, { code, stdout, stderr }: Ended): Values {
+  const [headline] = HEADLINE.exec(stdout) ?? [];
+  const [errorCode] = code === 64 ? (/^GONG-E\d+/m.exec(stderr) ?? []) : [];
+  return {
+    ...(headline !== undefined && { headline }),
+    ...(errorCode !== undefined && { 'error code': errorCode }),
+    ...(args[0] === 'nightly' && type === 'plan' && { combinations: stdout }),
+  };
+}
+
+/** The names of the files that were written, and the columns of each CSV file. */
+function filesIn(out: string): Values {
+  const values: Record<string, string | boolean> = {};
+  for (const file of globSync('**/*.*', { cwd: out }).toSorted()) {
+    const name = path.basename(file);
+    // Files that are numbered by key or violation differ between runs, and so do the logs of processes.
+    if (/\d/.test(name) || path.basename(path.dirname(file)) === 'logs') continue;
+    values[`file ${name}`] = true;
+    if (!name.endsWith('.csv')) continue;
+    const [header = ''] = readFileSync(path.join(out, file), 'utf8').split('\n', 1);
+    for (const [i, column] of header.split(',').entries())
+      values[`file ${name}, column ${i + 1}`] = column;
+  }
+  return values;
+}

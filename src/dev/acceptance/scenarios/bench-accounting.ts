@@ -1,0 +1,229 @@
+import { availableParallelism } from 'node:os';
+import path from 'node:path';
+import { type OperationCounts, sumCounts } from '../../../analysis/statistics/operation-counts.ts';
+import type { Figures } from '../../../experiments/bench/load/figures.ts';
+import type { BenchJson } from '../../../experiments/bench/document.ts';
+import { LEAD_IN_MS } from '../../../experiments/bench/measure-all.ts';
+import { allEnded } from '../../../lib/all-ended.ts';
+import { stealSecondsOfMachine } from '../../../lib/processes/use.ts';
+import { gong, ROOT, temporary } from '../gong.ts';
+import { type Behaviour, type LogEntry, startRaftApiMock } from '../raft-api-mock.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+
+const CLIENTS_TARGET = path.join(ROOT, 'src/dev/acceptance/testdata/raft-clients.ts');
+const GENERATORS = [
+  { name: 'autocannon, closed loop', flags: [] },
+  { name: "Gong's clients, closed loop", flags: ['--target', CLIENTS_TARGET] },
+  // A stall lasts longer than the connections can absorb, so operations start after their due time.
+  { name: "Gong's clients, open loop", flags: ['--rate', '200/s'] },
+] as const;
+
+/** One measurement for each stall. The first and the last stall reach beyond the measured interval. */
+const MEASUREMENTS = [
+  { operation: 'write', stall: 'start', from: -0.02 },
+  { operation: 'read', stall: 'middle', from: 0.4 },
+  { operation: 'cas', stall: 'end', from: 0.9 },
+] as const;
+/** The length of a stall, like `from` as a share of the measured interval. */
+const STALL_SHARE = 0.25;
+/** With many connections, a fast mock would queue requests before it logs their arrival. */
+const FAST = { latencyMs: 3, connections: 4 };
+const SLOW = { latencyMs: 30, connections: 16 };
+const QUANTILES = { p50: 0.5, p90: 0.9, p95: 0.95, p99: 0.99, p999: 0.999, max: 1 } as const;
+const TOLERANCE = { share: 0.1, ms: 2 };
+/** The mock knows the start of the measured interval only to a few milliseconds. */
+const INTERVAL_COUNT_TOLERANCE = 0.02;
+/**
+ * While the hypervisor withholds a CPU, a request waits before the mock logs its arrival, or a response
+ * waits after the mock logged it. Gong counts that time and the log does not, so the log is a valid
+ * reference only on a machine with little steal time. Measured: about one request is delayed by more
+ * than 2 ms for each 10 ms of steal time.
+ */
+const STEAL_SHARE_MAX = 0.0025;
+const ATTEMPTS_MAX = 8;
+
+interface Trial {
+  readonly generator: (typeof GENERATORS)[number];
+  readonly latencyMs: number;
+  readonly connections: number;
+  readonly measuredMs: number;
+}
+
+export const benchAccounting: Scenario = {
+  name: 'bench-accounting',
+  promise:
+    "gong bench reports the counts of a mock's own log, and its percentiles within 10 % or 2 ms, with a " +
+    'stall at the start, middle and end: for autocannon, and for its own clients in both loops',
+  async run(context) {
+    if (context.isShort) {
+      // Counts do not depend on the speed of the machine, so the trials can share it.
+      const trials = GENERATORS.map((generator) => ({ generator, ...SLOW, measuredMs: 600 }));
+      await allEnded(trials.map((trial) => runTrial(trial, context)));
+      return;
+    }
+    const deviations: string[] = [];
+    for (const speed of [FAST, SLOW]) {
+      for (const generator of GENERATORS) {
+        const trial = { generator, ...speed, measuredMs: 4000 };
+        deviations.push(...(await runUndisturbedTrial(trial, context)));
+      }
+    }
+    must(deviations.length === 0, deviations.join('\n'));
+  },
+};
+
+/** Repeats a trial that steal time disturbed, whatever its result was. The counts must match every time. */
+async function runUndisturbedTrial(
+  trial: Trial,
+  context: ScenarioContext,
+): Promise<readonly string[]> {
+  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+    const [beganMs, stolenBefore] = [performance.now(), stealSecondsOfMachine()];
+    const deviations = await runTrial(trial, context);
+    const cpuSeconds = (availableParallelism() * (performance.now() - beganMs)) / 1000;
+    const share = (stealSecondsOfMachine() - stolenBefore) / cpuSeconds;
+    const isValid = share <= STEAL_SHARE_MAX;
+    const steal = `steal time ${(100 * share).toFixed(2)} %, ${deviations.length} out of tolerance`;
+    context.say(isValid ? steal : `${steal}: the timings of this attempt are discarded`);
+    if (isValid) return deviations;
+  }
+  return [`${trial.generator.name}: too much steal time in ${ATTEMPTS_MAX} attempts`];
+}
+
+/** Checks the counts. @returns the timings that are out of tolerance; none in the short form */
+async function runTrial(trial: Trial, context: ScenarioContext): Promise<readonly string[]> {
+  const { generator, latencyMs, connections, measuredMs } = trial;
+  const { id, isShort, say } = context;
+  await using results = await temporary();
+  await using mock = await startRaftApiMock(behaviourOf(trial, { hasTimeout: !isShort }));
+  const operations = MEASUREMENTS.map(({ operation }) => operation).join(',');
+  const load = `--operations ${operations} --connections ${connections} --keys 20 --duration ${measuredMs}ms`;
+  const ended = await gong(
+    [
+      ...`bench ${load} --no-ceiling --json --endpoints ${mock.url}`.split(' '),
+      ...generator.flags,
+      '--results-dir',
+      results.path,
+    ],
+    { id },
+  );
+  const title = `${generator.name}, ${latencyMs} ms`;
+  must(ended.code === 5, `${title}: exit ${ended.code} despite the errors\n${ended.stderr}`);
+  const { figures, unmeasured, gateFailures }: BenchJson = JSON.parse(ended.stdout);
+  must(
+    gateFailures.some(({ gate }) => gate === 'bench-error-rate'),
+    `${title}: the errors are not the reason for exit 5\n${ended.stderr}`,
+  );
+  checkCounts(`${title}, warm-up`, unmeasured, mock.loads.slice(0, MEASUREMENTS.length).flat());
+  return MEASUREMENTS.flatMap(({ stall }, i) => {
+    const subject = `${title}, stall at the ${stall}`;
+    const [one, log] = [figures[i], mock.loads[MEASUREMENTS.length + i]];
+    must(one !== undefined && log !== undefined, `${subject}: no measurement\n${ended.stderr}`);
+    const counts = checkCounts(subject, sumCounts([one.leadIn, one]), log);
+    must(one.latency.count === one.succeeded, `${subject}: a success has no latency`);
+    say(`${subject}: ${counts}, as in the log`);
+    return isShort ? [] : compareTimings(one, log, say).map((text) => `${subject}: ${text}`);
+  });
+}
+
+/**
+ * One request in 5 takes twice as long, one in 10 is refused, and one in 50 loses its connection.
+ * One in 200 takes ten times as long: without that tail, p99.9 would be the longest pause of the
+ * machine and not a known latency.
+ *
+ * @param options.hasTimeout - whether one request of the last measurement gets no response
+ */
+function behaviourOf(
+  { latencyMs, measuredMs }: Trial,
+  { hasTimeout }: { readonly hasTimeout: boolean },
+): Behaviour {
+  let mustIgnoreOne = hasTimeout;
+  return ({ load, index, sinceLoadBeganMs }) => {
+    // The first loads are the warm-up.
+    const measurement = MEASUREMENTS[load - MEASUREMENTS.length];
+    const sinceStallMs =
+      sinceLoadBeganMs - LEAD_IN_MS - (measurement?.from ?? Infinity) * measuredMs;
+    const stallMs = sinceStallMs < 0 ? 0 : Math.max(0, STALL_SHARE * measuredMs - sinceStallMs);
+    const factor = index % 200 === 101 ? 10 : index % 5 === 0 ? 2 : 1;
+    const delayMs = stallMs + factor * latencyMs;
+    if (mustIgnoreOne && stallMs > 0 && measurement?.stall === 'end') {
+      mustIgnoreOne = false;
+      return { outcome: 'ignored', delayMs };
+    }
+    if (index % 10 === 3) return { outcome: 'refused', delayMs };
+    return { outcome: index % 50 === 7 ? 'closed' : 'succeeded', delayMs };
+  };
+}
+
+/** @returns the counts as text. @throws unless they are exactly those of the log */
+function checkCounts(subject: string, counts: OperationCounts, log: readonly LogEntry[]): string {
+  const logged = (outcome: LogEntry['outcome']): number =>
+    log.filter((entry) => entry.outcome === outcome).length;
+  const format = (...[started, succeeded, failed, refused, unanswered]: number[]): string =>
+    `${started} started, ${succeeded} succeeded, ${failed} failed (${refused} with 503), ${unanswered} unanswered`;
+  const refused = counts.errorKinds
+    .filter(({ kind }) => kind.includes('503'))
+    .reduce((sum, { count }) => sum + count, 0);
+  const actual = format(
+    counts.started,
+    counts.succeeded,
+    counts.failed,
+    refused,
+    counts.unanswered,
+  );
+  const expected = format(
+    log.length,
+    logged('succeeded'),
+    logged('refused') + logged('closed'),
+    logged('refused'),
+    logged('ignored'),
+  );
+  must(actual === expected, `${subject}: Gong reports ${actual}; the log has ${expected}`);
+  return actual;
+}
+
+/** @returns the figures that are out of tolerance */
+function compareTimings(
+  figures: Figures,
+  log: readonly LogEntry[],
+  say: ScenarioContext['say'],
+): readonly string[] {
+  const timed = withStartTimes(log, figures.askedPerSecond);
+  const intervalBeganMs = (timed[0]?.startedMs ?? 0) + LEAD_IN_MS;
+  const inInterval = log.filter(({ endedMs }) => endedMs >= intervalBeganMs).length;
+  // The lead-in consists of the operations that ended first.
+  const latenciesMs = timed
+    .filter(({ outcome }) => outcome === 'succeeded')
+    .toSorted((a, b) => a.endedMs - b.endedMs)
+    .slice(figures.leadIn.succeeded)
+    .map(({ startedMs, endedMs }) => endedMs - startedMs)
+    .toSorted((a, b) => a - b);
+  const rows = (Object.keys(QUANTILES) as (keyof typeof QUANTILES)[]).map((name) => {
+    const expected = latenciesMs[Math.ceil(QUANTILES[name] * latenciesMs.length) - 1] ?? NaN;
+    const actual = figures.latency[`${name}Ns`] / 1e6;
+    return {
+      text: `${name} ${actual.toFixed(1)} ms (${expected.toFixed(1)})`,
+      isClose: Math.abs(actual - expected) <= Math.max(TOLERANCE.ms, TOLERANCE.share * expected),
+    };
+  });
+  const all = [
+    {
+      text: `${figures.started} in the measurement (${inInterval})`,
+      isClose: Math.abs(figures.started / inInterval - 1) <= INTERVAL_COUNT_TOLERANCE,
+    },
+    ...rows,
+  ];
+  say(`  Gong (log): ${all.map(({ text }) => text).join(', ')}`);
+  return all.filter(({ isClose }) => !isClose).map(({ text }) => `${text} is out of tolerance`);
+}
+
+/** In an open loop a request starts at its due time. No request arrives before that time. */
+function withStartTimes(
+  log: readonly LogEntry[],
+  ratePerSecond: number | null,
+): readonly (LogEntry & { readonly startedMs: number })[] {
+  if (ratePerSecond === null) return log.map((entry) => ({ ...entry, startedMs: entry.arrivedMs }));
+  const offsetMs = (index: number): number => (1000 * index) / ratePerSecond;
+  const beganMs = Math.min(...log.map(({ arrivedMs }, index) => arrivedMs - offsetMs(index)));
+  return log.map((entry, index) => ({ ...entry, startedMs: beganMs + offsetMs(index) }));
+}

@@ -1,0 +1,194 @@
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { median } from '../../benchmarks/checker/measure.ts';
+import {
+  cpuSecondsOf,
+  cpuSecondsOfEnded,
+  cpuSecondsOfMachine,
+} from '../../../lib/processes/use.ts';
+import { type Ended, gong, ROOT, start, temporary } from '../gong.ts';
+import { nothingLeft, processesOf, until } from '../processes.ts';
+import { RaftNodes } from '../raft-nodes.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+
+const SECONDS_MAX = 60;
+const DEVIATION_MAX = 0.05;
+const PAIRS = 5;
+/** Of each measurement. */
+const SECONDS = 4;
+const PAIRS_MAX = 15;
+const WARM_UP_SECONDS = 15;
+/** A pair is quiet when others used less of a core. */
+const OTHERS_CORES_MAX = 0.35;
+const CONNECTIONS = '16';
+/** A small part of what is asked for by default. */
+const BRIEF = ['--connections', '8', '--duration', '500ms'];
+
+/** Where nobody else uses the machine, the figures are those of the store. */
+export const bench: Scenario = {
+  name: 'bench',
+  promise:
+    'gong bench prints its table with the ceiling in under 60 s; its throughput is within 5 % of autocannon by hand ' +
+    'on the same node; wrong answers end with 1, Ctrl-C with 130',
+  isQuiet: true,
+  async run(context) {
+    await using results = await temporary();
+    const began = (args: readonly string[]): Promise<Ended> =>
+      gong(['bench', ...args, '--results-dir', results.path], { id: context.id });
+    await printsItsTable(context, began);
+    await endsWithWrongAnswers(context, began);
+    await endsAtCtrlC(context, results.path);
+    if (!context.isShort) {
+      await agreesWithAutocannon(context, began, path.join(results.path, 'nodes'));
+    }
+  },
+};
+
+type Began = (args: readonly string[]) => Promise<Ended>;
+
+async function printsItsTable({ isShort, id, say }: ScenarioContext, began: Began): Promise<void> {
+  const ended = await began(['--nodes', '3', ...(isShort ? BRIEF : [])]);
+  must(ended.code === 0, `ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);
+  for (const line of ended.stdout.trimEnd().split('\n')) say(line);
+  must(/^operation .*ceiling\/s/.test(ended.stdout), 'the table has no ceiling');
+  must(/^answers +linearizable/m.test(ended.stdout), 'it does not say that answers were right');
+  const directory = ended.stderr.trimEnd().split(/\s+/).at(-1) ?? '';
+  const { figures } = JSON.parse(await readFile(path.join(directory, 'bench.json'), 'utf8'));
+  const csv = await readFile(path.join(directory, 'bench.csv'), 'utf8');
+  must(csv.trimEnd().split('\n').length === figures.length + 1, 'bench.csv has other rows');
+  say(`${ended.seconds.toFixed(1)} s in all`);
+  must(isShort || ended.seconds < SECONDS_MAX, `it took more than ${SECONDS_MAX} s`);
+  await nothingLeft(id);
+}
+
+async function endsWithWrongAnswers({ say }: ScenarioContext, began: Began): Promise<void> {
+  const planted = ['--defect', 'client-reads-old-values'];
+  const ended = await began([...planted, ...BRIEF]);
+  must(ended.code === 1, `a planted bug ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);
+  const line = ended.stdout.split('\n').find((one) => one.startsWith('NO RESULT'));
+  must(line !== undefined, `the table does not say so\n${ended.stdout}`);
+  say(`exit 1  ${line}`);
+}
+
+async function endsAtCtrlC({ id, say }: ScenarioContext, results: string): Promise<void> {
+  const args = ['src/cli/gong.mjs', 'bench', ...BRIEF, '--connections', '1,2,3,4,5,6,7,8'];
+  const run = start([...args, '--results-dir', results], { id });
+  await until('the first figures', 120_000, () => /^write, .*\/s/m.test(run.said()));
+  run.child.kill('SIGINT');
+  const ended = await run.ended;
+  must(ended.code === 130, `Ctrl-C ended it with ${ended.code}\n${ended.stderr}`);
+  must(/^write +1 /m.test(ended.stdout), `what was measured is not shown\n${ended.stdout}`);
+  await nothingLeft(id);
+  say('exit 130 at Ctrl-C, with what was measured, and nothing left running');
+}
+
+/** A measurement of ours, and the mean of those by hand right before and right after it. */
+interface Pair {
+  readonly ours: number;
+  readonly theirs: number;
+  /** CPU cores that other programs used meanwhile. */
+  readonly others: number;
+}
+
+/** Both load the leader of one cluster in turns. */
+async function agreesWithAutocannon(
+  { id, say }: ScenarioContext,
+  began: Began,
+  directory: string,
+): Promise<void> {
+  await using nodes = new RaftNodes(directory, id);
+  await nodes.startAll([]);
+  const leader = nodes.url(await nodes.leader());
+  const endpoints = nodes.ids.map((one) => nodes.url(one)).join(',');
+  for (const operation of ['write', 'read'] as const) {
+    const bench = async (): Promise<number> => {
+      const load = ['--operations', operation, '--connections', CONNECTIONS, '--keys', '1'];
+      const args = [
+        '--endpoints',
+        endpoints,
+        '--no-ceiling',
+        ...load,
+        '--duration',
+        `${SECONDS}s`,
+        '--json',
+      ];
+      const ended = await began(args);
+      must(ended.code === 0, `ended with ${ended.code}\n${ended.stderr}`);
+      return JSON.parse(ended.stdout).figures[0].perSecond;
+    };
+    const byHand = (howLong = SECONDS): Promise<number> =>
+      autocannon(operation, { id, leader, seconds: howLong });
+    // Nodes that have just started get faster for a while.
+    await byHand(WARM_UP_SECONDS);
+    let before = await byHand();
+    const pairs: Pair[] = [];
+    const quiet = (): readonly Pair[] => pairs.filter(({ others }) => others <= OTHERS_CORES_MAX);
+    while (pairs.length < PAIRS_MAX && quiet().length < PAIRS) {
+      const watch = new OthersWatch(id);
+      const ours = await bench();
+      const after = await byHand();
+      const pair = { ours, theirs: (before + after) / 2, others: watch.cores() };
+      before = after;
+      pairs.push(pair);
+      say(
+        `${operation}: ${ours.toFixed(0)}/s, by hand ${pair.theirs.toFixed(0)}/s, ` +
+          `others used ${pair.others.toFixed(2)} cores`,
+      );
+    }
+    // Where it was never quiet all of them count: more pairs stand for quieter ones.
+    const counted = quiet().length < PAIRS ? pairs : quiet();
+    const ratios = counted.map(({ ours, theirs }) => ours / theirs);
+    const [least, most] = [Math.min(...ratios), Math.max(...ratios)];
+    const ratio = median(ratios);
+    say(
+      `${operation}: ${ratio.toFixed(3)} of it, the median of ${ratios.length} pairs ` +
+        `(${least.toFixed(2)} to ${most.toFixed(2)})`,
+    );
+    must(Math.abs(ratio - 1) <= DEVIATION_MAX, 'more than 5 % off');
+  }
+}
+
+/** What programs use that this scenario has not started. */
+class OthersWatch {
+  readonly #id: string;
+  readonly #first: { readonly atMs: number; readonly seconds: number };
+
+  constructor(id: string) {
+    this.#id = id;
+    this.#first = this.#read();
+  }
+
+  /** Since it was made. Children that ended meanwhile count as our own. */
+  cores(): number {
+    const last = this.#read();
+    const seconds = (last.atMs - this.#first.atMs) / 1000;
+    return (last.seconds - this.#first.seconds) / seconds;
+  }
+
+  #read(): { readonly atMs: number; readonly seconds: number } {
+    const running = processesOf(this.#id).reduce((sum, { pid }) => sum + cpuSecondsOf(pid), 0);
+    const own = running + cpuSecondsOf(process.pid) + cpuSecondsOfEnded(process.pid);
+    return { atMs: performance.now(), seconds: cpuSecondsOfMachine() - own };
+  }
+}
+
+/** As one would call it, after a warm-up. @returns answers per second */
+async function autocannon(
+  operation: 'read' | 'write',
+  at: { readonly id: string; readonly leader: string; readonly seconds: number },
+): Promise<number> {
+  const program = path.join(ROOT, 'node_modules/autocannon/autocannon.js');
+  const body = JSON.stringify({ value: 'v'.repeat(102) });
+  const write = ['-m', 'PUT', '-H', 'content-type=application/json', '-b', body];
+  const load = ['-c', CONNECTIONS, '-d', String(at.seconds)];
+  const warmUp = ['--warmup', '[', '-c', CONNECTIONS, '-d', '1', ']'];
+  const args = [...load, ...warmUp, '--json', ...(operation === 'write' ? write : [])];
+  const run = start([program, ...args, `${at.leader}/kv/by-hand?consistency=linearizable`], {
+    id: at.id,
+  });
+  const ended = await run.ended;
+  must(ended.code === 0, `autocannon ended with ${ended.code}\n${ended.stderr}`);
+  // The warm-up has a line of its own, before it.
+  const result = JSON.parse(ended.stdout.trimEnd().split('\n').at(-1) ?? '');
+  return result['2xx'] / result.duration;
+}

@@ -1,0 +1,238 @@
+import { readdirSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import path from 'node:path';
+import { BROUGHT_FOLDER, readBrought, type Brought } from '../../testing/brought.ts';
+import { BalanceCheck } from '../../../analysis/judge/isolation/balances.ts';
+import { CASES, isPresent } from '../../testing/needs.ts';
+import { gong, temporary } from '../gong.ts';
+import { largeCases } from '../large-cases.ts';
+import { RECORDED_CASES } from '../recorded-cases.ts';
+import { isAsRecorded, runsOf } from '../run-case.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+import { sideBySide } from '../side-by-side.ts';
+
+const VIOLATION: Pick<Brought, 'claim' | 'valid'> = {
+  claim: '1 is written, then 2, then 1 is read again',
+  valid: false,
+};
+
+/** What is right of each file that somebody brought; they are kept beside the repository, as they came. */
+const CASES_KNOWN: Readonly<Record<string, Omit<Brought, 'file'>>> = {
+  'seconds-with-fractions.csv': VIOLATION,
+  'applied-False-python.csv': { claim: 'False means that a CAS found another value', valid: false },
+  'etcd-keys-only-range.json': { claim: 'answers with keys alone hold no values', valid: true },
+  'counter-all-adds-refused.edn': { claim: 'refused adds tell a counter', valid: true },
+  'two-clients-one-after-the-other.csv': {
+    claim: 'joined logs count in the order of their times',
+    valid: true,
+    says: 'order',
+  },
+  'events-sorted-by-process-VALID.csv': {
+    claim: 'sorted events count in the order of their times',
+    valid: true,
+    says: 'order',
+  },
+  'keys-7-and-seven-as-text.jsonl': { claim: '7 and "7" are two keys', valid: true },
+  'element-changed-when-it-was-added.edn': {
+    claim: 'the value at completion is what was added',
+    valid: true,
+  },
+  'Key-capital-VALID.csv': { claim: 'Key is the key', valid: true },
+  'requests-VALID.json': {
+    claim: 'a field is found in another letter case',
+    valid: true,
+    flags: { mapping: 'mapping-with-a-field-that-is-not-there.json' },
+  },
+  'txn-nil-read-VALID.edn': {
+    claim: 'a nil within a transaction says nothing, too',
+    valid: true,
+    flags: { model: 'multi-register', nil: 'unknown' },
+  },
+  'first-read-None-VALID.csv': { claim: 'None is nothing', valid: true },
+  'trailing-spaces-in-values-VALID.csv': { claim: 'blanks are no part of a value', valid: true },
+  'read-of-a-refused-write.edn': {
+    claim: 'what was read came from a write that failed',
+    valid: false,
+    says: 'failed',
+  },
+  'register-that-began-with-zero.edn': {
+    claim: 'what was there at first can be said',
+    valid: false,
+    says: '--initial 0',
+  },
+  'queue-that-promises-no-order.edn': {
+    claim: 'another model accepts it',
+    valid: false,
+    says: 'unordered-queue',
+  },
+  'clients-with-names.csv': { claim: 'clients keep their names', valid: false, says: 'client-0' },
+  'history-without-times.txt': {
+    claim: 'lines are told where there are no times',
+    valid: false,
+    says: 'line',
+  },
+  'semicolons.csv': VIOLATION,
+  'title-row.csv': VIOLATION,
+  'all-quoted.csv': VIOLATION,
+  'empty-rows-at-end.csv': VIOLATION,
+  'capitals.csv': VIOLATION,
+  'bom.jsonl': VIOLATION,
+  'jepsen-log-of-2016-to-now.log': { claim: 'logs of any age are read', valid: true },
+  'counter-that-began-with-forty.edn': {
+    claim: 'a counter may begin with a number',
+    valid: true,
+    flags: { initial: '40' },
+  },
+  'client-that-goes-on-after-a-timeout.csv': {
+    claim: 'a client may go on after a timeout',
+    valid: true,
+    flags: { mapping: 'client-that-goes-on-after-a-timeout.mapping.json' },
+  },
+  'object-in-an-error.edn': { claim: 'an object in an error does not matter', valid: true },
+  'unanswered-with-end-zero.csv': { claim: 'an end of 0 never came', valid: true },
+  'tuples.edn': { claim: 'tuples are operations', valid: true },
+  'drain-VALID.edn': { claim: 'a queue may be drained', valid: true },
+  'unique-ids.edn': { claim: 'an id was given twice', valid: false },
+};
+
+/** One file, and where it and the files of its flags are. */
+interface Case extends Brought {
+  readonly folder: string;
+}
+
+interface CheckLine {
+  readonly valid: Said['valid'];
+  readonly remarks?: readonly string[];
+  readonly failures?: readonly { readonly sentence: string }[];
+}
+
+/** What was said of one file. */
+interface Said {
+  readonly valid: boolean | 'unknown' | null;
+  readonly text: string;
+}
+
+/** Histories as people have them: of spreadsheets, programs, and logs that were joined, sorted or cut. */
+export const broughtHistories: Scenario = {
+  name: 'brought-histories',
+  promise:
+    'histories as people have them get the right verdict, or are refused with the cause and what settles it',
+  async run(context) {
+    const own = readBrought().map((one): Case => ({ ...one, folder: BROUGHT_FOLDER }));
+    const all = [...(await casesOfOthers(context)), ...own];
+    const said = context.isShort ? await together(all, context) : await each(all, context);
+    const wrong = all.filter((one) => !isRight(one, said.get(one), context));
+    must(
+      wrong.length === 0,
+      `${wrong.length} of ${all.length} are wrong: ${wrong.map(({ file }) => file).join(', ')}`,
+    );
+    await recordedCases(context);
+    bankOpenedTwice(context);
+  },
+};
+
+/** Each case with the project's own input, and with that of the shared collection. */
+async function recordedCases({ id, say }: ScenarioContext): Promise<void> {
+  await using directory = await temporary();
+  const cases = [...RECORDED_CASES, ...largeCases()];
+  const runs = runsOf(cases, directory.path, await isPresent('cases', say));
+  const wrong: string[] = [];
+  await sideBySide(runs, availableParallelism(), async (run) => {
+    const { code, stdout, stderr } = await gong(run.args, { id, cwd: directory.path });
+    const line = `${run.label}: exit ${code}, since ${run.recorded.claim}`;
+    if (isAsRecorded(run, code, stdout + stderr)) say(line);
+    else wrong.push(`${line}\n${(stdout + stderr).slice(0, 1500)}`);
+  });
+  must(wrong.length === 0, `${wrong.length} of ${runs.length} are wrong:\n${wrong.join('\n')}`);
+}
+
+/** No file shows this case: only the workload `bank` records conditions on absent accounts. */
+function bankOpenedTwice({ say }: ScenarioContext): void {
+  const value = [
+    ['if', 'a', null],
+    ['write', 'a', 9],
+  ];
+  const check = new BalanceCheck();
+  for (const [index, type] of (['invoke', 'ok', 'invoke', 'ok'] as const).entries()) {
+    check.add({ index, time: index, type, process: 0, f: 'txn', key: 'bank', value });
+  }
+  const names = check.finish('serializable').anomalies.map(({ name }) => name);
+  must(names.includes('lost-update'), `a bank that was opened twice shows ${names.join()}`);
+  say('a bank that two transactions opened has lost an update');
+}
+
+async function casesOfOthers({ say }: ScenarioContext): Promise<readonly Case[]> {
+  if (!(await isPresent('cases', say))) return [];
+  const flagged = Object.values(CASES_KNOWN).map(({ flags }) => flags?.mapping);
+  const files = readdirSync(CASES).filter(
+    (file) => file !== 'README.md' && !flagged.includes(file),
+  );
+  return files.flatMap((file) => {
+    const known = CASES_KNOWN[file];
+    if (known === undefined) say(`${file}: SKIPPED, since nobody has said what is right of it`);
+    return known === undefined ? [] : [{ ...known, file, folder: CASES }];
+  });
+}
+
+function isRight(one: Case, said: Said | undefined, { say }: ScenarioContext): boolean {
+  const { file, claim, valid, says = '' } = one;
+  const isExpected = said?.valid === valid && new RegExp(says).test(said.text);
+  const word = valid === null ? 'refused' : valid ? 'linearizable' : 'not linearizable';
+  say(`${file}: ${word}, since ${claim}${isExpected ? '' : ` — WRONG: ${said?.text.trim()}`}`);
+  return isExpected;
+}
+
+function argsOf({ folder, flags = {} }: Case): readonly string[] {
+  return Object.entries(flags).flatMap(([name, value]) => [
+    `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`,
+    name === 'mapping' ? path.join(folder, String(value)) : String(value),
+  ]);
+}
+
+async function each(
+  all: readonly Case[],
+  context: ScenarioContext,
+): Promise<ReadonlyMap<Case, Said>> {
+  const said = new Map<Case, Said>();
+  await sideBySide(all, availableParallelism(), async (one) => {
+    said.set(one, await alone(one, context));
+  });
+  return said;
+}
+
+/** As a user would, and reads what he would read. */
+async function alone(one: Case, { id }: ScenarioContext): Promise<Said> {
+  const file = path.join(one.folder, one.file);
+  const { code, stdout, stderr } = await gong(['check', file, ...argsOf(one)], { id });
+  const valid = code === 0 ? true : code === 1 ? false : code === 64 ? null : 'unknown';
+  // The name of a file says nothing of what is in it.
+  return { valid, text: (stdout + stderr).replaceAll(file, '') };
+}
+
+/** Those with the same flags by one process. */
+async function together(
+  all: readonly Case[],
+  { id }: ScenarioContext,
+): Promise<ReadonlyMap<Case, Said>> {
+  const said = new Map<Case, Said>();
+  const groups = Map.groupBy(all, (one) => argsOf(one).join('\0'));
+  await Promise.all(
+    Array.from(groups.values(), async (some) => {
+      const files = some.map(({ folder, file }) => path.join(folder, file));
+      const [first] = some;
+      const flags = first === undefined ? [] : argsOf(first);
+      const { stdout, stderr } = await gong(['check', '--json', ...files, ...flags], { id });
+      const lines = stdout.trimEnd().split('\n');
+      must(stdout !== '' && lines.length === files.length, `a file has no verdict\n${stderr}`);
+      for (const [i, one] of some.entries()) {
+        const line = lines[i] ?? '';
+        const { valid, remarks = [], failures = [] }: CheckLine = JSON.parse(line);
+        const sentences = failures.map(({ sentence }) => sentence);
+        // Why a file was refused, and what to do, stands on standard error alone.
+        const text = valid === null ? stderr : [...remarks, ...sentences].join('\n');
+        said.set(one, { valid, text });
+      }
+    }),
+  );
+  return said;
+}

@@ -1,0 +1,90 @@
+import { createWriteStream } from 'node:fs';
+import path from 'node:path';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { setTimeout } from 'node:timers/promises';
+import { generateHistory, type HistoryOptions } from '../../benchmarks/checker/history.ts';
+import { CASES, isPresent } from '../../testing/needs.ts';
+import { DOOR, gong, start, temporary } from '../gong.ts';
+import { largeCases } from '../large-cases.ts';
+import { runsOf } from '../run-case.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+
+const BUDGET = ['--budget', '2s,256MiB'];
+const SECONDS_MAX = 5;
+const INTERRUPTED_SECONDS_MAX = 2;
+/** Valid, invalid, unknown, refused. */
+const EXITS: readonly (number | null)[] = [0, 1, 2, 64];
+
+const MILLION = { seed: 1, clients: 30, operations: 1_000_000 } as const;
+const GENERATED: Readonly<Record<string, HistoryOptions>> = {
+  'transactions.jsonl': { ...MILLION, object: 'transactions' },
+  'registers.jsonl': {
+    ...MILLION,
+    object: 'register',
+    keys: 0,
+    values: 5,
+    casShare: 1 / 3,
+    crashRate: 0.01,
+    violationAt: 0.5,
+  },
+  'keys.jsonl': { ...MILLION, object: 'register', keys: 500_000 },
+  'table.csv': {
+    ...MILLION,
+    object: 'register',
+    keys: 100,
+    operations: 10_000_000,
+    layout: 'table',
+  },
+};
+
+/** The long form judges times, and needs a quiet machine. The short form judges exit codes only. */
+export const budgets: Scenario = {
+  name: 'budgets',
+  promise: 'a check of any size ends with its budget, and with Ctrl-C',
+  async run(context) {
+    const { id, isShort, say } = context;
+    await using directory = await temporary();
+    const hasShared = await isPresent('cases', say);
+    const commands = runsOf(largeCases(), directory.path, hasShared).map(({ args }) => args);
+    if (hasShared) {
+      commands.push(['check', path.join(CASES, '../recorded/hard-alternating-reads.jsonl.gz')]);
+    }
+    for (const [name, options] of isShort ? [] : Object.entries(GENERATED)) {
+      const file = path.join(directory.path, name);
+      await pipeline(Readable.from(generateHistory(options)), createWriteStream(file));
+      commands.push(['check', file]);
+      if (name === 'registers.jsonl') commands.push(['check', file, '--initial', 'unknown']);
+    }
+    for (const args of commands) {
+      const name = path.basename(args[1] ?? '');
+      const { code, seconds, stderr } = await gong([...args, ...BUDGET], { id });
+      say(`${name}: exit ${code} after ${seconds.toFixed(1)} s`);
+      must(EXITS.includes(code), `exit ${code}\n${stderr}`);
+      if (isShort) continue;
+      must(seconds <= SECONDS_MAX, `it took more than ${SECONDS_MAX} s`);
+      await interruptOften(args, context);
+    }
+  },
+};
+
+/** Interrupts the same check later each time, until it ends by itself or has run for 20 s. */
+async function interruptOften(
+  args: readonly string[],
+  { id, say }: ScenarioContext,
+): Promise<void> {
+  const delays: number[] = [];
+  for (let afterMs = 700; afterMs < 20_000; afterMs *= 1.3) {
+    const { child, ended } = start([DOOR, ...args], { id });
+    if ((await Promise.race([ended, setTimeout(afterMs)])) !== undefined) break;
+    const signalled = performance.now();
+    child.kill('SIGINT');
+    const { code, stderr } = await ended;
+    delays.push((performance.now() - signalled) / 1000);
+    must(code === 130 || EXITS.includes(code), `exit ${code} after Ctrl-C\n${stderr}`);
+  }
+  if (delays.length === 0) return;
+  const worst = Math.max(...delays);
+  say(`  Ctrl-C at ${delays.length} points: it ended within ${worst.toFixed(2)} s`);
+  must(worst <= INTERRUPTED_SECONDS_MAX, `Ctrl-C took more than ${INTERRUPTED_SECONDS_MAX} s`);
+}

@@ -1,0 +1,76 @@
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import type { ComparisonDocument } from '../../../experiments/compare/document.ts';
+import { gong, temporary } from '../gong.ts';
+import { nothingLeft } from '../processes.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+
+/** A leader that waits before it sends anything: so much longer takes every write. */
+const SLOWER = ['--set', 'raft.batchDelay=0ms', '--set', 'raft.batchDelay=50ms'];
+
+/** The reference node, which can be slowed down. */
+const SLOWED = path.join(import.meta.dirname, '../testdata/slowed-raft.ts');
+/** So much more CPU the second variant uses, and what is to be said of it: each is asked twice. */
+const LIVE = [
+  { share: '0', answer: 'no difference', exit: 0 },
+  { share: '0.1', answer: 'worse', exit: 4 },
+] as const;
+
+/** Two settings of which one is certainly slower. */
+export const compare: Scenario = {
+  name: 'compare',
+  promise:
+    'two settings run in turn until the slower one is called worse; the runs are kept; of two alike none is called ' +
+    'worse, and one that uses 10 % more CPU is',
+  async run(context) {
+    const { isShort, id, say } = context;
+    await using results = await temporary();
+    const runs = ['--nodes', '3', '--duration', '3s', '--rate', '100/s', '--metric', 'p50(write)'];
+    // The short form does one pair: that never tells a difference.
+    const maxTime = isShort ? '1s' : '15m';
+    const args = ['compare', ...SLOWER, ...runs, '--max-time', maxTime, '--json'];
+    const { code, stdout, stderr } = await gong([...args, '--results-dir', results.path], { id });
+    await nothingLeft(id);
+    must(code === (isShort ? 2 : 4), `ended with ${code}\n${stderr}`);
+    const found = JSON.parse(stdout) as ComparisonDocument;
+    say(`${found.sentence}; ${found.primary.pairs} pairs`);
+    must(found.primary.answer === (isShort ? 'cannot tell' : 'worse'), found.sentence);
+    for (const { name, runs: count, violated } of found.variants) {
+      must(count === found.primary.pairs && violated === 0, `${name}: ${violated} of ${count}`);
+    }
+    const directory = found.directory ?? '';
+    const csv = await readFile(path.join(directory, 'runs.csv'), 'utf8');
+    must(csv.trimEnd().split('\n').length === 1 + found.runs.length, `runs.csv is\n${csv}`);
+
+    const folders = ['0ms', '50ms'].map((value) =>
+      path.join(directory, `raft.batchDelay_${value}`),
+    );
+    const again = await gong(['compare', ...folders, '--metric', 'p50(write)', '--json'], { id });
+    must(again.stdout !== '', again.stderr);
+    const { primary } = JSON.parse(again.stdout) as ComparisonDocument;
+    must(
+      JSON.stringify(primary) === JSON.stringify(found.primary),
+      `the same runs, read again, say ${JSON.stringify(primary)}`,
+    );
+    if (!isShort) await answersLive(context, results.path);
+  },
+};
+
+/** Small differences, one after the other: nothing else may run on this machine. */
+async function answersLive({ id, say }: ScenarioContext, results: string): Promise<void> {
+  for (const { share, answer, exit } of [...LIVE, ...LIVE]) {
+    const load = ['--workload', 'rw-register', '--nodes', '3', '--metric', 'cpu'];
+    const variants = ['one: slowed.by=0', `other: slowed.by=${share}`];
+    const args = variants.flatMap((variant) => ['--variant', variant]);
+    const { code, stdout, stderr, seconds } = await gong(
+      ['compare', '--target', SLOWED, ...load, ...args, '--json', '--results-dir', results],
+      { id },
+    );
+    must(code !== null && stdout !== '', stderr);
+    const { sentence, primary } = JSON.parse(stdout) as ComparisonDocument;
+    say(
+      `${Number(share) * 100} % more CPU: ${sentence}; ${primary.pairs} pairs in ${seconds.toFixed(0)} s`,
+    );
+    must(primary.answer === answer && code === exit, `exit ${code}, ${sentence}`);
+  }
+}

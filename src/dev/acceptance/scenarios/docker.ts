@@ -1,0 +1,63 @@
+import { connectEngine } from '../../../clusters/docker/engine.ts';
+import { runIdOf } from '../../../clusters/docker/labels.ts';
+import { leftOf } from '../../../clusters/docker/testing/left-of.ts';
+import { formatDuration, SECOND } from '../../../lib/duration.ts';
+import { parseClusterLog } from '../../../results/cluster-log.ts';
+import { runPaths } from '../../../results/paths.ts';
+import { isPresent } from '../../testing/needs.ts';
+import { DOOR, gatesIn, start, temporary } from '../gong.ts';
+import { must, type Scenario } from '../scenario.ts';
+
+const KINDS = ['partition', 'kill', 'pause', 'slow', 'loss', 'clock', 'disk'];
+const UP_NS_MAX = 10 * SECOND;
+const CUT_NS_MAX = SECOND / 10;
+
+/** Five nodes in containers under every kind of fault. */
+export const docker: Scenario = {
+  name: 'docker',
+  promise:
+    'every kind of fault bites five nodes in containers, for five seeds, and the engine has nothing ' +
+    'left of them; where the machine disturbs it least, they are up in 10 s and cut in 100 ms',
+  isQuiet: true,
+  async run({ isShort, id, say }) {
+    if (!(await isPresent('docker', say))) return;
+    const engine = await connectEngine();
+    await using results = await temporary();
+    const [ups, cuts]: [number[], number[]] = [[], []];
+    for (let seed = 1; seed <= (isShort ? 1 : 5); seed++) {
+      const nodes = isShort ? '3' : '5';
+      const args = ['run', '--cluster', 'docker', '--nodes', nodes, '--seed', String(seed)];
+      args.push('--json', '--results-dir', results.path, '--nemesis', KINDS.join(','));
+      args.push(...(isShort ? ['--duration', '40s', '--nemesis-interval', '4s'] : []));
+      args.push(...(isShort ? [] : ['--duration', '150s']));
+      const run = start([DOOR, ...args], { id });
+      const { code, stdout, stderr } = await run.ended;
+      must(code === 0, `seed ${seed}: exit ${code}\n${gatesIn(stdout)}\n${stderr}`);
+      const left = await leftOf(engine, runIdOf(String(seed), run.child.pid));
+      must(left.length === 0, `the engine still has ${left.join(', ')}`);
+
+      const events = parseClusterLog(runPaths(JSON.parse(stdout).directory).cluster);
+      const begin = (stage: string): number =>
+        events.find((event) => event.type === 'stage' && event.stage === stage)?.time ?? Infinity;
+      const upNs = begin('run') - begin('up');
+      const faults = events.flatMap((event) =>
+        event.type === 'fault' && event.outcome === 'injected' ? [event] : [],
+      );
+      const missing = KINDS.filter((kind) => !faults.some((fault) => fault.kind === kind));
+      must(missing.length === 0, `seed ${seed} did not inject ${missing.join(', ')}`);
+      const cutNs = faults.flatMap(({ kind, injectionNs = Infinity }) =>
+        kind === 'partition' ? [injectionNs] : [],
+      );
+      ups.push(upNs);
+      cuts.push(...cutNs);
+      say(
+        `seed ${seed}: up after ${formatDuration(upNs)}, ${faults.length} faults, ` +
+          `cuts within ${cutNs.map(formatDuration).join(', ')}; nothing left`,
+      );
+    }
+    // Beside the short form the machine does other things.
+    if (isShort) return;
+    must(Math.min(...ups) < UP_NS_MAX, 'they were never up in time');
+    must(Math.min(...cuts) < CUT_NS_MAX, 'every cut took too long');
+  },
+};

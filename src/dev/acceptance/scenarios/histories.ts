@@ -1,0 +1,214 @@
+import { readFileSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { measure, median, writeHistory } from '../../benchmarks/checker/measure.ts';
+import { readCheckLine } from '../../testing/check-line-schema.ts';
+import { CORPUS, isPresent } from '../../testing/needs.ts';
+import { DOOR, gong, start, temporary } from '../gong.ts';
+import { marked } from '../processes.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+
+interface Indexed {
+  readonly file: string;
+  readonly format: string;
+  readonly model: string;
+  readonly valid: boolean;
+  readonly initial?: unknown;
+  readonly nil?: string;
+}
+
+/** A history of the corpus, as it was recorded or as it was converted. */
+interface Recorded extends Pick<Indexed, 'file' | 'format' | 'model' | 'valid'> {
+  /** Its name in the corpus. */
+  readonly source: string;
+  /** Flags that say what the file does not say of itself. */
+  readonly reading: readonly string[];
+}
+
+/** The short form takes one in so many of the corpus; that all keep their verdicts is a test's to show as well. */
+const EVERY_SHORT = 25;
+const FORMATS = ['jsonl', 'edn', 'csv', 'txt'];
+const MEBIBYTES_MAX = 4096;
+/** Values are written once each, by clients that are always busy. */
+const REGISTER = { object: 'register', seed: 7, clients: 10, keys: 10 } as const;
+/** Of the pace at which JSON lines are read. */
+const EDN_SHARE_MIN = 1 / 3;
+
+/** Histories of others, as they are. */
+export const histories: Scenario = {
+  name: 'histories',
+  promise:
+    'histories that anyone recorded get their verdicts, and keep them in every format and on the way back; damaged ones are ' +
+    'refused with a reason; EDN is read at a third of the pace of JSON lines, 1 GB of those in 4 GiB',
+  async run(context) {
+    await asRecorded(context);
+    await thereAndBack(context);
+    await damaged(context);
+    await large(context);
+  },
+};
+
+async function recorded({ isShort, say }: ScenarioContext): Promise<readonly Recorded[]> {
+  if (!(await isPresent('corpus', say))) return [];
+  const all: readonly Indexed[] = JSON.parse(readFileSync(`${CORPUS}index.json`, 'utf8'));
+  return all
+    .filter((_, i) => !isShort || i % EVERY_SHORT === 0)
+    .map(({ file, format, model, valid, initial = null, nil }) => ({
+      source: file,
+      file: path.join(CORPUS, file),
+      format,
+      model,
+      valid,
+      reading: [
+        ...(initial === null ? [] : ['--initial', JSON.stringify(initial)]),
+        ...(nil === undefined ? [] : ['--nil', nil]),
+      ],
+    }));
+}
+
+async function mustKeepVerdicts(all: readonly Recorded[], { id }: ScenarioContext): Promise<void> {
+  const groups = Map.groupBy(all, ({ model, reading }) => ['--model', model, ...reading].join(' '));
+  for (const [flags, some] of groups) {
+    const files = some.map(({ file }) => file);
+    const { stdout, stderr } = await gong(['check', ...files, ...flags.split(' '), '--json'], {
+      id,
+    });
+    const lines = stdout.trimEnd().split('\n');
+    must(lines.length === files.length, `a file has no verdict\n${stderr}`);
+    for (const [i, { source, format, valid }] of some.entries()) {
+      const verdict = readCheckLine(lines[i] ?? '');
+      must(
+        verdict.valid === valid,
+        `${source} as ${format}: ${String(verdict.valid)}, expected ${valid}`,
+      );
+    }
+  }
+}
+
+async function asRecorded(context: ScenarioContext): Promise<void> {
+  const all = await recorded(context);
+  await mustKeepVerdicts(all, context);
+  const formats = [...new Set(all.map(({ format }) => format))].join(', ');
+  context.say(`${all.length} histories get their verdicts (${formats})`);
+}
+
+/** Into each format and back, and judged in both. */
+async function thereAndBack(context: ScenarioContext): Promise<void> {
+  await using directory = await temporary();
+  const all = await recorded(context);
+  const ways = await Promise.all(
+    FORMATS.map(async (format) => {
+      const there = await converted(all, format, path.join(directory.path, format), context);
+      const into = path.join(directory.path, `of-${format}`);
+      const back = await converted(there, 'jsonl', into, context);
+      return { format, written: [...there, ...back] };
+    }),
+  );
+  let same = 0;
+  for (const { format, written } of ways) if (format !== 'txt') same += mustKeepBytes(written);
+  await mustKeepVerdicts(
+    ways.flatMap(({ written }) => written),
+    context,
+  );
+  context.say(
+    `${all.length * FORMATS.length} conversions there and as many back keep the verdict; ` +
+      `${same} files are the JSON lines again that they came from, byte for byte`,
+  );
+}
+
+/**
+ * What came from JSON lines and is written so again; lines of text alone lose something on the way.
+ *
+ * @returns how many there are
+ */
+function mustKeepBytes(written: readonly Recorded[]): number {
+  const own = written.filter(
+    ({ source, format }) => format === 'jsonl' && source.endsWith('.jsonl'),
+  );
+  for (const { source, file } of own) {
+    const isSame = readFileSync(file).equals(readFileSync(path.join(CORPUS, source)));
+    must(isSame, `${source} is another file as JSON lines: ${file}`);
+  }
+  return own.length;
+}
+
+/** Together, as far as they are to be read in the same way. */
+async function converted(
+  all: readonly Recorded[],
+  format: string,
+  into: string,
+  { id }: ScenarioContext,
+): Promise<readonly Recorded[]> {
+  const written: Recorded[] = [];
+  for (const [flags, some] of Map.groupBy(all, ({ reading }) => reading.join(' '))) {
+    const files = some.map(({ file }) => file);
+    const reading = flags === '' ? [] : flags.split(' ');
+    const output = path.join(into, String(written.length), '/');
+    const args = ['convert', ...files, ...reading, '--to', format, '--output', output];
+    const { code, stdout, stderr } = await gong(args, { id });
+    const names = stdout.trimEnd().split('\n');
+    must(code === 0 && names.length === files.length, `to ${format}: exit ${code}\n${stderr}`);
+    const advice = adviceIn(stderr);
+    for (const [i, one] of some.entries()) {
+      const file = names[i] ?? '';
+      written.push({ ...one, file, format, reading: advice.get(file) ?? [] });
+    }
+  }
+  return written;
+}
+
+/** What is told of each file that says less than the one it was made of: with which flags it is to be read. */
+function adviceIn(stderr: string): ReadonlyMap<string, readonly string[]> {
+  const advice = new Map<string, readonly string[]>();
+  for (const [, file = '', flags = ''] of stderr.matchAll(/^(.+?): .*read it with (--.+)$/gm)) {
+    advice.set(file, [...(advice.get(file) ?? []), ...flags.split(' ')]);
+  }
+  return advice;
+}
+
+async function damaged({ isShort, id, say }: ScenarioContext): Promise<void> {
+  const inputs = isShort ? 3000 : 200_000;
+  const args = ['src/dev/fuzz/histories/main.ts', '--inputs', String(inputs), '--seed', '7'];
+  const run = await start(args, { id }).ended;
+  must(run.code === 0, `exit ${run.code}: ${run.stdout}${run.stderr}`);
+  for (const line of run.stdout.trimEnd().split('\n')) say(line);
+  const slowest = [...run.stdout.matchAll(/slowest (?:took|after) (\d+) ms/g)].map(([, ms]) =>
+    Number(ms),
+  );
+  // A timing decides nothing where others share the machine.
+  must(isShort || Math.max(...slowest) < 1000, 'an input held the reader up for a second');
+}
+
+async function large({ isShort, id, say }: ScenarioContext): Promise<void> {
+  await using directory = await temporary();
+  const own = path.join(directory.path, 'large.jsonl');
+  const edn = path.join(directory.path, 'large.edn');
+  writeHistory({ ...REGISTER, operations: isShort ? 20_000 : 400_000 }, own);
+  const converted = await gong(['convert', own, '--output', edn], { id });
+  must(converted.code === 0, converted.stderr);
+  const paces = { own: [] as number[], edn: [] as number[] };
+  for (let round = 0; round < (isShort ? 1 : 5); round++) {
+    for (const [name, file] of [['own', own] as const, ['edn', edn] as const]) {
+      const { stdout } = await gong(['check', file, '--json'], { id });
+      const { valid, readNs } = JSON.parse(stdout);
+      must(valid === true, `${file} is judged ${valid}`);
+      paces[name].push((1000 * statSync(file).size) / readNs);
+    }
+  }
+  const share = median(paces.edn) / median(paces.own);
+  say(
+    `EDN is read at ${median(paces.edn).toFixed(0)} MB/s, JSON lines at ${median(paces.own).toFixed(0)}: ` +
+      `${share.toFixed(2)} of it`,
+  );
+  must(isShort || share >= EDN_SHARE_MIN, 'less than a third');
+  if (isShort) return;
+  writeHistory({ ...REGISTER, operations: 5_200_000 }, own);
+  const { size } = statSync(own);
+  must(size > 1e9, `only ${size} bytes`);
+  const run = await measure(process.execPath, [DOOR, 'check', own], 600_000, marked(id));
+  must(run.code === 0, `exit ${run.code}`);
+  must(run.mebibytes < MEBIBYTES_MAX, `${run.mebibytes} MiB`);
+  say(
+    `${(size / 1e9).toFixed(2)} GB of JSON lines: judged in ${run.seconds.toFixed(0)} s and ` +
+      `${run.mebibytes.toFixed(0)} MiB`,
+  );
+}

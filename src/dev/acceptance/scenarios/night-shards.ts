@@ -1,0 +1,75 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import type { NightResult } from '../../../experiments/nightly/result.ts';
+import { gong, temporary } from '../gong.ts';
+import { must, type Scenario } from '../scenario.ts';
+
+const SHARDS = [1, 2, 3, 4];
+const WORKLOADS = ['register', 'set', 'kv', 'queue'];
+
+/** A matrix in CI: four machines, whose results are copied to one place and merged. */
+export const nightShards: Scenario = {
+  name: 'night-shards',
+  promise:
+    'four merged shards of a night have each combination once, and simulated runs as one machine has them, byte for byte',
+  async run({ isShort, id, say }) {
+    await using folder = await temporary();
+    const at = (name: string): string => path.join(folder.path, name);
+    // Ten seconds for each workload, or twenty minutes.
+    const simulated = isShort ? '40s' : '80m';
+    const suite = { workloads: WORKLOADS, nemeses: ['none', 'kill'], simulated };
+    writeFileSync(at('gong.config.json'), JSON.stringify({ suites: { nightly: suite } }));
+    const night = async (results: string, ...more: readonly string[]): Promise<string> => {
+      const words = ['nightly', '--config', at('gong.config.json'), '--seed', 'same', ...more];
+      const { code, stdout, stderr } = await gong([...words, '--results-dir', at(results)], { id });
+      must(code === 0, `${more.join(' ')} ended with ${code}\n${stderr}`);
+      return stdout;
+    };
+    const shardWords = SHARDS.map((index) => ['--shard', `${index}/4`]);
+
+    if (!isShort) {
+      const listing = [[], ...shardWords].map((words) => night('listed', '--dry-run', ...words));
+      const [whole = [], ...parts] = (await Promise.all(listing)).map(linesOf);
+      const listed = parts.flat();
+      must(listed.toSorted().join() === whole.toSorted().join(), 'shards have other combinations');
+    }
+
+    // Real runs differ from machine to machine. Simulated ones end when all their seeds are done.
+    const only = ['--only', 'simulated', '--budget', '1h', '--json'];
+    const [oneText] = await Promise.all([
+      night('one', ...only),
+      ...shardWords.map((words, i) => night(`machine-${i + 1}`, ...only, ...words)),
+    ]);
+    const one = JSON.parse(oneText) as NightResult;
+    const machines = SHARDS.map((index) => at(`machine-${index}`));
+    const merge = ['merge', '--json', '--results-dir', at('merged')];
+    const { code, stdout, stderr } = await gong([...merge, ...machines], { id });
+    must(code === 0, `gong merge ended with ${code}\n${stderr}`);
+    const merged = JSON.parse(stdout) as NightResult;
+    const cellsOf = ({ cells }: NightResult): string =>
+      cells.map(({ cell, runs }) => `${cell}: ${runs}`).join();
+    must(cellsOf(merged) === cellsOf(one), `${cellsOf(merged)} is not ${cellsOf(one)}`);
+    const simulatedIn = (results: string, { night: name }: NightResult): Buffer =>
+      readFileSync(path.join(at(results), 'nights', name, 'simulated.json'));
+    const bytes = simulatedIn('one', one);
+    must(bytes.equals(simulatedIn('merged', merged)), 'the simulated runs are not the same');
+
+    if (!isShort) {
+      const [missing, twice] = await Promise.all([
+        gong([...merge, ...machines.slice(1)], { id }),
+        gong([...merge, ...machines, machines[0] ?? ''], { id }),
+      ]);
+      must(missing.code === 75, `without a shard it ended with ${missing.code}`);
+      must(twice.code === 64, `with a shard twice it ended with ${twice.code}`);
+    }
+    const { planted, found } = merged.controls;
+    say(
+      `${merged.cells.length} combinations once each; ${merged.simulated?.length} simulated runs, ${bytes.length} bytes, ` +
+        `the same; ${found} of ${planted} planted bugs found`,
+    );
+  },
+};
+
+function linesOf(text: string): readonly string[] {
+  return text.trim().split('\n');
+}

@@ -1,0 +1,69 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import path from 'node:path';
+import type { NightResult } from '../../../experiments/nightly/result.ts';
+import { gong, ROOT, start, temporary } from '../gong.ts';
+import { must, type Scenario } from '../scenario.ts';
+
+const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
+const TARGET = path.join(ROOT, 'src/targets/testdata/my-target.ts');
+const ROUNDS = 5;
+
+/** Somebody else's store loses an acknowledged write now and then: a short night finds it. */
+export const nightly: Scenario = {
+  name: 'nightly',
+  promise:
+    'a night of 3 minutes finds a store that loses one write in 500, and a command that shows it again',
+  async run({ isShort, id, say }) {
+    for (let round = 1; round <= (isShort ? 1 : ROUNDS); round++) {
+      await using folder = await temporary();
+      // A short night on a busy machine has few operations.
+      const planted = JSON.stringify({ loseEvery: isShort ? 50 : 500 });
+      const store = start([STORE, '0', planted], { id });
+      try {
+        const [url] = (await once(store.child.stdout ?? store.child, 'data')) as [Buffer];
+        const options = { endpoints: String(url).trim(), ...(isShort && { duration: '10s' }) };
+        const targets = [{ target: TARGET, name: 'store', options }];
+        const config = path.join(folder.path, 'gong.config.json');
+        writeFileSync(config, JSON.stringify({ suites: { nightly: { targets } } }));
+        const results = path.join(folder.path, 'results');
+        const budget = isShort ? '90s' : '3m';
+        const words = ['nightly', '--config', config, '--budget', budget];
+        const { code, stdout, stderr } = await gong(
+          [...words, '--json', '--results-dir', results],
+          {
+            id,
+          },
+        );
+        must(code === 1, `ended with ${code}\n${stderr}`);
+        const result = JSON.parse(stdout) as NightResult;
+        // Which kinds of anomaly a few short runs show depends on their timing.
+        const names = result.findings.map(({ name }) => name);
+        must(isShort || names.length === 1, `several findings for one defect: ${names.join('; ')}`);
+        const [finding] = result.findings;
+        const again = finding?.again;
+        must(again !== undefined && again !== null, 'no command shows it again');
+        // Beside other scenarios there may be no time for three more runs.
+        must(
+          isShort || again.failed >= 3,
+          `the command failed in ${again.failed} of ${again.runs} runs`,
+        );
+        const place = path.join(results, 'nights', result.night);
+        for (const file of ['summary.md', 'junit.xml', 'night.json']) {
+          must(existsSync(path.join(place, file)), `there is no ${file}`);
+        }
+        must(
+          readFileSync(path.join(place, 'summary.md'), 'utf8').includes(again.command),
+          'the summary has no command',
+        );
+        say(
+          `night ${round}: ${finding?.runs.length} runs saw it in ${result.seconds} s; ` +
+            `again in ${again.failed} of ${again.runs} runs ${again.how}`,
+        );
+      } finally {
+        store.child.kill('SIGKILL');
+        await store.ended;
+      }
+    }
+  },
+};

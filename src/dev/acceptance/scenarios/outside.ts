@@ -1,0 +1,212 @@
+import { once } from 'node:events';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import net from 'node:net';
+import path from 'node:path';
+import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { connectEngine, type Engine } from '../../../clusters/docker/engine.ts';
+import { ensureImage } from '../../../clusters/docker/images/index.ts';
+import { LABEL, labelsOf, runIdOf } from '../../../clusters/docker/labels.ts';
+import { leftOf } from '../../../clusters/docker/testing/left-of.ts';
+import { isPresent } from '../../testing/needs.ts';
+import { DOOR, gatesIn, ROOT, start, temporary, UNHURRIED } from '../gong.ts';
+import { processesOf } from '../processes.ts';
+import { must, type Scenario } from '../scenario.ts';
+
+const RUN = ['run', '--cluster', 'docker', '--nodes', '3', '--duration', '8s', '--json'];
+/** Where this machine's engine is mounted in the container that Gong runs in. */
+const SOCKET = '/var/run/docker.sock';
+
+/** What Gong assumes of the engines that people have. */
+export const outside: Scenario = {
+  name: 'outside',
+  promise:
+    'every port that a run in containers opens here is on loopback, however the address of the engine is ' +
+    'spelled; from inside a container Gong reaches its nodes by a network that it shares with them',
+  async run({ isShort, id, say }) {
+    if (!(await isPresent('docker', say))) return;
+    const engine = await connectEngine();
+    await using place = await temporary();
+    await using stack = new AsyncDisposableStack();
+    const socket = path.join(place.path, 'engine.sock');
+    const forward = async (at: net.ListenOptions): Promise<number> =>
+      stack.use(await forwarder(engine, at)).port;
+    await forward({ path: socket });
+    const [v4, v6] = [
+      await forward({ host: '127.0.0.1', port: 0 }),
+      await forward({ host: '::1', port: 0 }),
+    ];
+    const spellings: readonly NodeJS.ProcessEnv[] = [
+      { DOCKER_HOST: `tcp://localhost:${v4}` },
+      { DOCKER_HOST: `tcp://127.0.0.1:${v4}` },
+      { DOCKER_HOST: `tcp://[::1]:${v6}` },
+      { DOCKER_HOST: `http://localhost:${v4}` },
+      { DOCKER_HOST: `unix://${socket}` },
+      { DOCKER_HOST: `unix://${socket}`, TESTCONTAINERS_HOST_OVERRIDE: 'localhost' },
+    ];
+    // The short form takes a name, an address of IPv6, and a socket.
+    const tried = spellings.filter((_, i) => !isShort || [0, 2, 5].includes(i));
+    for (const [i, spelled] of tried.entries()) {
+      const name = Object.values(spelled).join(' and ');
+      const args = [...RUN, ...UNHURRIED, '--seed', String(i), '--results-dir', place.path];
+      const env = { TESTCONTAINERS_HOST_OVERRIDE: undefined, ...spelled };
+      const run = start([DOOR, ...args], { id, env });
+      const runId = runIdOf(String(i), run.child.pid);
+      const seen = new Set<string>();
+      while (run.child.exitCode === null && run.child.signalCode === null) {
+        for (const one of await openedBy(engine, runId, id)) seen.add(one);
+        await new Promise((resolve) => setTimeout(resolve, 200));
+      }
+      const { code, stdout, stderr } = await run.ended;
+      must(code === 0, `${name}: exit ${code}\n${gatesIn(stdout)}\n${stderr}`);
+      const open = [...seen].filter((one) => !/^(?:127\.|\[::1\])/.test(one));
+      must(open.length === 0, `${name}: it listens for others on ${open.join(', ')}`);
+      // The reaper's and one for each node.
+      must(seen.size >= 4, `${name}: only ${[...seen].join(', ')} was seen`);
+      const left = await leftOf(engine, runId);
+      must(left.length === 0, `${name}: the engine still has ${left.join(', ')}`);
+      say(`${name}: ${seen.size} ports, all on loopback`);
+    }
+    say(await fromInside(engine, isShort));
+  },
+};
+
+/** Leads to the engine's own socket, and listens on this machine's loopback or a socket alone. */
+async function forwarder(
+  { address }: Engine,
+  at: net.ListenOptions,
+): Promise<{ readonly port: number } & AsyncDisposable> {
+  const sockets = new Set<net.Socket>();
+  const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  const server = net.createServer({ allowHalfOpen: true }, (near) => {
+    const far = net.connect({
+      ...(host === undefined ? { path: address } : { host, port: Number(port) }),
+      allowHalfOpen: true,
+    });
+    for (const [one, other] of [
+      [near, far],
+      [far, near],
+    ] as const) {
+      sockets.add(one);
+      one.on('error', () => other.destroy());
+      one.on('close', () => sockets.delete(one));
+      one.pipe(other);
+    }
+  });
+  await once(server.listen(at), 'listening');
+  const bound = server.address();
+  return {
+    port: typeof bound === 'object' ? (bound?.port ?? 0) : 0,
+    [Symbol.asyncDispose]: async () => {
+      for (const one of sockets) one.destroy();
+      server.close();
+      await once(server, 'close');
+    },
+  };
+}
+
+/** Addresses on which this machine listens now for a run: the kernel's word for processes, the engine's for containers. */
+async function openedBy({ docker }: Engine, runId: string, id: string): Promise<readonly string[]> {
+  const containers = await Promise.all(
+    [LABEL.run, LABEL.reaper].map((label) =>
+      docker.listContainers({ filters: { label: [`${label}=${runId}`] } }),
+    ),
+  );
+  const ports = containers.flat().flatMap(({ Ports }) => Ports);
+  const published = ports.filter(({ PublicPort }) => PublicPort !== undefined);
+  const sockets = new Set(processesOf(id).flatMap(({ pid }) => socketsOf(pid)));
+  const listening = [...listeners('tcp'), ...listeners('tcp6')];
+  return [
+    ...published.map(({ IP, PublicPort }) => `${IP}:${PublicPort}`),
+    ...listening
+      .filter(
+        ({ inode, port }) =>
+          sockets.has(inode) || published.some(({ PublicPort }) => PublicPort === port),
+      )
+      .map(({ address, port }) => `${address}:${port}`),
+  ];
+}
+
+/** Inodes of the sockets that a process has open. */
+function socketsOf(pid: number): readonly string[] {
+  // It may end, or close one, while we look.
+  const found = whileThere(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  return found.flatMap((fd) => {
+    const leadsTo = whileThere(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '';
+    return /^socket:\[(\d+)\]$/.exec(leadsTo)?.[1] ?? [];
+  });
+}
+
+function whileThere<T>(look: () => T): T | undefined {
+  try {
+    return look();
+  } catch {
+    return undefined;
+  }
+}
+
+/** Rows of /proc/net/tcp that listen, see proc_pid_net(5): addresses are hexadecimal, in words of the machine's order. */
+function listeners(
+  table: 'tcp' | 'tcp6',
+): readonly { readonly address: string; readonly port: number; readonly inode: string }[] {
+  const rows = readFileSync(`/proc/net/${table}`, 'utf8').trim().split('\n').slice(1);
+  return rows.flatMap((row) => {
+    const [, local = '', , state, , , , , , inode = ''] = row.trim().split(/\s+/);
+    const [hex = '', port = ''] = local.split(':');
+    if (state !== '0A') return [];
+    const bytes = Buffer.from(hex, 'hex').swap32();
+    const isV6 = bytes.length === 16;
+    const v4 = bytes.subarray(-4).join('.');
+    const isMapped = isV6 && bytes.subarray(0, 12).toString('hex') === `${'00'.repeat(10)}ffff`;
+    const isLoopback = bytes.toString('hex') === `${'00'.repeat(15)}01`;
+    const address = !isV6 || isMapped ? v4 : isLoopback ? '[::1]' : `[${bytes.toString('hex')}]`;
+    return [{ address, port: Number.parseInt(port, 16), inode }];
+  });
+}
+
+/**
+ * Gong's own folder in a container that mounts the engine's socket, as dev containers and agents of a CI do. It
+ * lies elsewhere there, and the images that were made outside are found all the same: it could make none.
+ */
+async function fromInside(engine: Engine, isShort: boolean): Promise<string> {
+  const { docker, socketPath } = engine;
+  const { id: Image } = await ensureImage(engine, 'raft');
+  const nemesis = isShort ? [] : ['--nemesis', 'partition,kill', '--duration', '30s'];
+  const container = await docker.createContainer({
+    Image,
+    Cmd: [
+      'node',
+      '/elsewhere/src/cli/gong.mjs',
+      ...RUN,
+      ...UNHURRIED,
+      ...nemesis,
+      '--results-dir',
+      '/tmp/results',
+    ],
+    WorkingDir: '/tmp',
+    // Whoever comes next removes it when this program was killed.
+    Labels: labelsOf(`gong-outside-${process.pid}`),
+    HostConfig: {
+      Binds: [`${ROOT}:/elsewhere:ro`, `${socketPath}:${SOCKET}`],
+      SecurityOpt: ['label=disable'],
+    },
+  });
+  try {
+    const stream = await container.attach({ stream: true, stdout: true, stderr: true });
+    const [output, errors] = [new PassThrough(), new PassThrough()];
+    docker.modem.demuxStream(stream, output, errors);
+    stream.on('end', () => [output, errors].forEach((one) => one.end()));
+    const said = Promise.all([text(output), text(errors)]);
+    await container.start();
+    const { StatusCode: code } = await container.wait();
+    const [stdout, stderr] = await said;
+    must(code === 0, `inside a container: exit ${code}\n${gatesIn(stdout)}\n${stderr}`);
+    const { verdict } = JSON.parse(stdout);
+    const { NetworkSettings } = await container.inspect();
+    const networks = Object.keys(NetworkSettings.Networks);
+    must(networks.join() === 'bridge', `it is still on ${networks.join(', ')}`);
+    return `inside a container: ${verdict.completed} operations, by a network that it has left again`;
+  } finally {
+    await container.remove({ force: true, v: true });
+  }
+}

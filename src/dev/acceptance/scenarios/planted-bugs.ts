@@ -1,0 +1,87 @@
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { defined } from '../../../lib/assert.ts';
+import { type Defect, DEFECTS } from '../../../raft/defects/index.ts';
+import { runPaths } from '../../../results/paths.ts';
+import { DOOR, type Ended, gong, start, temporary } from '../gong.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+
+const SECONDS_MAX = 60;
+const ROUNDS = 5;
+const CONTROLS = 10;
+/** Fewer would show little of what the checker is for. */
+const DEFECTS_MIN = 12;
+/** Of the short form: one that needs a fault, and one that needs none. */
+const QUICK = ['stale-leader-read', 'forwarded-twice'];
+
+/** Nodes with a bug, as processes: judged by what their clients saw, and by nothing else. */
+export const plantedBugs: Scenario = {
+  name: 'planted-bugs',
+  promise: `gong run --defect finds planted bugs on real processes within ${SECONDS_MAX} s, every time; without one it passes`,
+  async run(context) {
+    const { isShort, say } = context;
+    const all = [...DEFECTS.values()].filter(({ seenWith }) => seenWith !== undefined);
+    must(all.length >= DEFECTS_MIN, `clients can see ${all.length} planted bugs`);
+    const chosen = isShort ? all.filter(({ name }) => QUICK.includes(name)) : all;
+    await using results = await temporary();
+    const commands: string[] = [];
+    for (const defect of chosen) {
+      const seconds: number[] = [];
+      for (let round = 1; round <= (isShort ? 1 : ROUNDS); round++) {
+        const found = await find(defect, results.path, context);
+        seconds.push(found.seconds);
+        if (round === 1) commands.push(found.withoutIt);
+      }
+      say(`${defect.name}: found in ${seconds.map((one) => one.toFixed(0)).join(', ')} s`);
+    }
+    const controls = isShort ? commands.slice(0, 1) : spread(commands, CONTROLS);
+    for (const command of controls) {
+      const { code, stdout, stderr } = await asTyped(command, context);
+      must(code === 0, `without a planted bug: exit ${code} of ${command}\n${stderr}${stdout}`);
+    }
+    say(`without a planted bug: ${controls.length} of the same runs pass`);
+  },
+};
+
+/** @returns how long it took, and the command line of the same run without the bug */
+async function find(
+  { name, breaks }: Defect,
+  resultsDir: string,
+  { id, isShort }: ScenarioContext,
+): Promise<{ readonly seconds: number; readonly withoutIt: string }> {
+  const ended = await gong(['run', '--defect', name, '--results-dir', resultsDir], { id });
+  const { code, seconds, stdout, stderr } = ended;
+  const expected = breaks === 'safety' ? 1 : 3;
+  must(code === expected, `${name}: exit ${code}, not ${expected}\n${stderr}${stdout}`);
+  // The short form has not the machine for itself.
+  must(isShort || seconds <= SECONDS_MAX, `${name} took ${seconds} s`);
+  mustNameIt(path.join(resultsDir, 'latest'), breaks, ended);
+  const withoutIt = defined(/^ {2}without +npx gong (.*)$/m.exec(stderr)?.[1], 'the other command');
+  return { seconds, withoutIt };
+}
+
+/** What broke stands in the report: the key with what its clients saw, or the threshold. */
+function mustNameIt(directory: string, breaks: Defect['breaks'], { stdout }: Ended): void {
+  const { summaryMarkdown, failureDir } = runPaths(directory);
+  const summary = readFileSync(summaryMarkdown, 'utf8');
+  must(/^\*\*PLANTED BUG /m.test(summary), 'the summary says that a bug was planted');
+  if (breaks === 'safety') {
+    must(stdout.includes('NOT LINEARIZABLE'), `the verdict is told\n${stdout}`);
+    must(/^## What failed\n\n\*\*key /m.test(summary), `the summary names a key\n${summary}`);
+    must(existsSync(path.join(failureDir, 'explain.md')), 'it is explained');
+  } else {
+    must(/^## Thresholds\n\n- .*broken/im.test(summary), `the summary names it\n${summary}`);
+  }
+}
+
+/** So many of them, from the first to the last. */
+function spread(commands: readonly string[], count: number): readonly string[] {
+  const at = (i: number): number => Math.floor((i * commands.length) / count);
+  return Array.from({ length: count }, (_, i) => commands[at(i)] ?? '');
+}
+
+/** As a shell reads what was printed to be copied. */
+async function asTyped(command: string, { id }: ScenarioContext): Promise<Ended> {
+  const door = `'${process.execPath}' '${DOOR}'`;
+  return start(['-c', `exec ${door} ${command}`], { id, command: '/bin/sh' }).ended;
+}

@@ -1,0 +1,71 @@
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import type { ReportedAnomaly } from '../../../../checker/index.ts';
+import type { RunJson } from '../../../report/json.ts';
+import { runPaths } from '../../../results/paths.ts';
+import { PLANTED_STORES, type PlantedStore } from '../../../targets/planted/stores.ts';
+import { gong, temporary } from '../gong.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+
+const SECONDS_MAX = 60;
+const SEEDS = ['1', '2', '3', '4', '5'];
+/** The first can break its promise in one way only, so its run may last until that happens. */
+const QUICK = ['txn-g2-item', 'txn-none'];
+
+/** Stores that give less isolation than they promise, judged by what their clients saw. */
+export const plantedIsolation: Scenario = {
+  name: 'planted-isolation',
+  promise: `gong run --defect finds each store with weaker isolation within ${SECONDS_MAX} s and names the transactions; the correct store passes`,
+  async run(context) {
+    const { isShort, say } = context;
+    await using results = await temporary();
+    for (const store of PLANTED_STORES.values()) {
+      if (isShort && !QUICK.includes(store.name)) continue;
+      const seconds: string[] = [];
+      for (const seed of isShort ? SEEDS.slice(0, 1) : SEEDS) {
+        const words = ['--seed', seed, '--results-dir', results.path];
+        seconds.push((await runOne(store, words, context)).toFixed(0));
+      }
+      say(`${store.name}: ${store.anomaly ?? 'no anomaly'} in ${seconds.join(', ')} s`);
+    }
+  },
+};
+
+/** @returns how many seconds it took */
+async function runOne(
+  { name, anomaly }: PlantedStore,
+  words: readonly string[],
+  { id, isShort }: ScenarioContext,
+): Promise<number> {
+  // Some stores show several anomalies, and the first to occur may be another one.
+  const isUntilFound = isShort && anomaly !== undefined;
+  const time = isUntilFound
+    ? ['--duration', '60s']
+    : ['--duration', '3s', '--no-stop-on-violation'];
+  const ended = await gong(['run', '--defect', name, '--json', ...time, ...words], { id });
+  const { code, seconds, stdout, stderr } = ended;
+  must(code === (anomaly === undefined ? 0 : 1), `${name}: exit ${code}\n${stderr}`);
+  must(isShort || seconds <= SECONDS_MAX, `${name} took ${seconds} s`);
+  const { verdict, directory }: RunJson = JSON.parse(stdout);
+  const again = await gong(['check', directory], { id });
+  must(again.code === code, `${name}: gong check exits with ${again.code}\n${again.stderr}`);
+  if (anomaly === undefined) return seconds;
+  const found = verdict?.transactions?.anomalies.find((its) => its.name === anomaly);
+  must(found?.isAllowed === false, `${name}: ${anomaly} is no violation\n${again.stdout}`);
+  mustNameTransactions(directory, found);
+  return seconds;
+}
+
+/** Each transaction of the evidence stands in the explanation, and at its line of the history. */
+function mustNameTransactions(directory: string, { name, transactions }: ReportedAnomaly): void {
+  const { history, failureDir } = runPaths(directory);
+  const lines = readFileSync(history, 'utf8').split('\n');
+  const explained = readFileSync(path.join(failureDir, 'explain.md'), 'utf8');
+  must(transactions.length > 0, `${name} names no transaction`);
+  for (const told of transactions) {
+    const [place = told, line, process] = /^line (\d+), process (\d+)/.exec(told) ?? [];
+    const event = lines[Number(line) - 1] ?? '';
+    must(event.includes(`"process":${process},`), `${told} is not in the history: ${event}`);
+    must(explained.includes(place), `explain.md does not name ${told}`);
+  }
+}

@@ -1,0 +1,18 @@
+import { crossCheck } from '../../../analysis/staleness/testing/cross-check.ts';
+import type { Scenario } from '../scenario.ts';
+
+/** The figures of `gong stale` against brute force. The seeds are fixed, and so are the counts. */
+export const staleOracle: Scenario = {
+  name: 'stale-oracle',
+  promise: 'session guarantees, Δ and k agree with a brute-force oracle and with the checker',
+  run({ isShort, say }) {
+    const histories = isShort ? 2_000 : 30_000;
+    const counts = crossCheck(histories);
+    say(`${histories} random histories, no disagreement`);
+    for (const label of [...counts.keys()].sort()) {
+      const count = counts.get(label) ?? 0;
+      say(`${label}: ${count} (${((100 * count) / histories).toFixed(1)} %)`);
+    }
+    return Promise.resolve();
+  },
+};

@@ -1,0 +1,66 @@
+import { spawnSync } from 'node:child_process';
+import { formatDuration } from '../../../lib/duration.ts';
+import type { RunJson } from '../../../report/json.ts';
+import { isPresent } from '../../testing/needs.ts';
+import { gatesIn, gong, ROOT, temporary, UNHURRIED } from '../gong.ts';
+import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+
+const RELEASED = 'c8fea27';
+
+/** Versions change under load and partitions. */
+export const upgrade: Scenario = {
+  name: 'upgrade',
+  promise:
+    'etcd goes from 3.4 to 3.5 under load and partitions, five seeds clean; a raft cluster goes from ' +
+    `${RELEASED} to the present commit and keeps every value; a violation names its versions`,
+  isQuiet: true,
+  async run(context) {
+    const { isShort, say } = context;
+    const faults = isShort
+      ? `--nemesis rolling:upgrade --nodes 3 --duration 8s --nemesis-interval 3s ${UNHURRIED.join(' ')}`
+      : '--nemesis rolling:upgrade,partition --duration 60s';
+    if (await isPresent('etcd', say)) {
+      for (let seed = 1; seed <= (isShort ? 1 : 5); seed++) {
+        await staysClean(`--target etcd --from 3.4 --to 3.5 ${faults} --seed ${seed}`, context);
+      }
+    }
+    if (spawnSync('git', ['cat-file', '-e', RELEASED], { cwd: ROOT }).status !== 0) {
+      return say(`SKIPPED raft, since this clone does not have the commit ${RELEASED}`);
+    }
+    const raft = `--from ${RELEASED} --to HEAD ${faults}`;
+    // The keys of churn live as long as the run, and every node is asked for all of them at the end.
+    await staysClean(`${raft} --workload churn`, context);
+    if (isShort) return;
+    const { verdict } = await run(`${raft} --read-mode stale --duration 25s`, 1, context);
+    const failures = verdict?.failures ?? [];
+    must(
+      failures.length > 0 && failures.every(({ versions = [] }) => versions.length > 0),
+      'a violation does not name its versions',
+    );
+    say(`with stale reads: ${failures.at(-1)?.sentence}`);
+  },
+};
+
+async function run(words: string, exit: number, { id }: ScenarioContext): Promise<RunJson> {
+  await using results = await temporary();
+  const args = ['run', ...words.split(' '), '--results-dir', results.path, '--json', '--no-html'];
+  const { code, stdout, stderr } = await gong(args, { id });
+  must(code === exit, `${words} ended with ${code}\n${gatesIn(stdout)}\n${stderr}`);
+  return JSON.parse(stdout);
+}
+
+async function staysClean(words: string, context: ScenarioContext): Promise<void> {
+  const { target, seed, nodes, faults, verdict, statistics } = await run(words, 0, context);
+  const changes = faults
+    .flatMap((fault) => (fault.outcome === 'injected' ? (fault.seen ?? []) : []))
+    .flatMap((look) => (look.type === 'restart' ? (look.version ?? []) : []));
+  const [change] = changes;
+  must(change !== undefined && changes.length === nodes, `${changes.length} nodes were upgraded`);
+  const gapNs = statistics?.unavailabilityWindows.all.longest.durationNs;
+  must(gapNs !== undefined, 'the run does not tell its longest gap');
+  context.say(
+    `${target}, seed ${seed}: ${nodes} nodes from ${change.reportedBefore ?? change.before} to ` +
+      `${change.reportedAfter ?? change.after}, ${verdict?.completed} operations linearizable, ` +
+      `longest gap without service ${formatDuration(gapNs)}`,
+  );
+}

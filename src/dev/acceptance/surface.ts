@@ -1,0 +1,135 @@
+/** The names that users of a version rely on: its exports, commands and flags. Each kit has them in `surface.json`. */
+import { existsSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import path from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Command } from 'commander';
+
+export interface Flag {
+  readonly flag: string;
+  readonly takes: 'nothing' | 'a value' | 'a value or nothing';
+  /** Its values where only these are taken. */
+  readonly choices?: readonly string[];
+}
+
+export interface Surface {
+  /** By the name that is imported: values and types. */
+  readonly exports: Readonly<Record<string, readonly string[]>>;
+  /** By command: `image build`. */
+  readonly commands: Readonly<Record<string, readonly Flag[]>>;
+  /** What flags name: models, engines, workloads, nemeses with their shapes. */
+  readonly words: Readonly<Record<string, readonly string[]>>;
+}
+
+/** What users import, and the file that it is. */
+export const ENTRY_POINTS: Readonly<Record<string, string>> = {
+  'gong/checker': 'checker/index.ts',
+  'gong/config': 'src/experiments/nightly/config/kit.ts',
+  'gong/target': 'src/targets/kit.ts',
+};
+
+/** @param root - of a checkout whose packages are installed */
+export async function surfaceOf(root: string): Promise<Surface> {
+  const exports = Object.fromEntries(
+    Object.entries(ENTRY_POINTS)
+      // An older release has fewer entry points.
+      .filter(([, file]) => existsSync(path.join(root, file)))
+      .map(([name, file]) => [name, exportsOf(path.join(root, file))]),
+  );
+  const commands: Record<string, readonly Flag[]> = {};
+  for (const [name, command] of await commandsOf(root)) commands[name] = flagsOf(command);
+  return { exports, commands, words: await wordsOf(root) };
+}
+
+async function wordsOf(root: string): Promise<Surface['words']> {
+  const load = async (file: string): Promise<Readonly<Record<string, unknown>>> =>
+    import(pathToFileURL(path.join(root, file)).href);
+  const { MODELS, ENGINES } = await load('checker/index.ts');
+  const { workloads } = await load('workloads/index.ts');
+  const { nemeses } = await load('nemesis/index.ts');
+  type Shapes = { readonly shapes: readonly { readonly shape: string }[] };
+  const kinds = [...(nemeses as ReadonlyMap<string, Shapes>)];
+  return {
+    models: [...(MODELS as ReadonlyMap<string, unknown>).keys()],
+    engines: [...(ENGINES as ReadonlyMap<string, unknown>).keys()],
+    workloads: [...(workloads as ReadonlyMap<string, unknown>).keys()],
+    nemeses: kinds.flatMap(([kind, { shapes }]) => [
+      kind,
+      ...shapes.map(({ shape }) => `${kind}:${shape}`),
+    ]),
+  };
+}
+
+/** The exports of an entry point, which declares nothing itself. */
+function exportsOf(file: string): readonly string[] {
+  const code = readFileSync(file, 'utf8').replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
+  const lists = [...code.matchAll(/export\s+(?:type\s+)?\{([^}]*)\}/g)];
+  const modules = [...code.matchAll(/export \* from '([^']+)'/g)];
+  if (lists.length + modules.length !== code.match(/\bexport\b/g)?.length)
+    throw new Error(`${file} has other exports`);
+  return lists
+    .flatMap(([, names = '']) => names.split(','))
+    .map((name) => /(\w+)\s*$/.exec(name)?.[1])
+    .filter((name) => name !== undefined)
+    .concat(modules.flatMap(([, from = '']) => exportsOf(path.resolve(path.dirname(file), from))))
+    .toSorted();
+}
+
+/** Every command by its words, `image build` among them. */
+export async function commandsOf(root: string): Promise<ReadonlyMap<string, Command>> {
+  const found = new Map<string, Command>();
+  const whole = await parserOf(root, []);
+  for (const { name } of named(whole)) {
+    // What the flags of a verb may name is known only where it is called.
+    const again = named(await parserOf(root, name.split(' ')));
+    for (const one of again) if (one.name === name) found.set(name, one.command);
+  }
+  return found;
+}
+
+function named(
+  parent: Command,
+  before: readonly string[] = [],
+): { readonly name: string; readonly command: Command }[] {
+  return parent.commands.flatMap((command) => {
+    const words = [...before, command.name()];
+    return [{ name: words.join(' '), command }, ...named(command, words)];
+  });
+}
+
+/** The parser that a command line is given to; it is taken away before it begins. */
+async function parserOf(root: string, argv: readonly string[]): Promise<Command> {
+  const url = pathToFileURL(path.join(root, 'src/cli/program.ts')).href;
+  const { runProgram } = (await import(url)) as {
+    readonly runProgram: (argv: readonly string[]) => Promise<number>;
+  };
+  // The checkout has its own copy of commander.
+  const { prototype } = (createRequire(url)('commander') as { Command: typeof Command }).Command;
+  const parse = Object.getOwnPropertyDescriptor(prototype, 'parseAsync');
+  const parsers: Command[] = [];
+  Object.defineProperty(prototype, 'parseAsync', {
+    configurable: true,
+    value: async function take(this: Command) {
+      parsers.push(this);
+    },
+  });
+  try {
+    await runProgram(argv);
+  } finally {
+    if (parse !== undefined) Object.defineProperty(prototype, 'parseAsync', parse);
+  }
+  const [parser] = parsers;
+  if (parser === undefined) throw new Error(`${url} parses with something else`);
+  return parser;
+}
+
+function flagsOf(command: Command): readonly Flag[] {
+  return command.options.flatMap(({ long, short, required, optional, argChoices }) =>
+    [short, long]
+      .filter((flag) => flag !== undefined && flag !== null)
+      .map((flag): Flag => {
+        const takes = required ? 'a value' : optional ? 'a value or nothing' : 'nothing';
+        return { flag, takes, ...(argChoices && { choices: argChoices }) };
+      }),
+  );
+}

@@ -1,0 +1,190 @@
+import type { JudgeVerdict } from '../../../results/verdict.ts';
+
+/** One system with one setting: a row of the track record. */
+export interface Case {
+  readonly name: string;
+  readonly target: string;
+  /** What the system's documentation promises with this setting. */
+  readonly promise: string;
+  /** More words for `gong run`. */
+  readonly flags: string;
+  /** Operations per second; by default 300. */
+  readonly rate?: number;
+  /** What every run must find. Absent: every run must pass. */
+  readonly finding?: Finding;
+}
+
+interface Finding {
+  readonly name: string;
+  /** Whether the run found this, and not just anything. */
+  readonly isIn: (verdict: JudgeVerdict) => boolean;
+  /** True for an anomaly that the run reports and its level allows, so that it ends with 0. */
+  readonly isAllowed?: boolean;
+}
+
+/** Where writes overlap, it may take two reads to prove that one of them is old. */
+const STALE: Finding = {
+  name: 'stale reads',
+  isIn: ({ stale, failures }) =>
+    stale.total > 0 ||
+    failures.some(({ counterexample }) => counterexample?.operations.some(({ f }) => f === 'read')),
+};
+
+/** The old primary acknowledged a write, and the new one answers without it. */
+const LOST: Finding = {
+  name: 'lost writes',
+  isIn: ({ failures }) =>
+    failures.some(({ couldNotPlace: { node }, counterexample }) => {
+      const proof = counterexample?.operations.filter(({ isWeak }) => !isWeak) ?? [];
+      return node !== 'n1' && proof.some((one) => one.node === 'n1');
+    }),
+};
+
+const TWO_HOLDERS: Finding = {
+  name: 'two holders',
+  isIn: ({ failures }) =>
+    failures.some(({ couldNotPlace: { f, applied } }) => f === 'acquire' && applied),
+};
+
+const LOST_UPDATES: Finding = {
+  name: 'lost updates',
+  isIn: ({ transactions }) =>
+    transactions?.anomalies.some(({ name }) => name === 'lost-update') === true,
+  isAllowed: true,
+};
+
+const FOLLOWERS = '--nemesis partition:follower,kill:follower,pause:follower';
+const OLD = 'reads may be old';
+
+function failover(name: string, target: string): Case {
+  // With these settings the old primary stops before the new one serves, so no read is merely stale.
+  const settings = ['sentinels=3', 'minReplicas=1', 'downAfter=4s'];
+  const set = settings.map((one) => `--set ${target}.${one}`).join(' ');
+  return {
+    name: `${name} with Sentinel`,
+    target,
+    promise: 'a failover may lose writes',
+    flags: `${set} --read-mode primary --nemesis partition:leader`,
+    finding: LOST,
+  };
+}
+
+export const CASES: readonly Case[] = [
+  {
+    name: 'etcd',
+    target: 'etcd',
+    promise: 'linearizable',
+    flags: '--nodes 3 --nemesis partition,kill,pause',
+  },
+  {
+    name: 'etcd, `serializable`',
+    target: 'etcd',
+    promise: OLD,
+    flags: '--nodes 3 --read-mode serializable --nemesis partition:leader',
+    finding: STALE,
+  },
+  {
+    name: 'Consul, `consistent`',
+    target: 'consul',
+    promise: 'linearizable',
+    flags: '--nodes 3 --read-mode consistent --nemesis partition,kill',
+  },
+  {
+    name: 'Consul, `stale`',
+    target: 'consul',
+    promise: OLD,
+    flags: '--nodes 3 --read-mode stale --nemesis partition',
+    finding: STALE,
+  },
+  {
+    name: 'ZooKeeper with `sync`',
+    target: 'zookeeper',
+    promise: 'current under one leader',
+    flags: FOLLOWERS,
+  },
+  {
+    name: 'ZooKeeper, `quorum`',
+    target: 'zookeeper',
+    promise: 'linearizable',
+    flags: '--read-mode quorum --nemesis partition:leader,kill:leader --nemesis-interval 8s',
+    // The clients must catch up with their rate after each election.
+    rate: 50,
+  },
+  {
+    name: 'ZooKeeper without `sync`',
+    target: 'zookeeper',
+    promise: OLD,
+    flags: '--read-mode local --nemesis slow:follower',
+    finding: STALE,
+  },
+  {
+    name: 'NATS, leader reads',
+    target: 'nats',
+    promise: 'current under one leader',
+    flags: FOLLOWERS,
+  },
+  {
+    name: 'NATS, leader killed',
+    target: 'nats',
+    promise: 'no write is lost',
+    // An election takes up to nine seconds.
+    flags: '--workload queue --nemesis kill:leader --nemesis-interval 20s',
+  },
+  {
+    name: 'NATS, direct get',
+    target: 'nats',
+    promise: OLD,
+    flags: '--read-mode direct --nemesis slow:follower',
+    finding: STALE,
+  },
+  failover('Redis', 'redis'),
+  failover('Valkey', 'valkey'),
+  {
+    name: '`redlock`, no persistence',
+    target: 'redlock',
+    promise: 'one holder, unless restarted',
+    // A lock must be held through a restart, so it neither expires nor makes room for a new key.
+    flags:
+      '--set redlock.fsync=never --set workload.expiringShare=0 --key-ops 2000 --nemesis kill:majority',
+    finding: TWO_HOLDERS,
+  },
+  {
+    name: 'PostgreSQL alone',
+    target: 'postgres',
+    promise: 'linearizable',
+    flags: '--nemesis kill,pause',
+  },
+  {
+    name: 'PostgreSQL, async standby',
+    target: 'postgres',
+    promise: OLD,
+    flags: '--nodes 3 --nemesis partition',
+    finding: STALE,
+  },
+  {
+    name: 'Patroni, `sync`',
+    target: 'patroni',
+    promise: 'a failover loses no write',
+    flags: '--set patroni.replication=sync --nemesis partition:leader --nemesis-interval 20s',
+  },
+  {
+    name: 'MariaDB alone',
+    target: 'mariadb',
+    promise: 'linearizable',
+    flags: '--nemesis kill,pause',
+  },
+  {
+    name: 'MariaDB with Galera',
+    target: 'mariadb',
+    promise: 'no lost update between nodes',
+    // With one client for each node, transactions that overlap are on different nodes.
+    flags: '--nodes 3 --concurrency 3 --isolation repeatable-read --set workload.length=12',
+    finding: LOST_UPDATES,
+  },
+];
+
+/** The words after `gong` that run a case. */
+export function argsOf({ target, flags, rate = 300, finding }: Case): readonly string[] {
+  const end = finding === undefined ? '--duration 20s' : '--stop-on-violation';
+  return `run --target ${target} ${flags} --rate ${rate}/s ${end}`.split(' ');
+}

@@ -1,0 +1,50 @@
+// What Gong finds in real systems, tried again: npm run track-record -- [TARGET…] [--short]
+import { readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { format, resolveConfig } from 'prettier';
+import { aligned } from '../../../report/text/table.ts';
+import { EXIT } from '../../../lib/exit-codes.ts';
+import { onSignals } from '../../../lib/processes/signals.ts';
+import { ROOT } from '../gong.ts';
+import { endAll } from '../processes.ts';
+import { CASES } from './cases.ts';
+import { rowsOf, withKeptRows, withTable } from './table.ts';
+import { runTrials } from './trials.ts';
+
+const PAGE = path.join(ROOT, 'docs/systems.md');
+
+const say = (line: string): void => void process.stderr.write(`${line}\n`);
+
+async function main(words: readonly string[]): Promise<number> {
+  const isShort = words.includes('--short');
+  const names = words.filter((word) => word !== '--short');
+  const targets = new Set(CASES.map(({ target }) => target));
+  if (names.some((name) => !targets.has(name))) {
+    say(`usage: npm run track-record -- [--short] [${[...targets].join('|')}]…`);
+    return EXIT.usage;
+  }
+  const cases = CASES.filter(({ target }) => names.length === 0 || names.includes(target));
+  const id = `track-record-${process.pid}`;
+  using signals = onSignals('stopping the runs that are under way');
+  const { signal } = signals;
+  signal.addEventListener('abort', () => void endAll(id));
+  const resultsDir = path.join(ROOT, 'results');
+  const trials = await runTrials(cases, { id, isShort, resultsDir, say, signal });
+  if (signals.exit !== undefined) return signals.exit;
+
+  const rows = rowsOf(cases, trials);
+  const shown = rows.map((row) => row.slice(0, -1).map((cell) => cell.replaceAll('`', '')));
+  process.stdout.write(`\n${aligned(shown).join('\n')}\n`);
+  if (!isShort) {
+    const before = await readFile(PAGE, 'utf8');
+    const page = withTable(before, withKeptRows(before, CASES, rows));
+    await writeFile(PAGE, await format(page, { ...(await resolveConfig(PAGE)), filepath: PAGE }));
+    say('docs/systems.md has these rows now, with the commands');
+  }
+  return trials.every(({ surprise }) => surprise === undefined) ? 0 : 1;
+}
+
+process.exitCode = await main(process.argv.slice(2)).catch((error: unknown) => {
+  say(error instanceof Error ? error.message : String(error));
+  return EXIT.infrastructure;
+});

@@ -1,0 +1,101 @@
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import type { RunJson } from '../../../report/json.ts';
+import { gatesIn, gong } from '../gong.ts';
+import { nothingLeft, processesIn, until } from '../processes.ts';
+import { must } from '../scenario.ts';
+import { sideBySide } from '../side-by-side.ts';
+import { argsOf, type Case } from './cases.ts';
+
+/** One run of a case. */
+export interface Trial {
+  readonly of: Case;
+  readonly seed: number;
+  /** Of the whole command, start of the nodes included. */
+  readonly seconds: number;
+  readonly operations: number;
+  /** How it differs from what was expected; undefined when it does not. */
+  readonly surprise: string | undefined;
+}
+
+export interface TrialOptions {
+  /** Marks every process. */
+  readonly id: string;
+  /** One seed for each case, and no limit on the time to a finding. */
+  readonly isShort: boolean;
+  /** Keeps the runs that ended differently than expected. */
+  readonly resultsDir: string;
+  readonly say: (line: string) => void;
+  /** No further run starts after it. */
+  readonly signal?: AbortSignal;
+}
+
+const SEEDS = { finding: 5, clean: 10 };
+const FOUND_SECONDS_MAX = 60;
+/** Runs mostly wait, since their load is limited. */
+const AT_ONCE = 2;
+
+/** Fetches the programs, and runs every case with its seeds. @throws when a program cannot be fetched */
+export async function runTrials(
+  cases: readonly Case[],
+  options: TrialOptions,
+): Promise<readonly Trial[]> {
+  const { id, isShort, say, signal } = options;
+  const programs = [...new Set(cases.map(({ target }) => target))];
+  say(`fetching what is missing of ${programs.join(', ')}`);
+  const fetched = await gong(['target', 'fetch', ...programs], { id });
+  must(fetched.code === 0 || signal?.aborted === true, fetched.stderr);
+  const runs = cases.flatMap((of) => {
+    const seeds = of.finding === undefined ? SEEDS.clean : SEEDS.finding;
+    return Array.from({ length: isShort ? 1 : seeds }, (_, i) => ({ of, seed: i + 1 }));
+  });
+  const trials: Trial[] = [];
+  const isStopped = (): boolean => signal?.aborted === true;
+  await sideBySide(runs, AT_ONCE, async ({ of, seed }) => {
+    if (isStopped()) return;
+    const trial = await runTrial(of, seed, options);
+    // An interruption ends the nodes too, so such a run says nothing about its system.
+    if (isStopped()) return;
+    trials.push(trial);
+    const result = trial.surprise ?? of.finding?.name ?? 'clean';
+    say(`${of.name}, seed ${seed}, ${trial.seconds.toFixed(0)} s: ${result}`);
+  });
+  await nothingLeft(id);
+  return trials;
+}
+
+async function runTrial(of: Case, seed: number, options: TrialOptions): Promise<Trial> {
+  const { id, isShort, resultsDir } = options;
+  const scratch = await mkdtemp(path.join(tmpdir(), 'gong-trial-'));
+  const where = ['--results-dir', resultsDir, '--suite', 'track-record'];
+  const args = [...argsOf(of), '--seed', String(seed), ...where, '--json', '--no-html'];
+  const { code, stdout, stderr, seconds } = await gong(args, { id, env: { TMPDIR: scratch } });
+  const left = await leftIn(scratch);
+  await rm(scratch, { recursive: true, force: true });
+  const run: RunJson | undefined = stdout === '' ? undefined : JSON.parse(stdout);
+  const { finding } = of;
+  const problems = [...left];
+  if (code !== (finding === undefined || finding.isAllowed === true ? 0 : 1) || !run?.verdict) {
+    const error = /^GONG-E.*/m.exec(stderr)?.[0] ?? gatesIn(stdout);
+    problems.push(`exit ${code} ${error}`.trim());
+  } else if (finding !== undefined) {
+    if (!finding.isIn(run.verdict)) problems.push(`exit ${code}, but no ${finding.name}`);
+    if (!isShort && seconds > FOUND_SECONDS_MAX) problems.push('found too late');
+  }
+  if (run !== undefined && problems.length === 0) await rm(run.directory, { recursive: true });
+  const kept = run === undefined ? '' : ` (${run.directory})`;
+  const surprise = problems.length === 0 ? undefined : `UNEXPECTED ${problems.join('; ')}${kept}`;
+  return { of, seed, seconds, operations: run?.verdict?.completed ?? 0, surprise };
+}
+
+/** What a run has left in its temporary folder: files, and processes that work there. */
+async function leftIn(scratch: string): Promise<readonly string[]> {
+  await until('nodes to end', 10_000, () => processesIn(scratch).length === 0).catch(() => {});
+  // Node keeps compiled modules there for its next start.
+  const files = (await readdir(scratch)).filter((name) => name !== 'node-compile-cache');
+  return [
+    ...processesIn(scratch).map(({ command }) => `left running: ${command}`),
+    ...files.map((name) => `left a file: ${name}`),
+  ];
+}

@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import { makeRandom } from '../../../lib/prng.ts';
+import { goalsOf, judge } from './goals.ts';
+import type { Condition, RecordedRun } from './recorded-run.ts';
+
+const random = makeRandom(1);
+
+/** Runs that differ by up to 5 %, but for what was planted. */
+function record(condition: Condition, pairs: number): RecordedRun[] {
+  return Array.from({ length: 2 * pairs }, (_, i) => {
+    const variant = i % 2 === 0 ? 'base' : 'other';
+    const isSlower = variant === 'other' && condition.planted === 'slower';
+    const value = (isSlower ? 1.1 : 1) * (100 + 5 * random.float());
+    const figures = { cpuMicroseconds: value, p50Ms: value, p10Ms: value };
+    return { ...condition, pair: i >> 1, variant, seconds: 5, ...figures };
+  });
+}
+
+function goals(condition: Condition, runs: readonly RecordedRun[]): readonly boolean[] {
+  const judged = judge(runs, { condition, metric: 'cpuMicroseconds', series: 40, random });
+  return judged === undefined ? [] : goalsOf([judged]).map(({ isMet }) => isMet);
+}
+
+const identical = { planted: 'identical', machine: 'calm' } as const;
+const slower = { planted: 'slower', machine: 'calm' } as const;
+
+test('a slow-down must be found, and nothing where there is none', () => {
+  expect(goals(identical, record(identical, 25))).toEqual([true]);
+  expect(goals(slower, record(slower, 25))).toEqual([true]);
+  // A slow-down that is none cannot be found.
+  expect(
+    goals(
+      slower,
+      record(identical, 25).map((run) => ({ ...run, ...slower })),
+    ),
+  ).toEqual([false]);
+});
+
+test('a recording of few pairs shows nothing, and none has no goals', () => {
+  expect(goals(identical, record(identical, 19))).toEqual([false]);
+  expect(goals(identical, record(slower, 25))).toEqual([]);
+});

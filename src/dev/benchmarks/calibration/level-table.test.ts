@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import { makeRandom } from '../../../lib/prng.ts';
+import { chanceOfAnyLook, strictnessFor } from '../../../analysis/statistics/repeated-looks.ts';
+import { signedRankPValue } from '../../../analysis/statistics/signed-ranks.ts';
+import { simulateLevels } from './level-table.ts';
+
+test('a shorter simulation finds what the table has, a little milder since it looks less often', () => {
+  const rows = simulateLevels({ looks: 300, series: 20_000, random: makeRandom(1) });
+  for (const { chance, level } of rows.filter((row) => row.chance >= 0.01)) {
+    expect(level / strictnessFor(chance), `${chance}`).toBeGreaterThan(0.9);
+    expect(level / strictnessFor(chance), `${chance}`).toBeLessThan(1.3);
+  }
+});
+
+test('tests of series without a difference, one after each value, pass the table as often as it says', () => {
+  const random = makeRandom(2);
+  const series = 1500;
+  const least = Array.from({ length: series }, () => {
+    const values = Array.from({ length: 40 }, () => random.float() - 0.5);
+    const chances = values.map((_, i) =>
+      chanceOfAnyLook(i + 1, signedRankPValue(values.slice(0, i + 1))),
+    );
+    return Math.min(...chances);
+  });
+  for (const chance of [0.05, 0.2]) {
+    const share = least.filter((one) => one <= chance).length / series;
+    // Those that would pass later are missing.
+    expect(share).toBeLessThan(chance * 1.1);
+    expect(share).toBeGreaterThan(chance / 2);
+  }
+});

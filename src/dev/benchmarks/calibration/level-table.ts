@@ -1,0 +1,87 @@
+import { defined } from '../../../lib/assert.ts';
+import type { Random } from '../../../lib/prng.ts';
+import { levelAt } from '../../../analysis/statistics/repeated-looks.ts';
+import { rejectedSum } from '../../../analysis/statistics/signed-ranks.ts';
+
+/** Chances to be wrong that the table has a row for. */
+export const CHANCES: readonly number[] = [
+  0.3, 0.2, 0.15, 0.1, 0.07, 0.05, 0.035, 0.025, 0.0175, 0.0125, 0.01, 0.007, 0.005, 0.0035, 0.0025,
+  0.0018, 0.0013, 0.001,
+];
+
+/** Levels that are tried: each is 1 % stricter than the one before. */
+const TRIED: readonly number[] = Array.from({ length: 800 }, (_, i) => 0.1 * 0.99 ** i);
+
+export interface Simulation {
+  /** Looks at each series: one after every value. */
+  readonly looks: number;
+  readonly series: number;
+  readonly random: Random;
+}
+
+/**
+ * For each chance the mildest level of the first look that keeps it, found from series in which nothing
+ * differs: all orders of size are equally probable, and all signs.
+ */
+export function simulateLevels(
+  simulation: Simulation,
+): readonly { readonly chance: number; readonly level: number }[] {
+  const { looks, series } = simulation;
+  const bounds = TRIED.map((strictness) =>
+    Int32Array.from({ length: looks + 1 }, (_, look) =>
+      look === 0 ? -1 : (rejectedSum(look, levelAt(look, strictness)) ?? -1),
+    ),
+  );
+  /** How many series reached each of the levels, and no stricter one; the first: none. */
+  const reached = new Uint32Array(TRIED.length + 1);
+  for (let i = 0; i < series; i++) {
+    const strictest = strictestReached(simulation, bounds);
+    reached[strictest] = defined(reached[strictest], 'one for each level') + 1;
+  }
+  let wrong = 0;
+  const chances = reached.toReversed().map((count) => (wrong += count));
+  // From the strictest level to none at all.
+  return CHANCES.map((chance) => {
+    const strictest = chances.findLastIndex((count) => count <= chance * series);
+    return { chance, level: defined(TRIED[TRIED.length - 1 - strictest], 'levels reach so far') };
+  });
+}
+
+/** Draws a series. @returns how many of the levels it passes at some look */
+function strictestReached({ looks, random }: Simulation, bounds: readonly Int32Array[]): number {
+  // Ranks among all values of the series; a tree of counts tells those among the values so far.
+  const ranks = random.shuffle(RANKS.slice(0, looks));
+  const all = new Uint16Array(looks + 1);
+  const positive = new Uint16Array(looks + 1);
+  let positives = 0;
+  let sum = 0;
+  let strictest = 0;
+  ranks.forEach((rank, i) => {
+    const isPositive = random.float() < 0.5;
+    // The ranks of greater positive values rise by one, and the value brings its own.
+    sum += positives - countUpTo(positive, rank);
+    if (isPositive) {
+      sum += countUpTo(all, rank) + 1;
+      positives += 1;
+      add(positive, rank);
+    }
+    add(all, rank);
+    const look = i + 1;
+    const smaller = Math.min(sum, (look * (look + 1)) / 2 - sum);
+    while (smaller <= (bounds[strictest]?.[look] ?? -1)) strictest += 1;
+  });
+  return strictest;
+}
+
+const RANKS: readonly number[] = Array.from({ length: 2 ** 15 }, (_, i) => i + 1);
+
+/** @param tree - sums as in Fenwick 1994, A new data structure for cumulative frequency tables */
+function countUpTo(tree: Uint16Array, rank: number): number {
+  let count = 0;
+  for (let i = rank; i > 0; i &= i - 1) count += tree[i] ?? 0;
+  return count;
+}
+
+function add(tree: Uint16Array, rank: number): void {
+  for (let i = rank; i < tree.length; i += i & -i) tree[i] = (tree[i] ?? 0) + 1;
+}

@@ -1,0 +1,61 @@
+import { rmSync } from 'node:fs';
+import { defined } from '../../../lib/assert.ts';
+import { cpuNsOf } from '../../../lib/processes/group-cpu.ts';
+import { GongNodes } from '../raft/gong-nodes.ts';
+import { sendPaced } from './paced-load.ts';
+import type { Metric } from './recorded-run.ts';
+
+/** Of writes. */
+const LOAD = { leadIn: 1000, counted: 300, perSecond: 150 };
+/** As usual, but for shorter elections: a run begins with one. */
+const SETTINGS = [
+  'raft.fsync=always',
+  'raft.heartbeatInterval=100ms',
+  'raft.electionTimeout=600..1200ms',
+];
+
+export interface RunOptions {
+  /** For the data of the nodes; gone at the end. */
+  readonly directory: string;
+  /** Two for each of three nodes. */
+  readonly ports: readonly number[];
+  /** So much more CPU the nodes use than they need: 0.1. */
+  readonly slowDown: number;
+}
+
+/** Three new nodes under a fixed load of writes. */
+export async function measureRun(
+  options: RunOptions,
+): Promise<Readonly<Record<Metric, number>> & { readonly seconds: number }> {
+  const { directory, ports, slowDown } = options;
+  const beganMs = performance.now();
+  const slower = new URL('./slower.ts', import.meta.url);
+  slower.searchParams.set('share', String(slowDown));
+  const execArgv = ['--import', slower.href];
+  const cpu: number[] = [];
+  let latencies: readonly number[];
+  try {
+    await using nodes = await GongNodes.start({ directory, ports, execArgv, settings: SETTINGS });
+    latencies = await sendPaced({
+      url: await nodes.leaderUrl(),
+      requests: nodes.requestsFor('write'),
+      ...LOAD,
+      onMeasuring: () => cpu.push(sumOf(nodes.pids.map(cpuNsOf)) / 1000),
+    });
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+  const sorted = latencies.toSorted((a, b) => a - b);
+  const quantile = (q: number): number => defined(sorted[Math.floor(q * sorted.length)], 'answers');
+  const [before, after] = cpu;
+  return {
+    cpuMicroseconds: (defined(after, 'read') - defined(before, 'read')) / sorted.length,
+    p50Ms: quantile(0.5),
+    p10Ms: quantile(0.1),
+    seconds: (performance.now() - beganMs) / 1000,
+  };
+}
+
+function sumOf(numbers: readonly number[]): number {
+  return numbers.reduce((sum, one) => sum + one, 0);
+}

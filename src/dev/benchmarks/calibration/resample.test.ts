@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { makeRandom, type Random } from '../../../lib/prng.ts';
+import { fromCsv, type RecordedRun, toCsv } from './recorded-run.ts';
+import { resample, type TimedPair } from './resample.ts';
+
+/** Log-normal runs of a machine that becomes slower by half, and noisier, while they are recorded. */
+function record(random: Random, ratio: number): TimedPair[] {
+  const normal = (): number =>
+    Math.sqrt(-2 * Math.log(1 - random.float())) * Math.cos(2 * Math.PI * random.float());
+  return Array.from({ length: 80 }, (_, i) => {
+    const run = (): number => (100 + i / 1.6) * Math.exp((0.06 + i / 2000) * normal());
+    return { base: run(), other: ratio * run(), seconds: 10 };
+  });
+}
+
+test('identical variants are seldom called different, slow-downs of 10 % nearly always worse', () => {
+  const random = makeRandom(1);
+  const options = { series: 300, budgetSeconds: 600, precision: 0.05, random };
+  const identical = resample(record(random, 1), { ...options, isIdentical: true });
+  expect(identical.greater + identical.less).toBeLessThan(0.09);
+  const slower = resample(record(random, 1.1), { ...options, isIdentical: false });
+  expect(slower.greater).toBeGreaterThan(0.8);
+  expect(slower.medianSeconds).toBeLessThan(600);
+});
+
+test('a series ends before the time is over that it may take', () => {
+  const options = { series: 20, precision: 0.05, isIdentical: false, random: makeRandom(2) };
+  const recorded = [{ base: 1, other: 3, seconds: 10 }];
+  expect(resample(recorded, { ...options, budgetSeconds: 79 })).toMatchObject({ unknown: 1 });
+  expect(resample(recorded, { ...options, budgetSeconds: 80 })).toMatchObject({
+    greater: 1,
+    medianSeconds: 80,
+  });
+});
+
+test('a recording is read as it was written, and nothing else is', () => {
+  const run: RecordedRun = {
+    pair: 3,
+    planted: 'slower',
+    machine: 'calm',
+    variant: 'other',
+    seconds: 4.5,
+    cpuMicroseconds: 812.25,
+    p50Ms: 2.5,
+    p10Ms: 1.25,
+  };
+  expect(fromCsv(toCsv([run, { ...run, variant: 'base' }]))).toEqual([
+    run,
+    { ...run, variant: 'base' },
+  ]);
+  expect(() => fromCsv('a,b\n1,2\n')).toThrow(/begins with a,b/);
+  expect(() => fromCsv(toCsv([run]).replace('calm', 'loud'))).toThrow(/machine is none of/);
+});

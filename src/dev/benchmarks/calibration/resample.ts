@@ -1,0 +1,69 @@
+import type { Random } from '../../../lib/prng.ts';
+import {
+  comparePairs,
+  type Comparison,
+  type Pair,
+} from '../../../analysis/statistics/comparison.ts';
+
+/** A pair, and how long both runs took. */
+export interface TimedPair extends Pair {
+  readonly seconds: number;
+}
+
+export interface ResampleOptions {
+  readonly series: number;
+  /** A series ends when so much time would have passed. */
+  readonly budgetSeconds: number;
+  /** Whether both variants are the same, so that any may be called `base`. */
+  readonly isIdentical: boolean;
+  readonly precision: number;
+  readonly random: Random;
+}
+
+/** How the measurements ended, as shares of all series. */
+export type Endings = Readonly<Record<Comparison['answer'], number>> & {
+  /** Half of them took no longer. */
+  readonly medianSeconds: number;
+};
+
+/**
+ * What `comparePairs` would have said of many measurements like the recorded one: pairs are drawn from it
+ * with replacement (Efron 1979, Bootstrap methods), and it is asked after each whether to go on.
+ *
+ * @param recorded - at least one pair
+ */
+export function resample(recorded: readonly TimedPair[], options: ResampleOptions): Endings {
+  const counts = { greater: 0, less: 0, same: 0, unknown: 0 };
+  const times: number[] = [];
+  for (let i = 0; i < options.series; i++) {
+    const { answer, seconds } = measureOnce(recorded, options);
+    counts[answer] += 1;
+    times.push(seconds);
+  }
+  const shareOf = (answer: Comparison['answer']): number => counts[answer] / options.series;
+  return {
+    greater: shareOf('greater'),
+    less: shareOf('less'),
+    same: shareOf('same'),
+    unknown: shareOf('unknown'),
+    medianSeconds: times.toSorted((a, b) => a - b)[times.length >> 1] ?? NaN,
+  };
+}
+
+function measureOnce(
+  recorded: readonly TimedPair[],
+  { budgetSeconds, isIdentical, precision, random }: ResampleOptions,
+): { readonly answer: Comparison['answer']; readonly seconds: number } {
+  const pairs: Pair[] = [];
+  let found = comparePairs(pairs, { precision });
+  let seconds = 0;
+  while (!found.isDone) {
+    const drawn = random.pick(recorded);
+    if (seconds + drawn.seconds > budgetSeconds) break;
+    seconds += drawn.seconds;
+    const isSwapped = isIdentical && random.float() < 0.5;
+    pairs.push(isSwapped ? { base: drawn.other, other: drawn.base } : drawn);
+    found = comparePairs(pairs, { precision });
+  }
+  return { answer: found.answer, seconds };
+}

@@ -1,0 +1,82 @@
+import { defined } from '../../../lib/assert.ts';
+import { makeRandom } from '../../../lib/prng.ts';
+import type { HistoryOptions } from './history.ts';
+
+/** So many keys are in use at a time; each is replaced by a new one after so many appends. */
+const KEYS = 100;
+const APPENDS_MAX = 32;
+const STEPS = 4;
+const CHUNK = 1 << 16;
+
+interface List {
+  readonly key: number;
+  readonly values: number[];
+  /** How many appends have begun. */
+  begun: number;
+}
+
+interface Step {
+  readonly list: List;
+  /** What is appended; undefined for a read. */
+  readonly value: number | undefined;
+}
+
+/**
+ * Lines of a strictly serializable history of list transactions: each takes effect at the moment
+ * when its answer is written. A violation is a read that misses what was committed before.
+ */
+export function* generateTransactions(options: HistoryOptions): Generator<string, void> {
+  const { operations: transactions, clients, violationAt } = options;
+  const random = makeRandom(options.seed);
+  const calls: (readonly Step[] | undefined)[] = Array.from({ length: clients }, () => undefined);
+  const lists = Array.from({ length: KEYS }, (_, key): List => ({ key, values: [], begun: 0 }));
+  let keys = KEYS;
+  let [begun, ended, index] = [0, 0, 0];
+  let isPlanted = violationAt === undefined;
+  let text = '';
+  const add = (type: string, process: number, value: readonly string[]): void => {
+    text +=
+      `{"index":${index},"time":${index * 1000},"type":"${type}","process":${process},"f":"txn",` +
+      `"value":[${value.join()}]}\n`;
+    index++;
+  };
+  const draw = (): Step => {
+    const place = random.integer(0, KEYS - 1);
+    const list = defined(lists[place], 'a list at each place');
+    if (random.float() < 0.5) return { list, value: undefined };
+    list.begun++;
+    if (list.begun === APPENDS_MAX) lists[place] = { key: keys++, values: [], begun: 0 };
+    return { list, value: list.begun };
+  };
+  const answer = ({ list: { key, values }, value }: Step): string => {
+    if (value !== undefined) {
+      values.push(value);
+      return `["append",${key},${value}]`;
+    }
+    const isStale =
+      !isPlanted && ended >= (violationAt ?? 0) * transactions && values.length > 2 * STEPS;
+    isPlanted ||= isStale;
+    return `["r",${key},[${(isStale ? values.slice(0, 1) : values).join()}]]`;
+  };
+  while (ended < transactions) {
+    const process = random.integer(0, clients - 1);
+    const call = calls[process];
+    if (call !== undefined) {
+      add('ok', process, call.map(answer));
+      calls[process] = undefined;
+      ended++;
+    } else if (begun < transactions) {
+      const steps = Array.from({ length: STEPS }, draw);
+      const asked = steps.map(({ list: { key }, value }) =>
+        value === undefined ? `["r",${key},null]` : `["append",${key},${value}]`,
+      );
+      add('invoke', process, asked);
+      calls[process] = steps;
+      begun++;
+    }
+    if (text.length < CHUNK) continue;
+    yield text;
+    text = '';
+  }
+  yield text;
+}

@@ -1,0 +1,49 @@
+import { upperTail } from '../../analysis/statistics/normal-tail.ts';
+
+/** What a rank test says of two samples. */
+export interface RankTest {
+  /** Of all pairs (a, b), the share with a > b; ties count half. 0.5: neither tends to be larger. */
+  readonly shareGreater: number;
+  /** How probable so large a share is when both are drawn from one distribution. */
+  readonly pValue: number;
+}
+
+/**
+ * Whether values of `a` tend to be greater than those of `b`: Mann and Whitney's U, one-sided, by the normal
+ * approximation with corrections for ties and continuity. Good from about eight values each.
+ *
+ * @param a - at least one
+ * @param b - at least one
+ * @see Mann & Whitney 1947, On a test of whether one of two random variables is stochastically larger
+ */
+export function testGreater(a: readonly number[], b: readonly number[]): RankTest {
+  const pairs = a.length * b.length;
+  const sorted = [...a, ...b].toSorted((x, y) => x - y);
+  const { rankOf, tieSum } = ranksOf(sorted);
+  const rankSum = a.reduce((sum, value) => sum + (rankOf.get(value) ?? NaN), 0);
+  const u = rankSum - (a.length * (a.length + 1)) / 2;
+  const n = sorted.length;
+  const variance = (pairs / 12) * (n + 1 - tieSum / (n * (n - 1)));
+  const shareGreater = u / pairs;
+  if (variance === 0) return { shareGreater, pValue: 1 };
+  const z = (u - pairs / 2 - 0.5) / Math.sqrt(variance);
+  return { shareGreater, pValue: upperTail(z) };
+}
+
+/** Equal values share the mean of their ranks. */
+function ranksOf(sorted: readonly number[]): {
+  readonly rankOf: ReadonlyMap<number, number>;
+  readonly tieSum: number;
+} {
+  const rankOf = new Map<number, number>();
+  let tieSum = 0;
+  for (let from = 0; from < sorted.length;) {
+    let to = from;
+    while (to < sorted.length && sorted[to] === sorted[from]) to += 1;
+    const count = to - from;
+    rankOf.set(sorted[from] ?? NaN, (from + 1 + to) / 2);
+    tieSum += count ** 3 - count;
+    from = to;
+  }
+  return { rankOf, tieSum };
+}

@@ -1,0 +1,38 @@
+// Writes what is published into dist/: npm run build
+import { execFileSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import path from 'node:path';
+import { gitRevision } from '../../results/manifest.ts';
+import { bundlePackage } from './bundle-package.ts';
+import { writeBuiltIn, type BuiltIn } from './built-in.ts';
+
+const ROOT = path.resolve(import.meta.dirname, '../../..');
+const DIST = path.join(ROOT, 'dist');
+
+/**
+ * Gong takes the client of Docker's API from testcontainers, and nothing else. Installed as a dependency it would
+ * bring 110 packages and 36 MB.
+ */
+const BUILT_IN: readonly BuiltIn[] = [
+  { name: 'testcontainers', exports: ['getContainerRuntimeClient'], optional: ['cpu-features'] },
+];
+
+rmSync(DIST, { recursive: true, force: true });
+await Promise.all([
+  bundlePackage({
+    root: ROOT,
+    outdir: DIST,
+    revision: await gitRevision(ROOT),
+    builtIn: BUILT_IN.map(({ name }) => name),
+  }),
+  ...BUILT_IN.map((builtIn) => writeBuiltIn(ROOT, DIST, builtIn)),
+]);
+execFileSync(
+  process.execPath,
+  [
+    path.join(ROOT, 'node_modules/typescript/bin/tsc'),
+    '--project',
+    path.join(import.meta.dirname, 'tsconfig.json'),
+  ],
+  { stdio: 'inherit' },
+);

@@ -1,0 +1,52 @@
+import { randomBytes } from 'node:crypto';
+import { rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
+import { UserError } from '../../../lib/user-error.ts';
+import { readHistory } from '../../../analysis/histories/read.ts';
+
+const PIECE_BYTES = 16 * 1024 * 1024;
+const PIECES = 128;
+/** Texts that are repeated to 2 GiB, which compress to some kilobytes. */
+const FILLINGS = [
+  ' ',
+  '\n',
+  '[',
+  '{"a":',
+  '{:a ',
+  'a,b\n',
+  'INFO jepsen.core - \n',
+  '"',
+  '0',
+  ';\n',
+];
+
+export interface Bomb {
+  readonly what: string;
+  readonly ms: number;
+  readonly message: string;
+}
+
+/** Reads small files that decompress to 2 GiB. Each must be refused quickly. */
+export async function* tryBombs(): AsyncGenerator<Bomb, void, void> {
+  for (const filling of FILLINGS) {
+    const text = Buffer.from(filling.repeat(Math.ceil(PIECE_BYTES / filling.length)));
+    for (const [name, pack] of [['gzip', gzipSync] as const, ['zstd', zstdCompressSync] as const]) {
+      const file = path.join(tmpdir(), `gong-bomb-${randomBytes(6).toString('hex')}`);
+      const piece = pack(text);
+      await writeFile(file, Buffer.concat(Array.from({ length: PIECES }, () => piece)));
+      const begin = performance.now();
+      try {
+        await readHistory(file);
+        throw new Error(`${JSON.stringify(filling)} packed by ${name} was read as a history`);
+      } catch (error) {
+        if (!(error instanceof UserError)) throw error;
+        const what = `${JSON.stringify(filling)} in ${name}`;
+        yield { what, ms: performance.now() - begin, message: error.message };
+      } finally {
+        await rm(file);
+      }
+    }
+  }
+}

@@ -1,0 +1,162 @@
+import {
+  WRITERS,
+  writeJsonlLine,
+  type FormatName,
+  type HistoryEvent,
+} from '../../../../checker/index.ts';
+import { mulberry32 } from '../../../../checker/testing/generate.ts';
+import { simulateEvents } from '../../../../checker/testing/simulate.ts';
+
+/** A history as a file of some format. */
+export interface Sample {
+  readonly format: FormatName;
+  readonly text: string;
+  /** True when each event has a line of its own. */
+  readonly hasLines: boolean;
+}
+
+const MODELS = ['register', 'cas-register', 'kv', 'queue', 'set', 'mutex', 'txn-kv'];
+
+/** One small history of each model, in every format. */
+export function samples(seed: number): readonly Sample[] {
+  return [{ format: 'etcd', text: etcdReport(), hasLines: false }, ...ofModels(seed)];
+}
+
+/** The operations of a client that writes and reads one key, in the format of etcd's robustness tests. */
+function etcdReport(): string {
+  const operations = Array.from({ length: 6 }, (_, i) => {
+    const isRead = i % 2 === 1;
+    const revision = 2 + (i >> 1);
+    const value = { Value: String(revision), Hash: 0 };
+    const Put = { Key: 'x', Value: value, LeaseID: 0 };
+    const written = { Conditions: null, OperationsOnSuccess: [{ Type: 'put-operation', Put }] };
+    const kvs = [{ Key: 'x', Value: value, ModRevision: revision }];
+    return {
+      ClientId: 1,
+      Input: isRead
+        ? { Type: 'range', Range: { Start: 'x', End: '', Limit: 0, Revision: 0 } }
+        : { Type: 'txn', Txn: { ...written, OperationsOnFailure: null } },
+      Call: 10 * i,
+      Output: isRead
+        ? { Range: { KVs: kvs, Count: 1 }, Revision: revision, Error: '' }
+        : { Txn: { Failure: false, Results: [{}] }, Revision: revision, Error: '' },
+      Return: 10 * i + 5,
+    };
+  });
+  return operations.map((each) => `${JSON.stringify(each, undefined, 2)}\n`).join('');
+}
+
+function ofModels(seed: number): readonly Sample[] {
+  return MODELS.flatMap((model, i) => {
+    const options = { seed: seed + i, model, operations: 12, processes: 3, crashRate: 0.1 };
+    const events = simulateEvents(options);
+    const written = (name: 'csv' | 'edn' | 'jsonl' | 'txt'): string => {
+      const writer = WRITERS.get(name)?.();
+      return (writer?.head ?? '') + events.map((event) => writer?.write(event)).join('');
+    };
+    const objects = events.map((event) => JSON.parse(writeJsonlLine(event)) as unknown);
+    const log = written('txt').replaceAll(/^(?=.)/gm, 'INFO  jepsen.util - ');
+    return [
+      { format: 'jsonl', text: written('jsonl'), hasLines: true },
+      { format: 'edn', text: written('edn'), hasLines: false },
+      { format: 'edn', text: `[${written('edn').replaceAll('\n', '\n ')}]`, hasLines: false },
+      { format: 'txt', text: written('txt'), hasLines: true },
+      { format: 'log', text: log, hasLines: true },
+      { format: 'csv', text: written('csv'), hasLines: true },
+      { format: 'csv', text: intervals(events), hasLines: false },
+      { format: 'json', text: JSON.stringify(objects, undefined, 1), hasLines: false },
+    ] as const;
+  });
+}
+
+/** A table with one line for each operation, not for each event. */
+function intervals(events: readonly HistoryEvent[]): string {
+  const begins = new Map<HistoryEvent['process'], HistoryEvent>();
+  const rows: string[] = [];
+  for (const event of events) {
+    const invoke = begins.get(event.process);
+    if (event.type === 'invoke') begins.set(event.process, event);
+    else if (invoke !== undefined) {
+      const fields = [event.process, event.type, event.f, invoke.value, event.value];
+      const cells = fields.map((field) => `"${JSON.stringify(field).replaceAll('"', '""')}"`);
+      rows.push([...cells, invoke.time, event.time].join(','));
+    }
+  }
+  return `process,type,f,input,output,start,end\n${rows.join('\n')}\n`;
+}
+
+/** Damages a file as a broken disk, an editor or an attacker might. */
+type Mutation = (bytes: Uint8Array, random: () => number) => Uint8Array;
+
+const TOKENS = '{ } [ ] ( ) " \\ : ; , # #_ ## nil null true :ok :invoke "type":"ok" NaN - 1e999'
+  .split(' ')
+  .concat(['\n', '\r\n', '\t', '\u0000', '\uFEFF']);
+
+const MUTATIONS: readonly Mutation[] = [
+  (bytes, random) => {
+    const flipped = new Uint8Array(bytes);
+    const at = placeIn(bytes, random);
+    flipped[at] = (flipped[at] as number) ^ (1 << Math.floor(8 * random()));
+    return flipped;
+  },
+  // Cut off the end, repeat a part, take a part out.
+  (bytes, random) => bytes.subarray(0, placeIn(bytes, random)),
+  (bytes, random) => {
+    const [from, to] = rangeIn(bytes, random);
+    return spliced(bytes, to, to, bytes.subarray(from, to));
+  },
+  (bytes, random) => spliced(bytes, ...rangeIn(bytes, random), new Uint8Array(0)),
+  (bytes, random) => {
+    const token = TOKENS[Math.floor(TOKENS.length * random())] ?? '';
+    const at = placeIn(bytes, random);
+    return spliced(bytes, at, at, bytesOf(token));
+  },
+  // Insert deep nesting (closed or not), a huge number, or bytes that are not text.
+  (bytes, random) => {
+    const [open, close] = random() < 0.5 ? ['[', ']'] : ['{"a":', '}'];
+    const at = placeIn(bytes, random);
+    const nested = open.repeat(10_000) + (random() < 0.5 ? `1${close.repeat(10_000)}` : '');
+    return spliced(bytes, at, at, bytesOf(nested));
+  },
+  (bytes, random) => {
+    const at = placeIn(bytes, random);
+    return spliced(bytes, at, at, bytesOf(`${1 + Math.floor(9 * random())}`.repeat(400)));
+  },
+  (bytes, random) => {
+    const at = placeIn(bytes, random);
+    return spliced(bytes, at, at, Uint8Array.of(0xc3, 0x28, 0xff));
+  },
+];
+
+/** Applies one to three mutations. The same seed gives the same result. */
+export function mutated(text: string, seed: number): Uint8Array {
+  const random = mulberry32(seed);
+  let bytes: Uint8Array = bytesOf(text);
+  const count = 1 + Math.floor(3 * random() ** 2);
+  for (let i = 0; i < count; i++) {
+    const mutate = MUTATIONS[Math.floor(MUTATIONS.length * random())];
+    bytes = mutate?.(bytes, random) ?? bytes;
+  }
+  return bytes;
+}
+
+function bytesOf(text: string): Uint8Array {
+  return new TextEncoder().encode(text);
+}
+
+function placeIn(bytes: Uint8Array, random: () => number): number {
+  return Math.floor(bytes.length * random());
+}
+
+function rangeIn(bytes: Uint8Array, random: () => number): readonly [number, number] {
+  const from = placeIn(bytes, random);
+  return [from, Math.min(bytes.length, from + 1 + Math.floor(200 * random()))];
+}
+
+function spliced(bytes: Uint8Array, from: number, to: number, by: Uint8Array): Uint8Array {
+  const result = new Uint8Array(bytes.length - (to - from) + by.length);
+  result.set(bytes.subarray(0, from));
+  result.set(by, from);
+  result.set(bytes.subarray(to), from + by.length);
+  return result;
+}

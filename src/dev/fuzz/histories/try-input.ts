@@ -1,0 +1,55 @@
+import {
+  checkHistory,
+  detectFormat,
+  findMalformed,
+  inferModel,
+  openColumns,
+  Table,
+  unlikeOperations,
+  type FormatName,
+} from '../../../../checker/index.ts';
+
+/** What became of an input: refused with a reason, or judged. */
+export type Fate = 'refused' | 'no model' | 'judged';
+
+const HEAD = 1 << 16;
+/** Matches lines that contain an event, even a damaged one. */
+const EVENT = /(?:^|[\s,:"])(?:invoke|ok|fail|info)(?:[\s,"]|$)/;
+
+/**
+ * Reads bytes as `gong check` does, and judges what they hold.
+ *
+ * @param hasLines - whether each event stands on a line of its own
+ * @throws when the reader or the checker throws, or when events were left out without a remark: all are bugs
+ */
+export function tryInput(bytes: Uint8Array, hasLines: boolean): Fate {
+  const format: FormatName | undefined = detectFormat(
+    new TextDecoder().decode(bytes.subarray(0, HEAD)),
+  );
+  if (format === undefined) return 'refused';
+  const reader = openColumns(format, {});
+  const middle = bytes.length >>> 1;
+  const error = reader.push(bytes.subarray(0, middle)) ?? reader.push(bytes.subarray(middle));
+  if (error !== undefined) return mustTell(error.message);
+  const result = reader.finish();
+  if (!result.ok) return mustTell(result.error.message);
+  const { columns, events, torn, remarks } = result.history;
+  if (hasLines && remarks.length === 0) {
+    const lines = new TextDecoder().decode(bytes).split('\n');
+    // Skip the column names of CSV files: damage may make them look like an event.
+    const told = lines.slice(format === 'csv' ? 1 : 0).filter((line) => EVENT.test(line)).length;
+    const read = events + (torn ? 1 : 0);
+    if (told > read) throw new Error(`${told} lines tell an event, and ${events} were read`);
+  }
+  const model = inferModel(new Set(columns.functions), unlikeOperations(columns));
+  if (model === undefined || findMalformed(columns, model) !== undefined) return 'no model';
+  const deadlineNs = performance.now() * 1e6 + 100e6;
+  const budget = { now: () => performance.now() * 1e6, deadlineNs, memoryBytesMax: 1e8 };
+  checkHistory(new Table(columns).operations(), model, budget);
+  return 'judged';
+}
+
+function mustTell(message: string): Fate {
+  if (message === '' || message.includes('\n    at ')) throw new Error(`an empty word: ${message}`);
+  return 'refused';
+}

@@ -1,0 +1,154 @@
+import fs from 'node:fs';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+import {
+  checkFileName,
+  checkImport,
+  checkSource,
+  findRule,
+  type Import,
+  LAYERS,
+  RULES,
+} from './layers.ts';
+
+const ROOT = path.resolve(import.meta.dirname, '../..');
+const TOP_LEVEL = ['src', 'checker', 'workloads', 'nemesis', 'results'];
+const TOP_FILES = [
+  'docs',
+  'package.json',
+  'package-lock.json',
+  'tsconfig.json',
+  'README.md',
+  'CHANGELOG.md',
+  'LICENSE',
+];
+const SELF = ['src/dev/layers.test.ts', 'src/dev/layers.ts'];
+
+const files = TOP_LEVEL.flatMap((top) =>
+  fs.existsSync(path.join(ROOT, top)) && top !== 'results'
+    ? fs.readdirSync(path.join(ROOT, top), { recursive: true, withFileTypes: true })
+    : [],
+)
+  .filter((entry) => entry.isFile() && /\.(ts|mjs)$/.test(entry.name))
+  .map((entry) => path.relative(ROOT, path.join(entry.parentPath, entry.name)));
+const text = new Map(files.map((file) => [file, fs.readFileSync(path.join(ROOT, file), 'utf8')]));
+const edges = files.flatMap((file) => findImports(file, text.get(file) ?? ''));
+
+/** Static and dynamic imports, re-exports, and files named by `new URL('./x.ts', import.meta.url)`. */
+function findImports(from: string, source: string): Import[] {
+  const found: Import[] = [];
+  const statements =
+    /(?:import|export)\s+(type\s)?[^'";]*?from\s*'([^']+)'|import\s*\(\s*'([^']+)'|import\s+'([^']+)'|new URL\('([^']+\.(?:ts|mjs))', import\.meta\.url/g;
+  for (const match of source.matchAll(statements)) {
+    const specifier = match[2] ?? match[3] ?? match[4] ?? match[5];
+    if (specifier === undefined) continue;
+    const isRelative = specifier.startsWith('.');
+    const to = isRelative ? path.join(path.dirname(from), specifier) : specifier;
+    found.push({ from, to, isType: match[1] !== undefined, isStarted: match[5] !== undefined });
+  }
+  return found;
+}
+
+test('src consists of the 13 layers', () => {
+  expect(fs.readdirSync(path.join(ROOT, 'src')).toSorted()).toEqual(LAYERS.toSorted());
+  expect(LAYERS).toHaveLength(13);
+});
+
+test('every import points downwards and satisfies the import rule of its module', () => {
+  expect(edges.flatMap((edge) => checkImport(edge) ?? [])).toEqual([]);
+  expect(edges.length).toBeGreaterThan(100);
+});
+
+test('the reference node does not import a planted defect, even indirectly', () => {
+  const reached = new Set(['src/raft/node/main.ts']);
+  for (const file of reached) {
+    for (const { from, to } of edges) if (from === file) reached.add(to);
+  }
+  expect(reached).toContain('src/raft/core/rules.ts');
+  expect([...reached].filter((file) => file.startsWith('src/raft/defects'))).toEqual([]);
+});
+
+test('no core uses a clock, a timer or global randomness, and no file silences the compiler', () => {
+  const found = files
+    .filter((file) => !SELF.includes(file))
+    .flatMap((file) => checkSource(file, text.get(file) ?? ''));
+  expect(found).toEqual([]);
+});
+
+test('file names are specific and in kebab-case', () => {
+  expect(files.flatMap((file) => checkFileName(file) ?? [])).toEqual([]);
+});
+
+test('every source file is imported, started by its path, or a test', () => {
+  const named = new Set(edges.map(({ to }) => to));
+  const starters = ['package.json', '.ci/run'].map((name) =>
+    fs.readFileSync(path.join(ROOT, name), 'utf8'),
+  );
+  const dead = files.filter(
+    (file) =>
+      !named.has(file) &&
+      !file.endsWith('.test.ts') &&
+      !file.includes('/testdata/') &&
+      !starters.some((text) => text.includes(file)),
+  );
+  expect(dead).toEqual([]);
+});
+
+test('the repository root contains only the expected folders and files', () => {
+  const present = fs
+    .readdirSync(ROOT)
+    .filter((name) => !name.startsWith('.') && !['node_modules', 'dist'].includes(name));
+  expect(present.filter((name) => ![...TOP_LEVEL, ...TOP_FILES].includes(name))).toEqual([]);
+});
+
+test('every file has an import rule, and every import rule applies to a file', () => {
+  const applied = new Set(files.map((file) => findRule(file)?.path));
+  expect(applied).toEqual(new Set(RULES.map((rule) => rule.path)));
+});
+
+test.each<[string, string, RegExp]>([
+  ['checker/index.ts', 'src/lib/assert.ts', /forbids/],
+  ['src/raft/core/core.ts', 'node:fs', /is a core/],
+  ['src/raft/core/core.ts', 'undici', /is a core/],
+  ['src/raft/core/core.ts', 'src/raft/driver/wal.ts', /forbids/],
+  ['src/raft/core/core.ts', 'src/lib/threads/host.ts', /is a core/],
+  ['src/raft/node/main.ts', 'src/raft/defects/index.ts', /forbids/],
+  ['src/targets/planted/index.ts', 'src/raft/defects/index.ts', /forbids/],
+  ['src/raft/defects/index.ts', 'src/raft/node/files.ts', /is a core/],
+  ['src/harness/interpreter/interpreter.ts', 'node:fs', /is a core/],
+  ['src/harness/run.ts', 'src/clusters/local/launch.ts', /forbids/],
+  ['src/experiments/run/run.ts', 'src/cli/main.ts', /upwards/],
+  ['src/cli/main.ts', 'src/dev/layers.ts', /upwards/],
+  ['src/results/paths.ts', 'src/analysis/judge/judge.ts', /upwards/],
+  ['src/analysis/judge/judge.ts', 'checker/engines/wgl/wgl.ts', /no entry point/],
+  ['src/analysis/statistics/x.ts', 'undici', /is a core/],
+  ['nemesis/kill.ts', 'src/clusters/local/launch.ts', /is a core/],
+  ['src/targets/raft/client.ts', 'src/raft/core/core.ts', /forbids/],
+  ['src/lib/prng.ts', 'src/lib/testing/x.ts', /test code/],
+  ['src/attic/x.ts', 'src/lib/assert.ts', /no layer/],
+  ['src/contracts/client.ts', 'checker/index.ts', /more than types/],
+])('the import rules forbid %s to import %s', (from, to, message) => {
+  expect(checkImport({ from, to, isType: false })).toMatch(message);
+});
+
+test.each<[string, string]>([
+  ['src/raft/core/x.ts', 'const t = Date.now();'],
+  ['src/raft/driver/x.ts', 'setTimeout(f, 1);'],
+  ['workloads/x.ts', 'Math.random()'],
+  ['src/cli/x.ts', ['// @ts', 'ignore'].join('-')],
+  ['src/cli/x.ts', ['// TO', 'DO later'].join('')],
+])('the source check rejects %s if it contains %s', (file, source) => {
+  expect(checkSource(file, source)).toHaveLength(1);
+});
+
+test('the import rules allow Node modules outside cores, and imports from lower modules', () => {
+  for (const [from, to] of [
+    ['src/raft/node/http.ts', 'node:http'],
+    ['src/raft/driver/wal.ts', 'src/raft/core/types.ts'],
+    ['src/harness/run.ts', 'src/harness/interpreter/interpreter.ts'],
+    ['src/targets/raft/index.ts', 'src/raft/node/config.ts'],
+    ['src/experiments/run/run.ts', 'src/clusters/local/launch.ts'],
+  ] as const) {
+    expect(checkImport({ from, to, isType: false })).toBeUndefined();
+  }
+});

@@ -1,0 +1,191 @@
+/** The folders of `src/`, from the top layer to the bottom one. Imports point only downwards. */
+export const LAYERS: readonly string[] = [
+  'dev',
+  'cli',
+  'experiments',
+  'sim',
+  'report',
+  'harness',
+  'targets',
+  'clusters',
+  'raft',
+  'analysis',
+  'results',
+  'contracts',
+  'lib',
+];
+
+/** Restrictions for the files below a path. The rule with the longest matching path applies. */
+export interface ImportRule {
+  readonly path: string;
+  /** The paths that it may import besides its own. By default, every lower layer. */
+  readonly imports?: readonly string[];
+  /** A core uses no `node:` module, npm package, timer, clock or global randomness. */
+  readonly isCore?: true;
+  /** The npm packages that a core may use nevertheless. */
+  readonly packages?: readonly string[];
+  readonly typesOnly?: true;
+}
+
+const LIB = 'src/lib';
+const CONTRACTS = 'src/contracts';
+const GENERATOR = 'workloads/generator';
+const RAFT = ['src/raft/core', 'src/raft/kv', 'src/raft/driver', LIB];
+const SIM = [...RAFT, 'src/raft/client', CONTRACTS, 'checker'];
+const TARGET = ['src/targets', 'src/raft/client', 'src/raft/kv/limits.ts', CONTRACTS, LIB];
+
+const core = (path: string, imports: readonly string[]): ImportRule => ({
+  path,
+  imports,
+  isCore: true,
+});
+
+export const RULES: readonly ImportRule[] = [
+  ...['dev', 'cli', 'experiments', 'analysis', 'results'].map((name) => ({ path: `src/${name}` })),
+  core('checker', []),
+  core(GENERATOR, [CONTRACTS, LIB, 'checker']),
+  core('workloads', [GENERATOR, CONTRACTS, LIB, 'checker']),
+  core('nemesis', [GENERATOR, CONTRACTS, LIB]),
+
+  core(LIB, []),
+  ...['threads', 'processes', 'modules', 'log-tail.ts'].map((name) => ({
+    path: `${LIB}/${name}`,
+    imports: [LIB],
+  })),
+  { ...core(CONTRACTS, [LIB, 'checker']), typesOnly: true },
+  { ...core('src/analysis/statistics', [LIB]), packages: ['hdr-histogram-js'] },
+  core('src/analysis/staleness', [LIB, 'checker']),
+  { path: 'src/analysis/staleness/files' },
+
+  core('src/raft/core', [LIB]),
+  core('src/raft/kv', [LIB]),
+  core('src/raft/driver', RAFT),
+  core('src/raft/client', ['src/raft/kv', CONTRACTS, LIB, 'checker']),
+  core('src/raft/defects', RAFT),
+  { path: 'src/raft/node', imports: RAFT },
+  { path: 'src/raft/defects/process', imports: ['src/raft', LIB] },
+
+  { path: 'src/clusters', imports: [CONTRACTS, LIB] },
+  { path: 'src/targets', imports: [...TARGET, 'checker'] },
+  { path: 'src/targets/index.ts', imports: [...TARGET, 'workloads'] },
+  { path: 'src/targets/workload-fit.ts', imports: [...TARGET, 'workloads'] },
+  { path: 'src/targets/install', imports: [...TARGET, 'src/clusters/docker/images'] },
+  { path: 'src/targets/planted', imports: [...TARGET, 'checker', 'src/raft/kv'] },
+  {
+    path: 'src/targets/raft',
+    imports: [...TARGET, 'checker', 'src/raft/node/config.ts', 'src/raft/driver'],
+  },
+
+  // The harness knows targets and clusters only by their contracts.
+  {
+    path: 'src/harness',
+    imports: ['src/analysis', 'src/results', GENERATOR, CONTRACTS, LIB, 'checker'],
+  },
+  core('src/harness/interpreter', [GENERATOR, CONTRACTS, LIB, 'checker']),
+  {
+    path: 'src/report',
+    imports: ['src/analysis', 'src/results', 'nemesis', CONTRACTS, LIB, 'checker'],
+  },
+  { ...core('src/report/browser', [LIB]), packages: ['uplot'] },
+  core('src/sim', SIM),
+  { path: 'src/sim/search' },
+];
+
+/** One static or dynamic import, or one re-export. */
+export interface Import {
+  /** The path from the repository root, with forward slashes. */
+  readonly from: string;
+  /** The path of a project file, or the name of a package or `node:` module. */
+  readonly to: string;
+  readonly isType: boolean;
+  /** Whether `to` is started as a process or thread by its path. No rule restricts that. */
+  readonly isStarted?: boolean;
+}
+
+const TEST_CODE = /\.test\.ts$|\/testing\/|\/testdata\//;
+const CHECKER_ENTRY_POINT =
+  /^checker\/(?:index|internal|linearizability|startup|transactions\/index)\.ts$/;
+/** The only product code that may import the planted defects of the reference node. */
+const DEFECT_USERS = ['src/raft/defects', 'src/sim/search', 'src/experiments', 'src/cli'];
+
+const isBelow = (file: string, path: string): boolean =>
+  file === path || file.startsWith(`${path}/`);
+
+export function findRule(file: string): ImportRule | undefined {
+  return RULES.filter(({ path }) => isBelow(file, path)).toSorted(
+    (a, b) => b.path.length - a.path.length,
+  )[0];
+}
+
+/** Returns the reason why an import is forbidden. Test code and `src/dev` may import anything. */
+export function checkImport({ from, to, isType, isStarted }: Import): string | undefined {
+  const rule = findRule(from);
+  if (rule === undefined) return `${from} is in no layer`;
+  if (isStarted === true || TEST_CODE.test(from) || isBelow(from, 'src/dev')) return undefined;
+  if (rule.typesOnly === true && !isType) return `${from} imports more than types from ${to}`;
+  if (!/\.(ts|mjs)$/.test(to)) {
+    const isAllowed = rule.isCore !== true || rule.packages?.some((name) => isBelow(to, name));
+    return isAllowed === true ? undefined : `${from} is a core and imports ${to}`;
+  }
+  if (TEST_CODE.test(to)) return `${from} imports the test code ${to}`;
+  const imported = findRule(to);
+  if (imported === undefined) return `${to} is in no layer`;
+  if (imported === rule) return undefined;
+  if (from.startsWith('src/') && layerIndex(to) < layerIndex(from)) {
+    return `${from} imports upwards: ${to}`;
+  }
+  if (rule.isCore === true && imported.isCore !== true) {
+    return `${from} is a core and imports ${to}`;
+  }
+  const isAllowed = isBelow(to, 'src/raft/defects')
+    ? DEFECT_USERS.some((path) => isBelow(from, path))
+    : rule.imports === undefined || [rule.path, ...rule.imports].some((path) => isBelow(to, path));
+  if (!isAllowed) return `${from} imports ${to}, which the rule for ${rule.path} forbids`;
+  return imported.path === 'checker' && !CHECKER_ENTRY_POINT.test(to)
+    ? `${from} imports ${to}, which is no entry point of the checker`
+    : undefined;
+}
+
+/** The cores outside `src/` count as the bottom layer; their own rules restrict them. */
+function layerIndex(file: string): number {
+  const [top, folder = ''] = file.split('/');
+  return top === 'src' ? LAYERS.indexOf(folder) : LAYERS.length;
+}
+
+interface Ban {
+  readonly pattern: RegExp;
+  readonly why: string;
+}
+
+const CORE_BANS: readonly Ban[] = [
+  { pattern: /\bDate\.now\(|\bnew Date\(|\bperformance\.now\(/, why: 'reads a clock' },
+  { pattern: /\bMath\.random\(|\bcrypto\.(random|getRandom)/, why: 'draws global randomness' },
+  { pattern: /\bset(Timeout|Interval|Immediate)\(/, why: 'starts a timer' },
+  { pattern: /(?<!\.)\bprocess\./, why: 'accesses the process' },
+];
+
+const PROJECT_BANS: readonly Ban[] = [
+  { pattern: /@ts-(ignore|nocheck|expect-error)/, why: 'silences the compiler' },
+  { pattern: /\bexport default\b/, why: 'has a default export' },
+  { pattern: /\b(TODO|FIXME|XXX)\b/, why: 'marks unfinished work' },
+  { pattern: /\.(skip|only|todo)\(/, why: 'leaves a test out' },
+];
+
+/** Returns the bans that a file violates. The bans for cores do not apply to comments. */
+export function checkSource(file: string, source: string): string[] {
+  const code = source.replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
+  const isCore = findRule(file)?.isCore === true && !TEST_CODE.test(file);
+  return [
+    ...(isCore ? CORE_BANS.filter(({ pattern }) => pattern.test(code)) : []),
+    ...PROJECT_BANS.filter(({ pattern }) => pattern.test(source)),
+  ].map(({ why }) => `${file} ${why}`);
+}
+
+export function checkFileName(file: string): string | undefined {
+  if (/(^|\/)(utils?|helpers?|common|misc)(\.|\/|$)/.test(file)) {
+    return `${file} has a generic name: name it after its content`;
+  }
+  return /(^|\/)[a-z0-9-]+(\.[a-z0-9-]+)*\.(ts|mjs)$/.test(file)
+    ? undefined
+    : `${file} is not kebab-case`;
+}

@@ -1,0 +1,85 @@
+// Changes the core and the driver in small ways, and counts who notices: npm run mutants
+import { parseArgs } from 'node:util';
+import { makeRandom } from '../../lib/prng.ts';
+import { type Mutant, readMutants, sourcesWith } from './catalogue.ts';
+import { readEquivalents } from './equivalents.ts';
+import { withSwitches, withWatches } from './instrument.ts';
+import { Killers } from './killers.ts';
+import { percent, reportOf, SCORE_MIN, scoreOf } from './report.ts';
+
+const USAGE = `npm run mutants -- [--file src/raft/core/election.ts] [--sample 100] [--seed 1]
+  all mutants of src/raft/core and src/raft/driver without --file and --sample`;
+
+/** What is quick comes first: what it kills need not be tried by the others. */
+const ROUNDS = [
+  { name: 'tests', turnsMax: 3000 },
+  { name: 'tests', turnsMax: 12_000 },
+  { name: 'tests', turnsMax: 50_000 },
+  { name: 'runs', turnsMax: Infinity },
+] as const;
+
+function quit(code: number, message: string): never {
+  process.stderr.write(`${message}\n`);
+  process.exit(code);
+}
+
+const { values } = parseArgs({
+  options: {
+    file: { type: 'string' },
+    sample: { type: 'string' },
+    seed: { type: 'string', default: '1' },
+    help: { type: 'boolean', default: false },
+  },
+});
+if (values.help) quit(0, USAGE);
+const sample = Number(values.sample ?? Infinity);
+if (!(sample >= 1)) quit(64, `--sample ${values.sample} is no number of mutants\n${USAGE}`);
+const all = readMutants();
+const inFile = all.filter(({ file }) => values.file === undefined || file === values.file);
+if (inFile.length === 0) quit(64, `--file ${values.file} has no mutants\n${USAGE}`);
+
+const say = (line: string): void => void process.stdout.write(`${line}\n`);
+const mutants = drawn(inFile);
+const killed = await kill();
+const equivalents = readEquivalents();
+for (const line of reportOf(mutants, killed, equivalents)) say(line);
+const { share } = scoreOf(mutants, killed, equivalents);
+if (share < SCORE_MIN) {
+  quit(1, `${percent(share)} are killed, and at least ${percent(SCORE_MIN)} must be`);
+}
+
+/** So many of them, in their order; the same for the same seed. */
+function drawn(from: readonly Mutant[]): readonly Mutant[] {
+  if (sample >= from.length) return from;
+  const shuffled = makeRandom(values.seed).fork('mutants').shuffle(from);
+  return shuffled.slice(0, sample).toSorted((a, b) => a.id - b.id);
+}
+
+async function kill(): Promise<ReadonlySet<number>> {
+  using tests = new Killers(new URL('./run-tests.ts', import.meta.url));
+  using runs = new Killers(new URL('./simulate.ts', import.meta.url));
+  const killers = { tests, runs };
+  for (const [signal, code] of [
+    ['SIGINT', 130],
+    ['SIGTERM', 143],
+  ] as const) {
+    process.once(signal, () => {
+      for (const one of [tests, runs]) one[Symbol.dispose]();
+      process.exit(code);
+    });
+  }
+  // All of them are in the code, also where few are tried: whether a test still does something shows by them.
+  const watched = sourcesWith(all, withWatches);
+  const passed = await Promise.all([tests.watch(watched), runs.watch(watched)]);
+  const noticeable = mutants.filter(({ id }) => passed.some((ids) => ids.has(id)));
+  say(`${noticeable.length} of ${mutants.length} mutants make a difference somewhere`);
+  const dead = new Set<number>();
+  const switched = sourcesWith(all, withSwitches);
+  for (const { name, turnsMax } of ROUNDS) {
+    const alive = noticeable.map(({ id }) => id).filter((id) => !dead.has(id));
+    if (alive.length === 0) break;
+    for (const id of await killers[name].kill(switched, alive, turnsMax)) dead.add(id);
+    say(`${dead.size} killed, the last ones by ${name}`);
+  }
+  return dead;
+}

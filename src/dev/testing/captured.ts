@@ -1,0 +1,24 @@
+import { vi } from 'vitest';
+import { runProgram } from '../../cli/program.ts';
+import type { PerformRun } from '../../experiments/run/run.ts';
+
+export interface Captured {
+  readonly exit: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Runs a command of Gong in this process, with a substitute for its runs. */
+export async function runCaptured(args: readonly string[], perform: PerformRun): Promise<Captured> {
+  const output = { stdout: '', stderr: '' };
+  using stack = new DisposableStack();
+  for (const name of ['stdout', 'stderr'] as const) {
+    const spy = vi.spyOn(process[name], 'write').mockImplementation((text) => {
+      output[name] += String(text);
+      return true;
+    });
+    stack.defer(() => spy.mockRestore());
+  }
+  const exit = await runProgram(args, { perform });
+  return { exit, ...output };
+}

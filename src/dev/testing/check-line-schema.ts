@@ -1,0 +1,36 @@
+import { z } from 'zod';
+import { CHECK_SCHEMA, type CheckJson } from '../../results/check-line.ts';
+
+const count = z.int().nonnegative();
+const ofAll = { schema: z.literal(CHECK_SCHEMA), file: z.string() };
+
+/** What stands in every line, beside what may have been added since. */
+const line = z.union([
+  z.looseObject({
+    ...ofAll,
+    valid: z.union([z.boolean(), z.literal('unknown')]),
+    model: z.string(),
+    operations: count,
+    completed: count,
+    crashed: count,
+    failed: count,
+    keys: z.looseObject({ total: count, valid: count, invalid: count, unknown: count }),
+    failures: z.array(z.looseObject({ key: z.string().nullable(), sentence: z.string() })),
+    stale: z.looseObject({
+      total: count,
+      worst: z.looseObject({ sentence: z.string() }).nullable(),
+    }),
+    unknown: z.array(z.looseObject({ key: z.string().nullable(), reason: z.string() })),
+    elapsedNs: z.number().nonnegative(),
+  }),
+  z.looseObject({ ...ofAll, valid: z.null(), error: z.string() }),
+]);
+
+/**
+ * One line of `gong check --json`. Not for the command itself: that would load a library for nothing.
+ *
+ * @throws SyntaxError when it is no JSON; ZodError with the places that are not as promised
+ */
+export function readCheckLine(text: string): CheckJson {
+  return line.parse(JSON.parse(text)) as CheckJson;
+}

@@ -1,0 +1,101 @@
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { manualPages } from './manual.ts';
+
+const ROOT = path.resolve(import.meta.dirname, '../../..');
+const NO_SOURCES = ['node_modules', 'dist', 'results', '.git'];
+const KIB = 1024;
+
+function pagesIn(folder: string): string[] {
+  return readdirSync(path.join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
+    const name = path.join(folder, entry.name);
+    if (entry.isDirectory()) return NO_SOURCES.includes(entry.name) ? [] : pagesIn(name);
+    return name.endsWith('.md') ? [name] : [];
+  });
+}
+
+/** Without what stands in code, where brackets are no links and `#` begins no heading. */
+const proseOf = (text: string): string => text.replaceAll(/^```[\s\S]*?^```$/gm, '');
+const textOf = (page: string): string => proseOf(readFileSync(path.join(ROOT, page), 'utf8'));
+
+/** As GitHub names headings: the second of two equal ones gets `-1`. */
+function anchorsOf(text: string): string[] {
+  const seen = new Map<string, number>();
+  return Array.from(text.matchAll(/^#{1,6} +(.+)$/gm), ([, heading = '']) => {
+    const words = heading.replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1').toLowerCase();
+    const slug = words.replaceAll(/[^\p{L}\p{N}\s_-]/gu, '').replaceAll(' ', '-');
+    const count = seen.get(slug) ?? 0;
+    seen.set(slug, count + 1);
+    return count === 0 ? slug : `${slug}-${count}`;
+  });
+}
+
+/** @returns what is wrong with the links of a page */
+function brokenLinks(
+  page: string,
+  text: string,
+  anchors = (target: string): string[] => anchorsOf(textOf(target)),
+): string[] {
+  const links = proseOf(text)
+    .replaceAll(/`[^`\n]*`/g, '')
+    .matchAll(/\]\(([^)\s]+)\)/g);
+  return Array.from(links, ([, link = '']) => link)
+    .filter((link) => !/^[a-z]+:/.test(link))
+    .filter((link) => {
+      const [file = '', anchor] = link.split('#');
+      const target = file === '' ? page : path.join(path.dirname(page), file);
+      if (!existsSync(path.join(ROOT, target))) return true;
+      return anchor !== undefined && !anchors(target).includes(anchor);
+    });
+}
+
+// Of the results only this one is part of the project.
+const pages = pagesIn('.').concat('results/README.md');
+
+test('every page of the project is looked at', () => {
+  expect(pages).toEqual(expect.arrayContaining(['CHANGELOG.md', ...manualPages()]));
+});
+
+test.each(pages)('the links of %s lead to files and headings that exist', (page) => {
+  expect(brokenLinks(page, readFileSync(path.join(ROOT, page), 'utf8'))).toEqual([]);
+});
+
+test.each(manualPages())('the files of the project that %s names exist', (page) => {
+  const names = textOf(page).matchAll(/`((?:src|docs|checker|workloads|nemesis)\/[\w./-]+)`/g);
+  const missing = Array.from(names, ([, name = '']) => name).filter(
+    (name) => !existsSync(path.join(ROOT, name)),
+  );
+  expect(missing).toEqual([]);
+});
+
+test('the README leads to every page of the manual', () => {
+  const readme = textOf('README.md');
+  expect(
+    manualPages().filter((page) => page !== 'README.md' && !readme.includes(`(${page})`)),
+  ).toEqual([]);
+});
+
+test.each(manualPages())('%s is short enough to look things up in', (page) => {
+  const { size } = statSync(path.join(ROOT, page));
+  expect(size).toBeLessThanOrEqual((page === 'README.md' ? 6 : 12) * KIB);
+});
+
+describe('a link is found to be broken', () => {
+  const anchors = () => anchorsOf('# One `two`, three\n## Same\n## Same\n');
+  test.each([
+    ['[x](docs/nowhere.md)', 1],
+    ['[x](README.md#four)', 1],
+    ['[x](README.md#one-two-three) [x](#same-1)', 0],
+    ['`[x](nowhere)` [x](https://example.org/nowhere)', 0],
+  ])('%s', (text, count) => {
+    expect(brokenLinks('README.md', text, anchors)).toHaveLength(count);
+  });
+});
+
+test.each(pages)('every file of the project that %s names exists', (page) => {
+  const folders = 'src|checker|nemesis|workloads|docs';
+  const named = textOf(page).matchAll(new RegExp(`\`((?:${folders})/[\\w./-]+)\``, 'g'));
+  const names = Array.from(named, ([, name = '']) => name);
+  expect(names.filter((name) => !existsSync(path.join(ROOT, name)))).toEqual([]);
+});

@@ -1,0 +1,62 @@
+import type { HistoryEvent } from '../../../checker/index.ts';
+import { workloads } from '../../../workloads/index.ts';
+import type { Invocation } from '../../contracts/client.ts';
+import { assert, defined } from '../../lib/assert.ts';
+import { makeRandom } from '../../lib/prng.ts';
+import { callOf, completionOf } from '../../raft/client/calls.ts';
+import { type Session, Store } from '../../targets/planted/store.ts';
+import { PLANTED_STORES } from '../../targets/planted/stores.ts';
+
+const CLIENTS = 8;
+const TRANSACTIONS_EACH = 60;
+
+/** Runs a workload on a planted store in this process. The seed alone decides how steps interleave. */
+export async function recordPlanted(run: {
+  readonly store: string;
+  readonly workload: string;
+  readonly seed?: string;
+}): Promise<readonly HistoryEvent[]> {
+  const random = makeRandom(run.seed ?? '1');
+  const workload = defined(workloads.get(run.workload), 'a workload');
+  const { rules } = defined(PLANTED_STORES.get(run.store), 'a planted store');
+  const store = new Store(rules, random, async () => {
+    for (let turns = random.integer(1, 20); turns > 0; turns--) await Promise.resolve();
+  });
+  const generator = workload.generator(
+    { keyOps: 200, concurrency: CLIENTS, values: undefined },
+    random,
+  );
+  const events: HistoryEvent[] = [];
+  const perform = async (
+    process: number,
+    invocation: Invocation,
+    session: Session,
+  ): Promise<void> => {
+    const stamped = () => ({ index: events.length, time: events.length, process, ...invocation });
+    const call = callOf(workload.model, invocation);
+    assert(call?.type === 'command' && call.command.type === 'txn', 'it is a transaction');
+    events.push({ ...stamped(), type: 'invoke' });
+    const told = await store.transact(call.command, session);
+    const completion =
+      told === undefined
+        ? ({ type: 'fail', error: 'aborted' } as const)
+        : completionOf(workload.model, invocation, { ...told, served: {} });
+    events.push({ ...stamped(), ...completion });
+    generator.completed?.(process, invocation, completion);
+  };
+  const clients = Array.from({ length: CLIENTS }, async (_, client) => {
+    const session = { revision: 0 };
+    for (let i = 0; i < TRANSACTIONS_EACH; i++) {
+      const draw = generator.next({ process: client, client, nowNs: events.length });
+      if (draw.type === 'invoke') await perform(client, draw.invocation, session);
+    }
+  });
+  await Promise.all(clients);
+  for (const read of generator.finalReads()) await perform(CLIENTS, read, { revision: 0 });
+  return events;
+}
+
+/** Events as the text of a `history.jsonl`. */
+export function linesOf(events: readonly HistoryEvent[]): string {
+  return events.map((event) => `${JSON.stringify(event)}\n`).join('');
+}

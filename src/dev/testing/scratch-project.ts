@@ -1,0 +1,43 @@
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const GONG = fileURLToPath(new URL('../../cli/gong.mjs', import.meta.url));
+
+/** The path of the target file that starts `flawed-store.ts`. */
+export const FLAWED_TARGET: string = fileURLToPath(new URL('./flawed-target.ts', import.meta.url));
+
+/** The flags of a short run against that store. */
+export const FLAWED_RUN: readonly string[] = [
+  '--target',
+  FLAWED_TARGET,
+  '--nodes',
+  '1',
+  '--workload',
+  'rw-register',
+  '--duration',
+  '1s',
+];
+
+/** A temporary working directory in which a test runs Gong as a user would. */
+export class ScratchProject implements Disposable {
+  readonly root: string = mkdtempSync(join(tmpdir(), 'gong-project-'));
+
+  gong(...args: readonly string[]): SpawnSyncReturns<string> {
+    return spawnSync(process.execPath, [GONG, ...args], { cwd: this.root, encoding: 'utf8' });
+  }
+
+  read(file: string): string {
+    return readFileSync(join(this.root, file), 'utf8');
+  }
+
+  writeJson(file: string, content: unknown): void {
+    writeFileSync(join(this.root, file), JSON.stringify(content));
+  }
+
+  [Symbol.dispose](): void {
+    rmSync(this.root, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,87 @@
+import { cpSync, writeFileSync } from 'node:fs';
+import { UserError } from '../../lib/user-error.ts';
+import { MANIFEST, type SampleParts, sampleRun } from '../../report/testing/sample-run.ts';
+import { createRunDir } from '../../results/run-dir.ts';
+import { exitOfProcess } from '../../lib/exit-codes.ts';
+import type { PerformRun } from '../../experiments/run/run.ts';
+
+const BROKEN = {
+  text: 'p99 < 1ms',
+  value: 2e6,
+  shown: 'p99 <b>2 ms',
+  limit: 1e6,
+  unit: 'ns',
+  kept: false,
+};
+
+interface Script extends SampleParts {
+  /** The exit code of `gong run`. */
+  readonly exit: number;
+  /** The target promises no more than stale reads. */
+  readonly isWeaker?: boolean;
+  /** Ctrl-C arrives during the run. */
+  readonly interrupts?: boolean;
+}
+
+/** The ways in which a run can end. `unstarted` fails before it has a directory. */
+export const SCRIPTS: Readonly<Record<string, Script>> = {
+  pass: { exit: 0 },
+  violation: { exit: 1, isStale: true },
+  excused: { exit: 1, isStale: true, isWeaker: true },
+  excusedButSlow: { exit: 1, isStale: true, isWeaker: true, thresholds: [BROKEN] },
+  undecided: { exit: 2 },
+  slow: { exit: 3, thresholds: [BROKEN] },
+  provedNothing: {
+    exit: 5,
+    gateFailures: [{ gate: 'enough-read', sentence: '**no** read\n::error::' }],
+  },
+  crash: { exit: 6 },
+  bug: { exit: 70 },
+  infrastructure: { exit: 75 },
+  unstarted: { exit: 75 },
+  interrupted: { exit: 130, interrupts: true },
+  interruptedViolation: { exit: 1, isStale: true, interrupts: true },
+};
+
+/** A substitute for real runs that writes run directories with scripted outcomes. */
+export class ScriptedRuns implements Disposable {
+  /** The names of the scripts of the next runs. Further runs pass. */
+  next: string[] = [];
+  /** The runs so far. A task is identified by its results directory. */
+  performed: { readonly script: string; readonly task: string }[] = [];
+  readonly #templates = new Map<string, string>();
+  readonly #stack = new DisposableStack();
+
+  readonly perform: PerformRun = async ({ resultsDir, seed = '1' }, _argv, hooks) => {
+    const name = this.next.shift() ?? 'pass';
+    const script = SCRIPTS[name] ?? { exit: 0 };
+    this.performed.push({ script: name, task: resultsDir });
+    if (name === 'unstarted') {
+      const texts = { what: 'a port is in use', why: 'scripted', fix: 'retry' };
+      throw new UserError({ kind: 'infrastructure', code: 'GONG-E031', ...texts });
+    }
+    const startedAt = new Date();
+    const paths = await createRunDir({ resultsDir, suite: 'run', seed, startedAt });
+    cpSync(await this.#template(name, script), paths.root, { recursive: true });
+    const promises = script.isWeaker === true ? 'weaker' : 'linearizable';
+    const manifest = { ...MANIFEST, startedAt, config: { ...MANIFEST.config, promises } };
+    writeFileSync(paths.manifest, JSON.stringify(manifest));
+    // Only the command's own listener, which is the newest one, sees the signal.
+    if (script.interrupts === true) process.listeners('SIGINT').at(-1)?.('SIGINT');
+    hooks?.onReported?.(paths.root);
+    return exitOfProcess(script.exit);
+  };
+
+  async #template(name: string, script: Script): Promise<string> {
+    const known = this.#templates.get(name);
+    if (known !== undefined) return known;
+    const outcome = { exit: script.exit, interrupted: script.interrupts === true };
+    const { paths } = this.#stack.use(await sampleRun({ ...script, outcome }));
+    this.#templates.set(name, paths.root);
+    return paths.root;
+  }
+
+  [Symbol.dispose](): void {
+    this.#stack.dispose();
+  }
+}

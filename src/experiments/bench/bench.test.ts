@@ -1,0 +1,86 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { type PlantedFaults, startSmallStore } from '../../targets/testing/small-store.ts';
+import { runProgram } from '../../cli/program.ts';
+
+// Generous: a busy machine is no bug.
+vi.setConfig({ testTimeout: 300_000 });
+
+const TARGET = path.resolve(import.meta.dirname, '../../targets/testdata/my-target.ts');
+const FLAWED_TARGET = path.resolve(import.meta.dirname, '../../dev/testing/flawed-target.ts');
+
+/** Runs a command in this process. */
+async function gong(...args: readonly string[]) {
+  let stdout = '';
+  const out = vi.spyOn(process.stdout, 'write').mockImplementation((text) => {
+    stdout += String(text);
+    return true;
+  });
+  const quiet = vi.spyOn(process.stderr, 'write').mockImplementation(() => true);
+  try {
+    return { exit: await runProgram(args), stdout };
+  } finally {
+    out.mockRestore();
+    quiet.mockRestore();
+  }
+}
+
+async function bench(planted: PlantedFaults, ...flags: readonly string[]) {
+  const results = mkdtempSync(path.join(tmpdir(), 'gong-bench-'));
+  onTestFinished(() => rmSync(results, { recursive: true, force: true }));
+  await using store = await startSmallStore(0, planted);
+  const system = ['--target', TARGET, '--endpoints', store.url, '--results-dir', results];
+  const load = ['--keys', '10', '--connections', '2', '--duration', '1s'];
+  return { ...(await gong('bench', ...system, ...load, ...flags)), results };
+}
+
+test('a store is measured by its own clients, and what is left can be listed and reported', async () => {
+  const { exit, stdout, results } = await bench({}, '--operations', 'write,cas');
+  expect(stdout).toMatch(/^operation .*\nwrite +2 .*\ncas +2 /);
+  expect(stdout).toContain('answers  linearizable');
+  expect(exit).toBe(0);
+  const latest = path.join(results, 'latest');
+  const written = (name: string): string => readFileSync(path.join(latest, name), 'utf8');
+  expect(JSON.parse(written('bench.json'))).toMatchObject({
+    exit: 0,
+    verdict: { valid: true },
+    figures: [{ operation: 'write', connections: 2, errors: 0 }, { operation: 'cas' }],
+  });
+  expect(written('bench.csv').split('\n')).toHaveLength(4);
+
+  const listed = await gong('ls', '--results-dir', results, '--json');
+  expect(JSON.parse(listed.stdout).runs).toMatchObject([{ workload: 'bench-canaries', exit: 0 }]);
+  expect(await gong('report', latest)).toMatchObject({ exit: 0 });
+  expect(await gong('check', latest)).toMatchObject({ exit: 0 });
+});
+
+test('a store that refuses many operations proves nothing, in every report', async () => {
+  const results = mkdtempSync(path.join(tmpdir(), 'gong-bench-'));
+  onTestFinished(() => rmSync(results, { recursive: true, force: true }));
+  const system = ['--target', FLAWED_TARGET, '--nodes', '1', '--set', 'refuseTenths=5'];
+  const load = ['--keys', '10', '--operations', 'write', '--rate', '100/s', '--duration', '1s'];
+  const { exit, stdout } = await gong(
+    'bench',
+    ...system,
+    ...load,
+    '--json',
+    '--results-dir',
+    results,
+  );
+  expect(exit).toBe(5);
+  const { figures, canaries } = JSON.parse(stdout);
+  expect(figures[0].errorKinds[0]).toMatchObject({ outcome: 'failed', kind: 'overloaded' });
+  expect(canaries.failed).toBeGreaterThan(0);
+  for (const name of ['bench.json', 'junit.xml', 'summary.md']) {
+    expect(readFileSync(path.join(results, 'latest', name), 'utf8')).toContain('bench-error-rate');
+  }
+});
+
+test('a store that forgets writes has no result, however fast it is', async () => {
+  const { exit, stdout } = await bench({ loseEvery: 5 }, '--operations', 'read');
+  expect(stdout).toMatch(/^NO RESULT .*\noperation /);
+  expect(stdout).toContain('NOT LINEARIZABLE');
+  expect(exit).toBe(1);
+});

@@ -1,0 +1,99 @@
+import { Tally } from '../../analysis/statistics/operation-counts.ts';
+import type { Figures } from './load/figures.ts';
+import type { Knee } from './load/knee.ts';
+import { TIMEOUT_NS } from './load/ledger.ts';
+import { systemClock } from '../../harness/system-clock.ts';
+import type { Manifest } from '../../results/manifest.ts';
+import { coloured } from '../../report/text/coloured.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { openRunDir, type Parts, runAndJudge } from '../run/run.ts';
+import { describeDefect } from '../run/text.ts';
+import type { RunView } from '../run/view.ts';
+import { onSignals } from '../../lib/processes/signals.ts';
+import { type BenchConfig, type BenchFlags, readBenchConfig } from './config.ts';
+import { measureAll } from './measure-all.ts';
+import { report } from './report.ts';
+import { describeBench, describeStep } from './text.ts';
+
+const SUITE = 'bench';
+
+const say = (text: string): void => void process.stderr.write(text);
+
+/** The clients that are judged run beside the load: their progress is of no interest. */
+const VIEW: RunView = {
+  say,
+  progress: () => {},
+  stage(stage) {
+    if (stage === 'up') say('starting the cluster\n');
+  },
+  close: () => {},
+};
+
+/** `gong bench`: throughput and latency without faults, and whether the answers were right. */
+export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Promise<ExitCode> {
+  const config = await readBenchConfig(flags);
+  const { run, runFlags } = config;
+  const plan = describeDefect(run, argv) + coloured(describeBench(config), process.stderr);
+  if (flags.dryRun === true) {
+    say(plan);
+    if (flags.json === true) process.stdout.write(`${JSON.stringify(settingsOf(config))}\n`);
+    return EXIT.pass;
+  }
+  using signals = onSignals('stopping and saving (once more to end at once)', say);
+  const paths = await openRunDir(run, {
+    flags: runFlags,
+    argv,
+    startedAt: new Date(),
+    suite: SUITE,
+    settings: settingsOf(config),
+  });
+  say(plan);
+  const clock = systemClock();
+  const figures: Figures[] = [];
+  const knees: Knee[] = [];
+  const load = {
+    config,
+    paths,
+    clock,
+    say,
+    unmeasured: new Tally(TIMEOUT_NS),
+    onFigures(one: Figures) {
+      figures.push(one);
+      say(describeStep(one));
+    },
+    onKnee: (knee: Knee) => void knees.push(knee),
+  };
+  const parts: Parts = {
+    config: run,
+    paths,
+    signals,
+    clock,
+    view: VIEW,
+    hooks: {
+      nemeses: new Map(),
+      beside: (cluster, signal) => measureAll(load, cluster, signal),
+    },
+  };
+  const outcome = await runAndJudge(parts);
+  const measured = {
+    figures,
+    knees,
+    unmeasured: load.unmeasured.counts(),
+    canaries: config.canaryCounts(),
+  };
+  return await report({ ...parts, flags, bench: config, outcome, measured });
+}
+
+/** What the manifest says beside the flags of `gong run`. */
+function settingsOf(config: BenchConfig): Manifest['config'] {
+  const { operations, connections, data, measuredMs, ratePerSecond, knee } = config;
+  return {
+    duration: `${measuredMs}ms`,
+    operations: operations.map(({ name }) => name),
+    connections,
+    ...data,
+    rate: ratePerSecond === undefined ? null : `${ratePerSecond}/s`,
+    knee: knee?.text ?? null,
+    maxErrorRate: config.maxErrorRate,
+  };
+}

@@ -1,0 +1,182 @@
+import { type OperationCounts, Tally } from '../../analysis/statistics/operation-counts.ts';
+import { type Distribution, DISTRIBUTIONS } from './load/keys.ts';
+import { type Bound, QUANTILES } from './load/knee.ts';
+import type { Data, Operation } from './load/operations.ts';
+import { DEFAULT_LIMITS } from '../../harness/run-options.ts';
+import { parseDuration } from '../../lib/duration.ts';
+import { formatSize, parseSize } from '../../lib/size.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { durationFlag, integerFlag, oneOf, rateFlag } from '../run/flag-values.ts';
+import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
+import { applyServerSettings } from '../run/server-settings.ts';
+import { USUAL_FLAGS } from '../run/defaults.ts';
+import { TARGETS } from '../../targets/index.ts';
+import { CANARY_CLIENTS, canariesOf } from './canaries.ts';
+import { maxErrorRateFlag } from './error-rate.ts';
+import { operationsFlag } from './operations-flag.ts';
+
+/** The options of `gong bench` as the parser gives them. */
+export interface BenchFlags {
+  readonly target: string;
+  readonly defect?: string;
+  readonly endpoints?: string;
+  readonly nodes?: string;
+  readonly set: readonly string[];
+  readonly readMode?: string;
+  readonly operations: string;
+  readonly keys: string;
+  readonly distribution: string;
+  readonly valueSize: string;
+  readonly connections?: string;
+  readonly duration: string;
+  readonly rate?: string;
+  readonly knee?: string;
+  readonly maxErrorRate?: string;
+  readonly ceiling: boolean;
+  readonly basePort?: string;
+  readonly seed?: string;
+  readonly dryRun?: boolean;
+  readonly resultsDir: string;
+  readonly json?: boolean;
+  readonly verbose?: boolean;
+}
+
+export interface BenchConfig {
+  /** Of the clients that are judged, and of the cluster. */
+  readonly run: RunConfig;
+  /** `gong run` with these would make the same cluster. */
+  readonly runFlags: RunFlags;
+  /** To be told when a measurement counts and when it does not: the clients that are judged hold back then. */
+  readonly onCounting: (isCounting: boolean) => void;
+  /** The operations that the judged clients have completed so far, without their final reads. */
+  readonly canaryCounts: () => OperationCounts;
+  readonly operations: readonly Operation[];
+  readonly connections: readonly number[];
+  readonly data: Data;
+  readonly measuredMs: number;
+  readonly ratePerSecond: number | undefined;
+  readonly knee: Bound | undefined;
+  /** From 0 to 1: see `checkErrorRate`. */
+  readonly maxErrorRate: number;
+  /** A bare HTTP server gets the same load: for targets that speak HTTP, in a closed loop. */
+  readonly hasCeiling: boolean;
+}
+
+const NODES_DEFAULT = '3';
+const LINES_WAIT_MS = 5000;
+const LADDER = '1,16,64';
+/** An open loop needs enough clients, and no ladder: the rate is what is asked for. */
+const OPEN_LOOP_CONNECTIONS = '64';
+const MAX_ERROR_RATE = '5%';
+/** The knee is the highest rate that the store serves without errors. */
+const KNEE_MAX_ERROR_RATE = '0%';
+const KEYS_MAX = 50_000;
+const CONNECTIONS_MAX = 2000;
+const VALUE_BYTES_MAX = 2 ** 20;
+const UNDER_WAY_BYTES_MAX = 128 * 2 ** 20;
+
+/**
+ * Checks every word of the command line before anything starts.
+ *
+ * @throws UserError (`usage`): those of `gong run`; GONG-E310 and GONG-E311 for operations, GONG-E312 for the
+ *   size of values, GONG-E313 for a knee, GONG-E315 for more than fits into memory, GONG-E540 for the error rate
+ */
+export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
+  const runFlags = runFlagsOf(flags);
+  const planned = await readRunConfig(runFlags);
+  const config = flags.dryRun === true ? planned : await applyServerSettings(planned, runFlags);
+  const isOpen = flags.rate !== undefined || flags.knee !== undefined;
+  const connections = (flags.connections ?? (isOpen ? OPEN_LOOP_CONNECTIONS : LADDER))
+    .split(',')
+    .map((text) => integerFlag('--connections', text.trim(), { min: 1, max: CONNECTIONS_MAX }));
+  const valueBytes = valueSizeFlag(flags.valueSize);
+  const maxErrorRate = maxErrorRateFlag(
+    flags.maxErrorRate ?? (flags.knee === undefined ? MAX_ERROR_RATE : KNEE_MAX_ERROR_RATE),
+  );
+  const canaries = new Tally(config.limits.operationNs ?? DEFAULT_LIMITS.operationNs);
+  let isCounting = false;
+  requireMemory(valueBytes, Math.max(...connections));
+  return {
+    run: {
+      ...config,
+      workload: canariesOf(config.workload, () => isCounting, canaries),
+      hasDirectLinks: true,
+      linesWaitMs: LINES_WAIT_MS,
+      isMeasuring: () => isCounting,
+    },
+    onCounting: (is) => (isCounting = is),
+    canaryCounts: () => canaries.counts(),
+    runFlags,
+    operations: operationsFlag(flags.operations, config),
+    connections: [...new Set(connections)],
+    data: {
+      keys: integerFlag('--keys', flags.keys, { min: 1, max: KEYS_MAX }),
+      distribution: distributionFlag(flags.distribution),
+      valueBytes,
+    },
+    measuredMs: durationFlag('--duration', flags.duration) / 1e6,
+    ratePerSecond: flags.rate === undefined ? undefined : rateFlag('--rate', flags.rate),
+    knee: flags.knee === undefined ? undefined : { ...kneeFlag(flags.knee), maxErrorRate },
+    maxErrorRate,
+    hasCeiling: flags.ceiling && !isOpen && config.target.requests !== undefined,
+  };
+}
+
+function runFlagsOf(flags: BenchFlags): RunFlags {
+  const { target, endpoints, nodes, defect, readMode, basePort, seed, set, resultsDir } = flags;
+  // A store that runs alone by default is measured alone: its standbys would give stale answers.
+  const isAlone = TARGETS.get(target)?.().nodesDefault?.({}) === 1;
+  const isCounted =
+    nodes !== undefined || endpoints !== undefined || !TARGETS.has(target) || isAlone;
+  const given = { defect, endpoints, readMode, basePort, seed };
+  const present = Object.entries(given).filter(([, value]) => value !== undefined);
+  return {
+    ...USUAL_FLAGS,
+    ...Object.fromEntries(present),
+    ...(isCounted ? (nodes === undefined ? {} : { nodes }) : { nodes: NODES_DEFAULT }),
+    target,
+    set,
+    resultsDir,
+    concurrency: String(CANARY_CLIENTS),
+  };
+}
+
+function distributionFlag(text: string): Distribution {
+  oneOf('--distribution', text, DISTRIBUTIONS);
+  return DISTRIBUTIONS.find((one) => one === text) ?? 'uniform';
+}
+
+function valueSizeFlag(text: string): number {
+  const bytes = parseSize(text);
+  if (bytes !== undefined && bytes >= 1 && bytes <= VALUE_BYTES_MAX) return bytes;
+  throw usageError({
+    code: 'GONG-E312',
+    what: `--value-size ${text} is no size of a value`,
+    why: 'it takes a size from 1B to 1MiB, with its unit',
+    fix: 'for example --value-size 100B, or 4KiB',
+  });
+}
+
+/** Every connection has a value under way, and the load generator copies of it. */
+function requireMemory(valueBytes: number, connections: number): void {
+  if (valueBytes * connections <= UNDER_WAY_BYTES_MAX) return;
+  throw usageError({
+    code: 'GONG-E315',
+    what: `${connections} connections with values of ${formatSize(valueBytes)} each are too much`,
+    why: `more than ${formatSize(UNDER_WAY_BYTES_MAX)} would be under way at a time`,
+    fix: 'use fewer --connections, or a smaller --value-size',
+  });
+}
+
+function kneeFlag(text: string): Omit<Bound, 'maxErrorRate'> {
+  const [, word, limit = ''] = /^\s*(\w+)\s*<\s*(\S+)\s*$/.exec(text) ?? [];
+  const quantile = QUANTILES.find((one) => one === word);
+  const limitNs = parseDuration(limit) ?? 0;
+  if (quantile !== undefined && limitNs > 0) return { text: text.trim(), quantile, limitNs };
+  throw usageError({
+    code: 'GONG-E313',
+    what: `--knee '${text}' is no bound for latency`,
+    why: `it takes one of ${QUANTILES.join(', ')}, <, and a duration`,
+    fix: "for example --knee 'p99 < 20ms'",
+  });
+}

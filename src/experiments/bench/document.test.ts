@@ -1,0 +1,85 @@
+import { expect, test } from 'vitest';
+import { figuresWith, NONE, withErrors } from './load/testing/figures.ts';
+import { type BenchJson, csvOf } from './document.ts';
+import { describeMeasured, describeStep } from './text.ts';
+
+const NOTHING = { figures: [], knees: [], unmeasured: NONE, canaries: NONE };
+
+const JSON_OF_TWO: BenchJson = {
+  ...NOTHING,
+  maxErrorRate: 0.05,
+  gateFailures: [],
+  schema: 1,
+  exit: 0,
+  meaning: 'pass',
+  interrupted: false,
+  directory: 'results/bench/x',
+  seed: '1',
+  target: 'raft',
+  nodes: 1,
+  plantedBug: null,
+  keys: 10,
+  distribution: 'uniform',
+  valueBytes: 100,
+  verdict: { valid: true, completed: 5 },
+  figures: [figuresWith(), figuresWith({ operation: '=1+1', ceilingPerSecond: null })],
+};
+
+test('bench.csv has a row for each measurement, and text that a spreadsheet would compute stays text', () => {
+  const [header = '', first = '', second = ''] = csvOf(JSON_OF_TWO).split('\n');
+  expect(header).toMatch(/^operation,connections,.*n1_cores,n1_memory,generator_cores/);
+  expect(first).toMatch(/^write,16,,1000\.00,2000\.00,1\.000,/);
+  expect(second).toMatch(/^'=1\+1,/);
+  expect(second.split(',')).toHaveLength(header.split(',').length);
+});
+
+test('the table shows the share of the ceiling, and says who was the limit', () => {
+  const text = describeMeasured({
+    ...NOTHING,
+    figures: [
+      figuresWith({ limit: { type: 'server', node: 'n2' }, ...withErrors(3) }),
+      figuresWith({ operation: 'read', othersCores: 1.2 }),
+    ],
+  });
+  expect(text).toMatch(/^operation .* of it .*\nwrite +16 +1000 +2000 +50 %/);
+  expect(text).toContain('limit    write: the server is saturated: a thread of n2 never rests');
+  expect(text).toContain('limit    read: nobody is saturated');
+  expect(text).toContain('3 operations failed');
+  expect(text).toContain('other programs used up to 1.2 cores');
+});
+
+test('the table, the progress line and bench.csv show the error rate beside the latency', () => {
+  const one = figuresWith(withErrors(20));
+  const text = describeMeasured({ ...NOTHING, figures: [one] });
+  expect(text).toMatch(/max ms +started +errors +error rate .*\n.* 1\.00 +1000 +20 +2 % /);
+  expect(text).toMatch(/^ +20 failed: HTTP 503$/m);
+  expect(describeStep(one)).toContain('error rate 2 %');
+  expect(csvOf({ ...JSON_OF_TWO, figures: [one] })).toMatch(
+    /,started,succeeded,failed,unanswered,error_rate,error_kinds\n.*,1000,980,20,0,0\.020000,20 failed: HTTP 503\n/,
+  );
+});
+
+test('the maximum latency is not below the wait of an operation that timed out', () => {
+  const timeouts = withErrors(2, { outcome: 'unanswered', kind: 'timeout', maxNs: 10e9 });
+  expect(describeMeasured({ ...NOTHING, figures: [figuresWith(timeouts)] })).toMatch(
+    / >10000 +1000 /,
+  );
+});
+
+test('a knee that errors broke does not blame the latency', () => {
+  const figures = [figuresWith({ ...withErrors(20), askedPerSecond: 100 })];
+  const found = { keptPerSecond: null, brokenPerSecond: 100, brokenBy: ['errors'] } as const;
+  const knees = [{ operation: 'write', connections: 16, bound: 'p99 < 200ms', ...found }];
+  const text = describeMeasured({ ...NOTHING, figures, knees });
+  expect(text).toContain('100/s has errors (20 of 1000 operations)');
+  expect(text).not.toContain('breaks');
+});
+
+test('an open loop that fell behind is not limited by its rate', () => {
+  const figures = [figuresWith({ askedPerSecond: 200, perSecond: 80 })];
+  expect(describeMeasured({ ...NOTHING, figures })).toMatch(/^limit .*operations piled up/m);
+});
+
+test('without a measurement the text says so', () => {
+  expect(describeMeasured(NOTHING)).toBe('nothing was measured\n');
+});

@@ -1,0 +1,146 @@
+import { stringify } from 'csv-stringify/sync';
+import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
+import type { Figures } from './load/figures.ts';
+import type { Knee } from './load/knee.ts';
+import { meaningOfExit } from '../../report/index.ts';
+import { textCell } from '../../report/csv-cells.ts';
+import type { GateFailure } from '../../results/cluster-log.ts';
+import type { RunPaths } from '../../results/paths.ts';
+import type { TestedProgram } from '../../results/program.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+import { writeJson, writeWhole } from '../../results/whole-file.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
+import type { BenchConfig } from './config.ts';
+
+export const BENCH_SCHEMA = 1;
+
+/** What was measured so far. */
+export interface Measured {
+  readonly figures: readonly Figures[];
+  readonly knees: readonly Knee[];
+  /** Operations that belong to no measurement: the first write of each key, samples and the warm-up. */
+  readonly unmeasured: OperationCounts;
+  /** Operations of the clients that are judged, without their final reads. */
+  readonly canaries: OperationCounts;
+}
+
+/** `bench.json`, and what `--json` prints. Durations are nanoseconds; absent is `null`. */
+export interface BenchJson extends Measured {
+  readonly schema: typeof BENCH_SCHEMA;
+  readonly exit: ExitCode;
+  readonly meaning: string;
+  readonly interrupted: boolean;
+  readonly directory: string;
+  readonly seed: string;
+  readonly target: string;
+  /** Absent in older results. */
+  readonly program?: TestedProgram | null;
+  readonly nodes: number;
+  readonly plantedBug: string | null;
+  readonly keys: number;
+  readonly distribution: string;
+  readonly valueBytes: number;
+  /** From 0 to 1. */
+  readonly maxErrorRate: number;
+  /** The reasons for exit code 5. */
+  readonly gateFailures: readonly GateFailure[];
+  /** Of the clients that ran beside the load; null when nothing was judged. */
+  readonly verdict: Pick<JudgeVerdict, 'valid' | 'completed'> | null;
+}
+
+export function benchJson(
+  { run, data, maxErrorRate }: BenchConfig,
+  measured: Measured,
+  ended: {
+    readonly exit: ExitCode;
+    readonly interrupted: boolean;
+    readonly directory: string;
+    readonly verdict: JudgeVerdict | undefined;
+    readonly program?: TestedProgram | null;
+    readonly gateFailures: readonly GateFailure[];
+  },
+): BenchJson {
+  const { exit, interrupted, directory, verdict, gateFailures } = ended;
+  return {
+    schema: BENCH_SCHEMA,
+    exit,
+    meaning: meaningOfExit(exit),
+    interrupted,
+    directory,
+    seed: run.seed,
+    target: run.target.name,
+    program: ended.program ?? null,
+    nodes: run.nodes,
+    plantedBug: run.defect?.name ?? null,
+    ...data,
+    maxErrorRate,
+    gateFailures,
+    verdict: verdict === undefined ? null : { valid: verdict.valid, completed: verdict.completed },
+    ...measured,
+  };
+}
+
+const QUANTILES = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
+
+/** Writes `bench.json` and `bench.csv`. @throws UserError (`infrastructure`, GONG-E041) */
+export async function saveBench({ benchJson, benchCsv }: RunPaths, json: BenchJson): Promise<void> {
+  await writeJson(benchJson, json);
+  await writeWhole(benchCsv, csvOf(json));
+}
+
+const COUNTS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
+
+/**
+ * One row for each measurement; latencies in milliseconds, memory in bytes. New columns go last, because
+ * programs may read columns by position.
+ */
+export function csvOf({ figures, plantedBug, verdict }: BenchJson): string {
+  const nodes = Object.keys(figures[0]?.nodes ?? {});
+  const mark = plantedBug === null ? [] : ['planted_bug'];
+  const header = [
+    'operation',
+    'connections',
+    'asked_per_second',
+    'per_second',
+    'ceiling_per_second',
+    ...QUANTILES.map((name) => `${name}_ms`),
+    'errors',
+    'writes_per_sync',
+    'limit',
+    'linearizable',
+    ...[...nodes, 'generator'].flatMap((name) => [`${name}_cores`, `${name}_memory`]),
+    ...mark,
+    ...COUNTS,
+    'error_rate',
+    'error_kinds',
+  ];
+  const rows = figures.map((one) => {
+    const used = [...nodes.map((node) => one.nodes[node]), one.generator];
+    return [
+      textCell(one.operation),
+      String(one.connections),
+      digits(one.askedPerSecond),
+      digits(one.perSecond),
+      digits(one.ceilingPerSecond),
+      ...QUANTILES.map((name) =>
+        one.latency.count === 0 ? '' : (one.latency[`${name}Ns`] / 1e6).toFixed(3),
+      ),
+      String(one.errors),
+      digits(one.writesPerSync),
+      one.limit.type,
+      String(verdict?.valid ?? ''),
+      ...used.flatMap((use) => [digits(use?.cores), String(use?.memoryBytes ?? '')]),
+      ...(plantedBug === null ? [] : [textCell(plantedBug)]),
+      ...COUNTS.map((name) => String(one[name])),
+      one.errorRate.toFixed(6),
+      textCell(
+        one.errorKinds.map(({ count, outcome, kind }) => `${count} ${outcome}: ${kind}`).join('; '),
+      ),
+    ];
+  });
+  return stringify([header, ...rows]);
+}
+
+function digits(value: number | null | undefined): string {
+  return value?.toFixed(2) ?? '';
+}

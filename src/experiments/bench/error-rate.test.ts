@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import type { Figures } from './load/figures.ts';
+import { figuresWith, NONE, withErrors } from './load/testing/figures.ts';
+import { checkErrorRate, maxErrorRateFlag } from './error-rate.ts';
+
+const NOTHING = { figures: [], knees: [], unmeasured: NONE, canaries: NONE };
+
+test.each<[string, Partial<Figures>, boolean]>([
+  ['an error rate at the limit', withErrors(50), false],
+  ['an error rate above the limit', withErrors(51), true],
+  ['unanswered operations', withErrors(51, { outcome: 'unanswered' }), true],
+  ['few errors that held up a closed loop', { ...withErrors(1), slowErrorTimeShare: 0.8 }, true],
+])('one of two measurements has %s', (_, change, fails) => {
+  const figures = [figuresWith(), figuresWith(change)];
+  const failure = checkErrorRate(
+    { ...NOTHING, figures },
+    { maxErrorRate: 0.05, isKneeSearch: false },
+  );
+  expect(failure?.gate).toBe(fails ? 'bench-error-rate' : undefined);
+});
+
+test.each([
+  [null, 'bench-error-rate'],
+  [50, undefined],
+])('errors fail a knee search only if it kept no rate (kept: %s)', (keptPerSecond, gate) => {
+  const figures = [figuresWith({ ...withErrors(20), askedPerSecond: 100 })];
+  const found = { keptPerSecond, brokenPerSecond: 100, brokenBy: ['errors'] } as const;
+  const knees = [{ operation: 'write', connections: 16, bound: 'p99 < 200ms', ...found }];
+  const failure = checkErrorRate(
+    { ...NOTHING, figures, knees },
+    { maxErrorRate: 0, isKneeSearch: true },
+  );
+  expect(failure?.gate).toBe(gate);
+});
+
+test('--max-error-rate takes a percentage', () => {
+  expect(['0%', '0.5%', '100%'].map(maxErrorRateFlag)).toEqual([0, 0.005, 1]);
+  for (const text of ['5', '-1%', '101%', '']) {
+    expect(() => maxErrorRateFlag(text)).toThrow(expect.objectContaining({ code: 'GONG-E540' }));
+  }
+});

@@ -1,0 +1,54 @@
+import { type Figures, hasTooManyErrors } from './load/figures.ts';
+import type { GateFailure } from '../../results/cluster-log.ts';
+import { describeCounts, formatPercent } from '../../analysis/statistics/operation-counts.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { Measured } from './document.ts';
+import { describeMeasurement } from './error-text.ts';
+
+/** `5%`. @returns a share from 0 to 1. @throws UserError (`usage`, GONG-E540) */
+export function maxErrorRateFlag(text: string): number {
+  const share = Number(/^(\d+(?:\.\d+)?)\s*%$/.exec(text)?.[1]) / 100;
+  if (share <= 1) return share;
+  throw usageError({
+    code: 'GONG-E540',
+    what: `--max-error-rate ${text} is not a percentage`,
+    why: 'the flag takes a number from 0 to 100 with a percent sign',
+    fix: 'for example --max-error-rate 1%',
+  });
+}
+
+/**
+ * The gate `bench-error-rate`: throughput and latency prove nothing if they leave out too many operations.
+ * A knee search overloads the store on purpose, so it fails only if errors broke its first rate.
+ *
+ * @param maxErrorRate - from 0 to 1
+ */
+export function checkErrorRate(
+  { figures, knees }: Measured,
+  { maxErrorRate, isKneeSearch }: { readonly maxErrorRate: number; readonly isKneeSearch: boolean },
+): GateFailure | undefined {
+  const hasNoKnee = ({ operation, connections }: Figures): boolean =>
+    knees.some(
+      (knee) =>
+        knee.operation === operation &&
+        knee.connections === connections &&
+        knee.keptPerSecond === null,
+    );
+  const invalid = figures.filter(
+    (one) => hasTooManyErrors(one, maxErrorRate) && (!isKneeSearch || hasNoKnee(one)),
+  );
+  const [worst] = invalid.toSorted((a, b) => b.errorRate - a.errorRate);
+  if (worst === undefined) return undefined;
+  const stall =
+    worst.errorRate > maxErrorRate
+      ? ''
+      : `; the clients spent ${formatPercent(worst.slowErrorTimeShare ?? 0)} of their time waiting for these errors`;
+  return {
+    gate: 'bench-error-rate',
+    sentence:
+      `${invalid.length} of ${figures.length} measurements exceeded --max-error-rate ${formatPercent(maxErrorRate)}. ` +
+      `${describeMeasurement(worst)}: ${describeCounts(worst)}${stall}. ` +
+      'Throughput and latency cover only the successful operations. ' +
+      'Fix the errors, lower the load, or raise --max-error-rate',
+  };
+}

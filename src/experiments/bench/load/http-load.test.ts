@@ -1,0 +1,148 @@
+import { once } from 'node:events';
+import http from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import { sumCounts } from '../../../analysis/statistics/operation-counts.ts';
+import { loadByHttp } from './http-load.ts';
+
+async function serve(answer: http.RequestListener): Promise<string> {
+  const server = http.createServer(answer).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+const TIME = { leadInMs: 20, measuredMs: 200 };
+
+test('each connection sends its own requests in turn', async () => {
+  const asked = new Set<string>();
+  const url = await serve((request, response) => {
+    asked.add(`${request.method} ${request.url}`);
+    request.resume().on('end', () => response.end('{}'));
+  });
+  const seen = await loadByHttp({
+    ...TIME,
+    url,
+    connections: 2,
+    requestsOf: (connection) => [
+      { method: 'GET', path: `/${connection}` },
+      { method: 'PUT', path: `/${connection}`, body: '1' },
+    ],
+  });
+  expect([...asked].toSorted()).toEqual(['GET /0', 'GET /1', 'PUT /0', 'PUT /1']);
+  expect(seen.counts.errorKinds).toEqual([]);
+  expect(seen.latency.count).toBeGreaterThan(0);
+});
+
+const requestsOf = () => [{ method: 'GET', path: '/' }] as const;
+
+/** Loads a server from one connection until it has received `count` requests. */
+async function loadFor(
+  count: number,
+  answer: (response: http.ServerResponse, index: number) => void,
+) {
+  const stop = new AbortController();
+  let received = 0;
+  const url = await serve((_, response) => {
+    if (++received === count) stop.abort();
+    answer(response, received);
+  });
+  const seen = await loadByHttp({
+    leadInMs: 0,
+    measuredMs: 3_600_000,
+    signal: stop.signal,
+    url,
+    connections: 1,
+    requestsOf,
+  });
+  return { ...seen, all: sumCounts([seen.leadIn, seen.counts]), received };
+}
+
+test('errors are counted by status, and have no latency', async () => {
+  const { all, latency } = await loadFor(9, (response, i) =>
+    response.writeHead(i % 3 === 0 ? 500 : 503).end(),
+  );
+  expect(all).toMatchObject({
+    started: 9,
+    failed: 9,
+    errorKinds: [
+      { kind: 'HTTP 503', count: 6 },
+      { kind: 'HTTP 500', count: 3 },
+    ],
+  });
+  expect(latency.count).toBe(0);
+});
+
+test.each<[string, (response: http.ServerResponse) => void]>([
+  ['closes', (response) => response.socket?.end()],
+  ['resets', (response) => response.socket?.resetAndDestroy()],
+  [
+    'truncates',
+    (response) => response.socket?.end('HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{'),
+  ],
+])('a server that %s a connection fails exactly that request', async (_, lose) => {
+  const { all, received } = await loadFor(20, (response, i) =>
+    i % 5 === 0 ? lose(response) : response.end(),
+  );
+  expect(received).toBe(20);
+  expect(all).toMatchObject({ started: 20, succeeded: 16, failed: 4, unanswered: 0 });
+});
+
+test('a response with Connection: close costs no request', async () => {
+  const { all } = await loadFor(20, (response, i) =>
+    response.writeHead(200, i % 5 === 0 ? { connection: 'close' } : {}).end(),
+  );
+  expect(all).toMatchObject({ started: 20, succeeded: 20 });
+});
+
+test('a response after a closed connection is timed from its own request', async () => {
+  let closedMs = 0;
+  const { latency } = await loadFor(2, (response, i) => {
+    void sleep(i === 1 ? 500 : 0).then(() => {
+      if (i === 1) closedMs = performance.now();
+      (i === 1 ? response.socket : response)?.end();
+    });
+  });
+  // The second request was sent after the close, however slow the machine is.
+  expect(latency.count).toBe(1);
+  expect(latency.quantileNs(1) / 1e6).toBeLessThan(1.01 * (performance.now() - closedMs));
+});
+
+test('requests in flight at the end are waited for, and count', async () => {
+  const ended = Promise.withResolvers<void>();
+  const url = await serve((_, response) => void ended.promise.then(() => response.end()));
+  const end = (): void => ended.resolve();
+  const seen = await loadByHttp({ ...TIME, end, url, connections: 3, requestsOf });
+  expect(seen).toMatchObject({ completed: 0, counts: { started: 3, succeeded: 3 } });
+  expect(seen.latency.summary().minNs).toBeGreaterThan(0.9 * TIME.measuredMs * 1e6);
+});
+
+test('requests that time out after the end are unanswered', async () => {
+  const url = await serve(() => {});
+  const time = { leadInMs: 0, measuredMs: 1, timeoutNs: 1.2e9 };
+  const { counts, slowErrorTimeShare } = await loadByHttp({
+    ...time,
+    url,
+    connections: 3,
+    requestsOf,
+  });
+  expect(counts).toMatchObject({ succeeded: 0, failed: 0, errorKinds: [{ kind: 'timeout' }] });
+  expect(counts.unanswered).toBeGreaterThanOrEqual(3);
+  expect(slowErrorTimeShare).toBe(1);
+});
+
+test('an aborted signal ends the load at once, and what was counted stays', async () => {
+  const interrupted = new AbortController();
+  const url = await serve((_, response) => response.end());
+  const seen = await loadByHttp({
+    leadInMs: 0,
+    measuredMs: 3_600_000,
+    begin: () => void setTimeout(() => interrupted.abort(), 100),
+    signal: interrupted.signal,
+    url,
+    connections: 1,
+    requestsOf,
+  });
+  expect(seen.latency.count).toBeGreaterThan(0);
+});

@@ -1,0 +1,58 @@
+import autocannon from 'autocannon';
+import type { HttpRequest } from '../../../contracts/target.ts';
+import { SECOND } from '../../../lib/duration.ts';
+import { accountFor } from './autocannon-client.ts';
+import { type CountedTime, passTime } from './counted-time.ts';
+import { Ledger, type LoadSeen, TIMEOUT_NS } from './ledger.ts';
+
+export interface HttpLoad extends CountedTime {
+  /** Of one server. */
+  readonly url: string;
+  readonly connections: number;
+  /** What a connection sends over and over, in this order; connections are counted from 0. */
+  readonly requestsOf: (connection: number) => readonly HttpRequest[];
+}
+
+const SPARE_SECONDS = 24 * 3600;
+
+/**
+ * Closed-loop load by autocannon: each connection sends its next request when the last one is answered.
+ * Requests in flight at the end are waited for, up to their timeout.
+ */
+export async function loadByHttp(options: HttpLoad): Promise<LoadSeen> {
+  const { url, connections, requestsOf, leadInMs, measuredMs, timeoutNs = TIMEOUT_NS } = options;
+  const ledger = new Ledger(timeoutNs);
+  let opened = 0;
+  const done = Promise.withResolvers<autocannon.Result>();
+  // Told at the end, where it is awaited.
+  done.promise.catch(() => {});
+  const run = autocannon(
+    {
+      url,
+      connections,
+      setupClient(client) {
+        client.setRequests(requestsOf(opened++).map(asSent));
+        accountFor(client, ledger);
+      },
+      timeout: timeoutNs / SECOND,
+      // Never reached: autocannon ends when all of its clients have stopped.
+      duration: SPARE_SECONDS + (leadInMs + measuredMs) / 1000,
+      // It stops so late at most.
+      sampleInt: 100,
+    },
+    (error: unknown, result) => (error === null ? done.resolve(result) : done.reject(error)),
+  );
+  try {
+    const seconds = await passTime(options, ledger);
+    await done.promise;
+    return ledger.close(seconds);
+  } finally {
+    run.stop();
+  }
+}
+
+/** A new object: autocannon writes into the requests that it is given. */
+function asSent({ headers, ...request }: HttpRequest): autocannon.Request {
+  const type = request.body === undefined ? {} : { 'content-type': 'application/json' };
+  return { ...request, headers: { ...type, ...headers } };
+}

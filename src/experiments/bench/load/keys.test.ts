@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { makeRandom } from '../../../lib/prng.ts';
+import { DISTRIBUTIONS, keyDrawer } from './keys.ts';
+
+const KEYS = 100;
+const DRAWS = 20_000;
+
+function counts(distribution: (typeof DISTRIBUTIONS)[number]): readonly number[] {
+  const draw = keyDrawer(KEYS, distribution);
+  const random = makeRandom(1);
+  const found = Array.from({ length: KEYS }, () => 0);
+  for (let i = 0; i < DRAWS; i++) {
+    const key = draw(random);
+    found[key] = (found[key] ?? NaN) + 1;
+  }
+  return found;
+}
+
+test('every distribution draws all keys, and no others', () => {
+  for (const distribution of DISTRIBUTIONS) {
+    const found = counts(distribution);
+    expect(found).toHaveLength(KEYS);
+    expect(Math.min(...found)).toBeGreaterThan(0);
+  }
+});
+
+test('uniform draws all keys about equally often', () => {
+  expect(Math.max(...counts('uniform'))).toBeLessThan((2 * DRAWS) / KEYS);
+});
+
+test('zipfian draws key i in proportion to 1 / (i + 1)^0.99', () => {
+  const found = counts('zipfian');
+  const [first = 0, second = 0] = found;
+  const tenth = found[9] ?? 0;
+  expect(first / second).toBeCloseTo(2 ** 0.99, 0);
+  expect(first / tenth).toBeGreaterThan(7);
+  expect(first / tenth).toBeLessThan(14);
+});

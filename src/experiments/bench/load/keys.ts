@@ -1,0 +1,37 @@
+import { assertNever } from '../../../lib/assert.ts';
+import type { Random } from '../../../lib/prng.ts';
+
+export const DISTRIBUTIONS = ['uniform', 'zipfian'] as const;
+export type Distribution = (typeof DISTRIBUTIONS)[number];
+
+/** As in YCSB: of 1000 keys the first gets one operation in eight. */
+const ZIPFIAN_EXPONENT = 0.99;
+
+/** Draws keys, numbered from 0. Of a zipfian distribution the first are the most wanted ones. */
+export function keyDrawer(keys: number, distribution: Distribution): (random: Random) => number {
+  switch (distribution) {
+    case 'uniform':
+      return (random) => random.integer(0, keys - 1);
+    case 'zipfian':
+      return zipfian(keys);
+    default:
+      return assertNever(distribution);
+  }
+}
+
+function zipfian(keys: number): (random: Random) => number {
+  const upTo = new Float64Array(keys);
+  let total = 0;
+  for (let i = 0; i < keys; i++) upTo[i] = total += 1 / (i + 1) ** ZIPFIAN_EXPONENT;
+  return (random) => {
+    const point = random.float() * total;
+    let low = 0;
+    let high = keys - 1;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((upTo[middle] ?? total) <= point) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  };
+}

@@ -1,0 +1,71 @@
+import type { Tally } from '../../../analysis/statistics/operation-counts.ts';
+import type { Figures } from './figures.ts';
+import { type Bound, type Knee, KneeSearch } from './knee.ts';
+import { type Cell, measure, type MeasureOptions } from './measure.ts';
+import type { Operation } from './operations.ts';
+
+export interface LadderOptions extends MeasureOptions {
+  readonly operations: readonly Operation[];
+  /** Each operation is measured with each of these. */
+  readonly connections: readonly number[];
+  readonly ratePerSecond: number | undefined;
+  /** Instead of one rate: the highest that keeps this. */
+  readonly knee: Bound | undefined;
+  readonly signal: AbortSignal;
+  /** Counts the operations that belong to no reported measurement, such as those of the warm-up. */
+  readonly unmeasured: Tally;
+  readonly onFigures: (figures: Figures) => void;
+  readonly onKnee: (knee: Knee) => void;
+}
+
+const KNEE_FIRST_RATE = 100;
+/** What was measured until an interruption counts when it took as long. */
+const INTERRUPTED_SECONDS_MIN = 1;
+const WARM_UP = { connections: 64, leadInMs: 0, measuredMs: 1500 };
+
+/** Measures every operation with every number of connections, until `signal` aborts. */
+export async function measureLadder(options: LadderOptions): Promise<void> {
+  const { operations, connections, ratePerSecond, knee, signal, onFigures } = options;
+  await warmUp(options);
+  for (const operation of operations) {
+    for (const count of connections) {
+      const cell = { operation, connections: count, ratePerSecond };
+      if (knee !== undefined) await findKnee(cell, knee, options);
+      else if (!signal.aborted) {
+        const figures = await measure(cell, options);
+        if (!signal.aborted || figures.seconds >= INTERRUPTED_SECONDS_MIN) onFigures(figures);
+        else discard(figures, options);
+      }
+    }
+  }
+}
+
+async function findKnee(cell: Cell, bound: Bound, options: LadderOptions): Promise<void> {
+  const { signal, onFigures, onKnee } = options;
+  const search = new KneeSearch(bound, cell.ratePerSecond ?? KNEE_FIRST_RATE);
+  for (;;) {
+    const rate = search.next;
+    if (rate === undefined) break;
+    const figures = await measure({ ...cell, ratePerSecond: rate }, options);
+    if (signal.aborted) return discard(figures, options);
+    onFigures(figures);
+    search.take(figures);
+  }
+  onKnee({ operation: cell.operation.name, connections: cell.connections, ...search.found });
+}
+
+/** Programs run at their speed before anything counts: compilers have seen what they do by then. */
+async function warmUp(options: LadderOptions): Promise<void> {
+  const { operations, ratePerSecond, signal } = options;
+  for (const operation of operations) {
+    if (signal.aborted) return;
+    const { connections, ...time } = WARM_UP;
+    const uncounted = { ...options, ...time, onCounting: () => {} };
+    discard(await measure({ operation, connections, ratePerSecond }, uncounted), options);
+  }
+}
+
+function discard(figures: Figures, { unmeasured }: LadderOptions): void {
+  unmeasured.add(figures.leadIn);
+  unmeasured.add(figures);
+}

@@ -1,0 +1,40 @@
+// The program of `LoadProcess`.
+import { defined } from '../../../lib/assert.ts';
+import { loadByHttp } from './http-load.ts';
+import type { FromLoadProcess, LoadAsked, ToLoadProcess } from './load-process.ts';
+
+let stopped = new AbortController();
+let go = Promise.withResolvers<void>();
+
+const say = (message: FromLoadProcess): void => void process.send?.(message);
+
+async function reach(type: 'begin' | 'end'): Promise<void> {
+  go = Promise.withResolvers();
+  say({ type });
+  await go.promise;
+}
+
+async function load({ url, requests, ...time }: LoadAsked): Promise<void> {
+  stopped = new AbortController();
+  const { latency, ...seen } = await loadByHttp({
+    url,
+    connections: requests.length,
+    requestsOf: (connection) => defined(requests[connection], 'each has its own'),
+    ...time,
+    signal: stopped.signal,
+    begin: () => reach('begin'),
+    end: () => reach('end'),
+  });
+  say({ type: 'seen', seen, histogram: latency.encode() });
+}
+
+process.on('message', (message: ToLoadProcess) => {
+  if (message.type === 'go') return go.resolve();
+  if (message.type === 'stop') return stopped.abort();
+  load(message.asked).catch((error: Error) => say({ type: 'failed', error }));
+});
+// Whoever asked is gone.
+process.on('disconnect', () => process.exit());
+// Ctrl-C reaches all processes of a terminal: the one that asked says when to stop.
+process.on('SIGINT', () => {});
+say({ type: 'ready' });

@@ -1,0 +1,169 @@
+import type { Clock } from '../../../contracts/clock.ts';
+import type { NodeId } from '../../../contracts/names.ts';
+import type { HttpRequest } from '../../../contracts/target.ts';
+import { makeRandom } from '../../../lib/prng.ts';
+import { loadByClients } from './client-load.ts';
+import type { CountedTime } from './counted-time.ts';
+import { errorRateOf } from '../../../analysis/statistics/operation-counts.ts';
+import type { Figures } from './figures.ts';
+import type { LoadSeen } from './ledger.ts';
+import type { LoadProcess } from './load-process.ts';
+import { Meter } from './meter.ts';
+import { type Data, type Operation, operationDrawer } from './operations.ts';
+import type { Store } from './store.ts';
+
+/** What is measured at a time. */
+export interface Cell {
+  readonly operation: Operation;
+  readonly connections: number;
+  /** Of an open loop; undefined for a closed one. */
+  readonly ratePerSecond: number | undefined;
+}
+
+export interface MeasureOptions extends Pick<CountedTime, 'leadInMs' | 'measuredMs' | 'signal'> {
+  readonly store: Store;
+  /** Sends the load of those that speak HTTP. */
+  readonly sender: LoadProcess;
+  readonly data: Data;
+  readonly clock: Clock;
+  readonly seed: string;
+  /** Of the bare server that is put under the same load; undefined for none. */
+  readonly ceilingUrl: string | undefined;
+  /** Told when figures begin to count, those of the store or of the bare server, and when they end. */
+  readonly onCounting: (isCounting: boolean) => void;
+}
+
+/** The bare server gets the load for a part of the time: it is steadier than a store. */
+const CEILING_SHARE = 0.5;
+/** How many requests are prepared for all connections together, if they fit into so much memory. */
+const PREPARED = 4096;
+const PREPARED_BYTES_MAX = 128 * 2 ** 20;
+/** Of a request without its value. */
+const REQUEST_BYTES = 512;
+
+/** Puts a store under load, and then the bare server. */
+export async function measure(cell: Cell, options: MeasureOptions): Promise<Figures> {
+  const { store, leadInMs, measuredMs, signal } = options;
+  const { operation, connections, ratePerSecond } = cell;
+  const leader = await store.leader();
+  const meter = new Meter(store.groups(), options.sender.pid);
+  // The load does not wait for these requests: a stalled store would postpone its own measurement.
+  const syncs: Promise<number | undefined>[] = [];
+  const readSyncs = (): void => void syncs.push(store.syncs(leader).catch(() => undefined));
+  const time = { leadInMs, measuredMs, signal };
+  const requestsOf = ratePerSecond === undefined ? preparedRequests(cell, options) : undefined;
+  const seen = await load(cell, options, {
+    leader,
+    requestsOf,
+    time: {
+      ...time,
+      begin() {
+        options.onCounting(true);
+        meter.begin();
+        readSyncs();
+      },
+      end() {
+        meter.end();
+        readSyncs();
+      },
+    },
+  });
+  options.onCounting(false);
+  const { latency, seconds, completed, counts } = seen;
+  const leaderChanged = (await store.leader()) !== leader;
+  const ceilingUrl = signal?.aborted === true ? undefined : options.ceilingUrl;
+  const ceiling =
+    ceilingUrl === undefined || requestsOf === undefined
+      ? undefined
+      : await options.sender.load({
+          ...time,
+          measuredMs: measuredMs * CEILING_SHARE,
+          url: ceilingUrl,
+          connections,
+          requestsOf,
+          begin: () => options.onCounting(true),
+          end: () => options.onCounting(false),
+        });
+  return {
+    operation: operation.name,
+    connections,
+    askedPerSecond: ratePerSecond ?? null,
+    seconds,
+    perSecond: completed / seconds,
+    latency: latency.summary(),
+    histogram: latency.encode(),
+    ...counts,
+    errors: counts.failed + counts.unanswered,
+    errorRate: errorRateOf(counts),
+    slowErrorTimeShare: ratePerSecond === undefined ? seen.slowErrorTimeShare : null,
+    leadIn: seen.leadIn,
+    writesPerSync: writesPerSync(completed * (1 - operation.readShare), await Promise.all(syncs)),
+    ceilingPerSecond: ceiling === undefined ? null : ceiling.completed / ceiling.seconds,
+    ceiling: ceiling?.counts ?? null,
+    ...meter.used(),
+    leaderChanged,
+  };
+}
+
+type RequestsOf = (connection: number) => readonly HttpRequest[];
+
+function load(
+  { operation, connections, ratePerSecond }: Cell,
+  { store, sender, data, clock, seed }: MeasureOptions,
+  {
+    leader,
+    requestsOf,
+    time,
+  }: {
+    readonly leader: NodeId;
+    readonly requestsOf: RequestsOf | undefined;
+    readonly time: CountedTime;
+  },
+): Promise<LoadSeen> {
+  const url = store.url(leader);
+  // At a fixed rate autocannon sends the requests of each second as fast as it can, then waits for the next one,
+  // and corrects latencies afterwards by guessing. Clients of the harness know when each operation was due.
+  if (requestsOf !== undefined) return sender.load({ ...time, url, connections, requestsOf });
+  const random = makeRandom(seed).fork(operation.name);
+  const draw = operationDrawer(operation, data);
+  const { model, readMode } = operation;
+  return loadByClients({
+    ...time,
+    clock,
+    connections,
+    ratePerSecond,
+    connect: () => store.target.connect(url, { model, readMode, inSessions: false }),
+    draw: () => draw(random),
+  });
+}
+
+/** Undefined where the target does not say how its operations look as requests. */
+function preparedRequests(
+  { operation, connections }: Cell,
+  { store, data, seed }: MeasureOptions,
+): RequestsOf | undefined {
+  const { requests } = store.target;
+  if (requests === undefined) return undefined;
+  const draw = operationDrawer(operation, data);
+  const count = Math.min(
+    Math.max(PREPARED, data.keys),
+    PREPARED_BYTES_MAX / (data.valueBytes + REQUEST_BYTES),
+  );
+  const each = Math.ceil(count / connections);
+  const request = (random: ReturnType<typeof makeRandom>): HttpRequest | undefined =>
+    requests.requestOf(draw(random), operation);
+  if (request(makeRandom(seed)) === undefined) return undefined;
+  return (connection) => {
+    const random = makeRandom(seed).fork(`${operation.name} ${connection}`);
+    return Array.from({ length: each }, () => request(random)).filter((one) => one !== undefined);
+  };
+}
+
+/** Null where the node does not tell, and where it hardly wrote. */
+function writesPerSync(
+  writes: number,
+  [before, after]: readonly (number | undefined)[],
+): number | null {
+  if (before === undefined || after === undefined || after <= before) return null;
+  return writes > 0 ? writes / (after - before) : null;
+}

@@ -1,0 +1,107 @@
+import { availableParallelism } from 'node:os';
+import { type Limit, limitOf, type Used } from './figures.ts';
+import { ProcessTree } from '../../../lib/processes/tree.ts';
+import { cpuSecondsOfMachine, type ProcessUse, useOf } from '../../../lib/processes/use.ts';
+
+interface Reading {
+  readonly atMs: number;
+  readonly nodes: ReadonlyMap<string, ProcessUse>;
+  /** Of this process and the one that sends load. */
+  readonly generator: ProcessUse;
+  readonly machineSeconds: number | undefined;
+}
+
+/** What servers, load generator and machine used between two readings. */
+export class Meter {
+  readonly #trees: ReadonlyMap<string, ProcessTree>;
+  readonly #generators: readonly number[];
+  #first: Reading | undefined;
+  #last: Reading | undefined;
+
+  /**
+   * @param groups - the process group of each node that runs on this machine
+   * @param sender - the process that sends load, beside this one
+   */
+  constructor(groups: ReadonlyMap<string, number>, sender: number | undefined) {
+    this.#generators = [process.pid, ...(sender === undefined ? [] : [sender])];
+    this.#trees = new Map(Array.from(groups, ([node, group]) => [node, new ProcessTree(group)]));
+  }
+
+  begin(): void {
+    this.#first = this.#read();
+  }
+
+  end(): void {
+    this.#last = this.#read();
+  }
+
+  /** Of the time between `begin` and `end`. */
+  used(): {
+    readonly nodes: Readonly<Record<string, Used>>;
+    readonly generator: Used;
+    readonly othersCores: number | null;
+    readonly limit: Limit;
+  } {
+    const last = this.#last ?? this.#read();
+    const first = this.#first ?? last;
+    const seconds = Math.max(0.001, (last.atMs - first.atMs) / 1000);
+    const nodes = Object.fromEntries(
+      Array.from(last.nodes, ([node, use]) => [
+        node,
+        difference(first.nodes.get(node), use, seconds),
+      ]),
+    );
+    const generator = difference(first.generator, last.generator, seconds);
+    const machineCores =
+      last.machineSeconds === undefined || first.machineSeconds === undefined
+        ? undefined
+        : (last.machineSeconds - first.machineSeconds) / seconds;
+    const cores = availableParallelism();
+    const own = Object.values(nodes).reduce((sum, used) => sum + used.cores, generator.cores);
+    return {
+      nodes,
+      generator,
+      othersCores: machineCores === undefined ? null : Math.max(0, machineCores - own),
+      limit: limitOf({ nodes, generator, machineCores, cores }),
+    };
+  }
+
+  #read(): Reading {
+    const uses = Array.from(this.#trees, ([node, tree]) => [node, useOf(tree.members())] as const);
+    return {
+      atMs: performance.now(),
+      nodes: new Map(uses.flatMap(([node, use]) => (use === undefined ? [] : [[node, use]]))),
+      generator: useOf(this.#generators) ?? ownUse(),
+      machineSeconds: machineSeconds(),
+    };
+  }
+}
+
+/** Where there is no `/proc`: nobody knows its threads. */
+function ownUse(): ProcessUse {
+  const { user, system } = process.cpuUsage();
+  const memoryBytes = process.memoryUsage.rss();
+  return { cpuSeconds: (user + system) / 1e6, threadSeconds: new Map(), memoryBytes };
+}
+
+function difference(before: ProcessUse | undefined, after: ProcessUse, seconds: number): Used {
+  let busiest = 0;
+  for (const [thread, used] of after.threadSeconds) {
+    busiest = Math.max(busiest, used - (before?.threadSeconds.get(thread) ?? 0));
+  }
+  return {
+    // A process that ends as an orphan takes its CPU time with it.
+    cores: Math.max(0, after.cpuSeconds - (before?.cpuSeconds ?? 0)) / seconds,
+    busiestThread: busiest / seconds,
+    memoryBytes: after.memoryBytes,
+  };
+}
+
+/** Undefined where there is no `/proc`. */
+function machineSeconds(): number | undefined {
+  try {
+    return cpuSecondsOfMachine();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { makeRandom } from '../../../lib/prng.ts';
+import { firstWrites, type Operation, operationDrawer } from './operations.ts';
+
+const DATA = { keys: 10, distribution: 'uniform', valueBytes: 7 } as const;
+
+function draws(type: Operation['type'], readShare: number) {
+  const operation = { name: type, type, readShare, model: 'cas-register', readMode: 'x' };
+  const draw = operationDrawer(operation, DATA);
+  const random = makeRandom(1);
+  return Array.from({ length: 1000 }, () => draw(random));
+}
+
+test('a mix has its share of reads', () => {
+  const reads = draws('mixed', 0.9).filter(({ f }) => f === 'read').length;
+  expect(reads).toBeGreaterThan(850);
+  expect(reads).toBeLessThan(950);
+});
+
+test('values have the size that was asked for, and all keys have one before the load begins', () => {
+  const first = firstWrites(DATA);
+  const keys = new Set(first.map(({ key }) => key));
+  expect(keys.size).toBe(DATA.keys);
+  for (const { f, key, value } of [...first, ...draws('write', 0)]) {
+    expect(f).toBe('write');
+    expect(keys).toContain(key);
+    expect(value).toHaveLength(DATA.valueBytes);
+  }
+});
+
+test('a compare-and-set expects one of the two values that keys may hold, and writes the other', () => {
+  const values = new Set(firstWrites(DATA).map(({ value }) => value));
+  const pairs = draws('cas', 0).map(({ value }) => value as readonly string[]);
+  expect(pairs.some(([from = '']) => values.has(from))).toBe(true);
+  for (const [from, to] of pairs) expect(from).not.toBe(to);
+});

@@ -1,0 +1,60 @@
+import type { Invocation } from '../../../contracts/client.ts';
+import type { Random } from '../../../lib/prng.ts';
+import { type Distribution, keyDrawer } from './keys.ts';
+
+/** What is measured by itself: operations of one kind, or a mix of reads and writes. */
+export interface Operation {
+  /** As the user wrote it, and as tables show it: `read:stale`. */
+  readonly name: string;
+  readonly type: 'write' | 'read' | 'mixed' | 'cas' | 'txn';
+  /** Of the checker, as in `ConnectOptions`. */
+  readonly model: string;
+  readonly readMode: string;
+  /** From 0 to 1. */
+  readonly readShare: number;
+}
+
+export interface Data {
+  readonly keys: number;
+  readonly distribution: Distribution;
+  readonly valueBytes: number;
+}
+
+/** Far from the keys of the clients whose operations are judged. */
+const keyName = (key: number): string => `bench-${key}`;
+/** Transactions have keys of their own: all of these are in one group. */
+const TXN_GROUP = 'bench-txn';
+
+/** Draws the operations of a load, one after the other. */
+export function operationDrawer(
+  { type, readShare }: Operation,
+  { keys, distribution, valueBytes }: Data,
+): (random: Random) => Invocation {
+  const drawKey = keyDrawer(keys, distribution);
+  const values = twoValues(valueBytes);
+  return (random) => {
+    const key = keyName(drawKey(random));
+    if (type === 'txn') {
+      const other = keyName(drawKey(random));
+      const parts = [
+        ['r', key, null],
+        ['w', other, random.pick(values)],
+      ];
+      return { f: 'txn', key: TXN_GROUP, value: parts };
+    }
+    // Each key holds one of two values, so that a CAS prepared beforehand is applied half of the time.
+    if (type === 'cas') return { f: 'cas', key, value: random.shuffle(values) };
+    if (random.float() < readShare) return { f: 'read', key, value: null };
+    return { f: 'write', key, value: random.pick(values) };
+  };
+}
+
+/** Writes each key once, so that every read finds a value. */
+export function firstWrites({ keys, valueBytes }: Data): Invocation[] {
+  const [value = ''] = twoValues(valueBytes);
+  return Array.from({ length: keys }, (_, key) => ({ f: 'write', key: keyName(key), value }));
+}
+
+function twoValues(bytes: number): readonly string[] {
+  return ['a'.repeat(bytes), 'b'.repeat(bytes)];
+}

@@ -1,0 +1,109 @@
+import type { Clock } from '../../../contracts/clock.ts';
+import type { HttpRequest } from '../../../contracts/target.ts';
+import { MILLISECOND } from '../../../lib/duration.ts';
+import { makeRandom } from '../../../lib/prng.ts';
+import { UserError } from '../../../lib/user-error.ts';
+import type { Answers } from './ceiling.ts';
+import { performAll } from './client-load.ts';
+import { Tally } from '../../../analysis/statistics/operation-counts.ts';
+import { TIMEOUT_NS } from './ledger.ts';
+import { type Data, firstWrites, type Operation, operationDrawer } from './operations.ts';
+import type { Store } from './store.ts';
+
+export interface Prepared {
+  readonly store: Store;
+  readonly operations: readonly Operation[];
+  readonly data: Data;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  /** Counts the operations that prepare the measurements. */
+  readonly unmeasured: Tally;
+}
+
+const CONNECTIONS = 32;
+/** Enough for a mix to draw each of its kinds. */
+const SAMPLES = 64;
+
+/**
+ * Gives every key a value, so that reads find one.
+ *
+ * @throws UserError (`infrastructure`, GONG-E314) when the store takes none
+ */
+export async function fill(prepared: Prepared): Promise<void> {
+  const { store, operations, data, clock, signal, unmeasured } = prepared;
+  const writer = operations.find(({ type }) => type !== 'txn');
+  // Transactions have keys of their own, and write them.
+  if (writer === undefined) return;
+  const url = store.url(await store.leader());
+  const { model, readMode } = writer;
+  const connect = () => store.target.connect(url, { model, readMode, inSessions: false });
+  const writes = firstWrites(data);
+  const clients = { clock, connect, connections: Math.min(CONNECTIONS, writes.length), signal };
+  const tally = new Tally(TIMEOUT_NS);
+  await performAll({ ...clients, tally }, writes);
+  const counts = tally.counts();
+  unmeasured.add(counts);
+  if (counts.succeeded > 0 || signal.aborted) return;
+  throw new UserError({
+    kind: 'infrastructure',
+    code: 'GONG-E314',
+    what: `${store.target.name} took none of the ${writes.length} values that a load needs`,
+    why: `the most frequent error was: ${counts.errorKinds[0]?.kind}`,
+    fix: 'see the logs of its nodes; a smaller --value-size may help',
+  });
+}
+
+/**
+ * What the store answers to the requests of a load: a bare server that is compared with it says the same.
+ *
+ * @returns undefined where the target does not say how its operations look as requests
+ */
+export async function answersOf(prepared: Prepared): Promise<Answers | undefined> {
+  const { store, operations, data, signal } = prepared;
+  const { requests } = store.target;
+  if (requests === undefined) return undefined;
+  const url = store.url(await store.leader());
+  const answers: Record<string, string> = {};
+  for (const operation of operations) {
+    const draw = operationDrawer(operation, data);
+    const random = makeRandom('answers');
+    for (let i = 0; i < SAMPLES && !signal.aborted; i++) {
+      const request = requests.requestOf(draw(random), operation);
+      if (request === undefined) return undefined;
+      const { method, path } = request;
+      // A path without a key stands for one kind of request; of the others the method does.
+      const names = [`${method} ${path}`, method].filter((name) => !(name in answers));
+      if (names.length === 0) continue;
+      const answer = await sample(url, request, prepared);
+      // The measurement reports a store that does not respond. The bare server has a default response.
+      if (answer === undefined) break;
+      for (const name of names) answers[name] = answer;
+    }
+  }
+  return answers;
+}
+
+/** @returns the body of the response; undefined if there was no response */
+async function sample(
+  url: string,
+  { method, path, body, headers }: HttpRequest,
+  { clock, unmeasured }: Prepared,
+): Promise<string | undefined> {
+  const sentNs = clock.now();
+  try {
+    const response = await fetch(url + path, {
+      method,
+      body: body ?? null,
+      headers: { 'content-type': 'application/json', ...headers },
+      signal: AbortSignal.timeout(TIMEOUT_NS / MILLISECOND),
+    });
+    const answer = await response.text();
+    if (response.status === 200) unmeasured.recordSuccess();
+    else unmeasured.recordError(`HTTP ${response.status}`, clock.now() - sentNs);
+    return answer;
+  } catch (error) {
+    const cause = error instanceof Error ? (error.cause ?? error) : error;
+    unmeasured.recordError(String(cause), clock.now() - sentNs);
+    return undefined;
+  }
+}

@@ -1,0 +1,55 @@
+import type { Cluster } from '../../../contracts/cluster.ts';
+import type { NodeId } from '../../../contracts/names.ts';
+import type { Target } from '../../../contracts/target.ts';
+import { defined } from '../../../lib/assert.ts';
+import { SECOND } from '../../../lib/duration.ts';
+import { assignRoles, withClients } from '../../../lib/roles.ts';
+
+const PROBE_NS_MAX = 2 * SECOND;
+
+/** A cluster that runs, as a load generator sees it. */
+export class Store {
+  readonly target: Target;
+  readonly #cluster: Cluster;
+
+  constructor(target: Target, cluster: Cluster) {
+    this.target = target;
+    this.#cluster = cluster;
+  }
+
+  url(node: NodeId): string {
+    return this.#cluster.url(node);
+  }
+
+  /**
+   * The node that leads, by the newest term: all load goes there. Of a store without a leader, or while none is
+   * known, the first node.
+   */
+  async leader(): Promise<NodeId> {
+    const nodes = withClients(this.#cluster.nodes, assignRoles(this.target.roles, this.#cluster));
+    const first = defined(nodes[0], 'a cluster has a node');
+    if (this.target.hasLeader !== true || nodes.length === 1) return first;
+    const asked = nodes.map(async (node) => {
+      const status = await this.target.probe(this.url(node), PROBE_NS_MAX).catch(() => undefined);
+      const isLeader = status !== undefined && 'role' in status && status.role === 'leader';
+      return isLeader ? [{ node, term: status.term ?? 0 }] : [];
+    });
+    const leaders = (await Promise.all(asked)).flat();
+    return leaders.toSorted((a, b) => b.term - a.term)[0]?.node ?? first;
+  }
+
+  /** The process group of each node that runs on this machine. */
+  groups(): ReadonlyMap<NodeId, number> {
+    const { nodes, processes } = this.#cluster;
+    return new Map(
+      nodes.flatMap((node): [NodeId, number][] => {
+        const pid = processes?.pid(node);
+        return pid === undefined ? [] : [[node, pid]];
+      }),
+    );
+  }
+
+  async syncs(node: NodeId): Promise<number | undefined> {
+    return this.target.logSyncs?.(this.url(node), PROBE_NS_MAX);
+  }
+}

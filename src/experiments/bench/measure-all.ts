@@ -1,0 +1,82 @@
+import { type Ceiling, startCeiling } from './load/ceiling.ts';
+import type { Tally } from '../../analysis/statistics/operation-counts.ts';
+import type { Figures } from './load/figures.ts';
+import type { Knee } from './load/knee.ts';
+import { measureLadder } from './load/ladder.ts';
+import { LoadProcess } from './load/load-process.ts';
+import { answersOf, fill, type Prepared } from './load/prepare.ts';
+import { Store } from './load/store.ts';
+import type { Clock } from '../../contracts/clock.ts';
+import type { Cluster } from '../../contracts/cluster.ts';
+import { defined } from '../../lib/assert.ts';
+import { SECOND } from '../../lib/duration.ts';
+import type { RunPaths } from '../../results/paths.ts';
+import { claimCeilingPort } from './ceiling-port.ts';
+import type { BenchConfig } from './config.ts';
+
+/** Connections are open and buffers full after so long; programs were warmed up before. */
+export const LEAD_IN_MS = 300;
+
+/** The clients that are judged need some time to prove anything, however short the load is. */
+const JUDGED_NS_MIN = 6 * SECOND;
+
+export interface BenchLoad {
+  readonly config: BenchConfig;
+  readonly paths: RunPaths;
+  readonly clock: Clock;
+  /** What happens before there are figures, each a line. */
+  readonly say: (text: string) => void;
+  /** Counts the operations that belong to no measurement. */
+  readonly unmeasured: Tally;
+  readonly onFigures: (figures: Figures) => void;
+  readonly onKnee: (knee: Knee) => void;
+}
+
+/** All that is measured, on a cluster that serves. Ends early when the signal aborts. */
+export async function measureAll(
+  { config, paths, clock, say, unmeasured, onFigures, onKnee }: BenchLoad,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
+  const { run, operations, data, connections, measuredMs, ratePerSecond, knee } = config;
+  const beganNs = clock.now();
+  const store = new Store(run.target, cluster);
+  const prepared: Prepared = { store, operations, data, clock, signal, unmeasured };
+  say(`writing ${data.keys} keys\n`);
+  await fill(prepared);
+  if (signal.aborted) return;
+  await using owned = new AsyncDisposableStack();
+  const ceiling = config.hasCeiling
+    ? await ceilingFor(prepared, { config, paths }, owned)
+    : undefined;
+  const sender = owned.use(new LoadProcess());
+  await sender.ready;
+  say('warming up\n');
+  await measureLadder({
+    ...prepared,
+    sender,
+    seed: run.seed,
+    ceilingUrl: ceiling?.url,
+    connections,
+    ratePerSecond,
+    knee,
+    leadInMs: LEAD_IN_MS,
+    measuredMs,
+    onCounting: config.onCounting,
+    onFigures,
+    onKnee,
+  });
+  await clock.sleep(Math.max(0, beganNs + JUDGED_NS_MIN - clock.now()), signal);
+}
+
+async function ceilingFor(
+  prepared: Prepared,
+  { config: { run }, paths: { logsDir } }: Pick<BenchLoad, 'config' | 'paths'>,
+  owned: AsyncDisposableStack,
+): Promise<Ceiling | undefined> {
+  const answers = await answersOf(prepared);
+  if (answers === undefined) return undefined;
+  const { ports } = owned.use(await claimCeilingPort(run.basePort, run.nodes));
+  const port = defined(ports[0], 'one was asked for');
+  return owned.use(await startCeiling({ directory: logsDir, port, answers }));
+}

@@ -1,0 +1,125 @@
+import { explain, meaningOfExit } from '../../report/index.ts';
+import { describeDoubts } from '../../report/text/result.ts';
+import { ClusterLog } from '../../results/cluster-log.ts';
+import { describePlantedBug } from '../../results/planted-bug.ts';
+import { formatProgram } from '../../results/program.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+import { coloured } from '../../report/text/coloured.ts';
+import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { exitCodeOf } from '../../lib/failure-message.ts';
+import { factsOf, saveReports } from '../run/save.ts';
+import { exitOfRun, type Outcome, type Parts, sayErrors } from '../run/run.ts';
+import { describePromise } from '../run/system.ts';
+import type { BenchConfig, BenchFlags } from './config.ts';
+import { benchJson, type Measured, saveBench } from './document.ts';
+import { checkErrorRate } from './error-rate.ts';
+import { describeMeasured } from './text.ts';
+
+export interface BenchEnd extends Parts {
+  readonly flags: BenchFlags;
+  readonly bench: BenchConfig;
+  readonly outcome: Outcome;
+  readonly measured: Measured;
+}
+
+/** Prints and saves what was measured, also when only a part of it was. */
+export async function report(end: BenchEnd): Promise<ExitCode> {
+  const { flags, bench, measured, paths, signals, clock } = end;
+  const outcome = applyErrorGate(end);
+  const { result, verdict, program, exits, errors } = outcome;
+  const isEmpty = measured.figures.every(({ perSecond }) => perSecond === 0);
+  const known = worstExit([
+    exitOfRun(outcome, { signals }),
+    isEmpty ? EXIT.provedNothing : EXIT.pass,
+  ]);
+  const interrupted = signals.exit !== undefined;
+  const facts = factsOf({
+    exit: known,
+    isInterrupted: interrupted,
+    result,
+    verdict,
+    exits,
+    errors,
+    expectations: undefined,
+  });
+  const parts = { paths, flags: bench.runFlags };
+  sayErrors(errors, parts);
+  const isJson = flags.json === true;
+  if (isJson) {
+    process.stderr.write(coloured(describeDoubts(facts), process.stderr));
+  } else {
+    const { defect } = bench.run;
+    const promise = describePromise(bench.run);
+    const text = [
+      defect === undefined ? '' : `${describePlantedBug(defect.name)}\n`,
+      verdict?.valid === false ? WRONG_ANSWERS : '',
+      describeMeasured(measured),
+      `tested  ${formatProgram({ target: bench.run.target.name, program })}\n`,
+      describeVerdict(verdict),
+      promise === undefined ? '' : `  ${promise}\n`,
+      describeDoubts(facts),
+    ].join('');
+    process.stdout.write(coloured(text, process.stdout));
+  }
+  const late = [
+    ...(await saveReports({
+      paths,
+      facts,
+      verdict,
+      time: clock.now(),
+      isJson,
+      isDiskBounded: false,
+      // Of the clients that were judged: worth its time where they saw something.
+      html: verdict?.valid === false,
+    })),
+  ];
+  const exit = worstExit([known, ...late.map(exitCodeOf)]);
+  const json = benchJson(bench, measured, {
+    exit,
+    interrupted,
+    directory: paths.root,
+    verdict,
+    program,
+    gateFailures: facts.gateFailures,
+  });
+  try {
+    await saveBench(paths, json);
+  } catch (error) {
+    late.push(error);
+  }
+  sayErrors(late, parts);
+  if (isJson) process.stdout.write(`${JSON.stringify(json)}\n`);
+  const last = worstExit([exit, ...late.map(exitCodeOf)]);
+  process.stderr.write(
+    `\nexit ${last} (${meaningOfExit(last)})   seed ${bench.run.seed}   ${paths.root}\n`,
+  );
+  return last;
+}
+
+/** Records too many errors as a failed gate of the run, so that the exit code and every report show it. */
+function applyErrorGate({ bench, outcome, measured, paths, clock }: BenchEnd): Outcome {
+  const { result, errors } = outcome;
+  const { maxErrorRate, knee } = bench;
+  const failure = checkErrorRate(measured, { maxErrorRate, isKneeSearch: knee !== undefined });
+  // A run without a result has an error of its own.
+  if (failure === undefined || result === undefined) return outcome;
+  const gated = { ...result, gateFailures: [...result.gateFailures, failure] };
+  try {
+    using log = new ClusterLog(paths.cluster);
+    log.append({ time: clock.now(), type: 'gate', ...failure });
+  } catch (error) {
+    return { ...outcome, result: gated, errors: [...errors, error] };
+  }
+  return { ...outcome, result: gated };
+}
+
+const WRONG_ANSWERS =
+  'NO RESULT  the store gave wrong answers under this load: how fast they came says nothing\n';
+
+/** A pass takes a line; everything else is explained. */
+function describeVerdict(verdict: JudgeVerdict | undefined): string {
+  if (verdict === undefined) return 'answers  not checked\n';
+  if (verdict.valid !== true || verdict.completed === 0) return explain(verdict);
+  const { completed, keys } = verdict;
+  return `answers  linearizable: ${completed} operations on ${keys.total} keys of their own, done and checked beside the load\n`;
+}

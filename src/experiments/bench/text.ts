@@ -1,0 +1,162 @@
+import { formatPercent, sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import type { Figures, Used } from './load/figures.ts';
+import type { Knee, KneeReason } from './load/knee.ts';
+import { formatDuration } from '../../lib/duration.ts';
+import { formatSize } from '../../lib/size.ts';
+import type { BenchConfig } from './config.ts';
+import type { Measured } from './document.ts';
+import { describeErrors, describeMeasurement, findHiddenStallNs } from './error-text.ts';
+import { describeLimits, describeOthers } from './limit-text.ts';
+
+const LATENCIES = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
+
+/** What will be measured, before it is. */
+export function describeBench(config: BenchConfig): string {
+  const { run, operations, connections, data, measuredMs, ratePerSecond, knee } = config;
+  const { nodes, target, endpoints, seed } = run;
+  const where = endpoints === undefined ? 'on this machine' : `at ${endpoints.join(', ')}`;
+  const pace =
+    knee !== undefined
+      ? `open loop, the rate rises until it breaks ${knee.text}`
+      : ratePerSecond === undefined
+        ? 'closed loop'
+        : `open loop at ${ratePerSecond}/s`;
+  return [
+    `gong bench  seed ${seed}`,
+    `  cluster   ${nodes} ${target.name} node${nodes === 1 ? '' : 's'} ${where}, no faults`,
+    `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections`,
+    `  data      ${data.keys} keys, ${data.distribution}; values of ${formatSize(data.valueBytes)}`,
+    `  each      ${formatDuration(measuredMs * 1e6)}${config.hasCeiling ? ', and half as long on a bare HTTP server' : ''}`,
+    '',
+  ].join('\n');
+}
+
+/** One line while others are still to come. */
+export function describeStep({ operation, connections, ...figures }: Figures): string {
+  const { perSecond, latency, askedPerSecond, errorRate } = figures;
+  const asked = askedPerSecond === null ? '' : ` of ${askedPerSecond}/s`;
+  const p99 = latency.count === 0 ? '-' : formatDuration(latency.p99Ns);
+  return `${operation}, connections ${connections}: ${Math.round(perSecond)}/s${asked}, p99 ${p99}, error rate ${formatPercent(errorRate)}\n`;
+}
+
+/** Two tables and what follows from them. */
+export function describeMeasured({ figures, knees, unmeasured, canaries }: Measured): string {
+  if (figures.length === 0) return 'nothing was measured\n';
+  const lines = [
+    ...table(figures.map(speedOf)),
+    '',
+    ...table(figures.map(useOf)),
+    '',
+    ...describeLimits(figures),
+    ...knees.map((knee) => describeKnee(knee, figures)),
+    ...figures.flatMap((one) => [
+      ...describeErrors(describeMeasurement(one), one),
+      ...(one.ceiling === null
+        ? []
+        : describeErrors(`bare server, ${describeMeasurement(one)}`, one.ceiling)),
+    ]),
+    ...describeErrors(
+      'before the measurements',
+      sumCounts([unmeasured, ...figures.map(({ leadIn }) => leadIn)]),
+    ),
+    ...describeErrors('judged clients', canaries),
+    ...describeDoubts(figures),
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+type Row = Readonly<Record<string, string>>;
+
+function headOf({ operation, connections }: Figures): Row {
+  return { operation, connections: String(connections) };
+}
+
+function speedOf(figures: Figures): Row {
+  const { perSecond, askedPerSecond, ceilingPerSecond, latency, errors, writesPerSync } = figures;
+  const stallNs = findHiddenStallNs(figures);
+  return {
+    ...headOf(figures),
+    ...(askedPerSecond === null ? {} : { 'asked/s': String(askedPerSecond) }),
+    'done/s': whole(perSecond),
+    ...(ceilingPerSecond === null
+      ? {}
+      : {
+          'ceiling/s': whole(ceilingPerSecond),
+          'of it': `${Math.round((100 * perSecond) / ceilingPerSecond)} %`,
+        }),
+    ...Object.fromEntries(
+      LATENCIES.map((name) => [
+        `${name} ms`,
+        latency.count === 0 ? '-' : (latency[`${name}Ns`] / 1e6).toFixed(2),
+      ]),
+    ),
+    ...(stallNs === undefined ? {} : { 'max ms': `>${Math.floor(stallNs / 1e6)}` }),
+    started: String(figures.started),
+    errors: String(errors),
+    'error rate': formatPercent(figures.errorRate),
+    'writes/fsync': writesPerSync === null ? '' : writesPerSync.toFixed(1),
+  };
+}
+
+function useOf(figures: Figures): Row {
+  const shown = ({ cores, memoryBytes }: Used): string =>
+    `${cores.toFixed(2)} ${formatSize(memoryBytes)}`;
+  const used = { ...figures.nodes, 'load generator': figures.generator };
+  return {
+    'CPU cores, memory': figures.operation,
+    connections: String(figures.connections),
+    ...Object.fromEntries(Object.entries(used).map(([name, use]) => [name, shown(use)])),
+    others: figures.othersCores?.toFixed(2) ?? '',
+  };
+}
+
+/** Numbers to the right. Every row may have columns that others have not. */
+function table(rows: readonly Row[]): readonly string[] {
+  const names = [...new Set(rows.flatMap((row) => Object.keys(row)))];
+  const filled = names.filter((name) => rows.some((row) => (row[name] ?? '') !== ''));
+  const cells = [filled, ...rows.map((row) => filled.map((name) => row[name] ?? ''))];
+  const widths = filled.map((_, i) => Math.max(...cells.map((line) => line[i]?.length ?? 0)));
+  return cells.map((line) =>
+    line
+      .map((cell, i) => (i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0)))
+      .join('  ')
+      .trimEnd(),
+  );
+}
+
+function describeKnee(knee: Knee, figures: readonly Figures[]): string {
+  const { operation, connections, bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
+  const subject = `knee     ${operation}, connections ${connections}:`;
+  const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s keeps ${bound}`;
+  const broken = figures.findLast(
+    (one) =>
+      one.operation === operation &&
+      one.connections === connections &&
+      one.askedPerSecond === brokenPerSecond,
+  );
+  if (broken === undefined) return `${subject} ${kept}, no rate broke it`;
+  const reasons: Record<KneeReason, string> = {
+    errors: `has errors (${broken.errors} of ${broken.started} operations)`,
+    latency: `breaks ${bound}`,
+    backlog: `is not reached (${whole(broken.perSecond)}/s done)`,
+  };
+  const why = brokenBy.map((reason) => reasons[reason]).join(' and ');
+  return `${subject} ${kept}; ${brokenPerSecond}/s ${why}`;
+}
+
+function describeDoubts(figures: readonly Figures[]): readonly string[] {
+  const errors = figures.reduce((sum, one) => sum + one.errors, 0);
+  return [
+    ...(errors > 0
+      ? [`note     ${errors} operations failed or were unanswered: the percentiles leave them out`]
+      : []),
+    ...(figures.some(({ leaderChanged }) => leaderChanged)
+      ? ['note     the leader changed during a measurement: part of that time nobody served']
+      : []),
+    ...describeOthers(figures),
+  ];
+}
+
+function whole(value: number): string {
+  return String(Math.round(value));
+}

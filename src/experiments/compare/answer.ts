@@ -1,0 +1,86 @@
+import { formatDuration } from '../../lib/duration.ts';
+import type { ComparedMetric } from './metrics.ts';
+import type { MetricComparison, OtherComparison } from './comparison-report.ts';
+
+/** Nobody waits longer for the answer to one question. */
+const MINUTES_MAX = 120;
+
+/** What a comparison says of its second variant. */
+export type Answer = 'better' | 'worse' | 'no difference' | 'cannot tell';
+
+export function answerOf({ metric, comparison }: MetricComparison): Answer {
+  const { answer } = comparison;
+  if (answer === 'same') return 'no difference';
+  if (answer === 'unknown') return 'cannot tell';
+  return (answer === 'less') === metric.isLowerBetter ? 'better' : 'worse';
+}
+
+/**
+ * The answer in words: `better: median latency 28 % lower (21 to 35 %)`.
+ *
+ * @param pairNs - how long a pair of runs takes; undefined where there will be no more
+ */
+export function describeAnswer(one: MetricComparison, pairNs?: number): string {
+  const { metric, comparison } = one;
+  const answer = answerOf(one);
+  const { title } = metric;
+  if (answer === 'no difference') return `no difference above ${boundOf(comparison)} % in ${title}`;
+  if (answer !== 'cannot tell') return `${answer}: ${title} ${describeRatio(comparison)}`;
+  const { pairsLeft } = comparison;
+  if (comparison.ratio === null) {
+    return `cannot tell${pairNs === undefined ? '' : ' yet'} from ${title}: too few pairs`;
+  }
+  if (pairNs === undefined || pairsLeft === null) return `cannot tell from ${title}`;
+  const minutes = Math.ceil((pairsLeft * pairNs) / 60e9);
+  if (minutes > MINUTES_MAX) return `cannot tell from ${title}: the runs vary too much`;
+  return `cannot tell yet from ${title}: about ${minutes} more ${minutes === 1 ? 'minute' : 'minutes'}`;
+}
+
+/** The difference in one metric, for a table. "Not significant" needs enough pairs to find a difference. */
+export function describeDifference(one: MetricComparison | OtherComparison): string {
+  const { comparison } = one;
+  if (comparison.pairs === 0) return 'not measured';
+  const { low, high } = comparison;
+  if (low === null || high === null) return 'too few pairs';
+  if (!('isSignificant' in one) || one.isSignificant) return describeRatio(comparison);
+  if (!one.hasEnoughPairs) return 'too few pairs';
+  return `not significant (${signed(100 * (low - 1))} to ${signed(100 * (high - 1))} %)`;
+}
+
+/** How far from equal the ratio may be, in whole percent. */
+function boundOf({ low, high }: MetricComparison['comparison']): number {
+  const share = Math.max(1 - (low ?? 1), (high ?? 1) - 1);
+  return Math.max(1, Math.ceil(100 * share - 1e-9));
+}
+
+/** `28 % lower (21 to 35 %)`; `-` while nothing is known. */
+export function describeRatio({ ratio, low, high }: MetricComparison['comparison']): string {
+  if (ratio === null || low === null || high === null) return '-';
+  const percents = [low, high].map((one) => 100 * (one - 1));
+  const isOneSided = low >= 1 || high <= 1;
+  const [from = 0, to = 0] = isOneSided
+    ? percents.map(Math.abs).toSorted((a, b) => a - b)
+    : percents;
+  const interval = isOneSided
+    ? `${rounded(from)} to ${rounded(to)} %`
+    : `${signed(from)} to ${signed(to)} %`;
+  const change = 100 * (ratio - 1);
+  return `${rounded(Math.abs(change))} % ${change < 0 ? 'lower' : 'higher'} (${interval})`;
+}
+
+function rounded(percent: number): string {
+  return Math.abs(percent) < 10 ? percent.toFixed(1) : percent.toFixed(0);
+}
+
+function signed(percent: number): string {
+  return percent > 0 ? `+${rounded(percent)}` : rounded(percent).replace('-', '−');
+}
+
+/** A measured value in its unit. */
+export function showValue({ unit }: ComparedMetric, value: number | null | undefined): string {
+  if (value === null || value === undefined) return '-';
+  if (unit === 'ns') return formatDuration(value);
+  if (unit === 'ratio') return `${(100 * value).toFixed(1)} %`;
+  if (unit === 'count') return Number.isInteger(value) ? String(value) : value.toFixed(1);
+  return `${value.toFixed(value < 10 ? 1 : 0)}/s`;
+}

@@ -1,0 +1,79 @@
+import type { Json } from '../../../checker/index.ts';
+import type { Manifest } from '../../results/manifest.ts';
+
+/** Something that should be the same in all runs, and is not. */
+export interface Unequal {
+  readonly name: string;
+  /** Each once, as text. */
+  readonly values: readonly string[];
+}
+
+/** Options that say what load a run had, by their names in `manifest.json`. */
+const LOAD = [
+  'duration',
+  'concurrency',
+  'rate',
+  'operationTimeout',
+  'workload',
+  'keyOps',
+  'values',
+  'nemesis',
+  'nemesisInterval',
+  'schedule',
+] as const;
+
+/** Settings are there to differ; these are not: machine, versions and load. */
+const EQUAL: readonly (readonly [string, (run: Manifest) => Json | undefined])[] = [
+  ['machine', ({ machine }) => machine],
+  ['platform', ({ platform }) => platform],
+  ['Node', ({ node }) => node],
+  ['version of Gong', ({ gong }) => gong],
+  ['revision of Gong', ({ revision }) => revision],
+  ['cluster', ({ cluster }) => cluster],
+  ['workload', ({ workload }) => workload],
+  ...LOAD.map((name) => [`--${dashed(name)}`, (run: Manifest) => run.config[name]] as const),
+];
+
+function dashed(name: string): string {
+  return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}
+
+/** What forbids to compare these runs; nothing where all are alike. */
+export function unequalIn(runs: readonly Manifest[]): readonly Unequal[] {
+  return EQUAL.flatMap(([name, of]) => {
+    // What older runs have not recorded says nothing.
+    const values = new Set(
+      runs.map(of).flatMap((value) => (value === undefined ? [] : [text(value)])),
+    );
+    return values.size > 1 ? [{ name, values: [...values] }] : [];
+  });
+}
+
+/**
+ * Names two groups of runs by the settings in which they differ: `raft.fsync=always` and `raft.fsync=never`.
+ *
+ * @returns undefined where they differ in none, or a group has several values
+ */
+export function namesBySettings(
+  base: readonly Manifest[],
+  other: readonly Manifest[],
+): readonly [string, string] | undefined {
+  const all = [...base, ...other];
+  const names = new Set(all.flatMap(({ config }) => Object.keys(config)));
+  const load = new Set<string>(LOAD);
+  const differing = [...names].filter((name) => !load.has(name) && valuesOf(all, name).length > 1);
+  const nameOf = (runs: readonly Manifest[]): string =>
+    differing.map((name) => `${name}=${valuesOf(runs, name).join('|')}`).join(' ');
+  const isClear = [base, other].every((runs) =>
+    differing.every((name) => valuesOf(runs, name).length === 1),
+  );
+  return differing.length > 0 && isClear ? [nameOf(base), nameOf(other)] : undefined;
+}
+
+function valuesOf(runs: readonly Manifest[], name: string): readonly string[] {
+  return [...new Set(runs.map(({ config }) => text(config[name] ?? null)))];
+}
+
+function text(value: Json): string {
+  return typeof value === 'string' ? value : JSON.stringify(value);
+}

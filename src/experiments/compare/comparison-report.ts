@@ -1,0 +1,135 @@
+import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import {
+  type Comparison,
+  comparePairs,
+  type Pair,
+  pValueOfPairs,
+  smallestPValue,
+} from '../../analysis/statistics/comparison.ts';
+import { adjustHolm } from '../../analysis/statistics/holm.ts';
+import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
+import { type ComparedMetric, floorOf } from './metrics.ts';
+
+/** A run as it counts in a comparison: a row of `runs.csv`. */
+export interface MeasuredRun {
+  /** 0: what is compared against. 1: what is compared. */
+  readonly variant: number;
+  /** From 1. The runs of a pair have the same number. */
+  readonly pair: number;
+  readonly seed: string;
+  readonly directory: string | null;
+  readonly startedAt: string | null;
+  /** What `gong run` ended with. */
+  readonly exit: number;
+  /** Whether its history kept what the store promises; null where nobody knows. */
+  readonly kept: boolean | null;
+  /** By the names of the metrics; null where there was nothing to measure. */
+  readonly values: Readonly<Record<string, number | null>>;
+  /** Why the run did not pass. Baselines and sweeps of version 1 may lack this and the following fields. */
+  readonly why?: string | null;
+  /** Violations that `--expect` or the promise of the target excuses. */
+  readonly excused?: readonly { readonly kind: AnomalyKind; readonly count: number }[];
+  readonly operations?: OperationCounts | null;
+  /** The name and version of the tested program. */
+  readonly program?: string | null;
+}
+
+export function runsOfVariant(
+  runs: readonly MeasuredRun[],
+  variant: number,
+): readonly MeasuredRun[] {
+  return runs.filter((run) => run.variant === variant);
+}
+
+/** Whether the run reached its end, and so has values. */
+export function isMeasured({ values }: MeasuredRun): boolean {
+  return Object.keys(values).length > 0;
+}
+
+/** The programs that the runs tested, each once. */
+export function programsOf(runs: readonly MeasuredRun[]): readonly string[] {
+  return [...new Set(runs.flatMap(({ program }) => program ?? []))];
+}
+
+/** What all runs say of one metric. */
+export interface MetricComparison {
+  readonly metric: ComparedMetric;
+  /** Median of the runs of each variant; null without a value. */
+  readonly medians: readonly [number | null, number | null];
+  readonly comparison: Comparison;
+}
+
+/** Of a metric that does not decide. */
+export interface OtherComparison extends MetricComparison {
+  /** Whether the difference is real, though many metrics were looked at. */
+  readonly isSignificant: boolean;
+  /** False if no difference, however large, could have been significant with so few pairs. */
+  readonly hasEnoughPairs: boolean;
+}
+
+export interface ComparisonReport {
+  readonly primary: MetricComparison;
+  readonly others: readonly OtherComparison[];
+}
+
+const ALPHA = 0.05;
+
+/** One metric decides. The others are corrected for being many: one of them would soon differ by chance. */
+export function compareRuns(
+  runs: readonly MeasuredRun[],
+  metrics: readonly [ComparedMetric, ...ComparedMetric[]],
+  precision: number,
+): ComparisonReport {
+  const [primary, ...others] = metrics;
+  const pairs = others.map((metric) => pairsOf(runs, metric));
+  const pValues = others.map((metric, i) =>
+    pValueOfPairs(pairs[i] ?? [], { floor: floorOf(metric) }),
+  );
+  const isSignificant = (all: readonly number[], i: number): boolean =>
+    (adjustHolm(all)[i] ?? 1) < ALPHA;
+  return {
+    primary: compareMetric(runs, primary, precision),
+    others: others.map((metric, i) => ({
+      ...compareMetric(runs, metric, precision),
+      isSignificant: isSignificant(pValues, i),
+      hasEnoughPairs: isSignificant(pValues.with(i, smallestPValue(pairs[i]?.length ?? 0)), i),
+    })),
+  };
+}
+
+function compareMetric(
+  runs: readonly MeasuredRun[],
+  metric: ComparedMetric,
+  precision: number,
+): MetricComparison {
+  const valuesOf = (variant: number): readonly number[] =>
+    runs.flatMap((run) => {
+      const value = run.variant === variant ? run.values[metric.name] : null;
+      return value === null || value === undefined ? [] : [value];
+    });
+  const options = { precision, alpha: ALPHA, floor: floorOf(metric) };
+  return {
+    metric,
+    medians: [median(valuesOf(0)), median(valuesOf(1))],
+    comparison: comparePairs(pairsOf(runs, metric), options),
+  };
+}
+
+/** Pairs of which both runs have a value. */
+function pairsOf(runs: readonly MeasuredRun[], { name }: ComparedMetric): readonly Pair[] {
+  const numbers = [...new Set(runs.map(({ pair }) => pair))];
+  return numbers.flatMap((number) => {
+    const [base, other] = [0, 1].map(
+      (variant) =>
+        runs.find((run) => run.pair === number && run.variant === variant)?.values[name] ?? null,
+    );
+    return typeof base === 'number' && typeof other === 'number' ? [{ base, other }] : [];
+  });
+}
+
+/** Null of none. */
+export function median(values: readonly number[]): number | null {
+  const sorted = values.toSorted((a, b) => a - b);
+  const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]];
+  return low === undefined || high === undefined ? null : (low + high) / 2;
+}

@@ -1,0 +1,96 @@
+import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
+import type { Answer } from './answer.ts';
+import {
+  type MeasuredRun,
+  type MetricComparison,
+  programsOf,
+  runsOfVariant,
+} from './comparison-report.ts';
+import { type Correctness, correctnessOf } from './correctness.ts';
+import { sumOperations } from './error-rate.ts';
+import { type ComparisonResult, describeResult, type Ending, finalAnswer } from './result.ts';
+import type { SetOutcome } from '../outcome/outcome.ts';
+
+/** Version of the document. */
+const COMPARISON_SCHEMA = 1;
+
+interface MetricDocument {
+  readonly metric: string;
+  readonly title: string;
+  readonly unit: string;
+  readonly answer: Answer;
+  readonly medians: readonly [number | null, number | null];
+  readonly pairs: number;
+  /** Of the second variant to the first, with its interval. */
+  readonly ratio: number | null;
+  readonly low: number | null;
+  readonly high: number | null;
+}
+
+interface VariantDocument extends Correctness {
+  readonly name: string;
+  readonly operations: OperationCounts | null;
+  readonly programs: readonly string[];
+}
+
+/** What `gong compare --json` prints, and `comparison.json` holds. Times are nanoseconds, shares 0 … 1. */
+export interface ComparisonDocument extends SetOutcome {
+  readonly schema: typeof COMPARISON_SCHEMA;
+  readonly directory: string | null;
+  readonly sentence: string;
+  readonly ended: Ending['type'];
+  readonly precision: number;
+  readonly variants: readonly VariantDocument[];
+  readonly primary: MetricDocument;
+  /** Significant: real, though so many metrics were looked at. */
+  readonly others: readonly (MetricDocument & {
+    readonly isSignificant: boolean;
+    readonly hasEnoughPairs: boolean;
+  })[];
+  readonly runs: readonly (Omit<MeasuredRun, 'variant'> & { readonly variant: string })[];
+}
+
+export function comparisonDocument(
+  result: ComparisonResult,
+  its: { readonly directory: string | null; readonly outcome: SetOutcome },
+): ComparisonDocument {
+  const { names, runs, report, precision, ending } = result;
+  return {
+    schema: COMPARISON_SCHEMA,
+    directory: its.directory,
+    ...its.outcome,
+    sentence: describeResult(result).headline,
+    ended: ending.type,
+    precision,
+    variants: names.map((name, variant) => ({
+      name,
+      ...correctnessOf(runs, variant),
+      operations: sumOperations(runsOfVariant(runs, variant)),
+      programs: programsOf(runsOfVariant(runs, variant)),
+    })),
+    primary: metricDocument(result, report.primary),
+    others: report.others.map((one) => ({
+      ...metricDocument(result, one),
+      isSignificant: one.isSignificant,
+      hasEnoughPairs: one.hasEnoughPairs,
+    })),
+    runs: runs.map((run) => ({ ...run, variant: names[run.variant] ?? '' })),
+  };
+}
+
+function metricDocument(result: ComparisonResult, one: MetricComparison): MetricDocument {
+  const { metric, medians, comparison } = one;
+  const { name, title, unit } = metric;
+  const { pairs, ratio, low, high } = comparison;
+  return {
+    metric: name,
+    title,
+    unit,
+    answer: finalAnswer(result, one),
+    medians,
+    pairs,
+    ratio,
+    low,
+    high,
+  };
+}

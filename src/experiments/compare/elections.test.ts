@@ -1,0 +1,65 @@
+import { expect, test } from 'vitest';
+import type { ClusterEvent } from '../../results/cluster-log.ts';
+import { leadershipOf } from './elections.ts';
+
+const status = (seconds: number, term: number | null): ClusterEvent => ({
+  time: seconds * 1e9,
+  type: 'status',
+  node: 'n1',
+  role: 'follower',
+  term,
+  leader: null,
+  commitIndex: 0,
+  lastApplied: 0,
+  pid: 1,
+});
+const stage = (seconds: number, name: string): ClusterEvent => ({
+  time: seconds * 1e9,
+  type: 'stage',
+  stage: name,
+});
+/** From second 10 to second 12; another leader is seen half a second after its beginning. */
+const fault = (kind: string): ClusterEvent => ({
+  time: 30e9,
+  type: 'fault',
+  fault: 0,
+  kind,
+  shape: 'leader',
+  outcome: 'injected',
+  victims: ['n1'],
+  leader: 'n1',
+  value: {},
+  atNs: 0,
+  durationNs: 2e9,
+  required: [],
+  startedNs: 10e9,
+  healedNs: 12e9,
+  processes: [],
+  victimOperations: { ok: 0, fail: 0, info: 0, servedElsewhere: 0 },
+  election: { node: 'n2', term: 3, termBefore: 2, atNs: 10.5e9 },
+});
+
+test('elections before clients begin and after they have stopped are not needless', () => {
+  const events = [status(1, 0), status(2, 3), stage(3, 'run'), status(4, 3), stage(9, 'heal')];
+  expect(leadershipOf([...events, status(10, 5)]).needlessElections).toBe(0);
+});
+
+test('an election is needless unless a fault explains it; split votes count', () => {
+  const events = [status(1, 1), stage(2, 'run'), status(5, 2), status(11, 3), status(20, 5)];
+  expect(leadershipOf([...events, fault('kill')]).needlessElections).toBe(3);
+});
+
+test('slow links explain no election: a patient follower keeps its leader', () => {
+  const events = [status(1, 1), stage(2, 'run'), status(11, 2)];
+  expect(leadershipOf([...events, fault('slow')]).needlessElections).toBe(1);
+  expect(leadershipOf([...events, fault('kill')]).needlessElections).toBe(0);
+});
+
+test('a store that tells no terms has no count of elections', () => {
+  expect(leadershipOf([stage(2, 'run'), status(3, null)]).needlessElections).toBeNull();
+});
+
+test('time without a leader counts from the fault to the next leader that was seen', () => {
+  expect(leadershipOf([fault('kill')]).leaderlessNs).toBe(0.5e9);
+  expect(leadershipOf([]).leaderlessNs).toBeNull();
+});

@@ -1,0 +1,77 @@
+import {
+  errorRateOf,
+  formatPercent,
+  type OperationCounts,
+  sumCounts,
+} from '../../analysis/statistics/operation-counts.ts';
+import type { MeasuredRun } from './comparison-report.ts';
+
+/** A smaller difference between two error rates is never a clear one. */
+const DIFFERENCE_MIN = 0.001;
+const RATIO_MIN = 1.1;
+/** A difference must exceed this many standard errors. */
+const STANDARD_ERRORS_MIN = 3;
+/** A rate this many times as high needs no agreement between runs, if the difference is large too. */
+const RATIO_LARGE = 2;
+const DIFFERENCE_LARGE = 0.05;
+
+/** The operations of several runs together; null if no run recorded any. */
+export function sumOperations(runs: readonly MeasuredRun[]): OperationCounts | null {
+  const counts = countsOf(runs);
+  return counts.length === 0 ? null : sumCounts(counts);
+}
+
+/**
+ * Whether the operations of `runs` fail clearly more often than those of `others`. One mildly
+ * disturbed run among many makes no clear difference, but very bad runs cannot hide in their own scatter.
+ */
+export function failsMoreOften(
+  runs: readonly MeasuredRun[],
+  others: readonly MeasuredRun[],
+): boolean {
+  const [own, other] = [estimate(countsOf(runs)), estimate(countsOf(others))];
+  if (own === undefined || other === undefined) return false;
+  const difference = own.mean - other.mean;
+  const exceeds = (variance: number): boolean =>
+    difference > STANDARD_ERRORS_MIN * Math.sqrt(variance);
+  if (difference <= DIFFERENCE_MIN || own.mean <= RATIO_MIN * other.mean) return false;
+  if (!exceeds(own.binomialVariance + other.binomialVariance)) return false;
+  const isLarge =
+    own.mean > RATIO_LARGE * other.mean && (difference > DIFFERENCE_LARGE || own.min > other.max);
+  return isLarge || exceeds(own.runVariance + other.runVariance);
+}
+
+/** `60.2 %`, or `-` if the rate is unknown. */
+export function showErrorRate(counts: OperationCounts | null): string {
+  return counts === null ? '-' : formatPercent(errorRateOf(counts));
+}
+
+function countsOf(runs: readonly MeasuredRun[]): readonly OperationCounts[] {
+  return runs.flatMap(({ operations }) => operations ?? []).filter(({ started }) => started > 0);
+}
+
+/** The error rates of several runs. Both variances are those of the mean. */
+interface Estimate {
+  readonly mean: number;
+  readonly min: number;
+  readonly max: number;
+  /** If operations failed independently of each other. */
+  readonly binomialVariance: number;
+  /** From the scatter between the runs; 0 for a single run. */
+  readonly runVariance: number;
+}
+
+function estimate(counts: readonly OperationCounts[]): Estimate | undefined {
+  if (counts.length === 0) return undefined;
+  const shares = counts.map(errorRateOf);
+  const mean = shares.reduce((sum, share) => sum + share, 0) / shares.length;
+  const squares = shares.reduce((sum, share) => sum + (share - mean) ** 2, 0);
+  const operations = counts.reduce((sum, { started }) => sum + started, 0);
+  return {
+    mean,
+    min: Math.min(...shares),
+    max: Math.max(...shares),
+    binomialVariance: (mean * (1 - mean)) / operations,
+    runVariance: shares.length < 2 ? 0 : squares / (shares.length - 1) / shares.length,
+  };
+}

@@ -1,0 +1,87 @@
+import { leadershipOf } from './elections.ts';
+import type { MeasuredRun } from './comparison-report.ts';
+import type { ComparedMetric } from './metrics.ts';
+import { readRunRecord, type RunRecord } from '../../report/index.ts';
+import { parseClusterLog } from '../../results/cluster-log.ts';
+import { formatProgram } from '../../results/program.ts';
+import { countUnsent } from '../../analysis/statistics/load.ts';
+import {
+  NEVER_SENT,
+  type OperationCounts,
+  Tally,
+} from '../../analysis/statistics/operation-counts.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { summarizeRun } from '../outcome/count-run.ts';
+
+/** What a run may end with and have been measured all the same. */
+const MEASURED: ReadonlySet<number> = new Set([
+  EXIT.pass,
+  EXIT.violation,
+  EXIT.unknown,
+  EXIT.thresholdBroken,
+  EXIT.provedNothing,
+]);
+
+/** A run directory as a row of a comparison. Values only of a run that came to its end. */
+export async function readMeasuredRun(
+  directory: string,
+  place: Pick<MeasuredRun, 'variant' | 'pair'>,
+  metrics: readonly ComparedMetric[],
+  exitOfRun?: ExitCode,
+): Promise<MeasuredRun> {
+  const record = await readRunRecord(directory);
+  const { manifest, outcome, verdict } = record;
+  const {
+    exit,
+    why = null,
+    excused = [],
+    anomalies,
+  } = await summarizeRun(record, { honorsPromise: true, exit: exitOfRun });
+  const isWhole = MEASURED.has(exit) && outcome?.interrupted === false;
+  const isPromised =
+    anomalies.length > 0 && anomalies.every(({ excusedBy }) => excusedBy === 'promise');
+  return {
+    ...place,
+    seed: manifest?.seed ?? '',
+    directory,
+    startedAt: manifest?.startedAt ?? null,
+    exit,
+    kept: keptOf(isPromised || verdict?.valid, isWhole),
+    values: isWhole ? valuesOf(record, metrics) : {},
+    why,
+    excused,
+    operations: isWhole ? countOperations(record) : null,
+    program: manifest === undefined ? null : formatProgram(manifest),
+  };
+}
+
+function countOperations({ statistics, load }: RunRecord): OperationCounts | null {
+  if (statistics === undefined) return null;
+  if (statistics.counts !== undefined) return statistics.counts;
+  // Older runs record only the types of the completions.
+  const { ok, fail, info } = statistics.operations;
+  const errors = [
+    { outcome: 'failed', kind: 'fail', count: fail },
+    { outcome: 'unanswered', kind: 'info', count: info },
+    { outcome: 'unanswered', kind: NEVER_SENT, count: load === undefined ? 0 : countUnsent(load) },
+  ] as const;
+  const tally = new Tally(Infinity);
+  const errorKinds = errors.filter(({ count }) => count > 0).map((one) => ({ ...one, maxNs: 0 }));
+  tally.add({ succeeded: ok, errorKinds });
+  return tally.counts();
+}
+
+/** A run that did not come to its end may have broken its promise, and cannot have kept it. */
+function keptOf(valid: boolean | 'unknown' | undefined, isWhole: boolean): boolean | null {
+  if (valid === false) return false;
+  return valid === true && isWhole ? true : null;
+}
+
+function valuesOf(record: RunRecord, metrics: readonly ComparedMetric[]): MeasuredRun['values'] {
+  const { statistics, load, paths } = record;
+  if (statistics === undefined) return {};
+  const leadership = leadershipOf(parseClusterLog(paths.cluster));
+  return Object.fromEntries(
+    metrics.map((one) => [one.name, one.of({ statistics, leadership, load })]),
+  );
+}

@@ -1,0 +1,84 @@
+import { expect, test } from 'vitest';
+import type { MeasuredRun } from './comparison-report.ts';
+import { compared, refusing } from './testing/compared.ts';
+import { comparisonDocument } from './document.ts';
+import { decideComparison } from './outcome.ts';
+import { comparisonText } from './text.ts';
+
+/** 20 pairs in which the second variant takes `times` as long as the first. */
+function decide(times: number, change: (run: MeasuredRun) => Partial<MeasuredRun> = () => ({})) {
+  const result = compared({ times, pairs: 20, change });
+  const outcome = decideComparison(result, []);
+  const { answer } = comparisonDocument(result, { directory: null, outcome }).primary;
+  return { exit: outcome.exit, answer, text: comparisonText(result, outcome) };
+}
+
+test('a worse second variant ends with 4, and a better one with 0', () => {
+  expect(decide(2)).toMatchObject({ exit: 4, answer: 'worse' });
+  expect(decide(0.5)).toMatchObject({ exit: 0, answer: 'better' });
+});
+
+test.each([1, 2, 3, 5, 6])(
+  'one run that ends with %i decides, and its variant is not better',
+  (exit) => {
+    const failure = { exit, kept: exit !== 1, why: 'the cause' };
+    const found = decide(0.5, ({ variant, pair }) => (variant === 1 && pair === 3 ? failure : {}));
+    expect(found).toMatchObject({ exit, answer: 'cannot tell' });
+    expect(found.text).toMatch(new RegExp(`^exit ${exit} .*: new, 1 of 20 runs: the cause$`, 'm'));
+  },
+);
+
+test('a variant that refuses more operations is a regression, however fast the others are', () => {
+  const { exit, answer, text } = decide(0.5, ({ variant }) => refusing(600 * variant));
+  expect([exit, answer]).toEqual([4, 'cannot tell']);
+  expect(text).toContain('disqualified: its operations fail more often (60 % against 0 %)');
+  expect(text).toMatch(/error rate of all runs +0 % +60 % +clearly higher/);
+  expect(text).toContain('12000 failed, 0 unanswered (error rate 60 %): 12000 × overloaded');
+  expect(decide(1, ({ variant }) => refusing(20 * variant)).exit).toBe(4);
+});
+
+test('a first variant that is fast because it refuses operations proves no regression', () => {
+  const { exit, answer } = decide(2, ({ variant }) => refusing(600 * (1 - variant)));
+  expect([exit, answer]).toEqual([2, 'cannot tell']);
+});
+
+test('similar error rates, or one disturbed run, disqualify nothing', () => {
+  expect(decide(0.5, ({ variant }) => refusing(100 + 5 * variant)).answer).toBe('better');
+  const disturbed = decide(0.5, ({ variant, pair }) => refusing(pair === 4 ? 300 * variant : 0));
+  expect(disturbed).toMatchObject({ exit: 0, answer: 'better' });
+});
+
+test('a sevenfold p99 is "too few pairs" at 8 pairs, and significant at 12', () => {
+  const rowAt = (pairs: number, times: number): string | undefined => {
+    const result = compared({
+      times: 1,
+      pairs,
+      change: ({ variant, pair, values }) => {
+        const noise = 1 + 0.01 * Math.sin(5 * pair + variant);
+        return { values: { ...values, p99: 70e6 * times ** variant * noise } };
+      },
+    });
+    const text = comparisonText(result, decideComparison(result, []));
+    return text.split('\n').find((line) => line.includes('p99 latency'));
+  };
+  expect(rowAt(8, 7)).toMatch(/too few pairs$/);
+  expect(rowAt(12, 7)).toMatch(/600 % higher/);
+  expect(rowAt(12, 1)).toMatch(/not significant \(.* to .* %\)$/);
+});
+
+test('a higher error rate decides a comparison that has too few pairs for its metric', () => {
+  const result = compared({ times: 1, pairs: 4, change: ({ variant }) => refusing(300 * variant) });
+  const outcome = decideComparison(result, []);
+  expect(outcome.exit).toBe(4);
+  expect(comparisonText(result, outcome)).toMatch(
+    /^new against old: worse: operations fail more often/,
+  );
+});
+
+test.each([
+  ['a few very bad runs', (pair: number) => (pair <= 2 ? 800 : 0)],
+  ['errors in every run, in very different numbers', (pair: number) => (pair === 1 ? 400 : 5)],
+])('%s disqualify a variant', (_, failed) => {
+  const found = decide(0.5, ({ variant, pair }) => refusing(variant * failed(pair)));
+  expect(found).toMatchObject({ exit: 4, answer: 'cannot tell' });
+});

@@ -1,0 +1,42 @@
+import { answerOf, describeAnswer } from './answer.ts';
+import { type ComparisonResult, describeErrorRegression, findVeto } from './result.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { decideOutcome, type Reason, type SetOutcome } from '../outcome/outcome.ts';
+
+/**
+ * The outcome of a comparison: 4 if the second variant is worse or fails more often, 2 if the
+ * comparison is undecided, and any exit code of a run that takes precedence.
+ *
+ * @param problems - further reasons, such as an interruption
+ */
+export function decideComparison(
+  result: ComparisonResult,
+  problems: readonly Reason[],
+): SetOutcome {
+  const { runs, names } = result;
+  return decideOutcome(
+    runs.map((run) => ({ ...run, subject: names[run.variant] ?? '' })),
+    [...problems, ...reasonsOfAnswer(result)],
+  );
+}
+
+function reasonsOfAnswer(result: ComparisonResult): readonly Reason[] {
+  const { report, names } = result;
+  const answer = answerOf(report.primary);
+  const text = describeAnswer(report.primary);
+  const regression = (why: string): Reason => ({
+    exit: EXIT.regression,
+    subject: names[1],
+    text: why,
+  });
+  const errors = describeErrorRegression(result);
+  // A higher error rate decides the comparison, whatever the metric shows.
+  if (errors !== undefined) return [errors, ...(answer === 'worse' ? [text] : [])].map(regression);
+  if (answer === 'cannot tell') return [{ exit: EXIT.unknown, subject: null, text }];
+  if (answer !== 'worse') return [];
+  const veto = findVeto(result, report.primary);
+  if (veto === undefined) return [regression(text)];
+  // The first variant may owe its lead to what disqualifies it.
+  const doubt = `its ${report.primary.metric.title} is no fair reference: ${veto.why}`;
+  return [{ exit: EXIT.unknown, subject: names[0], text: doubt }];
+}

@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import { compared } from './testing/compared.ts';
+import { NASTY } from '../../report/testing/sample-run.ts';
+import { decideComparison } from './outcome.ts';
+import { comparisonPage } from './page.ts';
+import { runsCsv } from './runs-csv.ts';
+
+const result = compared({ times: 0.8, pairs: 20, names: ['old', NASTY] });
+
+test('the page shows every run as a dot, and names of variants as text', () => {
+  const page = comparisonPage(result, decideComparison(result, []));
+  // 20 runs of each variant, and one dot for the difference.
+  expect(page.match(/<circle/g)).toHaveLength(41);
+  expect(page).toContain('pair 20: ');
+  expect(page).not.toContain('<b>');
+  expect(page).not.toContain('<script');
+});
+
+test('a spreadsheet takes the name of a variant for a text, and never for a formula', () => {
+  const metrics = [result.report.primary.metric];
+  const [header, first, second] = runsCsv(result.names, metrics, result.runs).split('\n');
+  expect(header).toBe(
+    'variant,pair,seed,started_at,exit,violated,directory,p50_ns,started,succeeded,failed,unanswered',
+  );
+  expect(first).toBe('old,1,7,,0,false,,10000000,,,,');
+  expect(second).toMatch(/^"'=k/);
+});

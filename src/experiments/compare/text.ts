@@ -1,0 +1,82 @@
+import { describeDifference, showValue } from './answer.ts';
+import { runsOfVariant } from './comparison-report.ts';
+import { sumOperations, failsMoreOften, showErrorRate } from './error-rate.ts';
+import { type ComparisonResult, describeResult } from './result.ts';
+import { fenced, plain, table } from '../../report/markdown.ts';
+import { formatDuration } from '../../lib/duration.ts';
+import { aligned } from '../../report/text/table.ts';
+import type { SetOutcome } from '../outcome/outcome.ts';
+import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
+import type { ComparisonPlan } from './plan.ts';
+
+/** What will happen, before it does. */
+export function describeComparisonPlan(
+  { variants, metrics }: ComparisonPlan,
+  { precision, maxTime }: { readonly precision: string; readonly maxTime: string },
+): string {
+  const [base, other] = variants;
+  const { workload, durationNs, load, plan } = base.config;
+  const pace = load.ratePerSecond === undefined ? 'closed loop' : `${load.ratePerSecond}/s`;
+  const faults = plan.length === 0 ? 'no faults' : `${plan.length} faults`;
+  return [
+    `gong compare  ${other.name} against ${base.name}`,
+    `  runs     ${workload.name}, ${pace}, ${formatDuration(durationNs)} each, ${faults}`,
+    `  decides  ${metrics[0].title}, to ${precision}; for ${maxTime} at most`,
+    '',
+  ].join('\n');
+}
+
+/** The answer, and all metrics in a table, for a terminal. */
+export function comparisonText(result: ComparisonResult, outcome: SetOutcome): string {
+  const lines = [
+    describeResult(result).headline,
+    ...aligned([headerOf(result), ...rowsOf(result)]).map((line) => `  ${line}`),
+    ...detailsOf(result),
+  ];
+  return `${lines.join('\n')}\n${outcomeText(outcome)}`;
+}
+
+/** The same for a pull request. @param command - repeats the comparison; undefined if none can */
+export function comparisonMarkdown(
+  result: ComparisonResult,
+  outcome: SetOutcome,
+  command: string | undefined,
+): string {
+  return [
+    `**${plain(describeResult(result).headline)}**`,
+    '',
+    ...outcomeMarkdown(outcome),
+    ...table(headerOf(result), rowsOf(result)),
+    '',
+    ...detailsOf(result).map((line) => `- ${plain(line)}`),
+    ...(command === undefined ? [] : ['', ...fenced([command], 'sh')]),
+    '',
+  ].join('\n');
+}
+
+/** The sentences that every format prints beside the metrics. */
+export function detailsOf(result: ComparisonResult): readonly string[] {
+  const { errors, correctness, programs, ending } = describeResult(result);
+  return [...errors, ...correctness, ...programs, ending];
+}
+
+function headerOf({ names }: ComparisonResult): readonly string[] {
+  return ['median of runs', ...names, 'difference'];
+}
+
+function rowsOf({ report, runs }: ComparisonResult): readonly (readonly string[])[] {
+  const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
+  const lower = failsMoreOften(base, other) ? 'clearly lower' : '';
+  return [
+    ...[report.primary, ...report.others].map((one) => [
+      one.metric.title,
+      ...one.medians.map((median) => showValue(one.metric, median)),
+      describeDifference(one),
+    ]),
+    [
+      'error rate of all runs',
+      ...[base, other].map((each) => showErrorRate(sumOperations(each))),
+      failsMoreOften(other, base) ? 'clearly higher' : lower,
+    ],
+  ];
+}

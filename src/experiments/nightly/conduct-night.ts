@@ -1,0 +1,147 @@
+import path from 'node:path';
+import { type Cell, ofShard } from './cells.ts';
+import { NightLog, type NightMark } from './night-log.ts';
+import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
+import { lockFolder } from '../run/lock.ts';
+import { interruption, type Reason } from '../outcome/outcome.ts';
+import { appendToJobSummary } from '../run/save.ts';
+import type { Signals } from '../../lib/processes/signals.ts';
+import { Night, type NightParts } from './night.ts';
+import { infrastructureReason, withReasons } from './night-outcome.ts';
+import { type NightResult, type Shard, summarizeNight } from './result.ts';
+import { removeOld } from './remove-old.ts';
+import type { RunJob } from './run-job.ts';
+import { makeNightDirectory, type SavedNight, saveNight } from './save.ts';
+import type { ReadSuite } from './suite.ts';
+
+/** The same command resumes an unfinished night within this time. */
+const RESUMED_MS = 24 * 3600 * 1000;
+
+export interface NightOptions {
+  /** With the combinations of all shards. */
+  readonly suite: ReadSuite;
+  readonly shard: Shard;
+  readonly resultsDir: string;
+  /** Of `--seed`. */
+  readonly seed: string | undefined;
+  /** Of `--keep`; Infinity removes nothing. */
+  readonly keptMs: number;
+  readonly versionOf: (cell: Cell) => string;
+  readonly buildOf?: NightParts['buildOf'];
+  readonly runJob: RunJob;
+  readonly signals: Pick<Signals, 'signal' | 'exit'>;
+  readonly say: (text: string) => void;
+}
+
+/**
+ * Starts or resumes a night, runs it until its budget is spent, and saves its reports.
+ *
+ * @throws UserError (`usage`, GONG-E364; `infrastructure`, GONG-E041) before the first run
+ */
+export async function conductNight(options: NightOptions): Promise<SavedNight> {
+  const { suite, shard, resultsDir, versionOf, buildOf, runJob, signals, say } = options;
+  const nights = path.join(resultsDir, 'nights');
+  const lock = path.join(nights, `.${suite.name}-${shard.index}-of-${shard.count}`);
+  await makeNightDirectory(lock);
+  await using _lock = await lockFolder(lock, `the suite ${suite.name}`);
+  const log = new NightLog(path.join(nights, 'log.jsonl'));
+  const which = { suite: suite.name, shard: `${shard.index}/${shard.count}` };
+  const resumed = findUnfinished(log, which);
+  const mark = resumed ?? begin(log, which);
+  const folder = path.join(nights, mark.night);
+  await makeNightDirectory(folder);
+  const cells = ofShard(suite.cells, shard);
+  const date = mark.at.slice(0, 10).replaceAll('-', '');
+  const night = new Night({
+    name: mark.night,
+    folder,
+    cells,
+    versionOf,
+    buildOf,
+    seeds: `${date}-${shard.index}`,
+    simulatedSeeds: `${suite.name} ${options.seed ?? date}`,
+    budgetS: suite.budgetNs / 1e9,
+    log,
+    runJob,
+    signal: signals.signal,
+    say,
+  });
+  if (resumed !== undefined) say(`resuming ${mark.night}: ${night.runs.length} runs are done\n`);
+  if (night.superseded.size > 0) {
+    say(`a target or its settings have changed: its earlier passes do not count\n`);
+  }
+  await night.run();
+  const repeats = await night.listRepeats();
+  const { ended } = night;
+  const { exit: signalExit } = signals;
+  const result = summarizeNight(log, {
+    mark,
+    shard,
+    cells: cells.map(({ id }) => id),
+    combinations: suite.cells.map(({ id }) => id),
+    leftOut: suite.leftOut,
+    problems: [
+      ...(ended === undefined ? [] : [infrastructureReason(`the night ended early: ${ended}`)]),
+      ...interruption(signalExit),
+    ],
+    repeats,
+    superseded: night.superseded,
+  });
+  // Without its end mark, an interrupted night can be resumed.
+  const end = signalExit === undefined ? mark : undefined;
+  return { folder, result: await finish(result, { ...options, folder, log, end }) };
+}
+
+/** @returns the result, with one more reason if a step fails */
+async function finish(
+  result: NightResult,
+  options: NightOptions & {
+    readonly folder: string;
+    readonly log: NightLog;
+    readonly end: NightMark | undefined;
+  },
+): Promise<NightResult> {
+  const { folder, log, end, resultsDir, keptMs, say } = options;
+  const { suite, exit } = result;
+  try {
+    if (keptMs < Infinity) {
+      await removeOld(log, { resultsDir, suite, before: new Date(Date.now() - keptMs) });
+    }
+    await saveNight(folder, result, log);
+    await appendToJobSummary(path.join(folder, 'summary.md'));
+    if (end !== undefined) log.add({ ...end, type: 'end', at: new Date().toISOString(), exit });
+    return result;
+  } catch (error) {
+    say(failureMessage(error));
+    const cause = error instanceof Error ? error.message : String(error);
+    const text = `the results could not be saved: ${cause}`;
+    const reason: Reason = { exit: exitCodeOf(error), subject: null, text };
+    const failed = withReasons(result, [reason]);
+    // Files that were already written must not report a pass. On a full disk, the output is all that remains.
+    await saveNight(folder, failed, log).catch(() => undefined);
+    return failed;
+  }
+}
+
+type NightKey = Pick<NightMark, 'suite' | 'shard'>;
+
+function begin(log: NightLog, { suite, shard }: NightKey): NightMark {
+  const suffix = shard === '1/1' ? suite : `${suite}-${shard.replace('/', '-of-')}`;
+  const nameAt = (ms: number): string =>
+    `${new Date(ms).toISOString().replaceAll(/[-:]|\.\d+/g, '')}-${suffix}`;
+  const taken = new Set(log.marks.map(({ night, shardNight }) => shardNight ?? night));
+  const now = new Date();
+  // Two nights that start within one second must not share a directory.
+  let ms = now.getTime();
+  while (taken.has(nameAt(ms))) ms += 1000;
+  const mark: NightMark = { type: 'begin', night: nameAt(ms), suite, shard, at: now.toISOString() };
+  log.add(mark);
+  return mark;
+}
+
+/** The night that was killed or interrupted, if it began recently. */
+function findUnfinished({ marks }: NightLog, which: NightKey): NightMark | undefined {
+  const last = marks.findLast(({ suite, shard }) => suite === which.suite && shard === which.shard);
+  const isRecent = Date.now() - Date.parse(last?.at ?? '') < RESUMED_MS;
+  return last?.type === 'begin' && isRecent ? last : undefined;
+}

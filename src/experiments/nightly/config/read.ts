@@ -1,0 +1,100 @@
+import { globSync } from 'node:fs';
+import path from 'node:path';
+import type { z } from 'zod';
+import { UserError } from '../../../lib/user-error.ts';
+import { readAsUtf8 } from '../../../results/text-file.ts';
+import { loadModule } from '../../../lib/modules/load-module.ts';
+import type { GongConfig } from './config.ts';
+import { CONFIG, NAMES } from './schema.ts';
+import { nearestName } from './nearest-name.ts';
+import { lineOf } from './place.ts';
+
+const KIT_URL = new URL('./kit.ts', import.meta.url).href;
+const PROVIDED: ReadonlyMap<string, string> = new Map([['gong/config', KIT_URL]]);
+
+/** In order of precedence. */
+const FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map((extension) => `gong.config.${extension}`);
+
+export interface ReadConfig {
+  readonly file: string;
+  readonly config: GongConfig;
+}
+
+/**
+ * Reads `gong.config.ts` or one of its other forms.
+ *
+ * @param named - the file that `--config` names; undefined: the one in this directory, if there is one
+ * @throws UserError (`usage`): GONG-E380 it cannot be loaded, GONG-E381 something in it is wrong
+ */
+export async function readConfig(named?: string): Promise<ReadConfig | undefined> {
+  const [file, ...ignored] = named === undefined ? findConfigs() : [named];
+  if (file === undefined) return undefined;
+  if (ignored.length > 0) {
+    const others = ignored.join(', ');
+    process.stderr.write(
+      `warning: using ${file} and ignoring ${others}; choose one with --config\n`,
+    );
+  }
+  const { exported, text } = await loaded(file);
+  const { success, data, error } = CONFIG.safeParse(exported);
+  if (success) return { file, config: data };
+  const [issue] = error.issues;
+  const { place, why } = describeIssue(issue, text);
+  throw new UserError({
+    kind: 'usage',
+    code: 'GONG-E381',
+    what: `${file}${place} is not what Gong understands`,
+    why,
+    fix: 'correct it; docs/nightly.md lists what may stand there',
+  });
+}
+
+/** The configuration files in the working directory, in order of precedence: names in lower case come first. */
+export function findConfigs(): readonly string[] {
+  const names = globSync('gong.config.*').toSorted();
+  const spellings = FILES.flatMap((known) => names.filter((name) => name.toLowerCase() === known));
+  return [...new Set([...FILES.filter((name) => names.includes(name)), ...spellings])];
+}
+
+async function loaded(
+  file: string,
+): Promise<{ readonly exported: unknown; readonly text: string }> {
+  try {
+    const text = readAsUtf8(file).toString();
+    if (file.toLowerCase().endsWith('.json')) return { exported: JSON.parse(text), text };
+    const module = await loadModule(path.resolve(file), PROVIDED);
+    const exported = module['default'] ?? module['config'];
+    if (exported === undefined) throw new Error('it exports nothing by default');
+    return { exported, text };
+  } catch (cause) {
+    throw new UserError({
+      kind: 'usage',
+      code: 'GONG-E380',
+      what: `${file} cannot be read`,
+      why: cause instanceof Error ? (cause.message.split('\n')[0] ?? '') : String(cause),
+      fix: 'correct the file; docs/nightly.md begins with one that works',
+      cause,
+    });
+  }
+}
+
+function describeIssue(
+  issue: z.core.$ZodIssue | undefined,
+  text: string,
+): { readonly place: string; readonly why: string } {
+  if (issue === undefined) return { place: '', why: 'it has another form' };
+  const unknown = issue.code === 'unrecognized_keys' ? issue.keys[0] : undefined;
+  // Of several forms the last one is the object, whose own error says more.
+  const inner = issue.code === 'invalid_union' ? issue.errors.at(-1)?.[0] : undefined;
+  if (inner !== undefined) {
+    return describeIssue({ ...inner, path: [...issue.path, ...inner.path] }, text);
+  }
+  const at = unknown === undefined ? issue.path : [...issue.path, unknown];
+  const line = lineOf(text, at);
+  const where = at.map(String).join('.');
+  const place = line === undefined ? '' : `, line ${line},`;
+  if (unknown === undefined) return { place, why: `${where}: ${issue.message}` };
+  const meant = nearestName(unknown, NAMES);
+  const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
+  return { place, why: `${where} is not known${hint}` };
+}

@@ -1,0 +1,99 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { SuiteConfig } from './config/config.ts';
+import type { Cell } from './cells.ts';
+import type { PastRun } from './night-log.ts';
+import { DEFECTS } from '../../raft/defects/index.ts';
+import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
+import { DEFECT_ALONE, withDefectWords } from '../run/defect-words.ts';
+import { FLAWED_TARGET, ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { chooseControl } from './control-runs.ts';
+import { measurePower } from './night-power.ts';
+import { readSuite } from './suite.ts';
+
+const NOW = { night: 'tonight', seed: '1' };
+const IN_CLIENT = ['client-loses-writes', 'client-reads-old-values'];
+
+async function readCells(suite: SuiteConfig): Promise<readonly Cell[]> {
+  using project = new ScratchProject();
+  const nightly = { simulated: false, options: { nodes: 3 }, ...suite };
+  project.writeJson('suite.json', { suites: { nightly } });
+  return (await readSuite(undefined, { config: join(project.root, 'suite.json') })).cells;
+}
+
+function control(plantedBug: string, exit: number, night: string = NOW.night): PastRun {
+  const plantedIn = CLIENT_BUGS.has(plantedBug) ? 'client' : 'node';
+  const run = { night, cell: 'c', seed: '1', at: '', seconds: 1, exit, version: 'v' };
+  return { ...run, type: 'run', purpose: 'control', plantedBug, plantedIn };
+}
+
+test.each([
+  ['raft', 'register', 'none', IN_CLIENT],
+  ['raft', 'register', 'partition:follower', IN_CLIENT],
+  ['raft', 'set', 'kill:all', [...IN_CLIENT, 'sync-that-lies', 'names-not-synced']],
+  ['raft', 'queue', 'none', ['client-loses-writes', 'forwarded-twice']],
+  ['raft', 'txn', 'none', ['client-invents-values']],
+  [FLAWED_TARGET, 'counter', 'none', ['client-reads-old-values']],
+  [FLAWED_TARGET, 'rw-register', 'kill:all', IN_CLIENT],
+])('only applicable bugs are planted: %s %s %s', async (target, workload, nemesis, bugs) => {
+  const [cell] = await readCells({ targets: [target], workloads: [workload], nemeses: [nemesis] });
+  expect(cell?.plantedBugs).toEqual(bugs);
+});
+
+test('every planted bug exists', async () => {
+  const workloads = ['register', 'sessions', 'queue', 'lock', 'txn'];
+  const nemeses = ['partition', 'kill:all', 'reset'];
+  const cells = await readCells({ workloads, nemeses, simulated: '10m' });
+  const bugs = new Set(cells.flatMap(({ plantedBugs = [] }) => plantedBugs));
+  expect(bugs.size).toBeGreaterThan(20);
+  expect([...bugs].filter((name) => !DEFECTS.has(name) && !CLIENT_BUGS.has(name))).toEqual([]);
+});
+
+test('a self-test run has the workload, faults and options of its combination', async () => {
+  const options = { nodes: '5', rate: '70/s', nemesis: 'partition', workload: 'kv' };
+  const plantedBugs = ['stale-leader-read', 'client-loses-writes'];
+  const cells = [{ id: 'c', target: 'raft', options: { ...options, expect: 'k' }, plantedBugs }];
+  // The first bug of a night does not depend on the timing of a fault.
+  expect(chooseControl(cells, [], NOW)).toMatchObject({ plantedIn: 'client' });
+  const { words = [] } = chooseControl(cells, [control('client-loses-writes', 1)], NOW) ?? {};
+  expect(words.join(' ')).toBe(
+    '--nodes 5 --rate 70/s --nemesis partition --workload kv --expect k --defect stale-leader-read',
+  );
+  process.env[DEFECT_ALONE] = '1';
+  try {
+    expect(await withDefectWords(['run', ...words])).toEqual(['run', ...words]);
+  } finally {
+    delete process.env[DEFECT_ALONE];
+  }
+});
+
+test('bugs of nodes and of clients are each compared with their own earlier results', () => {
+  const repeat = (count: number, run: PastRun) => Array.from({ length: count }, () => run);
+  const earlier = repeat(200, control('client-loses-writes', 1, 'before'));
+  const found = control('client-loses-writes', 1);
+  const blindWith = (missed: string) =>
+    measurePower([found, ...repeat(5, control(missed, 0))], earlier).blind;
+  expect(blindWith('stale-leader-read')).toBeNull();
+  expect(blindWith('client-reads-old-values')).toContain('only 1 of 6');
+});
+
+test('a planted bug that the known failures excuse is neither seen nor missed', () => {
+  const masked = { ...control('client-reads-old-values', 0), isMasked: true };
+  expect(measurePower([masked], [])).toMatchObject({
+    controls: { planted: 0, found: 0 },
+    maskedControls: 1,
+    blind: null,
+  });
+});
+
+test('two different combinations with one name are refused, and exact duplicates count once', async () => {
+  const suite = { workloads: ['register'], nemeses: ['none'] };
+  const second = { target: 'raft', options: { readMode: 'lease' } };
+  await expect(readCells({ ...suite, targets: ['raft', second] })).rejects.toMatchObject({
+    code: 'GONG-E560',
+  });
+  expect(await readCells({ ...suite, targets: ['raft', 'raft'] })).toHaveLength(1);
+  expect(await readCells({ ...suite, targets: ['raft', { ...second, name: 'b' }] })).toHaveLength(
+    2,
+  );
+});

@@ -1,0 +1,146 @@
+import type { Workload } from '../../contracts/workload.ts';
+import { type Cell, type CellOptions, wordsOf } from './cells.ts';
+import type { PastRun } from './night-log.ts';
+import { controlRange } from './simulated.ts';
+import { CLIENT_BUGS, INVENTS_VALUES, READS, WRITES } from '../../targets/client-bugs.ts';
+import type { RunConfig } from '../run/options.ts';
+
+/** A self-test run: one combination of the suite with a planted bug, which the run should find. */
+export interface Control {
+  readonly cell: Cell;
+  readonly plantedBug: string;
+  readonly plantedIn: NonNullable<PastRun['plantedIn']>;
+  readonly words: readonly string[];
+}
+
+/** The properties of a combination that decide whether a bug can have an effect. */
+interface Traits {
+  readonly workload: Workload;
+  readonly nodes: number;
+  /** The words of `--nemesis`. */
+  readonly faults: readonly string[];
+  /** Reads are meant to be current, and the leader may serve them. */
+  readonly confirmsReads: boolean;
+}
+
+const hasLocks = ({ workload }: Traits): boolean => workload.functions.includes('acquire');
+const killsAll = ({ faults }: Traits): boolean => faults.includes('kill:all');
+const isolatesLeader = ({ faults, nodes }: Traits): boolean =>
+  nodes >= 3 && faults.some((word) => /^partition(:leader(-minority)?)?$/.test(word));
+
+/** Bugs of the reference node that show without a fault, and the combinations that they affect. */
+const FAULT_FREE_BUGS: Readonly<Record<string, (traits: Traits) => boolean>> = {
+  'lock-granted-while-held': hasLocks,
+  'lock-released-by-others': hasLocks,
+  'token-starts-again': hasLocks,
+  'forwarded-twice': ({ workload, nodes }) =>
+    nodes > 1 && workload.functions.some((f) => f === 'incr' || f === 'enqueue'),
+};
+
+/** Bugs of the reference node that need a fault. A sound combination misses them in some runs. */
+const FAULT_BUGS: Readonly<Record<string, (traits: Traits) => boolean>> = {
+  'stale-leader-read': (traits) =>
+    isolatesLeader(traits) && traits.confirmsReads && hasReads(traits.workload),
+  'commit-without-quorum': isolatesLeader,
+  'keep-conflicting-entries': isolatesLeader,
+  'sync-that-lies': killsAll,
+  'names-not-synced': killsAll,
+  'retry-applied-twice': ({ workload, faults }) =>
+    workload.inSessions === true && faults.some((word) => /^reset(:|$)/.test(word)),
+};
+
+/** Bugs that real runs seldom meet, and that the simulator finds with one of its first seeds. */
+const SIMULATED_BUGS = [
+  'acknowledge-before-fsync',
+  'commit-unproved-entries',
+  'vote-for-older-log',
+  'leader-counts-unsynced',
+  'truncate-on-old-append',
+  'vote-twice',
+];
+const SIMULATED_READ_BUGS = ['read-by-earlier-round', 'read-before-own-commit'];
+
+/** A sound combination can miss these: they need a well-timed fault, or many seeds. */
+const ELUSIVE_BUGS: ReadonlySet<string> = new Set([
+  ...Object.keys(FAULT_BUGS),
+  'leader-counts-unsynced',
+  'truncate-on-old-append',
+]);
+
+/** The planted bugs that can have an effect with the workload, faults and options of a combination. */
+export function listPlantedBugs(options: CellOptions, config: RunConfig): readonly string[] {
+  const { workload, nodes, readMode, readFrom, target, endpoints, isInContainers } = config;
+  const ofClients = listClientBugs(config);
+  if (options['target'] !== 'raft' || isInContainers || endpoints !== undefined) return ofClients;
+  const traits: Traits = {
+    workload,
+    nodes,
+    faults: String(options['nemesis'])
+      .split(',')
+      .map((word) => word.trim()),
+    confirmsReads: readMode === target.readModes[0] && readFrom !== 'follower',
+  };
+  const ofNodes = Object.entries({ ...FAULT_FREE_BUGS, ...FAULT_BUGS });
+  return [...ofClients, ...ofNodes.flatMap(([name, applies]) => (applies(traits) ? [name] : []))];
+}
+
+/** The same for a simulated combination. */
+export function listSimulatedBugs(workload: Workload | undefined): readonly string[] {
+  const isReading = workload !== undefined && hasReads(workload);
+  return [...SIMULATED_BUGS, ...(isReading ? SIMULATED_READ_BUGS : [])];
+}
+
+function listClientBugs({ workload, model }: RunConfig): readonly string[] {
+  if (workload.functions.includes('txn')) return [INVENTS_VALUES.name];
+  // The lagging model of a workload accepts old values.
+  const rejectsOldReads = hasReads(workload) && model === workload.model;
+  return [
+    ...(workload.functions.some((f) => WRITES.has(f)) ? ['client-loses-writes'] : []),
+    ...(rejectsOldReads ? ['client-reads-old-values'] : []),
+  ];
+}
+
+function hasReads({ functions }: Workload): boolean {
+  return functions.some((f) => READS.has(f));
+}
+
+/**
+ * Chooses the pair of combination and planted bug that has waited longest.
+ *
+ * @param past - of all nights, in order
+ * @param now.seed - draws the seeds of a simulated run
+ * @returns undefined if no bug applies to any of the combinations
+ */
+export function chooseControl(
+  cells: readonly Cell[],
+  past: readonly PastRun[],
+  { night, seed }: { readonly night: string; readonly seed: string },
+): Control | undefined {
+  const controls = past.filter(({ purpose }) => purpose === 'control');
+  const lastOfPair = new Map(controls.map((run, i) => [`${run.cell} ${run.plantedBug}`, i]));
+  const lastOfBug = new Map(controls.map(({ plantedBug }, i) => [plantedBug, i]));
+  // A night that finds no planted bug fails, so it starts with one that does not depend on luck.
+  const found = controls.filter((run) => run.night === night && run.exit === 1);
+  const hasFoundOne = ({ simulated }: Cell): boolean =>
+    found.some(({ seeds }) => (seeds === undefined) === (simulated === undefined));
+  const [next] = cells
+    .flatMap((cell) => (cell.plantedBugs ?? []).map((plantedBug) => ({ cell, plantedBug })))
+    .map(({ cell, plantedBug }) => ({
+      cell,
+      plantedBug,
+      rank: ELUSIVE_BUGS.has(plantedBug) && !hasFoundOne(cell) ? 1 : 0,
+      pairAt: lastOfPair.get(`${cell.id} ${plantedBug}`) ?? -1,
+      bugAt: lastOfBug.get(plantedBug) ?? -1,
+    }))
+    .toSorted((a, b) => a.rank - b.rank || a.pairAt - b.pairAt || a.bugAt - b.bugAt);
+  if (next === undefined) return undefined;
+  const { cell, plantedBug } = next;
+  const isSimulated = cell.simulated !== undefined;
+  const seeds = isSimulated ? ['--seeds', controlRange(seed), '--no-shrink'] : [];
+  return {
+    cell,
+    plantedBug,
+    plantedIn: isSimulated ? 'simulator' : CLIENT_BUGS.has(plantedBug) ? 'client' : 'node',
+    words: [...wordsOf(cell.options), ...seeds, '--defect', plantedBug],
+  };
+}

@@ -1,0 +1,93 @@
+import { meaningOfExit } from '../../report/index.ts';
+import { printable, shortened } from '../../report/markdown.ts';
+import type { NightResult } from './result.ts';
+import { describePower } from './text.ts';
+import { postJson } from './webhook.ts';
+
+const VARIABLE = 'GONG_DIGEST_WEBHOOK';
+const TIMEOUT_MS = 10_000;
+const PROXY_HINT = '; behind a proxy, check HTTPS_PROXY, HTTP_PROXY and NO_PROXY';
+const FINDINGS_TOLD = 4;
+const LENGTH_MAX = 200;
+
+/** Sends the digest of a night to a chat. It never throws, since a night is worth more than its digest. */
+export type SendDigest = (result: NightResult) => Promise<void>;
+
+/**
+ * Takes the address of a chat's webhook out of the environment. Whoever knows it can write there, so the
+ * processes of runs do not inherit it, and no message quotes it.
+ *
+ * @param say - told when the digest cannot be sent
+ */
+export function takeWebhook(say: (text: string) => void): SendDigest {
+  const address = process.env[VARIABLE] ?? '';
+  delete process.env[VARIABLE];
+  if (address === '') return async () => {};
+  const fail = (why: string): void => say(`GONG-E420  no digest was sent: ${why}\n`);
+  if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
+    // Now, not after hours.
+    say(`GONG-E420  no digest will be sent: ${VARIABLE} is no address that begins with https://\n`);
+    return async () => {};
+  }
+  return async (result) => {
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    try {
+      const status = await postJson(new URL(address), { text: digestOf(result) }, signal);
+      if (status < 200 || status > 299) fail(`the webhook answered with status ${status}`);
+    } catch (error) {
+      fail(
+        signal.aborted
+          ? `no answer within ${TIMEOUT_MS / 1000} s${PROXY_HINT}`
+          : explainError(error),
+      );
+    }
+  };
+}
+
+/** Quotes only the error's code and status, because its message may contain the address. */
+function explainError(error: unknown): string {
+  const { code, statusCode }: Record<string, unknown> =
+    typeof error === 'object' ? { ...error } : {};
+  if (code === 'ERR_PROXY_TUNNEL' && typeof statusCode === 'number') {
+    return `the proxy refused the connection with status ${statusCode}${PROXY_HINT}`;
+  }
+  return `the webhook cannot be reached${typeof code === 'string' ? ` (${code})` : ''}${PROXY_HINT}`;
+}
+
+/** A night in at most ten lines. */
+export function digestOf(result: NightResult): string {
+  const { findings, problems, cells, exit, night } = result;
+  const runs = cells.reduce((sum, cell) => sum + cell.runs, 0);
+  const more = findings.length - FINDINGS_TOLD;
+  const link = jobPage();
+  return [
+    `Gong: ${findings.length === 0 ? 'nothing found' : count(findings.length, 'finding')} in ${quote(night)}`,
+    `${count(runs, 'run')}; exit ${exit}, ${meaningOfExit(exit)}`,
+    describePower(result),
+    ...findings
+      .slice(0, FINDINGS_TOLD)
+      .map(({ name, sentence }) => `- ${quote(sentence === null ? name : `${name}: ${sentence}`)}`),
+    ...(more > 0 ? [`- and ${more} more`] : []),
+    ...(problems.length > 0 ? [`${count(problems.length, 'problem')}: see the summary`] : []),
+    ...(link === undefined ? [] : [link]),
+  ].join('\n');
+}
+
+/** Where CI shows the job with its summary and results. */
+function jobPage(): string | undefined {
+  const { env } = process;
+  const run = env['GITHUB_RUN_ID'];
+  return run === undefined
+    ? env['CI_JOB_URL']
+    : `${env['GITHUB_SERVER_URL']}/${env['GITHUB_REPOSITORY']}/actions/runs/${run}`;
+}
+
+/** Chats read `<!channel>`, `@all` and links in a text; not in code, and not without angle brackets. */
+function quote(text: string): string {
+  const plain = printable(shortened(text, LENGTH_MAX));
+  return `\`${plain.replaceAll('<', '‹').replaceAll('>', '›').replaceAll('`', "'")}\``;
+}
+
+function count(number: number, what: string): string {
+  return `${number} ${what}${number === 1 ? '' : 's'}`;
+}

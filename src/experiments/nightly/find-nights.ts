@@ -1,0 +1,106 @@
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { readLogLines } from './night-log.ts';
+
+export const RESULT = 'night.json';
+export const LOG = 'log.jsonl';
+export const NIGHTS = 'nights';
+/** How far below a named directory a results directory may be. */
+const DEPTH_MAX = 6;
+
+/** The place where one machine left its results. */
+export interface NightSource {
+  /** The directory that holds the log and the nights. */
+  readonly nights: string;
+  /** The name of the night to merge; undefined if the machine began none. */
+  readonly night: string | undefined;
+  /** The latest night of each other suite that the machine ran. */
+  readonly otherNights: readonly string[];
+  /** The user named this night's own directory. */
+  readonly isNamed: boolean;
+}
+
+/** Finds the directory of a night, a results directory, or any number of them below a directory. */
+export function findNights(directory: string): readonly NightSource[] {
+  if (existsSync(path.join(directory, RESULT)) || isUnfinishedNight(directory)) {
+    return [{ ...sourceOfNight(directory), isNamed: true }];
+  }
+  const found = search(directory, DEPTH_MAX, new Set());
+  // The output of an earlier merge may lie beside the shards.
+  const shards = found.filter((source) => !isMergeOutput(source));
+  return shards.length > 0 ? shards : found;
+}
+
+function search(directory: string, depth: number, seen: Set<string>): readonly NightSource[] {
+  if (!isDirectory(directory)) return [];
+  const real = realpathSync(directory);
+  if (seen.has(real) || existsSync(path.join(directory, 'sweep.json'))) return [];
+  seen.add(real);
+  if (existsSync(path.join(directory, RESULT))) return [sourceOfNight(directory)];
+  const nights = [directory, path.join(directory, NIGHTS)].find(holdsNights);
+  if (nights !== undefined) {
+    const [night, ...otherNights] = findLatest(nights);
+    return [{ nights, night, otherNights, isNamed: false }];
+  }
+  if (depth === 0) return [];
+  return listEntries(directory)
+    .filter((name) => !name.startsWith('.') && name !== 'node_modules')
+    .flatMap((name) => search(path.join(directory, name), depth - 1, seen));
+}
+
+function sourceOfNight(directory: string): NightSource {
+  const night = path.basename(path.resolve(directory));
+  return { nights: path.join(directory, '..'), night, otherNights: [], isNamed: false };
+}
+
+function isUnfinishedNight(directory: string): boolean {
+  const { nights, night } = sourceOfNight(directory);
+  const lines = isDirectory(directory) ? readLogLines(path.join(nights, LOG)) : [];
+  return lines.some((line) => line.type === 'begin' && line.night === night);
+}
+
+function holdsNights(directory: string): boolean {
+  if (readLogLines(path.join(directory, LOG)).length > 0) return true;
+  return path.basename(directory) === NIGHTS && listReported(directory).length > 0;
+}
+
+/** The latest night of each suite that this machine began, finished or not. The newest is first. */
+function findLatest(nights: string): readonly string[] {
+  const lines = readLogLines(path.join(nights, LOG));
+  const merged = new Set(lines.flatMap((line) => (line.type === 'merged' ? line.shards : [])));
+  // A merged log also lists the nights of other machines. CI artifacts omit empty directories.
+  const begun = lines
+    .flatMap(({ type, night }) => (type === 'begin' ? [night] : []))
+    .filter((night) => !merged.has(night) || existsSync(path.join(nights, night)));
+  // The names begin with the time.
+  const newestFirst = [...begun, ...listReported(nights)].toSorted().toReversed();
+  return [...Map.groupBy(newestFirst, suiteOfNight).values()].flatMap((own) => own.slice(0, 1));
+}
+
+/** The name of a night is `<utc>-<suite>`, followed by `-<index>-of-<count>` for a shard. */
+export function suiteOfNight(night: string): string {
+  return night.replace(/^\d{8}T\d{6}Z-/, '').replace(/-\d+-of-\d+$/, '');
+}
+
+function isMergeOutput({ nights, night = '' }: NightSource): boolean {
+  return readLogLines(path.join(nights, LOG)).some(
+    (line) => line.type === 'merged' && line.night === night && !line.shards.includes(night),
+  );
+}
+
+function listReported(nights: string): readonly string[] {
+  return listEntries(nights).filter((name) => existsSync(path.join(nights, name, RESULT)));
+}
+
+/** A directory that cannot be read counts as empty, so its shard is reported as missing. */
+function listEntries(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory).toSorted();
+  } catch {
+    return [];
+  }
+}
+
+function isDirectory(name: string): boolean {
+  return existsSync(name) && statSync(name).isDirectory();
+}

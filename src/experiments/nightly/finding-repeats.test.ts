@@ -1,0 +1,51 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import type { PastRun } from './night-log.ts';
+import { sampleRun } from '../../report/testing/sample-run.ts';
+import { FindingRepeats } from './finding-repeats.ts';
+
+const FINDING = 'raft: not linearizable';
+
+test('a violation that needs its fault is shown again by a schedule in which any leader may be hit', async () => {
+  using run = await sampleRun({ isStale: true });
+  const folder = mkdtempSync(path.join(tmpdir(), 'gong-repeats-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const base = { type: 'run', night: 'n', cell: 'c', seed: '7', at: '', seconds: 1 } as const;
+  const search = { ...base, purpose: 'search', exit: 1, version: 'v', finding: FINDING } as const;
+  const runs: PastRun[] = [{ ...search, directory: run.paths.root }];
+  const options = { target: 'raft', nemesis: 'partition:leader-minority' };
+  const repeats = new FindingRepeats({
+    cells: [{ id: 'c', target: 'raft', options }],
+    folder,
+    runs: () => runs,
+  });
+  const again = (attempt: string, exit: number): PastRun => {
+    return { ...search, purpose: 'repeat', attempt, exit };
+  };
+
+  const simple = await repeats.next(FINDING);
+  expect(simple?.words).toEqual(['--target', 'raft', '--seed', '7', '--nemesis', 'none']);
+  for (let i = 0; i < 8; i++) runs.push(again(simple?.name ?? '', 0));
+  const whole = await repeats.next(FINDING);
+  expect(whole).toMatchObject({ name: 'with all of its faults', isKnown: false });
+  const file = whole?.words.at(-1) ?? '';
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({
+    schema: 1,
+    faults: [{ kind: 'partition', shape: 'leader-minority', atNs: 1e9, durationNs: 6e9 }],
+  });
+  for (let i = 0; i < 3; i++) runs.push(again(whole?.name ?? '', 1));
+  expect(await repeats.next(FINDING)).toBeUndefined();
+  expect(await repeats.best(FINDING)).toMatchObject({ tried: { runs: 3, failed: 3 } });
+});
+
+test('a finding whose run directory is gone has nothing to repeat', async () => {
+  const base = { night: 'n', cell: 'c', seed: '7', at: '', seconds: 1, exit: 1, version: 'v' };
+  const directory = path.join(tmpdir(), 'gong-no-such-run');
+  const run: PastRun = { ...base, type: 'run', purpose: 'search', finding: FINDING, directory };
+  const cells = [{ id: 'c', target: 'raft', options: { target: 'raft' } }];
+  const repeats = new FindingRepeats({ cells, folder: tmpdir(), runs: () => [run] });
+  expect(await repeats.next(FINDING)).toBeUndefined();
+  expect(await repeats.best(FINDING)).toBeUndefined();
+});

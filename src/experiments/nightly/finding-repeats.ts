@@ -1,0 +1,138 @@
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import type { FaultRecord } from '../../contracts/fault-record.ts';
+import { type Cell, wordsOf } from './cells.ts';
+import type { PastRun } from './night-log.ts';
+import { type Attempt, bestAttempt, type FaultsKnown, nextAttempt, type Tried } from './repeats.ts';
+import { reportJson } from '../../report/index.ts';
+import { cannotWrite } from '../../results/write-error.ts';
+import { culprits } from '../../results/verdict.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { readRecord } from './run-facts.ts';
+
+type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
+
+/** The history and the log of the cluster tell of the same fault at almost the same time. */
+const SAME_NS = 1_000_000_000;
+
+/** A run that found something, as far as it can be repeated. */
+interface FailedRun {
+  readonly faults: readonly InjectedFault[];
+  readonly known: FaultsKnown;
+  /** Of `gong run`, without its faults. */
+  readonly words: readonly string[];
+  /** How files that belong to it begin. */
+  readonly prefix: string;
+}
+
+export interface Repeat {
+  readonly name: string;
+  readonly words: readonly string[];
+}
+
+/** How to see what a night found again: what was tried, what is next, and what is best so far. */
+export class FindingRepeats {
+  readonly #cells: readonly Cell[];
+  readonly #folder: string;
+  readonly #runs: () => readonly PastRun[];
+  readonly #failed = new Map<string, FailedRun>();
+
+  /**
+   * @param parts.folder - of the night: schedules are written there, so that commands can name them
+   * @param parts.runs - of this night so far
+   */
+  constructor(parts: {
+    readonly cells: readonly Cell[];
+    readonly folder: string;
+    readonly runs: () => readonly PastRun[];
+  }) {
+    this.#cells = parts.cells;
+    this.#folder = parts.folder;
+    this.#runs = parts.runs;
+  }
+
+  /**
+   * @returns undefined when nothing better can be found. `isKnown`: some way to see it again is known, with more faults.
+   * @throws UserError (`infrastructure`, GONG-E041)
+   */
+  async next(finding: string): Promise<(Repeat & { readonly isKnown: boolean }) | undefined> {
+    const failed = await this.#failedRun(finding);
+    if (failed === undefined) return undefined;
+    const next = nextAttempt(failed.known, this.#tried(finding));
+    if (next.type !== 'try') return undefined;
+    return { ...(await repeatWith(failed, next.attempt)), isKnown: next.known !== undefined };
+  }
+
+  /** @returns undefined when nothing of its run is left. @throws UserError (`infrastructure`, GONG-E041) */
+  async best(finding: string): Promise<(Repeat & { readonly tried: Tried }) | undefined> {
+    const failed = await this.#failedRun(finding);
+    if (failed === undefined) return undefined;
+    const { attempt, tried } = bestAttempt(failed.known, this.#tried(finding));
+    return { ...(await repeatWith(failed, attempt)), tried };
+  }
+
+  #tried(finding: string): ReadonlyMap<string, Tried> {
+    const runs = this.#runs().filter((run) => run.purpose === 'repeat' && run.finding === finding);
+    const tried = new Map<string, Tried>();
+    for (const { attempt = '', exit } of runs) {
+      const { runs: count, failed } = tried.get(attempt) ?? { runs: 0, failed: 0 };
+      const hasFailed = exit === EXIT.violation || exit === EXIT.nodeCrashed;
+      tried.set(attempt, { runs: count + 1, failed: failed + (hasFailed ? 1 : 0) });
+    }
+    return tried;
+  }
+
+  async #failedRun(finding: string): Promise<FailedRun | undefined> {
+    const known = this.#failed.get(finding);
+    if (known !== undefined) return known;
+    const searches = this.#runs().filter(({ purpose }) => purpose === 'search');
+    const findings = new Set(searches.flatMap((run) => run.finding ?? []));
+    // A CI cache may have restored the log without the run directories.
+    const run = searches.find((one) => one.finding === finding && existsSync(one.directory ?? ''));
+    const cell = this.#cells.find(({ id }) => id === run?.cell);
+    const record = await readRecord(run?.directory);
+    if (run === undefined || cell === undefined || record === undefined) return undefined;
+    const { faults, verdict } = reportJson(record, []);
+    const injected = faults.flatMap((fault) => (fault.outcome === 'injected' ? [fault] : []));
+    const [culprit] = verdict === null ? [] : culprits(verdict);
+    const isInForce = (fault: InjectedFault): boolean =>
+      (culprit?.faults ?? []).some(
+        ({ kind, startTime }) =>
+          kind === fault.kind && Math.abs(startTime - fault.startedNs) < SAME_NS,
+      );
+    const { nemesis: _nemesis, ...rest } = cell.options;
+    const failed = {
+      faults: injected,
+      known: {
+        count: injected.length,
+        inForce: injected.flatMap((fault, i) => (isInForce(fault) ? [i + 1] : [])),
+      },
+      words: [...wordsOf(rest), '--seed', run.seed],
+      prefix: path.join(this.#folder, `finding-${[...findings].indexOf(finding) + 1}`),
+    };
+    this.#failed.set(finding, failed);
+    return failed;
+  }
+}
+
+async function repeatWith(
+  { faults, words, prefix }: FailedRun,
+  { name, faults: some }: Attempt,
+): Promise<Repeat> {
+  if (some.length === 0) return { name, words: [...words, '--nemesis', 'none'] };
+  const file = `${prefix}-${some.length}-of-${faults.length}-faults.json`;
+  const written = faults.filter((_, i) => some.includes(i + 1)).map(scheduled);
+  try {
+    await writeFile(file, `${JSON.stringify({ schema: 1, faults: written }, null, 2)}\n`);
+  } catch (cause) {
+    throw cannotWrite(file, cause);
+  }
+  return { name, words: [...words, '--schedule', file] };
+}
+
+function scheduled({ kind, shape, atNs, durationNs, victims, value }: InjectedFault): object {
+  const fault = { kind, shape, atNs, durationNs };
+  // Another node leads next time: the shape finds it.
+  return shape.includes('leader') ? fault : { ...fault, nodes: victims, value };
+}

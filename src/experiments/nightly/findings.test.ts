@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest';
+import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import { findingsOf, nameCrash, nameViolation } from './findings.ts';
+import type { PastRun } from './night-log.ts';
+
+function violation(workload: string, kind: AnomalyKind, cell: string = workload): PastRun {
+  const finding = nameViolation({ target: 'store', workload, kind });
+  const run = { night: 'n', seed: '1', at: '', seconds: 1, exit: 1, version: 'v' };
+  return { ...run, type: 'run', purpose: 'search', cell, finding, anomaly: kind };
+}
+
+function countByName(...runs: readonly PastRun[]): Record<string, number> {
+  return Object.fromEntries(findingsOf(runs).map((each) => [each.name, each.runs.length]));
+}
+
+test('crashes of the same kind have one name, whatever their addresses and numbers', () => {
+  const [first, second] = [
+    'panic: index 7 out of range at 0x7ffee1',
+    'panic: index 12 out of range at 0x7aa',
+  ].map((line) => nameCrash('store', line));
+  expect(first).toBe('store: a node crashed: panic: index # out of range at #');
+  expect(second).toBe(first);
+});
+
+test('violations are grouped by workload and kind', () => {
+  expect(
+    countByName(
+      violation('register', 'stale-read', 'a'),
+      violation('register', 'stale-read', 'b'),
+      violation('register', 'value-never-written', 'a'),
+      violation('set', 'stale-read'),
+    ),
+  ).toEqual({
+    'store: not linearizable (register, stale-read)': 2,
+    'store: not linearizable (register, value-never-written)': 1,
+    'store: not linearizable (set, stale-read)': 1,
+  });
+});
+
+test('an undecided kind joins the definite kind of its own combination only', () => {
+  expect(
+    countByName(
+      violation('register', 'stale-or-lost', 'a'),
+      violation('register', 'lost-write', 'a'),
+      violation('register', 'stale-or-lost', 'b'),
+    ),
+  ).toEqual({
+    'store: not linearizable (register, lost-write)': 2,
+    'store: not linearizable (register, stale-or-lost)': 1,
+  });
+});
+
+test('the symptoms of lost writes form one finding', () => {
+  const symptoms = [violation('register', 'stale-or-lost'), violation('register', 'lost-update')];
+  expect(countByName(...symptoms)).toEqual({
+    'store: not linearizable (register, lost-update)': 2,
+  });
+  expect(countByName(...symptoms, violation('register', 'lost-write'))).toEqual({
+    'store: not linearizable (register, lost-write)': 3,
+  });
+});

@@ -1,0 +1,51 @@
+import type { AnomalyKind } from '../../contracts/anomaly.ts';
+import type { PastRun } from './night-log.ts';
+
+/** Runs that failed in the same way: one target, workload and kind of anomaly, or one fatal line. */
+export interface Finding {
+  /** `store: not linearizable (register, stale-read)`. */
+  readonly name: string;
+  readonly runs: readonly PastRun[];
+}
+
+const FATAL_LINE_MAX = 120;
+
+/** Groups the search runs by finding. The finding with the most runs comes first. */
+export function findingsOf(runs: readonly PastRun[]): readonly Finding[] {
+  const searches = runs.filter(({ purpose }) => purpose === 'search');
+  const grouped = Map.groupBy(searches, (run) => (moreSpecific(run, searches) ?? run).finding);
+  return [...grouped]
+    .flatMap(([name, own]) => (name === undefined ? [] : [{ name, runs: own }]))
+    .toSorted((a, b) => b.runs.length - a.runs.length);
+}
+
+/** One defect shows a definite kind in some runs of a combination, and only its symptoms in others. */
+const CAUSES: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
+  'lost-update': ['lost-write'],
+  'stale-or-lost': ['lost-write', 'lost-update', 'stale-read'],
+};
+
+function moreSpecific(run: PastRun, searches: readonly PastRun[]): PastRun | undefined {
+  const causes = run.anomaly === undefined ? [] : (CAUSES[run.anomaly] ?? []);
+  return causes
+    .map((cause) => searches.find(({ cell, anomaly }) => cell === run.cell && anomaly === cause))
+    .find((found) => found !== undefined);
+}
+
+/** @param violation.isolation - the broken level; undefined for a violation of linearizability */
+export function nameViolation(violation: {
+  readonly target: string;
+  readonly workload: string;
+  readonly kind: string;
+  readonly isolation?: string | undefined;
+}): string {
+  const { target, workload, kind, isolation } = violation;
+  const broken = isolation === undefined ? 'not linearizable' : `breaks ${isolation}`;
+  return `${target}: ${broken} (${workload}, ${kind})`;
+}
+
+/** The name omits addresses, timestamps and line numbers, which differ from crash to crash. */
+export function nameCrash(target: string, fatalLine: string = ''): string {
+  const pattern = fatalLine.replaceAll(/0x[\da-f]+|\d+/gi, '#').trim();
+  return `${target}: a node crashed${pattern === '' ? '' : `: ${pattern.slice(0, FATAL_LINE_MAX)}`}`;
+}

@@ -1,0 +1,97 @@
+import type { Caught } from './controls.ts';
+import { decideOutcome, type Reason } from '../outcome/outcome.ts';
+import { infrastructureReason } from './night-outcome.ts';
+import { distinctPrograms, type NightFinding, type Shard, type ShardResult } from './result.ts';
+
+/**
+ * Combines shards into the result that one machine would have reported.
+ *
+ * @param shards - of one suite, each once; at least one
+ * @param night - its name
+ */
+export function joinNights(shards: readonly ShardResult[], night: string): ShardResult {
+  const [first] = shards;
+  if (first === undefined) throw new Error('there is one shard at least');
+  const { suite, shard } = first;
+  const combinations = shards.find((each) => each.combinations.length > 0)?.combinations ?? [];
+  const missing = missingShards(shards, shard).map(
+    (each) => `shard ${nameOf(each)} is missing, with all that it ran`,
+  );
+  const { exit, reasons } = decideOutcome(
+    [],
+    [...shards.flatMap(reasonsWithShard), ...missing.map(infrastructureReason)],
+  );
+  const cells = new Map(shards.flatMap((each) => each.cells).map((cell) => [cell.cell, cell]));
+  const names = [...new Set([...combinations, ...cells.keys()])];
+  const findings = joinFindings(shards.flatMap((each) => each.findings));
+  const blind = shards.flatMap((each) =>
+    each.blind === null ? [] : [`on shard ${nameOf(each.shard)} ${each.blind}`],
+  );
+  return {
+    schema: 1,
+    night,
+    suite,
+    startedAt: shards.map(({ startedAt }) => startedAt).toSorted()[0] ?? '',
+    exit,
+    reasons,
+    excused: shards.flatMap(({ excused }) => excused),
+    seconds: shards.reduce((sum, { seconds }) => sum + seconds, 0),
+    findings,
+    controls: addCaught(shards.map(({ controls }) => controls)),
+    clientControls: addCaught(shards.flatMap(({ clientControls }) => clientControls ?? [])),
+    maskedControls: shards.reduce((sum, { maskedControls = 0 }) => sum + maskedControls, 0),
+    controlCrashes: shards.flatMap(({ controlCrashes = [] }) => controlCrashes),
+    // All shards plan from one log, so the one that knows most knows all.
+    earlierControls: shards
+      .map(({ earlierControls }) => earlierControls)
+      .reduce((a, b) => (b.planted > a.planted ? b : a)),
+    blind: blind.length === 0 || findings.length > 0 ? null : blind.join('; '),
+    cells: names.map(
+      (cell) => cells.get(cell) ?? { cell, runs: 0, exit: null, why: null, lastAt: null },
+    ),
+    problems: [...missing, ...new Set(shards.flatMap(({ problems }) => problems))],
+    shard: { index: 1, count: 1 },
+    programs: distinctPrograms(shards.flatMap(({ programs = [] }) => programs)),
+    combinations: names,
+    simulated: names.flatMap((id) =>
+      shards.flatMap(({ simulated }) => simulated.filter(({ cell }) => cell === id)),
+    ),
+  };
+}
+
+export function nameOf({ index, count }: Shard): string {
+  return `${index}/${count}`;
+}
+
+/** A reason that concerned the whole night of a shard now names that shard. */
+function reasonsWithShard({ reasons, shard }: ShardResult): readonly Reason[] {
+  const name = `shard ${nameOf(shard)}`;
+  return reasons.map((reason) => ({ ...reason, subject: reason.subject ?? name }));
+}
+
+function addCaught(all: readonly Caught[]): Caught {
+  return {
+    planted: all.reduce((sum, { planted }) => sum + planted, 0),
+    found: all.reduce((sum, { found }) => sum + found, 0),
+  };
+}
+
+function missingShards(shards: readonly ShardResult[], { count }: Shard): readonly Shard[] {
+  const there = new Set(shards.map(({ shard }) => shard.index));
+  return Array.from({ length: count }, (_, i) => ({ index: i + 1, count })).filter(
+    ({ index }) => !there.has(index),
+  );
+}
+
+/** By their names, with the command that shows each most often. */
+function joinFindings(all: readonly NightFinding[]): readonly NightFinding[] {
+  return [...Map.groupBy(all, ({ name }) => name)]
+    .map(([name, alike]): NightFinding => {
+      const [again = null] = alike
+        .flatMap((finding) => finding.again ?? [])
+        .toSorted((a, b) => b.failed / Math.max(1, b.runs) - a.failed / Math.max(1, a.runs));
+      const sentence = alike.find((finding) => finding.sentence !== null)?.sentence ?? null;
+      return { name, sentence, runs: alike.flatMap(({ runs }) => runs), again };
+    })
+    .toSorted((a, b) => b.runs.length - a.runs.length);
+}

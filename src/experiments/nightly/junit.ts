@@ -1,0 +1,72 @@
+import { meaningOfExit } from '../../report/index.ts';
+import { type Suite, suiteElement, type TestCase } from '../../report/junit-elements.ts';
+import { writeXml } from '../../report/xml.ts';
+import { outcomeSuite } from '../outcome/render.ts';
+import type { NightResult } from './result.ts';
+import { describeCrashes, describePrograms } from './text.ts';
+
+/** For CI: a test for each reason, each finding, each combination, and whether the night could have seen anything. */
+export function nightJunit(result: NightResult): string {
+  const { suite, startedAt, night, exit } = result;
+  const facts = {
+    packageName: `gong.${suite}`,
+    startedAt,
+    properties: {
+      night,
+      exit: `${exit} ${meaningOfExit(exit)}`,
+      programs: describePrograms(result).join('; ') || undefined,
+    },
+  };
+  const suites = [
+    outcomeSuite(result),
+    findings(result),
+    cells(result),
+    controls(result),
+    crashes(result),
+  ].filter(({ cases }) => cases.length > 0);
+  return writeXml({
+    name: 'testsuites',
+    children: suites.map((each, id) => suiteElement(each, id, facts)),
+  });
+}
+
+function findings({ findings: all }: NightResult): Suite {
+  const cases = all.map(({ name, sentence, again, runs }): TestCase => {
+    const message = sentence ?? name;
+    const details = [message, ...(again === null ? [] : [again.command])].concat(
+      runs.flatMap(({ directory }) => directory ?? []),
+    );
+    return { name, result: { type: 'failure', kind: 'finding', message, details } };
+  });
+  return { name: 'findings', seconds: 0, cases };
+}
+
+/** A combination has the result of its worst reason. */
+function cells(result: NightResult): Suite {
+  const cases = result.cells.map(({ cell: name, runs }): TestCase => {
+    const reasons = result.reasons.filter(({ subject }) => subject === name);
+    if (runs === 0 && reasons.length === 0) {
+      return { name, result: { type: 'skipped', message: 'the combination did not run' } };
+    }
+    const [worst] = outcomeSuite({ exit: result.exit, reasons, excused: [] }).cases;
+    return { name, result: worst?.result ?? { type: 'passed' } };
+  });
+  return { name: 'combinations', seconds: result.seconds, cases };
+}
+
+/** Self-test runs do not decide the exit code, so their crashes are not failures. */
+function crashes(result: NightResult): Suite {
+  const cases = describeCrashes(result).map((message): TestCase => ({
+    name: message,
+    result: { type: 'skipped', message },
+  }));
+  return { name: 'crashes in self-test runs', seconds: 0, cases };
+}
+
+function controls({ controls: { planted, found }, blind }: NightResult): Suite {
+  if (planted === 0) return { name: 'controls', seconds: 0, cases: [] };
+  const name = `${found} of ${planted} planted bugs were found`;
+  const result: TestCase['result'] =
+    blind === null ? { type: 'passed' } : { type: 'failure', kind: 'controls', message: blind };
+  return { name: 'controls', seconds: 0, cases: [{ name, result }] };
+}

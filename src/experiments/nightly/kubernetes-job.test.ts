@@ -1,0 +1,85 @@
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { type IJob, Job } from 'kubernetes-models/batch/v1/Job';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { parse } from 'yaml';
+import { ensureImage } from '../../clusters/docker/images/index.ts';
+import { engineHere, hasEngine } from '../../dev/testing/engine-here.ts';
+import { runInContainer } from '../../clusters/docker/testing/run-in-container.ts';
+import { readSuite } from './suite.ts';
+
+const ROOT = path.resolve(import.meta.dirname, '../../..');
+const MANIFEST = readFileSync(path.join(ROOT, 'docs/kubernetes-job.yaml'), 'utf8');
+
+/** What Kubernetes would refuse: values that do not fit its schema, and fields that it does not have. */
+function problemsOf(manifest: string): readonly string[] {
+  const unread = new Set<string>();
+  try {
+    // An instance would be a copy, of which nobody knows what was read.
+    Job.prototype.validate.call(watch(parse(manifest) as IJob, 'job', unread));
+  } catch (error) {
+    return [String(error)];
+  }
+  return [...unread].map((field) => `${field} is no field`);
+}
+
+/** The validator lets unknown fields pass, but reads every field that it knows. */
+function watch<T extends object>(value: T, place: string, unread: Set<string>): T {
+  const parts = new Map(
+    Object.entries(value).map(([name, part]: [string, unknown]) => {
+      const field = `${place}.${name}`;
+      if (!Array.isArray(value)) unread.add(field);
+      const isObject = typeof part === 'object' && part !== null;
+      return [name, isObject ? watch(part, field, unread) : part];
+    }),
+  );
+  return new Proxy(value, {
+    get(target, name) {
+      unread.delete(`${place}.${String(name)}`);
+      return parts.get(String(name)) ?? Reflect.get(target, name);
+    },
+  });
+}
+
+test("the Job of the manual fits Kubernetes' schema", () => {
+  expect(problemsOf(MANIFEST)).toEqual([]);
+});
+
+test.each([
+  ['a field with another name', 'completionMode:', 'completionsMode:', 'job.spec.completionsMode'],
+  [
+    'a command that is no list',
+    /command:[^]*?resources:/,
+    'command: gong\n          resources:',
+    'array',
+  ],
+])('%s does not', (_name, right, wrong, says) => {
+  const problems = problemsOf(MANIFEST.replace(right, wrong));
+  expect(problems).toEqual([expect.stringContaining(says)]);
+});
+
+describe.runIf(hasEngine)('the command of that Job', () => {
+  test('gives each combination to exactly one of its four pods', async () => {
+    const { spec } = parse(MANIFEST) as IJob;
+    const [, , script = ''] = spec?.template.spec?.containers[0]?.command ?? [];
+    const app = mkdtempSync(path.join(tmpdir(), 'gong-job-'));
+    onTestFinished(() => rmSync(app, { recursive: true }));
+    const programs = path.join(app, 'node_modules/.bin');
+    mkdirSync(programs, { recursive: true });
+    const door = '#!/bin/sh\nexec node /gong-sources/src/cli/gong.mjs "$@" --dry-run\n';
+    writeFileSync(path.join(programs, 'gong'), door);
+    chmodSync(path.join(programs, 'gong'), 0o755);
+    const engine = engineHere();
+    const { tag } = await ensureImage(engine, 'raft');
+    const ran: string[] = [];
+    for (let index = 0; index < (spec?.completions ?? 0); index++) {
+      const command = `cd /app && export JOB_COMPLETION_INDEX=${index} && ${script}`;
+      const binds = [`${ROOT}:/gong-sources:ro`, `${app}:/app:ro`];
+      const printed = await runInContainer(engine, tag, command, { Binds: binds });
+      ran.push(...printed.trimEnd().split('\n'));
+    }
+    const { cells } = await readSuite(undefined, {});
+    expect(ran.toSorted()).toEqual(cells.map(({ id }) => id).toSorted());
+  });
+});

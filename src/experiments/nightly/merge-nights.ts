@@ -1,0 +1,226 @@
+import { existsSync } from 'node:fs';
+import { copyFile } from 'node:fs/promises';
+import path from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { type MergeMark, NightLog, readLogLines } from './night-log.ts';
+import { quoted } from '../../report/index.ts';
+import { cannotWrite } from '../../results/write-error.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { appendToJobSummary } from '../run/save.ts';
+import { findNights, LOG, NIGHTS, type NightSource, RESULT, suiteOfNight } from './find-nights.ts';
+import { joinNights, nameOf } from './join-nights.ts';
+import { infrastructureReason, withReasons } from './night-outcome.ts';
+import type { NightFinding, ShardResult } from './result.ts';
+import { refuseFailedSuites } from './other-suites.ts';
+import { explainOutdated } from './outdated-shards.ts';
+import { noNight, readShard, type ShardNight } from './read-shard.ts';
+import { makeNightDirectory, type SavedNight, saveNight, tellNight } from './save.ts';
+
+interface MergeOptions {
+  readonly resultsDir: string;
+  /** Accepts shards that look outdated. */
+  readonly force?: boolean;
+  /** Absent: the suite that ran last. */
+  readonly suite?: string;
+}
+
+/** @returns the directory of the first night in or below a directory; undefined if there is none */
+export function findNight(directory: string): string | undefined {
+  const [source] = findNights(directory);
+  return source && path.join(source.nights, source.night ?? '');
+}
+
+/** `gong merge` for nights. @throws as `mergeShards` */
+export async function mergeNights(
+  directories: readonly string[],
+  flags: MergeOptions & { readonly json?: boolean },
+): Promise<ExitCode> {
+  const { folder, result } = await mergeShards(directories, flags);
+  return tellNight(folder, result, flags.json === true);
+}
+
+/**
+ * Makes one night of the results that `gong nightly --shard` left on several machines, and saves it.
+ *
+ * @throws UserError (`usage`): GONG-E411 a directory without a night, GONG-E412 shards of different suites, GONG-E413 one
+ *   that is there twice, GONG-E561 another suite failed; (`infrastructure`, GONG-E041)
+ */
+export async function mergeShards(
+  directories: readonly string[],
+  { resultsDir, force = false, suite }: MergeOptions,
+): Promise<SavedNight> {
+  const nights = path.join(resultsDir, NIGHTS);
+  const sources = findSources(directories);
+  const merges = readMerges([nights, ...sources.map((source) => source.nights)]);
+  const shards = readShards(directories, sources, suite).toSorted(bySharedOrder);
+  refuseOthers(shards);
+  if (suite === undefined) refuseFailedSuites(sources, merges);
+  const outdated = new Map(
+    force ? [] : shards.map((shard) => [shard, explainOutdated(shard, shards, merges)]),
+  );
+  const current = shards
+    .filter((shard) => outdated.get(shard) === undefined)
+    .map(({ result }) => result);
+  const names = current.map(({ night }) => night);
+  const night = (names.toSorted()[0] ?? '').replace(/-\d+-of-\d+$/, '');
+  const startedAt = current.map((result) => result.startedAt).toSorted()[0] ?? '';
+  const folder = path.join(nights, night);
+  await makeNightDirectory(folder);
+  const moved = [];
+  for (const shard of shards) {
+    const result = await movedTo(folder, shard);
+    const why = outdated.get(shard);
+    moved.push(why === undefined ? result : asOutdated(result, why));
+  }
+  const result = { ...joinNights(moved, night), startedAt };
+  const log = new NightLog(path.join(nights, LOG));
+  log.takeFrom(shards.map((shard) => path.join(shard.folder, '..', LOG)));
+  log.add({ type: 'merged', night, shards: names });
+  await saveNight(folder, result, log);
+  await appendToJobSummary(path.join(folder, 'summary.md'));
+  return { folder, result };
+}
+
+function findSources(directories: readonly string[]): readonly NightSource[] {
+  const found = directories.map((directory) => ({ directory, sources: findNights(directory) }));
+  const sources = found.flatMap((each) => each.sources);
+  // With a single unpacked results directory, `parts/*` also names the siblings of `nights`.
+  const roots = new Set(sources.map(({ nights }) => path.resolve(nights, '..')));
+  const empty = found.find(
+    (each) => each.sources.length === 0 && !roots.has(path.resolve(each.directory, '..')),
+  );
+  if (empty !== undefined) {
+    throw noNight(empty.directory, `neither ${RESULT} nor ${NIGHTS}/${LOG} is in or below it`);
+  }
+  return sources;
+}
+
+function readMerges(folders: readonly string[]): readonly MergeMark[] {
+  return folders
+    .flatMap((nights) => readLogLines(path.join(nights, LOG)))
+    .filter((line) => line.type === 'merged');
+}
+
+/** A machine that has a log and began no night yields no shard, which is then reported as missing. */
+function readShards(
+  directories: readonly string[],
+  sources: readonly NightSource[],
+  suite: string | undefined,
+): readonly ShardNight[] {
+  const shards = sources.flatMap((source) => {
+    const night = [source.night, ...source.otherNights].find(
+      (name) => suite === undefined || suiteOfNight(name ?? '') === suite,
+    );
+    return night === undefined ? [] : [readShard({ ...source, night })];
+  });
+  if (shards.length > 0) return shards;
+  const why =
+    suite === undefined
+      ? 'the log lists only nights that were merged before'
+      : `no machine has a night of the suite ${suite}`;
+  throw noNight(directories.join(', '), why);
+}
+
+/** The failures of an outdated shard still count. Its passes do not. */
+function asOutdated(result: ShardResult, why: string): ShardResult {
+  const { night, problems, cells, reasons } = result;
+  const text = `the shard is outdated: its latest night is ${night}, and ${why}; --force accepts it`;
+  const none = { planted: 0, found: 0 };
+  return {
+    ...withReasons(result, [infrastructureReason(text)]),
+    seconds: 0,
+    controls: none,
+    clientControls: none,
+    cells: cells.filter(({ cell }) => reasons.some(({ subject }) => subject === cell)),
+    problems: [`shard ${nameOf(result.shard)} is outdated`, ...problems],
+    simulated: [],
+  };
+}
+
+function bySharedOrder(a: ShardNight, b: ShardNight): number {
+  return a.result.shard.index - b.result.shard.index;
+}
+
+function refuseOthers(shards: readonly ShardNight[]): void {
+  const first = shards.find(({ result }) => result.combinations.length > 0) ?? shards[0];
+  if (first === undefined) throw new Error('there is one shard at least');
+  const { suite, shard: part, combinations } = first.result;
+  const other = shards.find(
+    ({ result }) =>
+      result.suite !== suite ||
+      result.shard.count !== part.count ||
+      (result.combinations.length > 0 && !isDeepStrictEqual(result.combinations, combinations)),
+  );
+  if (other !== undefined) {
+    throw usageError({
+      code: 'GONG-E412',
+      what: `${first.folder} and ${other.folder} are not parts of one night`,
+      why: 'their suites, or the numbers of their shards, differ',
+      fix: 'merge what one command line left, which differed in --shard alone',
+    });
+  }
+  for (const [i, { folder, result }] of shards.entries()) {
+    const before = shards[i - 1];
+    if (before?.result.shard.index !== result.shard.index) continue;
+    throw usageError({
+      code: 'GONG-E413',
+      what: `shard ${nameOf(result.shard)} is there twice`,
+      why: `it is in ${before.folder} and in ${folder}`,
+      fix: 'leave one of them out',
+    });
+  }
+}
+
+/** With paths that lead to the same files from here: other machines had theirs elsewhere. */
+async function movedTo(folder: string, { folder: from, result }: ShardNight): Promise<ShardResult> {
+  const relocate = <Located extends { readonly directory?: string }>(located: Located): Located => {
+    const { directory = '', ...rest } = located;
+    const place = path.join(from, '../..', ...directory.split(/[/\\]/).slice(-2));
+    return directory !== '' && existsSync(place)
+      ? { ...located, directory: place }
+      : (rest as Located);
+  };
+  const findings: NightFinding[] = [];
+  for (const finding of result.findings) {
+    const runs = finding.runs.map(relocate);
+    const again = finding.again && {
+      ...finding.again,
+      command: await withSchedule(finding.again.command, async (name) => {
+        const file = path.join(folder, `shard-${result.shard.index}-${name}`);
+        await copied(path.join(from, name), file);
+        return file;
+      }),
+    };
+    findings.push({ ...finding, runs, again });
+  }
+  const { reasons, excused, controlCrashes = [] } = result;
+  return {
+    ...result,
+    findings,
+    controlCrashes: controlCrashes.map(relocate),
+    reasons: reasons.map(relocate),
+    excused: excused.map(relocate),
+  };
+}
+
+const SCHEDULE = /(?<=--schedule )(?:'[^']*'|\S+)/;
+
+async function withSchedule(
+  command: string,
+  move: (name: string) => Promise<string>,
+): Promise<string> {
+  const [written] = SCHEDULE.exec(command) ?? [];
+  if (written === undefined) return command;
+  const file = await move(path.basename(written.replaceAll("'", '')));
+  return command.replace(SCHEDULE, () => quoted(file));
+}
+
+async function copied(from: string, to: string): Promise<void> {
+  if (!existsSync(from)) return;
+  try {
+    await copyFile(from, to);
+  } catch (cause) {
+    throw cannotWrite(to, cause);
+  }
+}

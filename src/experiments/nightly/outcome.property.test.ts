@@ -1,0 +1,221 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import fc from 'fast-check';
+import { beforeAll, expect, test, vi } from 'vitest';
+import { runs } from '../../../checker/testing/runs.ts';
+import type { Cell } from './cells.ts';
+import { plain } from '../../report/markdown.ts';
+import { outcomeLines } from '../outcome/render.ts';
+import { ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { conductNight } from './conduct-night.ts';
+import { mergeShards } from './merge-nights.ts';
+import type { Shard } from './result.ts';
+import type { Job, RunJob } from './run-job.ts';
+import { type SavedNight, tellNight } from './save.ts';
+
+/** The documented order of exit codes, written out so that the oracle shares no code with Gong. */
+const ORDER = [1, 6, 70, 130, 143, 75, 64, 5, 2, 3, 4, 0];
+const UNTESTED = [null, 64, 70, 75];
+
+const CELLS: readonly Cell[] = ['a one', 'a two', 'b one', 'b two'].map((id) => ({
+  id,
+  target: id.charAt(0),
+  options: { duration: '1s' },
+  plantedBugs: ['client-loses-writes'],
+}));
+const RUN_SECONDS = 10;
+const RUNS_PER_NIGHT = 7;
+
+const exitOr = (usual: number) =>
+  fc.oneof(
+    { weight: 8, arbitrary: fc.constant(usual) },
+    { weight: 1, arbitrary: fc.constantFrom(null, 75) },
+    { weight: 1, arbitrary: fc.constantFrom(0, 1, 2, 3, 5, 6, 64, 70, 75) },
+  );
+
+/** What happens to one run. After a signal or a kill, the command is started again. */
+const step = fc.record({
+  search: exitOr(0),
+  control: exitOr(1),
+  isExcused: fc.boolean(),
+  event: fc.oneof(
+    { weight: 8, arbitrary: fc.constant('none') },
+    { weight: 1, arbitrary: fc.constantFrom('signal', 'signal after the result', 'kill') },
+  ),
+});
+const machine = fc.record({
+  steps: fc.array(step, { maxLength: 10 }),
+  /** How often the command is started at most. */
+  starts: fc.constantFrom(1, 2, 10, 10),
+  isUploaded: fc.constantFrom(true, true, true, true, true, false),
+});
+type Machine = typeof machine extends fc.Arbitrary<infer Value> ? Value : never;
+
+/** A run that had a result, as the runner saw it. */
+interface Ran {
+  readonly job: Job;
+  readonly exit: number | null;
+  readonly isExcused: boolean;
+}
+
+beforeAll(() => {
+  vi.stubEnv('GITHUB_STEP_SUMMARY', '');
+  return () => void vi.unstubAllEnvs();
+});
+
+class Killed extends Error {}
+
+/** The exit codes that rule 1 demands for these runs, each with its combination if it has one. */
+function demandedBy(ran: readonly Ran[]): readonly { exit: number; cell?: string }[] {
+  const searches = ran.filter(({ job }) => job.purpose === 'search');
+  const failures = searches.flatMap(({ job, exit }, i) => {
+    const code = exit ?? 75;
+    const isRetried = searches
+      .slice(i + 1)
+      .some((later) => later.job.cell === job.cell && later.job.seed === job.seed);
+    return code === 0 || (code === 75 && isRetried) ? [] : [{ exit: code, cell: job.cell.id }];
+  });
+  const abandoned = ran.flatMap(({ job, exit }, i) =>
+    ran[i - 1]?.job === job && UNTESTED.includes(exit) ? [{ exit: exit ?? 75 }] : [],
+  );
+  const controls = ran.filter(
+    ({ job, exit }) => job.purpose === 'control' && !UNTESTED.includes(exit) && exit !== 6,
+  );
+  const hasFinding = searches.some(({ exit }) => exit === 1 || exit === 6);
+  const isBlind = !hasFinding && controls.length > 0 && controls.every(({ exit }) => exit !== 1);
+  return [...failures, ...abandoned, ...(isBlind ? [{ exit: 5 }] : [])];
+}
+
+function worstOf(exits: readonly number[]): number {
+  return ORDER.find((code) => exits.includes(code)) ?? 0;
+}
+
+/** Runs one shard through its interruptions, and checks each report. @returns its runs and exit code */
+async function runMachine(
+  { steps, starts }: Machine,
+  shard: Shard,
+  resultsDir: string,
+  budgetRuns: number = RUNS_PER_NIGHT,
+) {
+  const ran: Ran[] = [];
+  const pending = [...steps];
+  let exit = 0;
+  /** The number of search runs in the last report; undefined without one. */
+  let reported: number | undefined;
+  const countSearches = () => ran.filter(({ job }) => job.purpose === 'search').length;
+  for (let start = 0; start < starts; start++) {
+    const controller = new AbortController();
+    const signals = {
+      signal: controller.signal,
+      get exit() {
+        return controller.signal.aborted ? (143 as const) : undefined;
+      },
+    };
+    const runJob: RunJob = async (job) => {
+      const next = pending.shift() ?? { search: 0, control: 1, isExcused: false, event: 'none' };
+      if (next.event === 'kill') throw new Killed();
+      if (next.event !== 'none') controller.abort();
+      const isSearch = job.purpose === 'search';
+      const code = next.event === 'signal' ? 130 : isSearch ? next.search : next.control;
+      const isExcused = isSearch && next.isExcused && code === 0;
+      const isCutShort = controller.signal.aborted && [null, 75, 130].includes(code);
+      if (!isCutShort) ran.push({ job, exit: code, isExcused });
+      const facts = {
+        exit: code,
+        sentence: `cause ${code}`,
+        ...(isSearch && (code === 1 || code === 6) && { finding: `${job.cell.target} ${code}` }),
+        ...(isExcused && { excused: [{ kind: 'stale-read' as const, count: 1 }] }),
+      };
+      return { facts, seconds: RUN_SECONDS };
+    };
+    const budgetNs = budgetRuns * RUN_SECONDS * 1e9;
+    const suite = { name: 's', file: undefined, budgetNs, cells: CELLS, leftOut: [] };
+    const options = { suite, shard, resultsDir, runJob, signals, seed: undefined };
+    const rest = { keptMs: Infinity, versionOf: () => 'v', say: () => {} };
+    const saved = await conductNight({ ...options, ...rest }).catch((error: unknown) => {
+      if (error instanceof Killed) return undefined;
+      throw error;
+    });
+    const demanded = demandedBy(ran).map((each) => each.exit);
+    if (saved === undefined) {
+      // The report of an interruption stands until a further search run makes it incomplete.
+      if (reported !== countSearches()) exit = worstOf([...demanded, 75]);
+      continue;
+    }
+    exit = worstOf([...demanded, signals.exit ?? 0]);
+    reported = countSearches();
+    checkReports(saved, exit, ran);
+    if (signals.exit === undefined) break;
+  }
+  return { ran, exit };
+}
+
+function checkReports({ folder, result }: SavedNight, exit: number, ran: readonly Ran[]): void {
+  const read = (name: string): string => readFileSync(path.join(folder, name), 'utf8');
+  const [markdown, junit, page] = [read('summary.md'), read('junit.xml'), read('index.html')];
+  const terminal = captureTerminal(() => expect(tellNight(folder, result, false)).toBe(exit));
+  expect(JSON.parse(read('night.json'))).toEqual(result);
+  expect(result.reasons[0]?.exit ?? 0).toBe(exit);
+  const excused = result.excused.reduce((sum, each) => sum + each.runs.count, 0);
+  expect(excused).toBe(ran.filter(({ isExcused }) => isExcused).length);
+
+  const lines = outcomeLines(result);
+  const find = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), ([, x]) => x);
+  const [outcomeSuite = ''] = junit.split('</testsuite>');
+  expect(find(terminal, /^((?:exit \d+ \(|excused: ).*)$/gm)).toEqual(lines);
+  expect(find(markdown, /^- ((?:exit|excused:) .*)$/gm)).toEqual(lines.map(plain));
+  expect(find(page, /<li>((?:exit|excused:) .*?)<\/li>/g)).toEqual(lines);
+  expect(find(outcomeSuite, /(?:message="|<skipped>)([^"<]*)/g)).toEqual(lines);
+  expect(/<(failure|error) /.test(junit)).toBe(exit !== 0);
+  expect(exit !== 0 && (markdown + page).includes('Green')).toBe(false);
+  for (const { cell } of demandedBy(ran)) {
+    if (cell === undefined) continue;
+    expect(junit).toMatch(new RegExp(`<testcase name="${cell}"[^>]*[^/]>\\s*<(failure|error) `));
+  }
+}
+
+function captureTerminal(print: () => void): string {
+  using stdout = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  using stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  print();
+  return [...stdout.mock.calls, ...stderr.mock.calls].map(([text]) => String(text)).join('');
+}
+
+test('nightly and merge exit with the worst run, and all report formats list the same reasons', async () => {
+  const machines = fc.array(machine, { minLength: 1, maxLength: 3 });
+  const property = fc.asyncProperty(machines, async (all) => {
+    const root = mkdtempSync(path.join(tmpdir(), 'gong-nights-'));
+    try {
+      const uploaded = [];
+      for (const [i, each] of all.entries()) {
+        const isUploaded = i === 0 || each.isUploaded;
+        const resultsDir = path.join(root, isUploaded ? 'parts' : 'lost', String(i));
+        const shard = await runMachine(each, { index: i + 1, count: all.length }, resultsDir);
+        if (isUploaded) uploaded.push(shard);
+      }
+      const merged = await mergeShards([path.join(root, 'parts')], { resultsDir: root });
+      const exits = [...uploaded.map(({ exit }) => exit), uploaded.length < all.length ? 75 : 0];
+      checkReports(
+        merged,
+        worstOf(exits),
+        uploaded.flatMap(({ ran }) => ran),
+      );
+    } finally {
+      rmSync(root, { recursive: true, force: true });
+    }
+  });
+  await fc.assert(property, { numRuns: runs(240), seed: 1 });
+}, 300_000);
+
+test.each([
+  [[0, 0, 1], 0],
+  [[0, 0, 0], 5],
+])('self-test runs that exit with %j end a night with %i', async (controls, exit) => {
+  const usual = { search: 0, control: 0, isExcused: false, event: 'none' } as const;
+  const steps = [usual, ...controls.map((control) => ({ ...usual, control }))];
+  using project = new ScratchProject();
+  const shard = { index: 1, count: 1 };
+  const night = await runMachine({ steps, starts: 1, isUploaded: true }, shard, project.root, 1);
+  expect([night.exit, night.ran.length]).toEqual([exit, 4]);
+});

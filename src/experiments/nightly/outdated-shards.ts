@@ -1,0 +1,59 @@
+import type { MergeMark } from './night-log.ts';
+import type { ShardNight } from './read-shard.ts';
+
+/** The shards of one night start within this time: half the period of a daily schedule. */
+const SAME_NIGHT_MS = 12 * 3600 * 1000;
+
+/**
+ * Why a shard does not belong to the night of the later shards; undefined if it does. A night whose own
+ * directory the user named is never outdated.
+ *
+ * @param merges - from the logs of all machines, and of the destination
+ */
+export function explainOutdated(
+  shard: ShardNight,
+  all: readonly ShardNight[],
+  merges: readonly MergeMark[],
+): string | undefined {
+  if (shard.isNamed) return undefined;
+  const order = ({ result }: ShardNight): string => `${result.startedAt} ${result.night}`;
+  const later = all.filter((other) => order(other) > order(shard));
+  const own = merges.filter(({ shards }) => shards.includes(shard.result.night));
+  const companions = new Set(own.flatMap(({ shards }) => shards));
+  const isUsed = own.length > 0 && later.some(({ result }) => !companions.has(result.night));
+  if (isUsed || isLeftOver(shard, all)) return 'another shard has run again since';
+  const [target] = later.flatMap((other) => listChangedTargets(shard, other));
+  return target === undefined ? undefined : `a later shard tested another version of ${target}`;
+}
+
+function listChangedTargets(a: ShardNight, b: ShardNight): readonly string[] {
+  const differ = (x: string | null | undefined, y: string | null | undefined): boolean =>
+    typeof x === 'string' && typeof y === 'string' && x !== y;
+  const versionsOf = ({ result }: ShardNight): ReadonlyMap<string, string | null> =>
+    new Map(result.programs?.map(({ target, version }) => [target, version]));
+  return (
+    [
+      [a.builds, b.builds],
+      [versionsOf(a), versionsOf(b)],
+    ] as const
+  ).flatMap(([own, other]) =>
+    [...own.keys()].filter((target) => differ(own.get(target), other.get(target))),
+  );
+}
+
+/**
+ * Whether a shard's latest night is left over from an earlier round, because the shard did not start
+ * this time. It ended before another shard began, and that shard either began much later or has
+ * recently run more nights.
+ */
+function isLeftOver(shard: ShardNight, all: readonly ShardNight[]): boolean {
+  return all.some((other) => {
+    const { startedAt } = other.result;
+    if (startedAt <= shard.endedAt) return false;
+    const isRecent = (at: string): boolean =>
+      Date.parse(startedAt) - Date.parse(at) < SAME_NIGHT_MS;
+    const countRecent = ({ earlierStarts }: ShardNight): number =>
+      earlierStarts.filter(isRecent).length;
+    return !isRecent(shard.result.startedAt) || countRecent(other) > countRecent(shard);
+  });
+}

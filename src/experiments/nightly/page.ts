@@ -1,0 +1,146 @@
+import { createHash } from 'node:crypto';
+import path from 'node:path';
+import type { NightLog, PastRun } from './night-log.ts';
+import { meaningOfExit } from '../../report/index.ts';
+import { html, Html } from '../../report/html/html.ts';
+import { STYLE } from '../../report/html/style.ts';
+import { outcomeHtml } from '../outcome/render.ts';
+import { measurePower } from './night-power.ts';
+import type { NightFinding, NightResult } from './result.ts';
+import { describeCrashes, describePower, describePrograms } from './text.ts';
+
+/** Earlier nights in the trend. */
+const NIGHTS_SHOWN = 60;
+const RUNS_SHOWN = 20;
+
+/**
+ * The night as a page: what it found, with links to the reports of its runs, and how nights went before.
+ *
+ * @param folder - where the page will be
+ */
+export function nightPage(result: NightResult, log: NightLog, folder: string): string {
+  const { suite, startedAt, exit, findings, cells, problems } = result;
+  const title = `${suite}, ${startedAt.slice(0, 10)}`;
+  // As it is: `gong serve` reads it, and sends it as a header.
+  const policy = new Html(`default-src 'none'; style-src 'sha256-${hashOf(STYLE)}'`);
+  const { text } = html`<!doctype html>
+    <html lang="en">
+      <head>
+        <meta charset="utf-8" />
+        <meta http-equiv="Content-Security-Policy" content="${policy}" />
+        <meta name="viewport" content="width=device-width, initial-scale=1" />
+        <title>${title}: ${meaningOfExit(exit)}</title>
+        ${styleElement()}
+      </head>
+      <body>
+        <h1>${title}: ${findings.length === 0 ? 'nothing found' : `${findings.length} found`}</h1>
+        <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describePower(result)}</p>
+        ${outcomeHtml(result)} ${findings.map((finding) => findingPart(finding, folder))}
+        ${list('Crashes in self-test runs', describeCrashes(result))} ${list('Not run', problems)}
+        ${list('Systems tested', describePrograms(result))}
+        <h2>Earlier nights</h2>
+        ${trend(log, result)}
+        <h2>Combinations</h2>
+        <table>
+          <tr>
+            <th>combination</th>
+            <th class="number">runs</th>
+            <th>worst exit</th>
+            <th>last run</th>
+          </tr>
+          ${cells.map(
+            ({ cell, runs, exit: last, why, lastAt }) =>
+              html`<tr>
+                <td>${cell}</td>
+                <td class="number">${runs}</td>
+                <td>${last === null ? '' : `${last} ${meaningOfExit(last)}`} ${why}</td>
+                <td>${lastAt?.slice(0, 16) ?? 'never'}</td>
+              </tr>`,
+          )}
+        </table>
+      </body>
+    </html>`;
+  return text;
+}
+
+function findingPart({ name, sentence, again, runs }: NightFinding, folder: string): Html {
+  return html`<h2 class="invalid">${name}</h2>
+    <p>${sentence}</p>
+    ${
+      again === null
+        ? ''
+        : html`<p>
+            Run again ${again.how}, it failed in ${again.failed} of ${again.runs} runs:
+            <code>${again.command}</code>
+          </p>`
+    }
+    <ul>
+      ${runs.slice(0, RUNS_SHOWN).map((run) => html`<li>${runLink(run, folder)}</li>`)}
+    </ul>`;
+}
+
+function runLink({ cell, seed, seeds, directory }: PastRun, folder: string): Html {
+  const words = `${cell}, seed ${seed}`;
+  if (directory === undefined) return html`${words}`;
+  const address = path
+    .relative(folder, path.join(directory, seeds === undefined ? 'report.html' : 'trace.txt'))
+    .split(path.sep)
+    .map(encodeURIComponent)
+    .join('/');
+  return html`<a href="${address}">${words}</a>`;
+}
+
+function list(title: string, lines: readonly string[]): Html {
+  if (lines.length === 0) return html``;
+  return html`<h2>${title}</h2>
+    <ul>
+      ${lines.map((line) => html`<li>${line}</li>`)}
+    </ul>`;
+}
+
+/** The newest night first. */
+function trend({ runs, marks }: NightLog, { suite, night: current }: NightResult): Html {
+  const nights = [
+    ...new Set(
+      marks
+        .filter((mark) => mark.suite === suite && mark.night !== current)
+        .map(({ night }) => night),
+    ),
+  ];
+  const byNight = Map.groupBy(runs, ({ night }) => night);
+  const rows = nights
+    .slice(-NIGHTS_SHOWN)
+    .toReversed()
+    .map((night) => {
+      const own = byNight.get(night) ?? [];
+      const searches = own.filter(({ purpose }) => purpose === 'search');
+      const { controls } = measurePower(own, []);
+      const found = new Set(searches.flatMap(({ finding }) => finding ?? []));
+      return html`<tr>
+        <td>${night}</td>
+        <td class="number">${searches.length}</td>
+        <td class="${found.size > 0 ? 'invalid' : ''}">
+          ${found.size === 0 ? 'nothing found' : [...found].join(', ')}
+        </td>
+        <td class="number">${controls.found} of ${controls.planted}</td>
+      </tr>`;
+    });
+  return html`<table>
+    <tr>
+      <th>night</th>
+      <th class="number">runs</th>
+      <th>found</th>
+      <th class="number">planted bugs found</th>
+    </tr>
+    ${rows}
+  </table>`;
+}
+
+/** Made by hand: the policy names the hash of exactly this text. */
+function styleElement(): Html {
+  return new Html(`<style>${STYLE}</style>`);
+}
+
+function hashOf(text: string): string {
+  return createHash('sha256').update(text).digest('base64');
+}

@@ -1,0 +1,38 @@
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { readListed } from '../../report/index.ts';
+import { sampleRun } from '../../report/testing/sample-run.ts';
+import { ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { shrinkPassed } from './prune-passed.ts';
+
+test('a run that passed loses its history, and lists still say how it ended', async () => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'gong-shrink-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const outcome = { type: 'outcome', exit: 0, expectations: null };
+  mkdirSync(path.join(directory, 'logs'));
+  writeFileSync(path.join(directory, 'logs/n1.log'), 'ready\n');
+  writeFileSync(path.join(directory, 'history.jsonl'), '{}\n');
+  writeFileSync(
+    path.join(directory, 'cluster.jsonl'),
+    `{"type":"node"}\n${JSON.stringify(outcome)}\n`,
+  );
+  await shrinkPassed(directory);
+  expect(readdirSync(directory)).toEqual(['cluster.jsonl']);
+  expect(await readListed(directory)).toMatchObject({ exit: 0, meaning: 'pass' });
+});
+
+test('gong report says that the history was removed, and leaves the reports as they are', async () => {
+  using run = await sampleRun({ isStale: false });
+  using project = new ScratchProject();
+  const { root } = run.paths;
+  expect(project.gong('report', root, '--no-html').status).toBe(0);
+  await shrinkPassed(root);
+  const contents = () =>
+    readdirSync(root).map((name) => [name, readFileSync(path.join(root, name), 'utf8')]);
+  const before = contents();
+  const { status, stderr } = project.gong('report', root);
+  expect([status, stderr]).toEqual([0, expect.stringContaining('history was removed')]);
+  expect(contents()).toEqual(before);
+});

@@ -1,0 +1,177 @@
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import type { UserError } from '../../lib/user-error.ts';
+import { type NightMark, type PastRun, readLogLines } from './night-log.ts';
+import { EXIT, exitOfProcess } from '../../lib/exit-codes.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { Reason } from '../outcome/outcome.ts';
+import { LOG, type NightSource, RESULT } from './find-nights.ts';
+import { hasTested } from './has-tested.ts';
+import { decideNight, infrastructureReason, listAbandoned, withReasons } from './night-outcome.ts';
+import { type ShardResult, summarizeNight, withWorstRun } from './result.ts';
+
+/** The night of one machine, ready to be merged. */
+export interface ShardNight {
+  /** The directory of the night. */
+  readonly folder: string;
+  /** An incomplete shard does not know the combinations of the suite, and lists none. */
+  readonly result: ShardResult;
+  /** The time of its last line in the log. */
+  readonly endedAt: string;
+  /** The start times of earlier nights of this shard that this night does not retry or continue. */
+  readonly earlierStarts: readonly string[];
+  /** The digest of each target, as of its last run. */
+  readonly builds: ReadonlyMap<string, string>;
+  readonly isNamed: boolean;
+}
+
+/** `night.json`. Earlier versions wrote no reasons. */
+type StoredResult = Omit<ShardResult, 'reasons' | 'excused'> &
+  Partial<Pick<ShardResult, 'reasons' | 'excused'>>;
+
+/**
+ * Reads a night from its report, or from the log if the night was killed before it wrote one.
+ *
+ * @throws UserError (`usage`, GONG-E411) if neither is readable
+ */
+export function readShard(source: NightSource & { readonly night: string }): ShardNight {
+  const folder = path.join(source.nights, source.night);
+  const stored = readStored(path.join(folder, RESULT));
+  const night = typeof stored === 'string' ? source.night : stored.night;
+  const lines = readLogLines(path.join(source.nights, LOG));
+  const marks = lines.filter((line) => line.type !== 'run' && line.type !== 'merged');
+  const runs = lines.filter((line) => line.type === 'run').filter((run) => run.night === night);
+  const own = marks.filter((mark) => mark.night === night);
+  const begin = own.find(({ type }) => type === 'begin');
+  let result: ShardResult;
+  if (typeof stored !== 'string' && (begin === undefined || isCurrent(stored, runs, own))) {
+    result = withOutcome(stored, runs);
+  } else if (begin !== undefined && isNightName(night)) {
+    result = rebuild(begin, runs);
+  } else {
+    throw noNight(folder, typeof stored === 'string' ? stored : 'its name is not that of a night');
+  }
+  const closed = new Set([
+    ...lines.flatMap((line) => (line.type === 'merged' ? line.shards : [])),
+    ...marks.flatMap((mark) => (mark.exit === EXIT.infrastructure ? [mark.night] : [])),
+  ]);
+  const earlierStarts = marks
+    .filter(({ type, suite }) => type === 'begin' && suite === begin?.suite)
+    .filter((mark) => mark.shard === begin?.shard && mark.night < night && !closed.has(mark.night))
+    .map(({ at }) => at);
+  const times = [result.startedAt, ...[...runs, ...own].map(({ at }) => at)].toSorted();
+  const builds = new Map(
+    runs.flatMap(({ build }) => (build ? [[build.target, build.digest] as const] : [])),
+  );
+  return {
+    folder,
+    result,
+    endedAt: times.at(-1) ?? '',
+    earlierStarts,
+    builds,
+    isNamed: source.isNamed,
+  };
+}
+
+export function noNight(directory: string, why: string): UserError {
+  return usageError({
+    code: 'GONG-E411',
+    what: `${directory} has no night that can be merged`,
+    why,
+    fix: 'name the results directories of gong nightly --shard, or a directory that contains them',
+  });
+}
+
+/** @returns the result, or why it cannot be used */
+function readStored(file: string): StoredResult | string {
+  try {
+    const result = JSON.parse(readFileSync(file, 'utf8')) as Partial<StoredResult> | null;
+    return isShard(result) ? result : `${file} is of a version that could not be merged`;
+  } catch (error) {
+    return `${file}: ${error instanceof Error ? error.message : String(error)}`;
+  }
+}
+
+function isShard(result: Partial<StoredResult> | null): result is StoredResult {
+  const { schema, night = '', shard, controls, earlierControls, ...lists } = result ?? {};
+  const { combinations, simulated, cells, findings, problems, reasons = [], excused = [] } = lists;
+  const all = [combinations, simulated, cells, findings, problems, reasons, excused];
+  const counts = [shard?.index, shard?.count, controls?.planted, earlierControls?.planted];
+  return (
+    schema === 1 &&
+    isNightName(night) &&
+    all.every((list) => Array.isArray(list)) &&
+    counts.every((count) => Number.isSafeInteger(count))
+  );
+}
+
+function isNightName(night: string): boolean {
+  return /^\d{8}T\d{6}Z-/.test(night) && path.basename(night) === night;
+}
+
+/** A night that was interrupted, resumed and then killed has a report that lacks its later runs. */
+function isCurrent(
+  { cells, supersededRuns = 0 }: StoredResult,
+  runs: readonly PastRun[],
+  marks: readonly NightMark[],
+): boolean {
+  const reported = cells.reduce((sum, cell) => sum + cell.runs, supersededRuns);
+  const logged = runs.filter(({ purpose }) => purpose === 'search').length;
+  return reported >= logged || marks.some(({ type }) => type === 'end');
+}
+
+function rebuild(mark: NightMark, runs: readonly PastRun[]): ShardResult {
+  const [index = 1, count = 1] = mark.shard.split('/').map(Number);
+  const text = `the shard is incomplete: ${mark.night} has no final report; it was killed, or is still running`;
+  const result = summarizeNight(
+    { runs, marks: [] },
+    {
+      mark,
+      shard: { index, count },
+      cells: [],
+      combinations: [...new Set(runs.map(({ cell }) => cell))],
+      leftOut: [],
+      problems: [infrastructureReason(text)],
+      repeats: new Map(),
+    },
+  );
+  const abandoned = listAbandoned(runs).map((reason) => reason.text);
+  const problems = [`shard ${mark.shard} is incomplete`, ...abandoned];
+  return { ...result, problems, combinations: [] };
+}
+
+/** Earlier versions judged only the last run of each combination, so the log decides again. */
+function withOutcome(stored: StoredResult, runs: readonly PastRun[]): ShardResult {
+  const { reasons, excused = [], blind, cells } = stored;
+  const decided =
+    reasons === undefined
+      ? decideNight(
+          runs.length > 0 ? markAbandoned(runs) : stored.findings.flatMap((each) => each.runs),
+          [
+            ...(runs.length > 0 ? [] : cells.flatMap(reasonOfCell)),
+            ...(blind === null ? [] : [{ exit: EXIT.provedNothing, subject: null, text: blind }]),
+          ],
+        )
+      : { exit: stored.exit, reasons, excused };
+  const exit = exitOfProcess(stored.exit);
+  const isExplained = decided.reasons.some((reason) => reason.exit === exit);
+  const recorded = { exit, subject: null, text: 'the night ended with this exit code' };
+  const outcome = withReasons(decided, isExplained ? [] : [recorded]);
+  return { ...stored, ...outcome, cells: cells.map((cell) => withWorstRun(cell, outcome)) };
+}
+
+/** Findings have their own runs, which give their reasons. */
+function reasonOfCell({ cell, runs, exit, why }: ShardResult['cells'][number]): readonly Reason[] {
+  if (runs === 0 || exit === EXIT.violation || exit === EXIT.nodeCrashed) return [];
+  return [{ exit: exitOfProcess(exit), subject: cell, text: why ?? '' }];
+}
+
+/** Earlier versions gave a target up after two attempts at one job, and did not log that. */
+function markAbandoned(runs: readonly PastRun[]): readonly PastRun[] {
+  return runs.map((run, i) => {
+    const before = runs[i - 1];
+    const isRetry = before?.cell === run.cell && before.purpose === run.purpose;
+    if (!isRetry || hasTested(before.exit) || hasTested(run.exit)) return run;
+    return { ...run, abandoned: `the target of ${run.cell}` };
+  });
+}

@@ -1,0 +1,132 @@
+import { expect, test } from 'vitest';
+import { NightLog, type PastRun } from './night-log.ts';
+import { objections } from '../../report/testing/junit-schemas.ts';
+import { NASTY } from '../../report/testing/sample-run.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { nightJunit } from './junit.ts';
+import { nightPage } from './page.ts';
+import type { NightResult } from './result.ts';
+import { nightMarkdown } from './text.ts';
+
+const RUN: PastRun = {
+  type: 'run',
+  night: 'n1',
+  cell: `store register ${NASTY}`,
+  seed: '7',
+  purpose: 'search',
+  at: '2026-12-21T03:00:00.000Z',
+  seconds: 20,
+  exit: 1,
+  finding: `store: ${NASTY}`,
+  directory: 'results/nightly/a b',
+  version: 'v',
+};
+
+const GREEN: NightResult = {
+  schema: 1,
+  night: 'n1',
+  suite: 'nightly',
+  startedAt: '2026-12-21T02:00:00.000Z',
+  exit: EXIT.pass,
+  seconds: 3600,
+  findings: [],
+  controls: { planted: 12, found: 11 },
+  earlierControls: { planted: 100, found: 97 },
+  blind: null,
+  cells: [{ cell: 'store register', runs: 3, exit: 0, why: null, lastAt: RUN.at }],
+  problems: [],
+  reasons: [],
+  excused: [],
+};
+
+const RED: NightResult = {
+  ...GREEN,
+  exit: EXIT.violation,
+  reasons: [
+    { exit: EXIT.violation, subject: RUN.cell, text: NASTY },
+    { exit: EXIT.infrastructure, subject: 'store kv', text: NASTY },
+  ],
+  findings: [
+    {
+      name: `store: ${NASTY}`,
+      sentence: `read of ${NASTY}`,
+      runs: [RUN],
+      again: { command: 'npx gong run --seed 7', how: 'without faults', failed: 3, runs: 4 },
+    },
+  ],
+  cells: [
+    { cell: RUN.cell, runs: 1, exit: 1, why: null, lastAt: RUN.at },
+    { cell: 'store kv', runs: 1, exit: 75, why: NASTY, lastAt: RUN.at },
+    { cell: 'store set', runs: 0, exit: null, why: null, lastAt: null },
+  ],
+  problems: [NASTY],
+};
+
+test('a green night says what it would have seen', () => {
+  const text = nightMarkdown(GREEN);
+  expect(text).toContain('# nightly, 2026-12-21: nothing found');
+  expect(text).toContain(
+    'Green, and it would have seen 11 of 12 planted bugs; over all nights 108 of 112 ' +
+      '(91 to 99 % of such bugs, with 95 % confidence).',
+  );
+  expect(nightMarkdown({ ...GREEN, exit: 5, blind: 'none of 3 was found' })).toContain(
+    'This night proved nothing: none of 3 was found.',
+  );
+});
+
+test('a night that did not pass is never called green', () => {
+  expect(nightMarkdown({ ...GREEN, exit: EXIT.thresholdBroken })).not.toContain('Green');
+});
+
+test('a night states the limits of bugs that were planted in the client', () => {
+  expect(nightMarkdown({ ...GREEN, clientControls: { planted: 4, found: 4 } })).toContain(
+    '4 of the 12 were planted in the client: this tests recording and checking, and says ' +
+      "nothing about the store's failover.",
+  );
+});
+
+test("a node's last line is neither a workflow command nor Markdown", () => {
+  const line = '::error title=x::![x](http://a.invalid/t.png) **bold** ##[error]y';
+  const again = {
+    command: 'npx gong run --set "a=\n```\n::error::z"',
+    how: '',
+    failed: 0,
+    runs: 0,
+  };
+  const text = nightMarkdown({
+    ...RED,
+    findings: [{ name: line, sentence: line, runs: [{ ...RUN, cell: line }], again }],
+    reasons: [{ exit: EXIT.nodeCrashed, subject: 'store', text: line }],
+    problems: [line],
+  });
+  expect(text).toContain('t.png');
+  expect(text).not.toMatch(/^\s*::|^```$[^]*^```$|!\[x\]|\*\*bold|##\[/m);
+});
+
+test('a finding is told with the command that shows it again', () => {
+  const text = nightMarkdown(RED);
+  expect(text).toContain('This shows it again, in 3 of 4 runs without faults:');
+  expect(text).toContain('npx gong run --seed 7');
+  expect(text).not.toMatch(/(?<!\\)<b>/);
+});
+
+test.each([
+  ['green', GREEN],
+  ['red', RED],
+])(
+  "the JUnit file of a %s night is what the strictest readers' schemas allow",
+  async (_, night) => {
+    const xml = nightJunit(night);
+    expect(await objections(xml)).toEqual([]);
+    // A violation fails its reason, its finding and its combination.
+    expect(xml.match(/<failure/g) ?? []).toHaveLength(3 * night.findings.length);
+  },
+);
+
+test('texts of runs stay texts in the page, and a link leads to the report of each', () => {
+  const page = nightPage(RED, new NightLog('/nowhere'), 'results/nights/n1');
+  expect(page).toContain('href="../../nightly/a%20b/report.html"');
+  expect(page).not.toContain('<b>');
+  expect(page).not.toContain('<script');
+  expect(page).toContain(`content="default-src 'none'; style-src 'sha256-`);
+});

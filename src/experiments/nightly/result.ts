@@ -1,0 +1,193 @@
+import { findingsOf } from './findings.ts';
+import type { NightLog, NightMark, PastRun, TargetProgram } from './night-log.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import type { Reason, SetOutcome } from '../outcome/outcome.ts';
+import { decideNight, listAbandoned } from './night-outcome.ts';
+import { measurePower, type NightPower } from './night-power.ts';
+
+/** What `gong nightly --json` prints, and `night.json` holds. */
+export interface NightResult extends SetOutcome, NightPower {
+  readonly schema: 1;
+  readonly night: string;
+  readonly suite: string;
+  readonly startedAt: string;
+  readonly seconds: number;
+  readonly findings: readonly NightFinding[];
+  readonly cells: readonly NightCell[];
+  /** Combinations that cannot be run, and targets of which nothing more was run: a sentence each. */
+  readonly problems: readonly string[];
+  /** Which part of the suite this is; missing in results of earlier versions, as is what follows. */
+  readonly shard?: Shard;
+  /** All of the suite, those of other shards as well. */
+  readonly combinations?: readonly string[];
+  readonly simulated?: readonly SimulatedRun[];
+  /** Search runs that passed before the night was resumed with a changed target, and do not count. */
+  readonly supersededRuns?: number;
+  /** The version of each system that was tested. */
+  readonly programs?: readonly TargetProgram[];
+}
+
+/** From 1. */
+export interface Shard {
+  readonly index: number;
+  readonly count: number;
+}
+
+/** The same, byte for byte, on every machine that ran these seeds. */
+export interface SimulatedRun {
+  readonly cell: string;
+  readonly seeds: string;
+  readonly exit: number | null;
+  /** Of all that happened. */
+  readonly digest: string | null;
+  readonly finding: string | null;
+  /** The command that shows it again. */
+  readonly again: string | null;
+}
+
+export interface NightFinding {
+  readonly name: string;
+  /** What the store did wrong, in the first run that saw it. */
+  readonly sentence: string | null;
+  readonly runs: readonly PastRun[];
+  /** The command that showed it again most often; null when nothing of its run is left. */
+  readonly again: {
+    readonly command: string;
+    /** `without faults`. */
+    readonly how: string;
+    readonly failed: number;
+    readonly runs: number;
+  } | null;
+}
+
+export interface NightCell {
+  readonly cell: string;
+  /** Of this night's search. */
+  readonly runs: number;
+  /** Of its worst run; null when there was none tonight. */
+  readonly exit: number | null;
+  /** Why that run did not pass; null if it did, or if a finding explains it. */
+  readonly why: string | null;
+  readonly lastAt: string | null;
+}
+
+/** The facts of a night that its log does not record. */
+export interface NightContext {
+  readonly mark: Pick<NightMark, 'night' | 'suite' | 'at'>;
+  readonly shard: Shard;
+  /** The names of the combinations of this shard, and of the whole suite. */
+  readonly cells: readonly string[];
+  readonly combinations: readonly string[];
+  /** Combinations that cannot be run, each with the cause. */
+  readonly leftOut: readonly string[];
+  /** Why the night ended before its budget was spent. */
+  readonly problems: readonly Reason[];
+  /** By the name of the finding. */
+  readonly repeats: ReadonlyMap<string, NightFinding['again']>;
+  /** Runs in the log that do not count, because their target or settings have changed since. */
+  readonly superseded?: ReadonlySet<PastRun>;
+}
+
+/** A result with the fields that `gong merge` needs. */
+export type ShardResult = NightResult &
+  Required<Pick<NightResult, 'shard' | 'combinations' | 'simulated'>>;
+
+/** Derives the result of a night from its log. */
+export function summarizeNight(
+  log: Pick<NightLog, 'runs' | 'marks'>,
+  context: NightContext,
+): ShardResult {
+  const { mark, shard, cells, combinations, leftOut, problems, repeats } = context;
+  const { superseded = new Set<PastRun>() } = context;
+  const { night, suite } = mark;
+  const { runs: all, marks } = log;
+  const runs = all.filter((run) => run.night === night && !superseded.has(run));
+  const searches = runs.filter(({ purpose }) => purpose === 'search');
+  const nights = new Set(marks.flatMap((each) => (each.suite === suite ? [each.night] : [])));
+  const power = measurePower(
+    runs,
+    all.filter((run) => run.night !== night && nights.has(run.night)),
+  );
+  // With more shards than combinations, some shards have nothing to run.
+  const isIdle = cells.length > 0 && searches.length === 0;
+  const unproved = isIdle ? 'no run was completed' : power.blind;
+  const outcome = decideNight(runs, [
+    ...problems,
+    ...(unproved === null ? [] : [{ exit: EXIT.provedNothing, subject: null, text: unproved }]),
+  ]);
+  const lastRuns = new Map(all.map((run) => [run.cell, run]));
+  return {
+    schema: 1,
+    night,
+    suite,
+    startedAt: mark.at,
+    ...outcome,
+    seconds: Math.round(runs.reduce((sum, { seconds }) => sum + seconds, 0)),
+    findings: listFindings(runs, repeats),
+    ...power,
+    // A resumed night may have run combinations that the suite no longer has.
+    cells: [...new Set([...cells, ...searches.map(({ cell }) => cell)])].map((cell) => {
+      const own = searches.filter((run) => run.cell === cell);
+      const lastAt = (own.at(-1) ?? lastRuns.get(cell))?.at ?? null;
+      return withWorstRun({ cell, runs: own.length, exit: null, why: null, lastAt }, outcome);
+    }),
+    problems: [
+      ...[...problems, ...listAbandoned(runs)].flatMap(({ exit, text }) =>
+        exit === EXIT.interrupted || exit === EXIT.terminated ? [] : [text],
+      ),
+      ...leftOut,
+    ],
+    shard,
+    combinations,
+    simulated: simulatedRuns(searches, combinations),
+    ...(superseded.size > 0 && {
+      supersededRuns: [...superseded].filter(({ purpose }) => purpose === 'search').length,
+    }),
+    programs: distinctPrograms(searches.flatMap(({ program }) => program ?? [])),
+  };
+}
+
+/** A run that did not start reports no version. It is listed only if no run of its target did. */
+export function distinctPrograms(all: readonly TargetProgram[]): readonly TargetProgram[] {
+  const known = new Set(all.flatMap(({ target, version }) => (version === null ? [] : [target])));
+  const listed = all.filter(({ target, version }) => version !== null || !known.has(target));
+  return [...new Map(listed.map((program) => [JSON.stringify(program), program])).values()];
+}
+
+/** Sets `exit` and `why` of a combination from the reasons of its night. */
+export function withWorstRun(cell: NightCell, { reasons }: SetOutcome): NightCell {
+  const worst = reasons.find(({ subject }) => subject === cell.cell);
+  if (worst === undefined) return { ...cell, exit: cell.runs === 0 ? null : EXIT.pass, why: null };
+  const { exit, text } = worst;
+  const isFinding = exit === EXIT.violation || exit === EXIT.nodeCrashed;
+  return { ...cell, exit, why: isFinding || text === '' ? null : text };
+}
+
+/** In the order of the suite, so that it does not tell in which order they ran. */
+function simulatedRuns(
+  searches: readonly PastRun[],
+  combinations: readonly string[],
+): readonly SimulatedRun[] {
+  return combinations.flatMap((id) =>
+    searches
+      .flatMap(({ cell, seeds, exit, digest = null, finding = null, again = null }) =>
+        cell === id && seeds !== undefined ? [{ cell, seeds, exit, digest, finding, again }] : [],
+      )
+      .toSorted((a, b) => Number.parseInt(a.seeds) - Number.parseInt(b.seeds)),
+  );
+}
+
+function listFindings(
+  all: readonly PastRun[],
+  repeats: NightContext['repeats'],
+): readonly NightFinding[] {
+  return findingsOf(all).map(({ name, runs }) => {
+    const command = runs.find(({ again }) => again !== undefined)?.again;
+    const again =
+      command === undefined
+        ? (repeats.get(name) ?? null)
+        : { command, how: 'in simulated time', failed: 1, runs: 1 };
+    const sentence = runs.find(({ finding }) => finding === name)?.sentence ?? null;
+    return { name, sentence, runs, again };
+  });
+}

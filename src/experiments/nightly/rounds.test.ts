@@ -1,0 +1,162 @@
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { FLAWED_TARGET, ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { conductNight } from './conduct-night.ts';
+import { mergeShards } from './merge-nights.ts';
+import type { RunFacts } from './run-facts.ts';
+import type { Job } from './run-job.ts';
+import { readVersions } from './versions.ts';
+
+const CELLS = ['a', 'b'].map((id) => ({
+  id,
+  target: 'store',
+  options: { duration: '1s' },
+  plantedBugs: ['client-loses-writes'],
+}));
+const pass = ({ purpose }: Job): RunFacts => ({ exit: purpose === 'control' ? 1 : 0 });
+
+beforeEach(() => {
+  vi.stubEnv('GITHUB_STEP_SUMMARY', '');
+  vi.useFakeTimers({ toFake: ['Date'] });
+});
+afterEach(() => {
+  vi.useRealTimers();
+  vi.unstubAllEnvs();
+});
+
+/** Runs a night of two runs, a minute after the previous night. */
+function runNight(
+  resultsDir: string,
+  { name = 's', index = 1, count = 2, version = 'v', isInterrupted = false, facts = pass },
+) {
+  vi.setSystemTime(Date.now() + 60_000);
+  return conductNight({
+    suite: { name, file: undefined, budgetNs: 20e9, cells: CELLS, leftOut: [] },
+    shard: { index, count },
+    resultsDir,
+    seed: undefined,
+    keptMs: Infinity,
+    versionOf: () => version,
+    buildOf: () => version,
+    runJob: async (job) => ({ facts: facts(job), seconds: 10 }),
+    signals: { signal: new AbortController().signal, exit: isInterrupted ? 143 : undefined },
+    say: () => {},
+  });
+}
+
+function machines({ root }: ScratchProject) {
+  const at = (...names: readonly string[]) => path.join(root, ...names);
+  return {
+    at,
+    run: (index: number, options: Parameters<typeof runNight>[1] = {}) =>
+      runNight(at('parts', `m${index}`), { index, ...options }),
+    merge: async (options: { force?: boolean; suite?: string; resultsDir?: string } = {}) =>
+      (await mergeShards([at('parts')], { resultsDir: at('all'), ...options })).result,
+  };
+}
+
+test('a merge does not hide a failed suite behind a later one', async () => {
+  using project = new ScratchProject();
+  const { run, merge } = machines(project);
+  await run(1, { name: 'safety', facts: () => ({ exit: 1, finding: 'lost' }) });
+  await run(2, { name: 'safety' });
+  for (const name of ['other', 'smoke']) for (const index of [1, 2]) await run(index, { name });
+  await expect(merge()).rejects.toMatchObject({ code: 'GONG-E561' });
+  await expect(merge({ suite: 'typo' })).rejects.toMatchObject({ code: 'GONG-E411' });
+  expect(await merge({ suite: 'safety' })).toMatchObject({ suite: 'safety', exit: 1 });
+  expect(await merge()).toMatchObject({ suite: 'smoke', exit: 0 });
+});
+
+test('a shard that was merged is outdated once another shard runs again', async () => {
+  using project = new ScratchProject();
+  const { at, run, merge } = machines(project);
+  for (const index of [1, 2]) await run(index);
+  const { night } = await merge();
+  expect(readFileSync(at('all/nights', night, 'index.html'), 'utf8')).not.toContain(`<td>${night}`);
+  expect((await merge()).exit).toBe(0);
+  copyFileSync(at('all/nights/log.jsonl'), at('parts/m1/nights/log.jsonl'));
+  await run(1);
+  for (const name of ['elsewhere', 'all', 'all']) {
+    expect(await merge({ resultsDir: at(name) })).toMatchObject({
+      exit: 75,
+      reasons: [{ subject: 'shard 2/2' }],
+    });
+  }
+});
+
+test('shards that tested different versions of a target are not one night', async () => {
+  using project = new ScratchProject();
+  const { run, merge } = machines(project);
+  await run(1);
+  await run(2, { version: 'new' });
+  expect(await merge()).toMatchObject({ exit: 75, reasons: [{ subject: 'shard 1/2' }] });
+  expect((await merge({ force: true })).exit).toBe(0);
+});
+
+test.each([
+  ['v', 0, 0, 0],
+  ['new', 0, 2, 0],
+  ['new', 3, 2, 3],
+])(
+  'a night resumed with version %s after exit %i does %i runs and exits with %i',
+  async (version, before, runs, exit) => {
+    using project = new ScratchProject();
+    const first = (job: Job) => (job.purpose === 'search' ? { exit: before } : pass(job));
+    await runNight(project.root, { isInterrupted: true, facts: first });
+    const facts = vi.fn<typeof pass>(pass);
+    const { result } = await runNight(project.root, { version, facts });
+    expect([facts.mock.calls.length, result.exit, result.controls.planted]).toEqual([
+      runs,
+      exit,
+      1,
+    ]);
+  },
+);
+
+test('the version of a combination follows its options and the files that they name', async () => {
+  using project = new ScratchProject();
+  const expectations = path.join(project.root, 'known.json');
+  const versionWith = async (text: string, more: Record<string, string> = {}) => {
+    writeFileSync(expectations, text);
+    const cell = {
+      id: 'a',
+      target: 'store',
+      options: {
+        target: FLAWED_TARGET,
+        nodes: '1',
+        workload: 'rw-register',
+        expect: expectations,
+        ...more,
+      },
+    };
+    return (await readVersions([cell], 'r')).versionOf(cell);
+  };
+  const version = await versionWith('[]');
+  expect(await versionWith('[]', { duration: '7s' })).toBe(version);
+  expect(await versionWith('[]', { rate: '7/s' })).not.toBe(version);
+  expect(await versionWith('[ ]')).not.toBe(version);
+});
+
+test.each([
+  [6, 0],
+  [1, 0],
+  [6, 6],
+])(
+  'a crash in a self-test run with exit %i is reported, and the next run decides: %i',
+  async (controlExit, exit) => {
+    using project = new ScratchProject();
+    const seeds: string[] = [];
+    const facts = ({ purpose, seed }: Job): RunFacts => {
+      seeds.push(seed);
+      if (purpose === 'control') return { exit: controlExit, crash: 'corrupt page' };
+      return { exit: seeds.length === 1 ? 0 : exit };
+    };
+    const { folder, result } = await runNight(project.root, { facts });
+    expect(seeds).toEqual([seeds[0], seeds[1], seeds[1]]);
+    expect(result).toMatchObject({ exit, controls: { planted: 0 } });
+    for (const name of ['night.json', 'summary.md', 'junit.xml', 'index.html']) {
+      expect(readFileSync(path.join(folder, name), 'utf8')).toContain('corrupt page');
+    }
+  },
+);

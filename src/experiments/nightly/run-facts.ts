@@ -1,0 +1,100 @@
+import { createReadStream } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { UserError } from '../../lib/user-error.ts';
+import type { Cell } from './cells.ts';
+import { findFatalLine, GO_FRAME, GO_PANIC } from './fatal-line.ts';
+import { nameCrash, nameViolation } from './findings.ts';
+import type { PastRun } from './night-log.ts';
+import { hasCrashed, readRunRecord, type RunRecord } from '../../report/index.ts';
+import { readable } from '../../lib/log-tail.ts';
+import { nodeLogPath } from '../../results/paths.ts';
+import { EXIT, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
+import { summarizeRun } from '../outcome/count-run.ts';
+import { type ChildRun, describeFirstError } from './child-run.ts';
+
+/** The part of a log line that comes from the run itself. */
+export type RunFacts = Partial<PastRun> & Pick<PastRun, 'exit'>;
+
+/** Reads the result of a search run from its directory. Only `--expect` excuses a violation. */
+export async function readSearchFacts(cell: Cell, run: ChildRun): Promise<RunFacts> {
+  const record = await readRecord(run.result?.directory);
+  const summary = record && (await summarizeRun(record, { honorsPromise: false }));
+  const isWorse =
+    summary !== undefined &&
+    worstExit([summary.exit, exitOfProcess(run.exit)]) !== exitOfProcess(run.exit);
+  const exit = isWorse ? summary.exit : run.exit;
+  const { excused = [], anomalies = [], why } = summary ?? {};
+  const program = record?.manifest?.program;
+  const facts = {
+    exit,
+    ...(program && { program: { target: cell.target, ...program } }),
+    ...(record && { directory: record.paths.root }),
+    ...(excused.length > 0 && { excused }),
+  };
+  if (exit === EXIT.violation) {
+    const anomaly = anomalies.find(({ excusedBy }) => excusedBy !== 'expectation');
+    const { transactions } = record?.verdict ?? {};
+    const kind = anomaly?.kind ?? 'other';
+    const finding = nameViolation({
+      target: cell.target,
+      workload: String(cell.options['workload']),
+      kind,
+      isolation: transactions?.valid === false ? transactions.isolation : undefined,
+    });
+    return { ...facts, finding, anomaly: kind, ...sentenceField(anomaly?.explanation) };
+  }
+  if (exit === EXIT.nodeCrashed) {
+    const line = record && (await readFatalLine(record));
+    return { ...facts, finding: nameCrash(cell.target, line), ...sentenceField(line) };
+  }
+  if (exit === EXIT.pass) return facts;
+  return { ...facts, ...sentenceField(describeFirstError(run) ?? why ?? undefined) };
+}
+
+/** @returns undefined if the run left no directory, or the directory was removed */
+export async function readRecord(directory: string | undefined): Promise<RunRecord | undefined> {
+  if (directory === undefined) return undefined;
+  try {
+    return await readRunRecord(directory);
+  } catch (error) {
+    if (error instanceof UserError) return undefined;
+    throw error;
+  }
+}
+
+/** @returns the name of the crash; undefined if no node crashed */
+export async function readCrash(cell: Cell, directory: string): Promise<string | undefined> {
+  const record = await readRecord(directory);
+  if (record?.exits.some(hasCrashed) !== true) return undefined;
+  return nameCrash(cell.target, await readFatalLine(record));
+}
+
+export function sentenceField(sentence: string | undefined): Pick<PastRun, 'sentence'> {
+  return sentence === undefined || sentence === '' ? {} : { sentence };
+}
+
+async function readFatalLine({ exits, paths }: RunRecord): Promise<string | undefined> {
+  const crash = exits.find(hasCrashed);
+  if (crash === undefined) return undefined;
+  const { node, fatalLine, lastLines = [] } = crash;
+  if (fatalLine !== undefined) return fatalLine;
+  const isGoDump = lastLines.some((line) => GO_FRAME.test(line));
+  const panic = isGoDump ? await findGoPanic(nodeLogPath(paths, node)) : undefined;
+  return panic ?? findFatalLine(lastLines);
+}
+
+/** The goroutine dump pushes the message out of the last lines. */
+async function findGoPanic(logFile: string): Promise<string | undefined> {
+  const input = createReadStream(logFile);
+  try {
+    for await (const line of createInterface({ input })) {
+      if (GO_PANIC.test(line)) return readable(line);
+    }
+    return undefined;
+  } catch {
+    // Without the log, the last lines still name the finding.
+    return undefined;
+  } finally {
+    input.destroy();
+  }
+}

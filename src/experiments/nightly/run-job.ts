@@ -1,0 +1,102 @@
+import { cp, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import type { Cell } from './cells.ts';
+import type { PastRun } from './night-log.ts';
+import { cannotWrite } from '../../results/write-error.ts';
+import type { HuntJson } from '../../sim/search/text.ts';
+import { type ChildRun, describeFirstError, runChild } from './child-run.ts';
+import { hasTested } from './has-tested.ts';
+import { readCrash, readSearchFacts, type RunFacts, sentenceField } from './run-facts.ts';
+import { simulatedMarks } from './simulated-runs.ts';
+
+/** The disk is full, for example: every further run would fail. */
+export const CANNOT_WRITE = 'GONG-E041';
+
+/** One run that a night schedules. */
+export interface Job {
+  readonly cell: Cell;
+  readonly seed: string;
+  readonly purpose: PastRun['purpose'];
+  /** Arguments of `gong run` or `gong sim`, without the results directory. */
+  readonly words: readonly string[];
+  readonly why: string;
+  readonly marks?: Pick<PastRun, 'finding' | 'attempt' | 'plantedBug' | 'plantedIn'>;
+}
+
+export interface JobResult {
+  readonly facts: RunFacts;
+  readonly seconds: number;
+  /** The run could not write its results. */
+  readonly writeError?: string | undefined;
+}
+
+/** Executes a job. The signal interrupts the run, which still reports its result. */
+export type RunJob = (job: Job, signal: AbortSignal) => Promise<JobResult>;
+
+/** Executes each job in a child process. Only search runs and crashes of the store keep their directories. */
+export function childRunner(where: {
+  readonly resultsDir: string;
+  readonly suite: string;
+}): RunJob {
+  return async (job, signal) => {
+    if (job.purpose === 'search') return runIn(job, where, signal);
+    const resultsDir = await mkdtemp(path.join(tmpdir(), 'gong-night-'));
+    try {
+      const result = await runIn(job, { ...where, resultsDir }, signal);
+      return await keepDirectory(result, path.join(where.resultsDir, where.suite));
+    } finally {
+      await rm(resultsDir, { recursive: true, force: true });
+    }
+  };
+}
+
+/** Copies the directory that a result names out of its temporary place. */
+async function keepDirectory(result: JobResult, folder: string): Promise<JobResult> {
+  const { directory: from, ...facts } = result.facts;
+  if (from === undefined) return result;
+  const directory = path.join(folder, `${path.basename(from)}-self-test`);
+  try {
+    await cp(from, directory, { recursive: true, verbatimSymlinks: true });
+    return { ...result, facts: { ...facts, directory } };
+  } catch (cause) {
+    return { ...result, facts, writeError: cannotWrite(directory, cause).message };
+  }
+}
+
+async function runIn(
+  job: Job,
+  { resultsDir, suite }: { readonly resultsDir: string; readonly suite: string },
+  signal: AbortSignal,
+): Promise<JobResult> {
+  const { cell, seed, purpose, words } = job;
+  const args = [...words, '--results-dir', resultsDir];
+  if (cell.simulated !== undefined) {
+    const run = await runChild<HuntJson>(['sim', ...args], signal);
+    return toResult(run, { ...exitFacts(run), ...simulatedMarks(job, run) });
+  }
+  if (!words.includes('--seed')) args.push('--seed', seed);
+  if (purpose === 'search') {
+    const run = await runChild(['run', ...args, '--suite', suite], signal);
+    return toResult(run, await readSearchFacts(cell, run));
+  }
+  // With known failures, the first violation need not be the one that the run looks for.
+  if (!words.includes('--expect')) args.push('--stop-on-violation');
+  const run = await runChild(['run', ...args, '--no-html'], signal);
+  const isMasked = purpose === 'control' && run.result?.expectations?.excuses === true;
+  const facts = { ...exitFacts(run), ...(isMasked && { isMasked }) };
+  const directory = run.result?.directory;
+  if (directory === undefined || job.marks?.plantedIn !== 'client') return toResult(run, facts);
+  // The exit code does not show a crash if the run also found the planted bug.
+  const crash = await readCrash(cell, directory);
+  return toResult(run, crash === undefined ? facts : { ...facts, crash, directory });
+}
+
+function exitFacts(run: ChildRun<unknown>): RunFacts {
+  const { exit } = run;
+  return { exit, ...(!hasTested(exit) && sentenceField(describeFirstError(run))) };
+}
+
+function toResult({ seconds, errors }: ChildRun<unknown>, facts: RunFacts): JobResult {
+  return { facts, seconds, writeError: errors.find(({ code }) => code === CANNOT_WRITE)?.what };
+}

@@ -1,0 +1,59 @@
+import path from 'node:path';
+import type { NightLog } from './night-log.ts';
+import { makeDirectories } from '../../results/make-directories.ts';
+import { writeWhole } from '../../results/whole-file.ts';
+import { cannotWrite } from '../../results/write-error.ts';
+import type { ExitCode } from '../../lib/exit-codes.ts';
+import { outcomeText } from '../outcome/render.ts';
+import { nightJunit } from './junit.ts';
+import { nightPage } from './page.ts';
+import type { NightResult } from './result.ts';
+import { nightMarkdown } from './text.ts';
+
+/** A night, and the directory of its reports. */
+export interface SavedNight {
+  readonly folder: string;
+  readonly result: NightResult;
+}
+
+/** @throws UserError (`infrastructure`, GONG-E041) */
+export async function makeNightDirectory(directory: string): Promise<void> {
+  try {
+    await makeDirectories(directory);
+  } catch (cause) {
+    throw cannotWrite(directory, cause);
+  }
+}
+
+/**
+ * All that people and CI read of a night.
+ *
+ * @throws UserError (`infrastructure`, GONG-E041)
+ */
+export async function saveNight(folder: string, result: NightResult, log: NightLog): Promise<void> {
+  const files = {
+    'night.json': jsonText(result),
+    // By itself, so that it can be compared byte for byte.
+    'simulated.json': jsonText(result.simulated ?? []),
+    'summary.md': nightMarkdown(result),
+    'junit.xml': nightJunit(result),
+    'index.html': nightPage(result, log, folder),
+  };
+  for (const [name, text] of Object.entries(files)) await writeWhole(path.join(folder, name), text);
+}
+
+function jsonText(value: unknown): string {
+  return `${JSON.stringify(value, null, 2)}\n`;
+}
+
+/** Writes to standard error. GitHub's runner obeys `##[command]` anywhere in a line. */
+export function printProgress(text: string): void {
+  process.stderr.write(text.replaceAll('##[', '## ['));
+}
+
+/** Prints it. @returns what the program ends with */
+export function tellNight(folder: string, result: NightResult, isJson: boolean): ExitCode {
+  process.stdout.write(isJson ? `${JSON.stringify(result)}\n` : nightMarkdown(result));
+  printProgress(`\n${outcomeText(result)}exit ${result.exit}   ${folder}\n`);
+  return result.exit;
+}

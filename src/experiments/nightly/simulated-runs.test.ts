@@ -1,0 +1,56 @@
+import { expect, test } from 'vitest';
+import type { Cell } from './cells.ts';
+import type { PastRun } from './night-log.ts';
+import { seedRanges } from './simulated.ts';
+import { nodeId } from '../../raft/core/types.ts';
+import type { HuntJson } from '../../sim/search/text.ts';
+import { nextSeeds, simulatedMarks, simulatedWords } from './simulated-runs.ts';
+
+const CELL: Cell = {
+  id: 'raft kv simulated',
+  target: 'raft simulated',
+  options: { simTime: '60s', workload: 'kv' },
+  simulated: { runs: 2, seedsPerRun: 3 },
+};
+
+function ran(seeds: string): PastRun {
+  const common = { type: 'run', night: 'n', seed: seeds, at: '', seconds: 1, exit: 0 } as const;
+  return { ...common, cell: CELL.id, purpose: 'search', version: 'v', seeds };
+}
+
+test('a night runs each of its simulated seeds once', () => {
+  const [first = '', second = ''] = seedRanges(CELL, 'n');
+  expect(nextSeeds(CELL, 'n', [])).toBe(first);
+  // A seed of an earlier night that ran again is none of them.
+  expect(nextSeeds(CELL, 'n', [ran(first), ran('7..7')])).toBe(second);
+  expect(nextSeeds(CELL, 'n', [ran(second), ran(first)])).toBeUndefined();
+});
+
+test('what a simulated run broke is a finding, with the seed and the command that show it again', () => {
+  const words = simulatedWords(CELL, '5..7');
+  expect(words.join(' ')).toBe('--sim-time 60s --workload kv --seeds 5..7 --no-corpus');
+  const sentence = 'n1 and n2 lead in term 3.';
+  const violation = { invariant: 'election-safety', section: '', sentence, atNs: 1, nodes: [] };
+  const failure = {
+    violation: { ...violation, nodes: [nodeId('n1')] },
+    seed: '6',
+    again: 'npx gong sim --seed 6 --sim-time 60s --workload kv',
+    directory: 'results/sim/a',
+  };
+  const result = { digest: 'abc', failure } as unknown as HuntJson;
+  const run = { exit: 1, result, errors: [], seconds: 1 };
+  const marks = simulatedMarks({ cell: CELL, purpose: 'search', words }, run);
+  expect(marks).toEqual({
+    seeds: '5..7',
+    digest: 'abc',
+    finding: 'raft simulated: election-safety does not hold',
+    sentence: 'n1 and n2 lead in term 3',
+    again: failure.again,
+    seed: '6',
+    directory: 'results/sim/a',
+  });
+  expect(simulatedWords(CELL, '6')).toContain('6..6');
+  // A planted bug is no finding.
+  const control = simulatedMarks({ cell: CELL, purpose: 'control', words }, run);
+  expect(control).toEqual({ seeds: '5..7' });
+});

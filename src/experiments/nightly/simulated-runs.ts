@@ -1,0 +1,54 @@
+import { type Cell, wordsOf } from './cells.ts';
+import type { PastRun } from './night-log.ts';
+import { seedRanges } from './simulated.ts';
+import type { HuntJson } from '../../sim/search/text.ts';
+import { type ChildRun, describeFirstError } from './child-run.ts';
+
+/** The seeds of tonight that no run of this combination has searched yet; undefined when all are done. */
+export function nextSeeds(
+  cell: Cell,
+  night: string,
+  tonight: readonly PastRun[],
+): string | undefined {
+  const done = new Set(
+    tonight.flatMap((run) => (run.purpose === 'search' && run.cell === cell.id ? run.seeds : [])),
+  );
+  return seedRanges(cell, night).find((range) => !done.has(range));
+}
+
+/** For `gong sim`. @param seeds - a range, or one seed that failed before */
+export function simulatedWords({ options }: Cell, seeds: string): readonly string[] {
+  const range = seeds.includes('..') ? seeds : `${seeds}..${seeds}`;
+  // What is in the corpus never changes from run to run.
+  return [...wordsOf(options), '--seeds', range, '--no-corpus'];
+}
+
+/** What the log keeps of a simulated run, beside what it keeps of all. */
+export function simulatedMarks(
+  {
+    cell,
+    purpose,
+    words,
+  }: Pick<PastRun, 'purpose'> & { readonly cell: Cell; readonly words: readonly string[] },
+  run: ChildRun<HuntJson>,
+): Partial<PastRun> {
+  const seeds = words[words.indexOf('--seeds') + 1] ?? '';
+  return { seeds, ...(purpose === 'search' ? toldBySimulator(cell, run) : {}) };
+}
+
+function toldBySimulator({ target }: Cell, run: ChildRun<HuntJson>): Partial<PastRun> {
+  const { result } = run;
+  const said = describeFirstError(run);
+  if (result === undefined) return said === undefined ? {} : { sentence: said };
+  const { digest, failure } = result;
+  if (failure === null) return { digest };
+  const { violation, seed, again, directory } = failure;
+  return {
+    digest,
+    finding: `${target}: ${violation.invariant} does not hold`,
+    sentence: violation.sentence.replace(/\.$/, ''),
+    again,
+    ...(seed === null ? {} : { seed }),
+    ...(directory === null ? {} : { directory }),
+  };
+}

@@ -1,0 +1,196 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { GongConfig, SuiteConfig } from './config/config.ts';
+import { readConfig } from './config/read.ts';
+import { formatDuration, parseDuration, SECOND } from '../../lib/duration.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { type Cell, type CellOptions, cellsOf, type TargetDefaults } from './cells.ts';
+import { isSimulatedInVain, secondsSimulated, simulatedCells, usualAmountS } from './simulated.ts';
+import { simulated } from '../../sim/search/workloads.ts';
+import { workloads } from '../../../workloads/index.ts';
+import { expectationsOf } from '../run/expectations.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { durationFlag, oneOf } from '../run/flag-values.ts';
+import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
+import { USUAL_FLAGS } from '../run/defaults.ts';
+import { listPlantedBugs, listSimulatedBugs } from './control-runs.ts';
+
+/** Suites without a file, so that the first night needs none. */
+const USUAL: GongConfig = { suites: { nightly: {} } };
+/** The faults of a target of which nobody said which it can bear. */
+const NEMESES = ['none', 'partition', 'kill', 'pause', 'partition,kill,pause'] as const;
+
+/** A combination that this target cannot do: GONG-E147 a workload, GONG-E024 and GONG-E154 a fault. */
+const CANNOT: ReadonlySet<string> = new Set(['GONG-E147', 'GONG-E024', 'GONG-E154']);
+
+/** Of the clients of one run, where nobody says how long: a night is to have several of them. */
+const DURATION_NS = { least: 10 * SECOND, most: 30 * SECOND };
+const RUNS_AT_LEAST = 12;
+/** What a run takes beside its clients' time. */
+const OVERHEAD_S = 8;
+const BUDGET = '1h';
+
+export interface ReadSuite {
+  readonly name: string;
+  /** Where it stands: `gong.config.ts`; undefined for the one that needs no file. */
+  readonly file: string | undefined;
+  readonly budgetNs: number;
+  readonly cells: readonly Cell[];
+  /** Combinations that cannot be run, with the reason. */
+  readonly leftOut: readonly string[];
+}
+
+/**
+ * Reads a suite, and checks every run that it may do before any begins.
+ *
+ * @param named - undefined: `nightly`, or the only one
+ * @param flags - `only`: a part of the names of those combinations that are wanted
+ * @throws UserError (`usage`): as `readConfig` and `gong run`; GONG-E382 when there is no such suite, GONG-E383 when
+ *   nothing of it can be run, GONG-E385 when the time is too short for a single run, GONG-E410 when `only` leaves nothing,
+ *   GONG-E560 when two combinations have the same name
+ */
+export async function readSuite(
+  named: string | undefined,
+  flags: { readonly config?: string; readonly budget?: string; readonly only?: string },
+): Promise<ReadSuite> {
+  const { config: given, budget, only = '' } = flags;
+  const { config, file } = (await readConfig(given)) ?? { config: USUAL, file: undefined };
+  const names = Object.keys(config.suites);
+  const name = named ?? (names.length === 1 ? (names[0] ?? 'nightly') : 'nightly');
+  const suite = config.suites[name];
+  if (suite === undefined || !Object.hasOwn(config.suites, name)) {
+    throw usageError({
+      code: 'GONG-E382',
+      what: `there is no suite ${name}`,
+      why: names.length === 0 ? 'the file has none' : `there is ${names.join(', ')}`,
+      fix: `name one of them: gong nightly ${names[0] ?? 'NAME'}`,
+    });
+  }
+  for (const workload of suite.workloads ?? []) oneOf('workload', workload, workloads.keys());
+  const budgetNs = durationFlag('--budget', budget ?? suite.budget ?? BUDGET);
+  const all = distinctCells(await cellsOf(withDuration(suite, budgetNs), defaultsOf));
+  const cells: Cell[] = [];
+  const leftOut: string[] = [];
+  for (const cell of all) {
+    const run = await checkOptions(cell.options);
+    if (run instanceof UserError) leftOut.push(`${cell.id}: ${run.message}`);
+    else cells.push({ ...cell, plantedBugs: listPlantedBugs(cell.options, run) });
+  }
+  const least = Math.min(...cells.map(secondsOf));
+  if (cells.length > 0 && least * SECOND > budgetNs) {
+    throw usageError({
+      code: 'GONG-E385',
+      what: `a night of ${formatDuration(budgetNs)} is too short for the suite ${name}`,
+      why: `one of its runs takes ${least} s, with starting and judging`,
+      fix: `pass --budget ${Math.ceil((least * RUNS_AT_LEAST) / 60)}m for some runs, or set a shorter duration`,
+    });
+  }
+  if (cells.length > 0) {
+    if (isSimulatedInVain(suite)) leftOut.push('simulated time: only the target raft can have it');
+    const amountS = simulatedS(suite, budgetNs);
+    const simulations = simulatedCells(suite, amountS, [...simulated.keys()]).map((cell) => ({
+      ...cell,
+      plantedBugs: listSimulatedBugs(simulated.get(String(cell.options['workload']))),
+    }));
+    const whole = [...cells, ...simulations];
+    return { name, file, budgetNs, cells: chosenOf(whole, only), leftOut };
+  }
+  throw usageError({
+    code: 'GONG-E383',
+    what: `nothing of the suite ${name} can be run`,
+    why: leftOut[0] ?? 'it has no combination',
+    fix: 'choose workloads and faults that its targets can do: gong workloads, gong nemeses',
+  });
+}
+
+/**
+ * The log and the reports identify a combination by its name. Exact duplicates count once.
+ *
+ * @throws UserError (`usage`, GONG-E560) if two different combinations have the same name
+ */
+function distinctCells(cells: readonly Cell[]): readonly Cell[] {
+  const byName = new Map<string, Cell>();
+  for (const cell of cells) {
+    const { options } = byName.get(cell.id) ?? cell;
+    byName.set(cell.id, cell);
+    if (isDeepStrictEqual(options, cell.options)) continue;
+    throw usageError({
+      code: 'GONG-E560',
+      what: `two combinations of the suite are named "${cell.id}"`,
+      why: `${cell.target} appears twice in targets, and the log and the reports could not distinguish its runs`,
+      fix: `give each entry its own name, such as { "target": ${JSON.stringify(cell.options['target'])}, "name": "second" }`,
+    });
+  }
+  return [...byName.values()];
+}
+
+function simulatedS({ simulated: amount }: SuiteConfig, budgetNs: number): number {
+  if (amount === false) return 0;
+  return amount === undefined
+    ? usualAmountS(budgetNs / SECOND)
+    : durationFlag('simulated', amount) / SECOND;
+}
+
+/** @throws UserError (`usage`, GONG-E410) when no name has this text */
+function chosenOf(cells: readonly Cell[], only: string): readonly Cell[] {
+  const chosen = cells.filter(({ id }) => id.includes(only));
+  if (chosen.length > 0) return chosen;
+  throw usageError({
+    code: 'GONG-E410',
+    what: `no combination has "${only}" in its name`,
+    why: `--only takes a part of a name, such as ${cells[0]?.id ?? ''}`,
+    fix: 'gong nightly --dry-run lists all names',
+  });
+}
+
+function withDuration(suite: SuiteConfig, budgetNs: number): SuiteConfig {
+  const { least, most } = DURATION_NS;
+  const fitting = Math.min(most, Math.max(least, budgetNs / RUNS_AT_LEAST));
+  const duration = `${Math.round(fitting / SECOND)}s`;
+  return { ...suite, options: { duration, ...suite.options } };
+}
+
+/** What one run takes about, in seconds: the clients' time, and all that is around it. */
+export function secondsOf({
+  options: { duration },
+  simulated: amount,
+}: Pick<Cell, 'options' | 'simulated'>): number {
+  if (amount !== undefined) return secondsSimulated(amount);
+  return (parseDuration(String(duration)) ?? 0) / SECOND + OVERHEAD_S;
+}
+
+/**
+ * @returns the error if the target cannot run this workload or fault
+ * @throws UserError (`usage`) for any other mistake in the options
+ */
+async function checkOptions(options: CellOptions): Promise<RunConfig | UserError> {
+  try {
+    const flags = flagsOf(options);
+    const config = await readRunConfig(flags);
+    await expectationsOf(flags);
+    return config;
+  } catch (error) {
+    if (error instanceof UserError && CANNOT.has(error.code)) return error;
+    throw error;
+  }
+}
+
+/** What `gong run` gets of its command line. */
+export function flagsOf(options: CellOptions): RunFlags {
+  return { ...USUAL_FLAGS, ...options, seed: '0' };
+}
+
+/** Of several faults those that the target can bear; the workload that suits it best. */
+async function defaultsOf(options: CellOptions): Promise<TargetDefaults> {
+  const { workload } = await readRunConfig(flagsOf(options));
+  const nemeses: string[] = [];
+  for (const nemesis of NEMESES) {
+    const isPossible = await readRunConfig(
+      flagsOf({ ...options, workload: workload.name, nemesis }),
+    ).then(
+      () => true,
+      () => false,
+    );
+    if (isPossible) nemeses.push(nemesis);
+  }
+  return { workloads: [workload.name], nemeses };
+}

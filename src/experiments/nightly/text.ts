@@ -1,0 +1,159 @@
+import { CONTROL_SEEDS } from './simulated.ts';
+import { meaningOfExit } from '../../report/index.ts';
+import { fenced, plain } from '../../report/markdown.ts';
+import { formatProgram } from '../../results/program.ts';
+import { shareInterval } from '../../analysis/statistics/proportion.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { outcomeMarkdown } from '../outcome/render.ts';
+import type { NightFinding, NightResult } from './result.ts';
+
+const RUNS_TOLD = 5;
+const CELLS_TOLD = 200;
+const PROBLEMS_TOLD = 50;
+
+/** The night on a page, as Markdown (GitHub's job summary) that reads well in a terminal, too. */
+export function nightMarkdown(result: NightResult): string {
+  const sections = [
+    headline(result),
+    ...result.findings.map(finding),
+    problems(result),
+    cells(result),
+  ].filter((lines) => lines.length > 0);
+  return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
+}
+
+function headline(result: NightResult): readonly string[] {
+  const { findings, suite, startedAt, exit, seconds, cells: all } = result;
+  const runs = all.reduce((sum, cell) => sum + cell.runs, 0);
+  const ran = all.filter((cell) => cell.runs > 0).length;
+  const found = findings.length === 0 ? 'nothing found' : count(findings.length, 'finding');
+  return [
+    `# ${plain(`${suite}, ${startedAt.slice(0, 10)}`)}: ${found}`,
+    '',
+    `${count(runs, 'run')} of ${ran} of ${count(all.length, 'combination')} in ${minutes(seconds)}; ` +
+      `exit ${exit}, ${meaningOfExit(exit)}.`,
+    '',
+    ...outcomeMarkdown(result),
+    describePower(result),
+    ...[...describeCrashes(result), ...describePrograms(result)].flatMap((line) => [
+      '',
+      plain(line),
+    ]),
+  ];
+}
+
+/** One line for each crash of the store in a self-test run. */
+export function describeCrashes({ controlCrashes = [] }: NightResult): readonly string[] {
+  return controlCrashes.map(
+    ({ cell, seed, crash = 'a node crashed', directory = 'no directory' }) =>
+      `Crash in a self-test run of ${cell}, seed ${seed}: ${crash} (${directory})`,
+  );
+}
+
+/** One line for each system that was tested, with its version. */
+export function describePrograms({ programs = [] }: NightResult): readonly string[] {
+  return programs.map(
+    (program) => `Target ${program.target}: ${formatProgram({ target: program.target, program })}`,
+  );
+}
+
+/** States which planted bugs the night found, and the limits of that self-test. */
+export function describePower(result: NightResult): string {
+  const { exit, controls, earlierControls: earlier, findings, blind, cells: own } = result;
+  if (own.length === 0 && exit === EXIT.pass)
+    return 'Nothing to do: the suite has fewer combinations than machines.';
+  if (blind !== null) return `This night proved nothing: ${blind}.`;
+  const { planted, found } = controls;
+  if (planted === 0) {
+    const limits = describeLimits(result);
+    if (findings.length > 0)
+      return ['The findings show that the suite can detect a bug.', ...limits].join(' ');
+    if (limits.length > 0) return limits.join(' ');
+    return 'No bug was planted, so the detection power of this night is unknown.';
+  }
+  const green = exit === EXIT.pass ? 'Green, and it ' : 'It ';
+  const all = { count: found + earlier.found, of: planted + earlier.planted };
+  const over = earlier.planted === 0 ? '' : `; over all nights ${all.count} of ${all.of}`;
+  const { low, high } = shareInterval(all);
+  const interval = `${Math.round(low * 100)} to ${Math.round(high * 100)} % of such bugs, with 95 % confidence`;
+  return [
+    `${green}would have seen ${found} of ${count(planted, 'planted bug')}${over} (${interval}).`,
+    ...describeLimits(result),
+  ].join(' ');
+}
+
+function describeLimits(result: NightResult): readonly string[] {
+  const {
+    controls,
+    clientControls,
+    maskedControls = 0,
+    simulated = [],
+    controlCrashes = [],
+  } = result;
+  const crashed = `The store crashed in ${count(controlCrashes.length, 'self-test run')}, which a bug in the client cannot explain. Such a run counts as neither found nor missed.`;
+  const inClient = clientControls?.planted ?? 0;
+  const which =
+    inClient === controls.planted
+      ? 'Every bug was'
+      : `${inClient} of the ${controls.planted} ${inClient === 1 ? 'was' : 'were'}`;
+  const client = `${which} planted in the client: this tests recording and checking, and says nothing about the store's failover.`;
+  const simulator = `In simulated time, the search for a planted bug takes up to ${CONTROL_SEEDS} seeds.`;
+  const masked = `Not counted: ${count(maskedControls, 'self-test run')} whose violations the known failures excused. Such a bug can pass this suite.`;
+  return [
+    ...(inClient > 0 ? [client] : []),
+    ...(simulated.length > 0 && inClient < controls.planted ? [simulator] : []),
+    ...(maskedControls > 0 ? [masked] : []),
+    ...(controlCrashes.length > 0 ? [crashed] : []),
+  ];
+}
+
+function finding({ name, sentence, runs, again }: NightFinding): readonly string[] {
+  const seen = runs
+    .slice(0, RUNS_TOLD)
+    .map(({ cell, seed, directory }) =>
+      plain(`${cell}, seed ${seed}: ${directory ?? 'no directory'}`),
+    );
+  const more = runs.length > RUNS_TOLD ? [`- and ${runs.length - RUNS_TOLD} more`] : [];
+  return [
+    `## ${plain(name)}`,
+    '',
+    // At the start of a line, the store's text could be a workflow command or a heading.
+    ...(sentence === null ? [] : [`First occurrence: ${plain(sentence)}.`, '']),
+    ...(again === null
+      ? ['No command to reproduce this finding is available.']
+      : [
+          again.runs === 0
+            ? 'There was no time to run it again. This does:'
+            : again.failed > 0
+              ? `This shows it again, in ${again.failed} of ${again.runs} runs ${again.how}:`
+              : `It did not come again in ${count(again.runs, 'run')} ${again.how}:`,
+          '',
+          ...fenced([again.command], 'sh'),
+        ]),
+    '',
+    ...seen.map((line) => `- ${line}`),
+    ...more,
+  ];
+}
+
+function problems({ problems: notRun }: NightResult): readonly string[] {
+  const items = notRun.slice(0, PROBLEMS_TOLD).map((line) => `- ${plain(line)}`);
+  return items.length === 0 ? [] : ['## Not run', '', ...items];
+}
+
+function cells({ cells: all }: NightResult): readonly string[] {
+  const rows = all.slice(0, CELLS_TOLD).map(({ cell, runs, exit, lastAt }) => {
+    const ended = exit === null ? '' : `${exit} ${meaningOfExit(exit)}`;
+    return `| ${plain(cell)} | ${runs} | ${ended} | ${lastAt?.slice(0, 16) ?? 'never'} |`;
+  });
+  const head = ['| combination | runs | worst exit | last run |', '| --- | ---: | --- | --- |'];
+  return ['## Combinations', '', ...head, ...rows];
+}
+
+function count(number: number, what: string): string {
+  return `${number} ${what}${number === 1 ? '' : 's'}`;
+}
+
+function minutes(seconds: number): string {
+  return seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
+}

@@ -1,0 +1,50 @@
+import { createHash } from 'node:crypto';
+import { UserError } from '../../lib/user-error.ts';
+import { type Cell, wordsOf } from './cells.ts';
+import { readRunConfig } from '../run/options.ts';
+import { digestInputs } from '../sweep/inputs.ts';
+import type { NightParts } from './night.ts';
+import { flagsOf } from './suite.ts';
+
+/**
+ * Identifies what each combination tests. The files of a target are read once for all its combinations.
+ *
+ * @param cells - of all shards, so that every shard gets the same digest for a target
+ * @param revision - of Gong
+ */
+export async function readVersions(
+  cells: readonly Cell[],
+  revision: string,
+): Promise<Required<Pick<NightParts, 'versionOf' | 'buildOf'>>> {
+  const builds = new Map<string, string>();
+  const real = cells.filter(({ simulated }) => simulated === undefined);
+  for (const [target, own] of Map.groupBy(real, (cell) => cell.target)) {
+    builds.set(target, await digestTarget(own, revision));
+  }
+  const buildOf = ({ simulated, target }: Cell): string | undefined =>
+    simulated === undefined ? builds.get(target) : undefined;
+  // The default duration follows the budget, which may differ when a night is resumed.
+  const versionOf = (cell: Cell): string =>
+    digest([buildOf(cell) ?? revision, { ...cell.options, duration: undefined }]);
+  return { versionOf, buildOf };
+}
+
+async function digestTarget(cells: readonly Cell[], revision: string): Promise<string> {
+  const runs = [];
+  for (const { options } of cells) {
+    runs.push({ config: await readRunConfig(flagsOf(options)), words: wordsOf(options) });
+  }
+  const isBuiltIn = runs.some(({ config }) => !config.isTargetFile);
+  try {
+    // The names of the inputs are paths, which differ between machines.
+    return digest([isBuiltIn && revision, Object.values(await digestInputs(runs)).toSorted()]);
+  } catch (error) {
+    // The program is not installed. The first run reports that, and the other targets are still tested.
+    if (error instanceof UserError) return digest([revision]);
+    throw error;
+  }
+}
+
+function digest(value: unknown): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12);
+}

@@ -1,0 +1,100 @@
+import { type FoundAnomaly, findAnomalies } from '../../report/anomalies.ts';
+import { describeExit, hasCrashed, type RunRecord, thresholdsOf } from '../../report/index.ts';
+import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
+import type { CountedRun } from './outcome.ts';
+
+/** What a set of runs needs to know of one run directory. */
+export interface RunSummary extends Pick<CountedRun, 'why' | 'excused'> {
+  readonly exit: ExitCode;
+  readonly anomalies: readonly FoundAnomaly[];
+}
+
+/**
+ * Summarizes a stored run.
+ *
+ * @param options.honorsPromise - whether a violation that the target documents counts as excused.
+ *   The other failures of such a run, such as a broken threshold, still count.
+ * @param options.exit - the exit code of the run, if known. It also reflects an error that occurred
+ *   while the reports were written, which the directory does not record.
+ */
+export async function summarizeRun(
+  record: RunRecord,
+  options: { readonly honorsPromise: boolean; readonly exit?: ExitCode | undefined },
+): Promise<RunSummary> {
+  const hint = explainUnusedEntries(record);
+  const anomalies = (await findAnomalies(record)).map((anomaly) => ({
+    ...anomaly,
+    explanation: `${anomaly.explanation}${hint}`,
+  }));
+  const isExcused = ({ excusedBy }: FoundAnomaly): boolean =>
+    excusedBy === 'expectation' || (excusedBy === 'promise' && options.honorsPromise);
+  const unexcused = anomalies.find((anomaly) => !isExcused(anomaly));
+  const failures = listFailures(record);
+  const recorded = options.exit ?? exitOfProcess(record.outcome?.exit ?? null);
+  const isAllExcused = anomalies.length > 0 && unexcused === undefined;
+  const exit =
+    recorded === EXIT.violation && isAllExcused
+      ? worstExit(failures.map((failure) => failure.exit))
+      : // A run that was killed after its verdict has no exit code, but it has the violation.
+        worstExit([recorded, ...(unexcused === undefined ? [] : [EXIT.violation])]);
+  const why =
+    exit === EXIT.violation && unexcused !== undefined
+      ? `${unexcused.kind}: ${unexcused.explanation}`
+      : (failures.find((failure) => failure.exit === exit)?.why ?? record.outcome?.errors[0]?.what);
+  const excused = anomalies
+    .filter(isExcused)
+    .map(({ kind, count, excuse }) => ({ kind, count, excuse }));
+  return { exit, why: exit === EXIT.pass ? null : (why ?? null), excused, anomalies };
+}
+
+/** Why the file of `--expect` does not excuse a violation that its author may have meant; else empty. */
+function explainUnusedEntries({ outcome, manifest }: RunRecord): string {
+  if (!outcome?.expectations || manifest === undefined) return '';
+  const { file, entries, others } = outcome.expectations;
+  const expired = entries.find((entry) => entry.outcome === 'expired')?.expectation;
+  if (expired !== undefined) return ` (its entry in ${file} expired on ${expired.expires})`;
+  if (entries.length > 0 || others === 0) return '';
+  return ` (${file} has no entry with the target "${manifest.target}" and the workload "${manifest.workload}")`;
+}
+
+/** Every failure of a run other than a violation, with the exit code that it causes. */
+function listFailures(
+  record: RunRecord,
+): readonly { readonly exit: ExitCode; readonly why: string }[] {
+  const { exits, gateFailures, statistics, verdict, outcome } = record;
+  const undecided = verdict?.keys.unknown ?? 0;
+  return [
+    ...exits
+      .filter((exit) => hasCrashed(exit) || exit.explainedBy === undefined)
+      .map((exit) => ({
+        exit: hasCrashed(exit) ? EXIT.nodeCrashed : EXIT.infrastructure,
+        why: describeExit(exit),
+      })),
+    ...(outcome === undefined
+      ? [{ exit: EXIT.infrastructure, why: 'the run ended before it recorded its outcome' }]
+      : []),
+    ...(outcome?.interrupted === true
+      ? [{ exit: EXIT.interrupted, why: 'the run was interrupted' }]
+      : []),
+    ...(outcome?.errors ?? []).map(({ code, what }) => ({
+      exit: code === 'GONG-E070' ? EXIT.bug : EXIT.infrastructure,
+      why: `${code} ${what}`,
+    })),
+    ...gateFailures.map(({ gate, sentence }) => ({
+      exit: EXIT.provedNothing,
+      why: `the check ${gate} failed: ${sentence}`,
+    })),
+    ...(verdict?.completed === 0
+      ? [{ exit: EXIT.provedNothing, why: 'no operation completed' }]
+      : []),
+    ...(undecided > 0 || verdict?.valid === 'unknown'
+      ? [{ exit: EXIT.unknown, why: 'the checker did not decide the history within its budget' }]
+      : []),
+    ...thresholdsOf(statistics)
+      .filter(({ kept }) => !kept)
+      .map(({ text, shown }) => ({
+        exit: EXIT.thresholdBroken,
+        why: `${text} is broken: ${shown}`,
+      })),
+  ];
+}

@@ -1,0 +1,26 @@
+import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { exitCodeOf } from '../../lib/failure-message.ts';
+import { printFailure } from '../../report/text/print-failure.ts';
+import type { SetOutcome } from './outcome.ts';
+
+/**
+ * Saves and prints the reports of a set of runs. A step that fails, for example on a full disk, is
+ * reported, but it neither stops the other steps nor masks a violation.
+ *
+ * @returns the exit code of the command
+ */
+export async function publish(
+  outcome: SetOutcome,
+  steps: readonly (() => void | Promise<void>)[],
+): Promise<ExitCode> {
+  const exits = [outcome.exit];
+  for (const step of steps) {
+    try {
+      await step();
+    } catch (error) {
+      printFailure(error);
+      exits.push(exitCodeOf(error));
+    }
+  }
+  return worstExit(exits);
+}

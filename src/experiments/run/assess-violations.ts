@@ -1,0 +1,34 @@
+import { classifyRun } from '../../analysis/anomalies/classify.ts';
+import { summarizeViolations } from '../../analysis/anomalies/excuses.ts';
+import type { Limits } from '../../analysis/judge/allowance.ts';
+import type { DocumentedAnomalies, FoundAnomaly } from '../../results/anomalies.ts';
+import type { AppliedExpectations } from '../../results/expectations.ts';
+import type { RunPaths } from '../../results/paths.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+import { applyExpectations, type ExpectationFile } from './expectations.ts';
+
+export interface Assessment {
+  readonly anomalies: readonly FoundAnomaly[];
+  /** Absent without `--expect`. */
+  readonly expectations?: AppliedExpectations;
+}
+
+/** Classifies the violations of a run, and applies `--expect` and the promise of the target. */
+export async function assessViolations(
+  verdict: JudgeVerdict | undefined,
+  options: {
+    readonly paths: Pick<RunPaths, 'history' | 'cluster'>;
+    readonly run: Parameters<typeof applyExpectations>[1];
+    readonly documented: DocumentedAnomalies;
+    readonly expected: ExpectationFile | undefined;
+    readonly limits: Limits;
+  },
+): Promise<Assessment> {
+  const { paths, run, documented, expected, limits } = options;
+  const { hasWeakReads, weaknesses } = documented;
+  const classification = await classifyRun(paths, verdict, { ...limits, hasWeakReads });
+  const { violations, faults } = classification;
+  const expectations = expected && applyExpectations(expected, run, verdict, classification);
+  const anomalies = summarizeViolations(violations, { verdict, faults, weaknesses, expectations });
+  return { anomalies, ...(expectations && { expectations }) };
+}

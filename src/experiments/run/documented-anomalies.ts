@@ -1,0 +1,53 @@
+import { nemeses } from '../../../nemesis/index.ts';
+import type { Weakness } from '../../contracts/anomaly.ts';
+import type { ConsistencyPromise } from '../../contracts/target.ts';
+import type { Workload } from '../../contracts/workload.ts';
+import type { DocumentedAnomalies } from '../../results/anomalies.ts';
+import { usageError } from '../../lib/failure-message.ts';
+
+/** The anomalies that a promise allows in a run of this workload. */
+export function documentedAnomalies(
+  promise: ConsistencyPromise,
+  workload: Workload,
+): DocumentedAnomalies {
+  const { weaknesses = [] } = promise;
+  const weaker = weakerSetting(promise);
+  const hasWeakReads = [...weaker, ...weaknesses].some(({ allows }) =>
+    allows.includes('stale-read'),
+  );
+  // The run is judged at the level that the target names, and that level accounts for stale reads.
+  const hasLevel = workload.isolationBy !== undefined && promise.isolation !== undefined;
+  const applicable = weaker.filter(({ allows }) =>
+    allows.some((kind) => !hasLevel || (kind !== 'stale-read' && kind !== 'stale-or-lost')),
+  );
+  return { hasWeakReads, weaknesses: [...applicable, ...weaknesses] };
+}
+
+function weakerSetting(promise: ConsistencyPromise): readonly Weakness[] {
+  if (promise.consistency === 'linearizable') return [];
+  const { allows = ['stale-read'], note, needsOldLeader } = promise;
+  return [{ allows, note, ...(needsOldLeader === true && { needsOldLeader }) }];
+}
+
+/** @returns why this is neither a kind of fault nor a kind with a shape; undefined if it is one */
+export function findFaultProblem(name: string): string | undefined {
+  const [kind = '', ...rest] = name.split(':');
+  const shapes = nemeses.get(kind)?.shapes.map(({ shape }) => shape);
+  if (shapes === undefined) return `the kinds of fault are ${[...nemeses.keys()].join(', ')}`;
+  if (rest.length === 0 || shapes.includes(rest.join(':'))) return undefined;
+  return `the shapes of ${kind} are ${shapes.join(', ')}`;
+}
+
+/** @throws UserError (`usage`, GONG-E550) if a weakness names a fault that does not exist */
+export function requireKnownFaults({ weaknesses = [] }: ConsistencyPromise, target: string): void {
+  for (const name of weaknesses.flatMap(({ faults = [] }) => faults)) {
+    const why = findFaultProblem(name);
+    if (why === undefined) continue;
+    throw usageError({
+      code: 'GONG-E550',
+      what: `a weakness of ${target} names the unknown fault ${JSON.stringify(name)}`,
+      why,
+      fix: 'correct "faults" in the promise of the target; gong nemeses lists the faults',
+    });
+  }
+}

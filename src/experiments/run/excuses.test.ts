@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import type { RunJson } from '../../report/json.ts';
+import { FLAWED_TARGET, ScratchProject } from '../../dev/testing/scratch-project.ts';
+
+const ENTRY = {
+  target: 'flawed-target',
+  workload: 'rw-register',
+  check: 'linearizable',
+  reason: 'replicas lag',
+  expires: '2999-01-31',
+};
+
+// Every second read is stale, and every third one is invented.
+test('an entry for stale reads does not excuse invented values, and every report counts both', () => {
+  using project = new ScratchProject();
+  project.writeJson('old.json', [{ ...ENTRY, f: 'read' }]);
+  const args =
+    '--nodes 1 --workload rw-register --duration 3s --concurrency 1 --expect old.json --json ' +
+    '--set staleEvery=2 --set inventEvery=3 --set workload.keys=1 --operation-timeout 30s';
+  const run = project.gong('run', '--target', FLAWED_TARGET, ...args.split(' '));
+  const { anomalies } = JSON.parse(run.stdout) as RunJson;
+  expect(run.status).toBe(1);
+  expect(run.stderr).toContain('warning: 1 entry of old.json has no "kinds"');
+  expect(anomalies?.[0]).toMatchObject({ kind: 'value-never-written', excusedBy: null });
+  const stale = anomalies?.at(-1);
+  expect(stale).toMatchObject({ kind: expect.stringMatching(/^stale-/), excusedBy: 'expectation' });
+  for (const file of ['run.log', 'summary.md', 'junit.xml', 'report.html']) {
+    const report = project.read(`results/latest/${file}`).replaceAll('\\', '');
+    expect(report, file).toContain(`${stale?.count} × ${stale?.kind}, excused by --expect`);
+    expect(report, file).toContain(`${anomalies?.[0]?.count} × value-never-written`);
+  }
+
+  const check = (kinds: readonly string[]): number | null => {
+    project.writeJson('known.json', [{ ...ENTRY, kinds }]);
+    return project.gong('check', 'results/latest', '--expect', 'known.json').status;
+  };
+  expect(check(['stale-read'])).toBe(1);
+  expect(check(['stale-read', 'value-never-written'])).toBe(0);
+});

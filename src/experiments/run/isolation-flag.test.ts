@@ -1,0 +1,55 @@
+import { expect, test } from 'vitest';
+import { listAppend } from '../../../workloads/list-append.ts';
+import { makeRaftTarget } from '../../targets/raft/index.ts';
+import { judgingLevel, withIsolation } from './isolation-flag.ts';
+import { readRunConfig, type RunFlags } from './options.ts';
+import { USUAL_FLAGS } from './defaults.ts';
+import { describePromise } from './system.ts';
+import { misfit } from '../../targets/workload-fit.ts';
+
+const WITH_LEVELS = {
+  ...makeRaftTarget(),
+  isolation: { setting: 'db.isolation', levels: ['read-committed', 'repeatable-read'] },
+};
+
+test.each<[Partial<RunFlags>, string | undefined]>([
+  [{ workload: 'list-append' }, 'strict-serializable'],
+  [{ isolation: 'read-committed' }, 'read-committed'],
+  [{ workload: 'bank' }, undefined],
+  [{ workload: 'bank', isolation: 'serializable' }, 'serializable'],
+  [{ workload: 'bank', defect: 'txn-g-single' }, 'snapshot-isolation'],
+])('a run with %j is judged at %s', async (flags, level) => {
+  expect((await readRunConfig({ ...USUAL_FLAGS, ...flags })).isolation).toBe(level);
+});
+
+test.each<[Partial<RunFlags>, string]>([
+  [{ isolation: 'strong' }, 'GONG-E500'],
+  [{ isolation: 'serializable', defect: 'txn-g-single' }, 'GONG-E500'],
+  [{ isolation: 'serializable', workload: 'register' }, 'GONG-E502'],
+  [{ workload: 'list-append', values: '5' }, 'GONG-E503'],
+  [{ defect: 'txn-none', nodes: '3' }, 'GONG-E504'],
+  [{ defect: 'txn-none', nemesis: 'kill' }, 'GONG-E504'],
+  [{ defect: 'client-loses-writes', workload: 'long-fork' }, 'GONG-E505'],
+  [{ defect: 'client-invents-values' }, 'GONG-E505'],
+])('a run with %j is refused with %s', async (flags, code) => {
+  await expect(readRunConfig({ ...USUAL_FLAGS, ...flags })).rejects.toMatchObject({ code });
+});
+
+test('--isolation sets a level that the target offers, and its promise judges the run', () => {
+  const settings = withIsolation(WITH_LEVELS, {}, 'repeatable-read');
+  expect(settings).toEqual({ 'db.isolation': 'repeatable-read' });
+  expect(() => withIsolation(WITH_LEVELS, settings, 'read-committed')).toThrow('contradict');
+  expect(() => withIsolation(WITH_LEVELS, {}, 'serializable')).toThrow('no level that raft offers');
+  const promise = { consistency: 'linearizable', isolation: 'snapshot-isolation' } as const;
+  const run = { target: WITH_LEVELS, promise, workload: listAppend };
+  expect(judgingLevel(run, 'repeatable-read')).toBe('snapshot-isolation');
+});
+
+test('the workload txn says when its target promises less than it is judged by', async () => {
+  const config = await readRunConfig({ ...USUAL_FLAGS, workload: 'txn', defect: 'txn-g2-item' });
+  expect(describePromise(config)).toContain('its transactions keep only serializable');
+});
+
+test('a target that knows txn gets lists only when it names their model', () => {
+  expect(misfit(WITH_LEVELS, { consistency: 'linearizable' }, listAppend)?.code).toBe('GONG-E147');
+});

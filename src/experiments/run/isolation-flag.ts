@@ -1,0 +1,111 @@
+import {
+  includesIsolation,
+  ISOLATION_LEVELS,
+  type IsolationLevel,
+} from '../../../checker/index.ts';
+import { levelCalled, plainName } from '../../../checker/startup.ts';
+import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
+import type { Workload } from '../../contracts/workload.ts';
+import { workloads } from '../../../workloads/index.ts';
+import { interpretRun, STRICT } from '../../analysis/judge/interpretation.ts';
+import { usageError } from '../../lib/failure-message.ts';
+
+type Settings = Readonly<Record<string, string>>;
+
+/**
+ * Adds the level of `--isolation` to the settings of a target that offers levels.
+ *
+ * @throws UserError (`usage`): GONG-E500 for a level that it does not offer, GONG-E501 when `--set`
+ *   names another
+ */
+export function withIsolation(
+  { name, isolation }: Target,
+  settings: Settings,
+  spelled: string | undefined,
+): Settings {
+  if (spelled === undefined || isolation === undefined) return settings;
+  const { setting, levels } = isolation;
+  const asked =
+    levels.find((its) => its === spelled) ??
+    levels.find((its) => canonical(its) === canonical(spelled));
+  if (asked === undefined) throw noSuchLevel(spelled, `${name} offers`, levels);
+  if ((settings[setting] ?? asked) === asked) return { ...settings, [setting]: asked };
+  throw usageError({
+    code: 'GONG-E501',
+    what: `--isolation ${asked} and --set ${setting}=${settings[setting]} contradict each other`,
+    why: `--isolation sets ${setting}`,
+    fix: 'pass one of them',
+  });
+}
+
+/**
+ * The level that judges a run; undefined where linearizability does.
+ *
+ * @param asked - of `--isolation`
+ * @throws UserError (`usage`): GONG-E500 for a level that the target does not promise, GONG-E502
+ *   where the flag would change nothing, GONG-E507 when a target file promises an unknown level
+ */
+export function judgingLevel(
+  run: {
+    readonly target: Target;
+    readonly promise: ConsistencyPromise;
+    readonly workload: Workload;
+  },
+  asked: string | undefined,
+): IsolationLevel | undefined {
+  const { target, promise, workload } = run;
+  const promised = promise.isolation ?? STRICT;
+  if (!ISOLATION_LEVELS.includes(promised)) {
+    throw usageError({
+      code: 'GONG-E507',
+      what: `${target.name} promises the isolation ${JSON.stringify(promised)}, which is no level`,
+      why: `known levels: ${ISOLATION_LEVELS.join(', ')}`,
+      fix: 'let promises in the target file return one of them',
+    });
+  }
+  const lowered = target.isolation === undefined ? asked : undefined;
+  if (workload.isolationBy === undefined) {
+    if (lowered !== undefined) throw notOfTransactions(workload.name);
+    return undefined;
+  }
+  const levels = ISOLATION_LEVELS.filter((its) => includesIsolation(promised, its));
+  const level = levels.find((its) => its === canonical(lowered ?? promised));
+  if (level === undefined) throw noSuchLevel(asked ?? '', `${target.name} promises`, levels);
+  const { type } = interpretRun({
+    model: workload.model,
+    isolation: level,
+    isolationBy: workload.isolationBy,
+  });
+  return type === 'isolation' ? level : undefined;
+}
+
+function canonical(name: string): string {
+  return levelCalled(name) ?? plainName(name);
+}
+
+/** What the target promises of that which judges this workload. */
+export function promiseFor(promise: ConsistencyPromise, workload: Workload): ConsistencyPromise {
+  const { isolation = STRICT, consistency } = promise;
+  const needsStrict = workload.functions.includes('txn') && workload.isolationBy === undefined;
+  if (!needsStrict || isolation === STRICT || consistency === 'weaker') return promise;
+  return { ...promise, consistency: 'weaker', note: `its transactions keep only ${isolation}` };
+}
+
+function notOfTransactions(workload: string): Error {
+  const fitting = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== undefined);
+  return usageError({
+    code: 'GONG-E502',
+    what: `--isolation does not go with the workload ${workload}`,
+    why: 'that workload is judged by linearizability',
+    fix: `leave --isolation out, or run one of ${fitting.map(({ name }) => name).join(', ')}`,
+  });
+}
+
+function noSuchLevel(asked: string, who: string, levels: readonly string[]): Error {
+  return usageError({
+    code: 'GONG-E500',
+    what: `--isolation ${asked} is no level that ${who}`,
+    why: `${who} ${levels.join(', ')}`,
+    fix: 'pass one of them; gong check DIR --isolation LEVEL judges a finished run at any level',
+  });
+}

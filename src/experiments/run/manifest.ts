@@ -1,0 +1,54 @@
+import packageJson from '../../../package.json' with { type: 'json' };
+import { machineKind } from '../../results/machine.ts';
+import { type Manifest, MANIFEST_SCHEMA } from '../../results/manifest.ts';
+import { documentedAnomalies } from './documented-anomalies.ts';
+import { gongRevision } from './revision.ts';
+import type { RunConfig, RunFlags } from './options.ts';
+import { recordedSettings } from './recorded-settings.ts';
+import { locateProgram } from './tested-program.ts';
+
+/** Whatever a run directory is made for. */
+export interface RunIdentity {
+  readonly flags: RunFlags;
+  /** Without `gong`. */
+  readonly argv: readonly string[];
+  readonly startedAt: Date;
+  /** The directory below the results directory in which it is. */
+  readonly suite: string;
+  /** What the flags of `gong run` do not say. */
+  readonly settings?: Manifest['config'];
+}
+
+/** Environment variable: who writes the command line, if no person does. Runs of a night inherit it. */
+export const ARGV_FROM = 'GONG_ARGV_FROM';
+
+/** What is known of a run before it begins. @throws UserError when its program is not installed */
+export async function manifestOf(config: RunConfig, run: RunIdentity): Promise<Manifest> {
+  const { seed, plan } = config;
+  const { flags, argv, startedAt, suite } = run;
+  const argvFrom = process.env[ARGV_FROM];
+  return {
+    schema: MANIFEST_SCHEMA,
+    gong: packageJson.version,
+    node: process.version,
+    platform: `${process.platform}-${process.arch}`,
+    machine: machineKind(),
+    revision: await gongRevision(),
+    argv: ['gong', ...argv],
+    ...(argvFrom === undefined ? undefined : { argvFrom }),
+    startedAt: startedAt.toISOString(),
+    suite,
+    seed,
+    target: config.target.name,
+    program: locateProgram(config),
+    ...(config.defect === undefined ? undefined : { plantedBug: config.defect.name }),
+    cluster: config.endpoints === undefined ? flags.cluster : 'endpoints',
+    nodes: config.nodes,
+    workload: config.workload.name,
+    model: config.model,
+    ...(config.isolation === undefined ? undefined : { isolation: config.isolation }),
+    documented: documentedAnomalies(config.promise, config.workload),
+    config: { ...recordedSettings(flags, config), ...run.settings },
+    plan,
+  };
+}

@@ -1,0 +1,289 @@
+import { randomInt } from 'node:crypto';
+import type { VersionChange } from '../../contracts/machine.ts';
+import { nodeId } from '../../contracts/names.ts';
+import type { PlannedFault } from '../../contracts/nemesis.ts';
+import type { Target } from '../../contracts/target.ts';
+import { READ_FROM, type ReadFrom } from '../../harness/interpreter/placement.ts';
+import { planFaults } from '../../harness/faults/plan.ts';
+import { readSchedule } from '../../harness/faults/schedule.ts';
+import { readScheduleFile } from '../../harness/faults/schedule-file.ts';
+import { assignNodes, spreadVersionSteps } from '../../harness/faults/version-steps.ts';
+import type { Load, RunLimits } from '../../harness/run-options.ts';
+import type { Threshold } from '../../harness/threshold.ts';
+import { SECOND } from '../../lib/duration.ts';
+import { nemeses } from '../../../nemesis/index.ts';
+import { plainName } from '../../../checker/startup.ts';
+import { workloads } from '../../../workloads/index.ts';
+import { isMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
+import { documentedAnomalies } from './documented-anomalies.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import {
+  type Budget,
+  budgetFlag,
+  durationFlag,
+  integerFlag,
+  oneOf,
+  sizeFlag,
+} from './flag-values.ts';
+import { requireFittingDefect } from './defect-fit.ts';
+import { isOfWorkload, loadFlags, operationTimeoutFlag } from './load-flags.ts';
+import { scriptsOf } from './scripts.ts';
+import { fittingNemeses, modelOf, readSystem, type System, type SystemFlags } from './system.ts';
+import { thresholdFlags } from './threshold-flags.ts';
+import { type VersionFlags, versionFlags } from './version-flags.ts';
+
+/** The options of `gong run` as the parser gives them. */
+export interface RunFlags extends SystemFlags, VersionFlags {
+  readonly nemesis: string;
+  /** Undefined: the default, or what the target can do. */
+  readonly workload?: string;
+  readonly duration: string;
+  readonly concurrency: string;
+  readonly rate?: string;
+  readonly operationTimeout: string;
+  readonly keyOps: string;
+  readonly values?: string;
+  readonly nemesisInterval: string;
+  readonly schedule?: string;
+  readonly spares?: string;
+  readonly readFrom: string;
+  readonly threshold: readonly string[];
+  readonly seed?: string;
+  readonly budget: string;
+  /** File of known failures. */
+  readonly expect?: string;
+  readonly stopOnViolation?: boolean;
+  readonly maxDisk?: string;
+  /** False: no `report.html`. */
+  readonly html?: boolean;
+  readonly dryRun?: boolean;
+  readonly resultsDir: string;
+  /** The folder of the results directory that the run belongs to. */
+  readonly suite: string;
+  readonly json?: boolean;
+  readonly verbose?: boolean;
+}
+
+/** A run that can begin: every word checked, every fault planned. */
+export interface RunConfig extends System {
+  /** Of the checker: what judges the run. */
+  readonly model: string;
+  readonly durationNs: number;
+  readonly load: Load;
+  readonly limits: Partial<RunLimits>;
+  /** How many nodes run beside the members, and may be added. */
+  readonly spares: number;
+  /** Whom clients ask that read. */
+  readonly readFrom: ReadFrom;
+  readonly basePort: number | undefined;
+  /** Local nodes reach each other without the proxies that faults need. By default false. */
+  readonly hasDirectLinks?: boolean;
+  /** See `RunOptions`. */
+  readonly linesWaitMs?: number;
+  readonly isMeasuring?: () => boolean;
+  readonly seed: string;
+  readonly plan: readonly PlannedFault[];
+  /** Undefined in a run of one version. */
+  readonly versions?: VersionChange | undefined;
+  /** The fault scripts of the plan. */
+  readonly scripts: readonly string[];
+  readonly thresholds: readonly Threshold[];
+  readonly budget: Budget;
+  readonly stopOnViolation: boolean;
+  /** Undefined: no bound but the disk's. */
+  readonly maxDiskBytes: number | undefined;
+}
+
+/**
+ * Checks every word of the command line before anything starts.
+ *
+ * @param serverSettings - the result of `Target.readServerSettings`
+ * @throws UserError (`usage`)
+ */
+export async function readRunConfig(
+  flags: RunFlags,
+  serverSettings?: Readonly<Record<string, string>>,
+): Promise<RunConfig> {
+  const spelled = flags.workload ?? (flags.isolation === undefined ? undefined : 'list-append');
+  const named =
+    spelled && (workloads.keys().find((its) => plainName(its) === plainName(spelled)) ?? spelled);
+  if (named !== undefined) oneOf('--workload', named, workloads.keys());
+  checkSuite(flags.suite);
+  const set = flags.set.filter((pair) => !isOfWorkload(pair));
+  const system = await readSystem({ ...flags, set }, workloads.get(named ?? ''), serverSettings);
+  const { workload } = system;
+  const load = loadFlags(flags, workload);
+  const durationNs = durationFlag('--duration', flags.duration);
+  const seed = flags.seed ?? String(randomInt(1_000_000_000));
+  const spares = sparesOf(flags, system);
+  const plan = readPlan(flags, { ...system, spares, seed, durationNs });
+  requireFittingDefect(system, plan.length > 0);
+  const scripts = scriptsOf(plan, nemeses);
+  return {
+    ...system,
+    model: modelOf(workload, system.promise),
+    durationNs,
+    load,
+    spares,
+    readFrom: readFromFlag(flags.readFrom, system.target),
+    limits: {
+      operationNs: operationTimeoutFlag(flags.operationTimeout),
+      ...settling(system),
+      // A target that admits stale reads gets more time to converge.
+      ...(documentedAnomalies(system.promise, workload).hasWeakReads && { convergeNs: 3 * SECOND }),
+      // These workloads read every key at the end, and a longer run has more keys.
+      ...(workload.isolationBy === 'dependencies'
+        ? { finalReadsNs: 30 * SECOND + durationNs / 2 }
+        : undefined),
+    },
+    basePort:
+      flags.basePort === undefined
+        ? undefined
+        : integerFlag('--base-port', flags.basePort, { min: 1024, max: 32_767 }),
+    seed,
+    budget: budgetFlag('--budget', flags.budget),
+    stopOnViolation: flags.stopOnViolation === true,
+    maxDiskBytes: flags.maxDisk === undefined ? undefined : sizeFlag('--max-disk', flags.maxDisk),
+    plan,
+    versions: versionFlags(flags, { ...system, spares, plan }),
+    scripts,
+    thresholds: thresholdFlags(flags.threshold, {
+      functions: workload.functions,
+      workload: workload.name,
+      hasFaults: plan.length > 0,
+      whyNotMeasured: whyNotMeasured(workload.model, flags.values),
+    }),
+  };
+}
+
+/** Folders of a results directory that hold something else than runs. */
+const TAKEN: ReadonlySet<string> = new Set([
+  'latest',
+  'nights',
+  'sim',
+  'compare',
+  'sweep',
+  'bench',
+]);
+
+/** @throws UserError (`usage`, GONG-E384) for what is no name of a folder, or one that is taken */
+function checkSuite(suite: string): void {
+  const isName = /^[A-Za-z0-9_][A-Za-z0-9._-]{0,39}$/.test(suite);
+  if (isName && !TAKEN.has(suite)) return;
+  throw usageError({
+    code: 'GONG-E384',
+    what: `--suite ${suite} cannot be the name of a suite`,
+    why: isName
+      ? `the folder ${suite} holds something else`
+      : 'it is a folder: up to 40 letters, digits, dots, hyphens and underscores',
+    fix: 'for example --suite nightly',
+  });
+}
+
+/** Why reads of this workload cannot be compared with what was written; undefined where they can. */
+function whyNotMeasured(model: string, values: string | undefined): string | undefined {
+  if (!isMeasurable({ model })) return `objects of the model ${model} are no registers`;
+  return values === undefined ? undefined : 'values are written more than once (--values)';
+}
+
+/** The nodes that a run starts begin all at once: a busy machine takes its time with each, and more in containers. */
+function settling({ isInContainers, endpoints, target }: System): Partial<RunLimits> {
+  const ownNs = endpoints === undefined ? target.startNsMax : undefined;
+  if (ownNs !== undefined) return { settleNs: ownNs, settleAgainNs: ownNs };
+  if (isInContainers) return { settleNs: 60 * SECOND, settleAgainNs: 60 * SECOND };
+  return endpoints === undefined ? { settleNs: 30 * SECOND } : {};
+}
+
+/** Of `--schedule`, or of `--nemesis`. */
+function readPlan(
+  flags: RunFlags,
+  run: System & { readonly spares: number; readonly seed: string; readonly durationNs: number },
+): readonly PlannedFault[] {
+  const { nemesis, nemesisInterval, schedule } = flags;
+  const { capabilities, spares, seed, durationNs, target } = run;
+  const fitting = fittingNemeses(target, nemeses, nemesis);
+  const intervalNs = durationFlag('--nemesis-interval', nemesisInterval);
+  const nodes = Array.from({ length: run.nodes + spares }, (_, i) => nodeId(`n${i + 1}`));
+  if (schedule === undefined) {
+    const drawn = planFaults({
+      words: nemesis,
+      nemeses: fitting,
+      capabilities,
+      nodes: run.nodes,
+      spares,
+      seed,
+      durationNs,
+      intervalNs,
+    });
+    return assignNodes(spreadVersionSteps(drawn, run), nodes);
+  }
+  if (nemesis !== 'none') {
+    throw usageError({
+      code: 'GONG-E121',
+      what: `--schedule ${schedule} and --nemesis ${nemesis} contradict each other`,
+      why: 'a schedule says which faults come, and when; --nemesis has them drawn',
+      fix: 'pass one of them',
+    });
+  }
+  const scheduled = readSchedule({
+    path: schedule,
+    nemeses: fitting,
+    capabilities,
+    nodes,
+    spares,
+    seed,
+    durationNs,
+  });
+  return assignNodes(scheduled, nodes);
+}
+
+const SPARES_DEFAULT = 2;
+const SPARES_MAX = 4;
+
+/**
+ * How many nodes run beside the members: as `--spares` says, and else some where members are to change.
+ *
+ * @throws UserError (`usage`): GONG-E165 where there can be none, GONG-E062 for no such number
+ */
+function sparesOf(
+  { spares, nemesis, schedule }: RunFlags,
+  { endpoints, capabilities, target }: System,
+): number {
+  const canChange = capabilities.has('membership');
+  if (spares === undefined) {
+    const words = nemesis.split(',').map((word) => word.trim().split(':')[0] ?? '');
+    const kinds = schedule === undefined ? words : kindsIn(schedule);
+    const isAsked = kinds.some((kind) => nemeses.get(kind)?.requires === 'membership');
+    return isAsked && canChange ? SPARES_DEFAULT : 0;
+  }
+  const count = integerFlag('--spares', spares, { min: 0, max: SPARES_MAX });
+  if (count === 0 || canChange) return count;
+  throw usageError({
+    code: 'GONG-E165',
+    what: `--spares ${spares} does not fit ${endpoints === undefined ? target.name : '--endpoints'}`,
+    why: 'nodes that are no members are of use only where members can be changed',
+    fix: 'leave --spares out',
+  });
+}
+
+/** What is no schedule is refused when it is read for good. */
+function kindsIn(schedule: string): readonly string[] {
+  try {
+    return readScheduleFile(schedule).faults.map(({ kind }) => kind);
+  } catch {
+    return [];
+  }
+}
+
+/** @throws UserError (`usage`): GONG-E063 for another word, GONG-E166 where nobody leads */
+function readFromFlag(text: string, { hasLeader, name }: Target): ReadFrom {
+  oneOf('--read-from', text, READ_FROM);
+  const readFrom = READ_FROM.find((one) => one === text) ?? 'any';
+  if (readFrom === 'any' || hasLeader === true) return readFrom;
+  throw usageError({
+    code: 'GONG-E166',
+    what: `--read-from ${text} needs a leader, and ${name} does not say that it has one`,
+    why: 'its target has no hasLeader: true, and so nobody knows who leads',
+    fix: "leave --read-from out, or have the target's probe tell role and term",
+  });
+}

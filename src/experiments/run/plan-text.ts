@@ -1,0 +1,35 @@
+import type { PlannedFault } from '../../contracts/nemesis.ts';
+import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import { onVictims } from '../../report/index.ts';
+import { aligned } from '../../report/text/table.ts';
+
+/** More than that leave no room on a screen for what else the plan says. */
+const LISTED_MAX = 20;
+
+/** The faults of a plan: each of them, or of many how many there are of each kind, and when. */
+export function describeFaults(plan: readonly PlannedFault[]): readonly string[] {
+  if (plan.length === 0) return ['  faults    none'];
+  if (plan.length > LISTED_MAX) return summed(plan);
+  return ['  faults    counted from when clients begin', ...plan.map(describePlanned)];
+}
+
+function describePlanned(fault: PlannedFault, position: number): string {
+  const at = formatInstant(fault.atNs);
+  const on = onVictims(fault.resolved?.victims ?? fault.assigned ?? []);
+  const name = `${fault.kind}:${fault.shape}${on}`;
+  return `    ${position + 1}. ${name} at ${at} for ${formatDuration(fault.durationNs)}`;
+}
+
+function summed(plan: readonly PlannedFault[]): readonly string[] {
+  const times = plan.map(({ atNs }) => atNs);
+  const first = times.reduce((a, b) => Math.min(a, b));
+  const last = times.reduce((a, b) => Math.max(a, b));
+  const apart = formatDuration((last - first) / (plan.length - 1));
+  const kinds = Map.groupBy(plan, ({ kind }) => kind);
+  const rows = [...kinds].map(([kind, { length }]) => [String(length), kind]);
+  return [
+    `  faults    ${plan.length}, about every ${apart} from ${formatInstant(first)} to ${formatInstant(last)}`,
+    ...aligned(rows).map((row) => `    ${row}`),
+    '    (--dry-run --json lists them all)',
+  ];
+}

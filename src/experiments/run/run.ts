@@ -1,0 +1,450 @@
+import { existsSync, rmSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { requireEngine } from '../../clusters/docker/engine.ts';
+import type { Clock } from '../../contracts/clock.ts';
+import type { Cluster } from '../../contracts/cluster.ts';
+import { run } from '../../harness/run.ts';
+import type { HarnessStage, RunResult } from '../../harness/run-options.ts';
+import { systemClock } from '../../harness/system-clock.ts';
+import { type RunJudge, startRunJudge } from '../../analysis/judge/index.ts';
+import type { IsolationBudget } from '../../analysis/judge/isolation/judge.ts';
+import { describeAnomalies } from '../../report/text/anomalies.ts';
+import { explain, describeExit, hasCrashed, meaningOfExit, runJson } from '../../report/index.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { nemeses } from '../../../nemesis/index.ts';
+import type { NodeExit } from '../../results/cluster-log.ts';
+import type { AppliedExpectations } from '../../results/expectations.ts';
+import { diskUse } from '../../results/disk-use.ts';
+import { createDiscardableRunDir, type DiscardableRunDir } from '../../results/run-dir.ts';
+import { readManifest, writeManifest } from '../../results/manifest.ts';
+import type { RunPaths } from '../../results/paths.ts';
+
+import { describePlantedBug } from '../../results/planted-bug.ts';
+import { formatProgram, type TestedProgram } from '../../results/program.ts';
+import { RunLog } from '../../results/run-log.ts';
+import { withVersions } from '../../results/served-versions.ts';
+import { writeJson } from '../../results/whole-file.ts';
+import { coloured } from '../../report/text/coloured.ts';
+import { exitOfVerdict } from '../../results/verdict-exit.ts';
+import { bringUp, notBack } from './bring-up.ts';
+import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
+import { exitCodeOf, stackOf } from '../../lib/failure-message.ts';
+import { printFailure } from '../../report/text/print-failure.ts';
+import { type Assessment, assessViolations } from './assess-violations.ts';
+import { documentedAnomalies } from './documented-anomalies.ts';
+import { dayOf, type ExpectationFile, expectationsOf } from './expectations.ts';
+import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
+import { describeDoubts, describeResult } from '../../report/text/result.ts';
+import { manifestOf, type RunIdentity } from './manifest.ts';
+import { factsOf, saveReports } from './save.ts';
+import { isMissingProgram, recordVersions } from './tested-program.ts';
+import { applyServerSettings } from './server-settings.ts';
+import { describeDefect, describePlan } from './text.ts';
+import { makeRunView, type RunView } from './view.ts';
+import { describePromise } from './system.ts';
+import { borrowed, onSignals, type Signals } from '../../lib/processes/signals.ts';
+import { describeThresholds } from './threshold-text.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+
+/** After an interruption nobody wants to wait for a verdict. */
+const INTERRUPTED_BUDGET_NS = 5_000_000_000;
+
+/** The harness's stages, and those that follow it. */
+export type RunStage = HarnessStage | 'judge' | 'report';
+
+/** What nodes have stored says something only of a run that failed. */
+const WITHOUT_DATA: ReadonlySet<ExitCode> = new Set([EXIT.pass, EXIT.interrupted, EXIT.terminated]);
+
+/** Seams for acceptance runs that plant an error, and for verbs that do several runs. */
+export interface RunHooks {
+  readonly onStage?: (stage: RunStage) => void;
+  /** Does the faults, in place of Gong's own: the plan is drawn from Gong's own all the same. */
+  readonly nemeses?: typeof nemeses;
+  /** Works beside the clients, which end with it: see `RunOptions`. */
+  readonly beside?: (cluster: Cluster, signal: AbortSignal) => Promise<void>;
+  /** See `RunOptions`. */
+  readonly seeksOverlap?: boolean;
+  /** Takes the run directory in place of standard output: for who does several runs, and tells of them together. */
+  readonly onReported?: (directory: string) => void;
+  /** Sees the run in place of the terminal, which then hears of nothing but errors. */
+  readonly view?: RunView;
+  /** Those of who does several runs. */
+  readonly signals?: Signals;
+}
+
+/** Performs one run for a command that aggregates several. */
+export type PerformRun = typeof runVerb;
+
+/** `gong run`: one run from the plan to the verdict. */
+export async function runVerb(
+  flags: RunFlags,
+  argv: readonly string[],
+  hooks: RunHooks = {},
+): Promise<ExitCode> {
+  const planned = await readRunConfig(flags);
+  const expected = await expectationsOf(flags);
+  const config = await applyServerSettings(planned, flags, hooks.signals?.signal);
+  const view = hooks.view ?? makeRunView(process.stderr, flags);
+  const say = (text: string): void => view.say(text);
+  // The command in it is there to be copied: only the terminal may break it.
+  const plan = describeDefect(config, argv) + coloured(describePlan(config), process.stderr);
+  if (flags.dryRun === true) {
+    say(plan);
+    if (flags.json === true) process.stdout.write(`${JSON.stringify({ plan: config.plan })}\n`);
+    return EXIT.pass;
+  }
+  if (config.isInContainers) await requireEngine();
+  using signals =
+    hooks.signals === undefined
+      ? onSignals('healing, stopping and saving (once more to end at once)', say)
+      : borrowed(hooks.signals);
+  const startedAt = new Date();
+  const paths = await openRunDir(config, { flags, argv, startedAt, suite: flags.suite });
+  if (hooks.view === undefined) say(plan);
+  const clock = systemClock();
+  const parts = { config, paths, signals, hooks, view, clock };
+  const outcome = await runAndJudge(parts).finally(() => view.close());
+  return await report({ ...parts, flags, ...(await assess(parts, outcome, expected, startedAt)) });
+}
+
+interface Assessed extends Partial<Assessment> {
+  readonly outcome: Outcome;
+}
+
+/** Classifies the violations and applies the excuses. After an error here nothing is excused. */
+async function assess(
+  { config, paths, signals }: Parts,
+  outcome: Outcome,
+  expected: ExpectationFile | undefined,
+  startedAt: Date,
+): Promise<Assessed> {
+  const { target, workload, promise } = config;
+  try {
+    const assessment = await assessViolations(outcome.verdict, {
+      paths,
+      run: { target: target.name, workload: workload.name, today: dayOf(startedAt) },
+      documented: documentedAnomalies(promise, workload),
+      expected,
+      limits: judgeLimits(config, signals),
+    });
+    return { ...assessment, outcome };
+  } catch (error) {
+    return { outcome: { ...outcome, errors: [...outcome.errors, error] } };
+  }
+}
+
+/** Makes the run directory, with its manifest. @throws UserError before that when the program is not installed */
+export async function openRunDir(config: RunConfig, run: RunIdentity): Promise<DiscardableRunDir> {
+  const { flags, startedAt, suite } = run;
+  const { seed } = config;
+  const manifest = await manifestOf(config, run);
+  const paths = await createDiscardableRunDir({
+    resultsDir: flags.resultsDir,
+    suite,
+    seed,
+    startedAt,
+  });
+  await writeManifest(paths.manifest, manifest);
+  if (config.defect !== undefined) markLogs(paths, config.defect.name, config.scripts);
+  return paths;
+}
+
+/** Logs of processes that have no planted bug themselves, and tell of those that have. */
+function markLogs(paths: RunPaths, plantedBug: string, scripts: readonly string[]): void {
+  const names = ['supervisor.log', ...(scripts.length === 0 ? [] : ['hooks.log'])];
+  for (const name of names) {
+    using log = new RunLog(path.join(paths.logsDir, name));
+    log.line(describePlantedBug(plantedBug));
+  }
+}
+
+export interface Outcome {
+  readonly result: RunResult | undefined;
+  readonly verdict: (JudgeVerdict & Pick<JudgeVerdict, 'nodeCrashes'>) | undefined;
+  /** Null when the manifest cannot be read. */
+  readonly program: TestedProgram | null;
+  /** Nodes that ended by themselves, also in a run that has no result. */
+  readonly exits: readonly NodeExit[];
+  /** What was thrown on the way, in order. The verdict of what was recorded counts all the same. */
+  readonly errors: readonly unknown[];
+  /** For the run's log. */
+  readonly notes: readonly string[];
+}
+
+export interface Parts {
+  readonly config: RunConfig;
+  readonly paths: DiscardableRunDir;
+  readonly signals: Signals;
+  readonly hooks: RunHooks;
+  readonly view: RunView;
+  /** Its zero is the beginning of the run. */
+  readonly clock: Clock;
+}
+
+/**
+ * Runs and judges. Errors of the run are part of the outcome.
+ *
+ * @throws UserError when the program is missing. No node has started then, and the run directory is removed
+ */
+export async function runAndJudge(parts: Parts): Promise<Outcome> {
+  const errors: unknown[] = [];
+  const notes: string[] = [];
+  const exits: NodeExit[] = [];
+  let result: RunResult | undefined;
+  let verdict: Outcome['verdict'];
+  await using background = startJudge(parts, (text) => {
+    notes.push(text);
+    // Without it a violation no longer stops the run: whoever waits for that should know.
+    if (parts.config.stopOnViolation) parts.view.say(`${text}\n`);
+  });
+  try {
+    result = await runOnce(parts, background, (exit) => {
+      exits.push(exit);
+      parts.view.say(`${describeExit(exit)}\n`);
+    });
+    const { endpoints } = parts.config;
+    // At a violation it was stopped, and not waited for.
+    const isAsked = !result.interrupted && result.endedEarly?.type !== 'violation';
+    const isBack = result.settledAgain || !isAsked;
+    if (endpoints !== undefined && !isBack) errors.push(notBack(result.silentNodes));
+  } catch (error) {
+    if (isMissingProgram(error)) {
+      await parts.paths.discard();
+      throw error;
+    }
+    errors.push(error);
+  }
+  const escaped = parts.config.escaped();
+  if (escaped !== undefined && !errors.includes(escaped)) errors.push(escaped);
+  // Without a history there is nothing to judge, and the error has been said.
+  if (existsSync(parts.paths.history)) {
+    try {
+      parts.view.stage('judge');
+      parts.hooks.onStage?.('judge');
+      const judged = await background.verdict(judgeLimits(parts.config, parts.signals));
+      verdict = { ...judged, nodeCrashes: exits.filter(hasCrashed) };
+      const first = parts.config.versions?.first;
+      if (first !== undefined && result !== undefined) {
+        verdict = await withVersions(
+          verdict,
+          { first, faults: result.faults },
+          parts.paths.history,
+        );
+      }
+      parts.hooks.onStage?.('report');
+      // A disk that is full now must not take the verdict with it.
+      const plantedBug = parts.config.defect?.name;
+      await writeJson(parts.paths.verdict, { ...verdict, plantedBug });
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  const manifest = await readManifest(parts.paths.manifest).catch(() => undefined);
+  return { result, verdict, program: manifest?.program ?? null, exits, errors, notes };
+}
+
+function startJudge({ config, paths, clock }: Parts, note: (text: string) => void): RunJudge {
+  const { model, isolation, workload, stopOnViolation: isWatching, budget } = config;
+  return startRunJudge(
+    paths.history,
+    { model, isolation, isolationBy: workload.isolationBy },
+    { isWatching, note, memoryBytesMax: budget.memoryBytes, now: () => clock.now() },
+  );
+}
+
+async function runOnce(
+  { config, paths, signals, hooks, view, clock }: Parts,
+  judge: RunJudge,
+  onNodeExit: (exit: NodeExit) => void,
+): Promise<RunResult> {
+  const { maxDiskBytes, target, versions } = config;
+  let cluster: Cluster | undefined;
+  const isOnThisMachine = config.endpoints === undefined && !config.isInContainers;
+  const dataDir = isOnThisMachine ? await makeDataDir() : undefined;
+  const places = [paths.root, ...(dataDir === undefined ? [] : [dataDir])];
+  // However this process ends; when it is killed, the supervisor does it.
+  const remove = (): void => {
+    if (dataDir !== undefined) rmSync(dataDir, { recursive: true, force: true });
+  };
+  process.once('exit', remove);
+  try {
+    return await run({
+      ...config,
+      plantedBug: config.defect?.name,
+      nemeses: hooks.nemeses ?? nemeses,
+      beside: hooks.beside,
+      seeksOverlap: hooks.seeksOverlap,
+      paths,
+      clock,
+      signal: signals.signal,
+      judge,
+      ...(maxDiskBytes === undefined
+        ? undefined
+        : { disk: { maxBytes: maxDiskBytes, usedBytes: () => diskUse(places) } }),
+      onNodeExit,
+      onProgress: (progress) => view.progress(progress),
+      progressIntervalNs: view.progressIntervalNs,
+      onStage: async (stage) => {
+        if (cluster !== undefined && !signals.signal.aborted) {
+          await recordVersions(stage, { manifest: paths.manifest, target, cluster, versions });
+        }
+        view.stage(stage);
+        hooks.onStage?.(stage);
+      },
+      up: async (signal) => {
+        const say = (text: string): void => view.say(text);
+        cluster = await bringUp({ config, paths, dataDir, clock, signal, say });
+        return cluster;
+      },
+    });
+  } finally {
+    // What is left of it goes when the process ends; it must not cost the result.
+    const isRemoved =
+      dataDir === undefined ||
+      (await rm(dataDir, { recursive: true, force: true }).then(
+        () => true,
+        () => false,
+      ));
+    // This process may do many more runs.
+    if (isRemoved) process.off('exit', remove);
+  }
+}
+
+/** Not in the run directory: data of nodes is large, and says little beside their logs. */
+async function makeDataDir(): Promise<string> {
+  try {
+    return await mkdtemp(path.join(tmpdir(), 'gong-'));
+  } catch (cause) {
+    throw new UserError({
+      kind: 'infrastructure',
+      code: 'GONG-E042',
+      what: `no directory for the nodes' data can be made in ${tmpdir()}`,
+      why: cause instanceof Error ? cause.message : String(cause),
+      fix: 'make it writable, or set TMPDIR to a directory that is',
+      cause,
+    });
+  }
+}
+
+function judgeLimits({ budget }: RunConfig, signals: Signals): IsolationBudget {
+  const isInterrupted = signals.exit !== undefined;
+  const { timeNs } = budget;
+  return {
+    budgetNs: isInterrupted ? Math.min(timeNs, INTERRUPTED_BUDGET_NS) : timeNs,
+    memoryBytesMax: budget.memoryBytes,
+    signal: isInterrupted ? undefined : signals.signal,
+  };
+}
+
+/** The verdict first: what is derived from it may take its time, and may fail. */
+async function report(parts: Parts & Assessed & { readonly flags: RunFlags }): Promise<ExitCode> {
+  const { flags, config, paths, signals, outcome, expectations, anomalies, clock, hooks } = parts;
+  const { result, verdict, program, exits, errors, notes } = outcome;
+  const promise = describePromise(config);
+  const known = exitOfRun(outcome, { signals, expectations });
+  const isInterrupted = signals.exit !== undefined;
+  const facts = factsOf({
+    exit: known,
+    isInterrupted,
+    result,
+    verdict,
+    exits,
+    errors,
+    expectations,
+    anomalies,
+  });
+  const plantedBug = config.defect?.name;
+  const text = [
+    plantedBug === undefined ? '' : `${describePlantedBug(plantedBug)}\n`,
+    describeResult(facts),
+    `tested  ${formatProgram({ target: config.target.name, program })}\n`,
+    describeThresholds(config.thresholds, result),
+    verdict === undefined ? '' : explain(verdict),
+    verdict === undefined || promise === undefined ? '' : `  ${promise}\n`,
+    describeAnomalies(anomalies),
+    describeDoubts(facts),
+  ].join('');
+  sayErrors(errors, parts);
+  const isJson = flags.json === true;
+  if (!isJson && hooks.onReported === undefined) {
+    process.stdout.write(coloured(text, process.stdout));
+  }
+  const time = clock.now();
+  const late = await saveReports({
+    paths,
+    facts,
+    verdict,
+    time,
+    isJson,
+    isDiskBounded: config.maxDiskBytes !== undefined,
+    html: flags.html !== false,
+    isOneOfSeveral: hooks.view !== undefined,
+  });
+  sayErrors(late, parts);
+  const exit = worstExit([known, ...late.map((error) => exitCodeOf(error))]);
+  if (WITHOUT_DATA.has(exit)) await rm(paths.archiveDir, { recursive: true, force: true });
+  hooks.onReported?.(paths.root);
+  if (isJson) {
+    const { seed, nodes, target, workload } = config;
+    const names = { target: target.name, program, workload: workload.name };
+    const identity = { seed, nodes, plantedBug: plantedBug ?? null, ...names };
+    const said = { ...facts, outcome: facts.outcome && { ...facts.outcome, exit } };
+    const json = runJson(said, { directory: paths.root, ...identity });
+    process.stdout.write(`${JSON.stringify(json)}\n`);
+  }
+  const meaning = expectations?.excuses === true && exit === 0 ? 'known' : meaningOfExit(exit);
+  if (hooks.view === undefined) {
+    process.stderr.write(`\nexit ${exit} (${meaning})   seed ${config.seed}   ${paths.root}\n`);
+  }
+  logReport(paths, [...notes, text, ...[...errors, ...late].map(stackOf), `exit ${exit}`]);
+  return exit;
+}
+
+/** What a run ends with, as far as its reports can be written. */
+export function exitOfRun(
+  { result, verdict, exits, errors }: Outcome,
+  {
+    signals,
+    expectations,
+  }: {
+    readonly signals: Signals;
+    readonly expectations?: AppliedExpectations | undefined;
+  },
+): ExitCode {
+  return worstExit([
+    ...errors.map((error) => exitCodeOf(error)),
+    ...(verdict === undefined ? [] : [exitOfVerdict(verdict, expectations)]),
+    ...(signals.exit === undefined ? [] : [signals.exit]),
+    ...exits.flatMap(exitOfNode),
+    ...((result?.gateFailures.length ?? 0) > 0 ? [EXIT.provedNothing] : []),
+    ...(result?.statistics?.thresholds.some(({ kept }) => !kept) ? [EXIT.thresholdBroken] : []),
+  ]);
+}
+
+/** What a node that ended by itself makes of the run: nothing where a fault explains it. */
+function exitOfNode(exit: NodeExit): readonly ExitCode[] {
+  if (hasCrashed(exit)) return [EXIT.nodeCrashed];
+  return exit.explainedBy === undefined ? [EXIT.infrastructure] : [];
+}
+
+export function sayErrors(
+  errors: readonly unknown[],
+  { paths, flags }: { readonly paths: RunPaths; readonly flags: RunFlags },
+): void {
+  for (const error of errors) {
+    printFailure(error, paths.runLog);
+    if (flags.verbose === true) process.stderr.write(stackOf(error));
+  }
+}
+
+/** Last, and of no consequence: everything in it was said. */
+function logReport(paths: RunPaths, parts: readonly string[]): void {
+  try {
+    using log = new RunLog(paths.runLog);
+    for (const part of parts) if (part !== '') log.line(part);
+  } catch (error) {
+    printFailure(error);
+  }
+}

@@ -1,0 +1,52 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { DEFAULT_LIMITS } from '../../harness/run-options.ts';
+import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { UserError } from '../../lib/user-error.ts';
+import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
+
+const ATTEMPT_TIMEOUT_NS = 5 * SECOND;
+const RETRY_PAUSE_MS = 200;
+
+/**
+ * Resolves a run with `--endpoints` again, with the settings that its servers report. A dry run contacts no server.
+ *
+ * If the settings cannot be read, the returned run ends at its first probe with that error. It then leaves
+ * a run directory, like any run whose cluster does not come up, and is never judged by guessed settings.
+ */
+export async function applyServerSettings(
+  config: RunConfig,
+  flags: RunFlags,
+  signal?: AbortSignal,
+): Promise<RunConfig> {
+  const { target, endpoints, explicitSettings, readMode, seed } = config;
+  if (endpoints === undefined || target.readServerSettings === undefined) return config;
+  if (flags.dryRun === true) return config;
+  const request = { endpoints, explicitSettings, readMode, timeoutNs: ATTEMPT_TIMEOUT_NS };
+  const { settleNs } = { ...DEFAULT_LIMITS, ...config.limits };
+  const deadlineMs = performance.now() + settleNs / MILLISECOND;
+  const failAtProbe = (error: UserError): RunConfig => ({
+    ...config,
+    target: { ...target, probe: () => Promise.reject(error) },
+  });
+  for (;;) {
+    if (signal?.aborted === true) return config;
+    try {
+      return await readRunConfig({ ...flags, seed }, await target.readServerSettings(request));
+    } catch (error) {
+      if (error instanceof UserError) return failAtProbe(error);
+      if (performance.now() >= deadlineMs) return failAtProbe(noResponse(error, settleNs));
+    }
+    await sleep(RETRY_PAUSE_MS);
+  }
+}
+
+function noResponse(cause: unknown, waitedNs: number): UserError {
+  return new UserError({
+    kind: 'infrastructure',
+    code: 'GONG-E033',
+    what: `a server did not answer within ${formatDuration(waitedNs)}`,
+    why: cause instanceof Error ? cause.message : String(cause),
+    fix: 'check that every server of --endpoints runs and can be reached from this machine',
+    cause,
+  });
+}

@@ -1,0 +1,320 @@
+import { fileURLToPath } from 'node:url';
+import type { IsolationLevel } from '../../../checker/index.ts';
+import { steeringOf } from '../../clusters/steering.ts';
+import type { Capability } from '../../contracts/cluster.ts';
+import type { Nemesis, NemesisShape } from '../../contracts/nemesis.ts';
+import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
+import type { Workload } from '../../contracts/workload.ts';
+import { dealRoles } from '../../lib/roles.ts';
+import type { UserError } from '../../lib/user-error.ts';
+import { type Defect, DEFECTS } from '../../raft/defects/index.ts';
+import { CLIENT_BUGS, type ClientBug, withClientBug } from '../../targets/client-bugs.ts';
+import { isTargetFile, loadTargetFile } from '../../targets/file/load.ts';
+import { withKeyPrefix } from '../../targets/key-prefix.ts';
+import { makePlantedTarget } from '../../targets/planted/index.ts';
+import { PLANTED_STORES, type PlantedStore } from '../../targets/planted/stores.ts';
+import { makeRaftTarget } from '../../targets/raft/index.ts';
+import { TARGETS } from '../../targets/index.ts';
+import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
+import { NODES_MAX, readEndpoints } from './endpoints-flag.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { durationFlag, integerFlag, oneOf } from './flag-values.ts';
+import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
+import { judgingLevel, promiseFor, withIsolation } from './isolation-flag.ts';
+import { type FittingWorkload, fittingWorkload } from '../../targets/workload-fit.ts';
+
+/** The options of `gong run` that say what is tested, and where it runs. */
+export interface SystemFlags {
+  readonly target: string;
+  /** A bug to plant in every node. */
+  readonly defect?: string;
+  readonly cluster: string;
+  readonly endpoints?: string;
+  readonly nodes?: string;
+  readonly readMode?: string;
+  readonly isolation?: string;
+  readonly set: readonly string[];
+  readonly basePort?: string;
+  readonly hookTimeout: string;
+}
+
+type PlantedBug = Defect | ClientBug | PlantedStore;
+
+/** A system under test that can be brought up, or reached. */
+export interface System extends FittingWorkload {
+  readonly target: Target;
+  readonly isTargetFile: boolean;
+  /** What is wrong with every node of it, or with the clients, on purpose. */
+  readonly defect: PlantedBug | undefined;
+  readonly nodes: number;
+  /** Where the nodes of a cluster that runs already are reached; undefined for one that Gong starts. */
+  readonly endpoints: readonly string[] | undefined;
+  /** Gong starts the nodes in a Docker engine, and not as processes of this machine. */
+  readonly isInContainers: boolean;
+  readonly capabilities: ReadonlySet<Capability>;
+  readonly readMode: string;
+  readonly settings: Readonly<Record<string, string>>;
+  /** The settings that the user passed, without defaults. */
+  readonly explicitSettings: Readonly<Record<string, string>>;
+  /** See `PromiseContext.serverSettings`. */
+  readonly serverSettings: Readonly<Record<string, string>> | undefined;
+  readonly promise: ConsistencyPromise;
+  /** The level that judges the run; undefined where linearizability does. */
+  readonly isolation: IsolationLevel | undefined;
+  /** Before every key as the store sees it. */
+  readonly keyPrefix: string | undefined;
+  readonly hookTimeoutNs: number;
+  /** What the code of a target file let escape so far. */
+  readonly escaped: () => UserError | undefined;
+}
+
+const NODES_DEFAULT = 5;
+
+/**
+ * Finds the target, loads it when it is a file, and checks that it, the cluster and the workload fit.
+ *
+ * @param workload - undefined where nobody named one
+ * @param fromServers - the result of `Target.readServerSettings`
+ * @throws UserError (`usage`)
+ */
+export async function readSystem(
+  flags: SystemFlags,
+  workload: Workload | undefined,
+  fromServers: Readonly<Record<string, string>> = {},
+): Promise<System> {
+  oneOf('--cluster', flags.cluster, STARTED.keys());
+  const endpoints = readEndpoints(flags);
+  const hookTimeoutNs = durationFlag('--hook-timeout', flags.hookTimeout);
+  const defect = defectFlag(flags);
+  const { target, escaped, isFile } =
+    defect === undefined || 'lie' in defect
+      ? await findTarget(flags.target)
+      : plantedTarget(defect);
+  if (endpoints === undefined) requireLaunch(flags, target, isFile);
+  const readMode = flags.readMode ?? target.readModes[0] ?? '';
+  oneOf('--read-mode', readMode, target.readModes);
+  const explicitSettings = withIsolation(target, settingsOf(flags.set), flags.isolation);
+  const resolved = Object.entries(target.resolveSettings(explicitSettings));
+  const settings = Object.fromEntries(
+    resolved.map(([name, value]) => [name, fromServers[name] ?? value]),
+  );
+  const serverSettings = endpoints === undefined ? undefined : fromServers;
+  const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
+  const nodes = endpoints?.length ?? integerFlag('--nodes', count, NODES_BOUNDS);
+  const context = { readMode, settings, nodes, ...(serverSettings && { serverSettings }) };
+  const fitting = fittingWorkload(target, target.promises(context), workload);
+  const promise = target.promises({ ...context, model: fitting.workload.model });
+  requireKnownFaults(promise, target.name);
+  // A store that Gong did not start from nothing may know keys of an earlier run.
+  const keyPrefix =
+    isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
+  const ready = forRun(target, { settings, endpoints, nodes });
+  return {
+    ...fitting,
+    target: withBug(keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix), defect),
+    isTargetFile: isFile,
+    defect,
+    nodes,
+    endpoints,
+    isInContainers: endpoints === undefined && flags.cluster === 'docker',
+    capabilities: capabilitiesOf(
+      endpoints === undefined ? (STARTED.get(flags.cluster) ?? LOCAL) : ENDPOINTS,
+      target,
+    ),
+    readMode,
+    settings,
+    explicitSettings,
+    serverSettings,
+    promise: promiseFor(promise, fitting.workload),
+    isolation: judgingLevel({ target, promise, ...fitting }, flags.isolation),
+    keyPrefix,
+    hookTimeoutNs,
+    escaped,
+  };
+}
+
+/** The target as this run uses it. @throws UserError (`usage`) when its roles need more nodes */
+function forRun(
+  found: Target,
+  { settings, endpoints, nodes }: Pick<System, 'settings' | 'endpoints' | 'nodes'>,
+): Target {
+  const target = found.configured?.(settings, endpoints) ?? found;
+  if (target.roles === undefined) return target;
+  // Endpoints name only the nodes that clients talk to.
+  if (endpoints !== undefined) return { ...target, roles: undefined };
+  dealRoles(target.roles, nodes);
+  return target;
+}
+
+/** What the cluster can do, and of what it can be asked for that of which the target says how. */
+function capabilitiesOf({ capabilities }: ClusterKind, target: Target): ReadonlySet<Capability> {
+  const known = new Set<Capability>([
+    ...steeringOf(target),
+    ...(target.damage === undefined ? [] : (['damage'] as const)),
+    ...(target.container?.hasLibcClock === true ? (['clocks'] as const) : []),
+  ]);
+  return new Set([...capabilities].filter((one) => !BY_TARGET.has(one) || known.has(one)));
+}
+
+const NODES_BOUNDS = { min: 1, max: NODES_MAX };
+
+interface FoundTarget {
+  readonly target: Target;
+  readonly escaped: () => UserError | undefined;
+  readonly isFile: boolean;
+}
+
+async function findTarget(word: string): Promise<FoundTarget> {
+  if (isTargetFile(word)) {
+    const { target, code } = await loadTargetFile(word);
+    return { target, escaped: () => code.escaped, isFile: true };
+  }
+  const make = TARGETS.get(word);
+  if (make !== undefined) return { target: make(), escaped: () => undefined, isFile: false };
+  throw usageError({
+    code: 'GONG-E063',
+    what: `--target ${word} is not known`,
+    why: `Gong comes with ${[...TARGETS.keys()].join(', ')}; a file of your own is named by its path`,
+    fix: `pass --target raft, or a path such as --target ./${word}.ts`,
+  });
+}
+
+/** @throws UserError (`usage`): GONG-E063 for no such bug, GONG-E280 where it cannot be planted */
+function defectFlag(flags: SystemFlags): PlantedBug | undefined {
+  const { defect: name, target, cluster, endpoints } = flags;
+  if (name === undefined) return undefined;
+  oneOf('--defect', name, [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()]);
+  const ofClients = CLIENT_BUGS.get(name);
+  if (ofClients !== undefined) return ofClients;
+  const stranger = [
+    target === 'raft' ? undefined : `--target ${target}`,
+    endpoints === undefined ? undefined : '--endpoints',
+    cluster === 'local' ? undefined : `--cluster ${cluster}`,
+  ].find((word) => word !== undefined);
+  if (stranger === undefined) return DEFECTS.get(name) ?? PLANTED_STORES.get(name);
+  throw usageError({
+    code: 'GONG-E280',
+    what: `--defect ${name} does not go with ${stranger}`,
+    why: 'bugs are planted in the reference Raft node, in processes that Gong starts on this machine',
+    fix: `leave ${stranger} out; or plant a bug in the clients: --defect ${[...CLIENT_BUGS.keys()].join(', or ')}`,
+  });
+}
+
+/** A bug of the clients needs nothing of the nodes. */
+function withBug(target: Target, defect: PlantedBug | undefined): Target {
+  return defect !== undefined && 'lie' in defect ? withClientBug(target, defect) : target;
+}
+
+const PLANTED_ENTRY = fileURLToPath(new URL('../../raft/defects/process/main.ts', import.meta.url));
+
+/** The production node has no switch for defects: this is another program. */
+function plantedTarget({ name }: PlantedBug): FoundTarget {
+  const store = PLANTED_STORES.get(name);
+  const target =
+    store !== undefined ? makePlantedTarget(store) : makeRaftTarget(PLANTED_ENTRY, [name]);
+  return { target, escaped: () => undefined, isFile: false };
+}
+
+function requireLaunch(flags: SystemFlags, target: Target, isFile: boolean): void {
+  if (flags.cluster === 'docker') {
+    if (target.container !== undefined) return;
+    throw usageError({
+      code: 'GONG-E210',
+      what: `--cluster docker does not fit ${target.name}`,
+      why: 'its target does not say how it runs in a container',
+      fix: 'use --cluster local; or say where it runs: --endpoints URL,…',
+    });
+  }
+  if (target.launch === undefined) {
+    throw usageError({
+      code: 'GONG-E149',
+      what: `Gong cannot start ${target.name}`,
+      why: 'its target has no launch',
+      fix: 'say where it runs: --endpoints URL,…; or add launch to the target',
+    });
+  }
+  if (!isFile || flags.nodes !== undefined) return;
+  throw usageError({
+    code: 'GONG-E149',
+    what: `--target ${flags.target} needs --nodes`,
+    why: 'nodes that do not know each other would be taken for one store, and found to be broken',
+    fix: 'pass --nodes 1 for a store of one process, or as many as replicate each other',
+  });
+}
+
+function settingsOf(pairs: readonly string[]): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    pairs.map((pair): [string, string] => {
+      const at = pair.indexOf('=');
+      return [pair.slice(0, at), pair.slice(at + 1)];
+    }),
+  );
+}
+
+/**
+ * The nemeses that make sense for this target: without a leader, no shape that hits it.
+ *
+ * @param words - of `--nemesis`
+ * @throws UserError (`usage`, GONG-E154) when a word asks for the leader of a target that has none
+ */
+export function fittingNemeses(
+  target: Target,
+  nemeses: ReadonlyMap<string, Nemesis>,
+  words: string,
+): ReadonlyMap<string, Nemesis> {
+  if (target.hasLeader === true) return nemeses;
+  // A fixed primary is known, though nobody would replace it.
+  const isPossible = ({ hitsLeader, needsLeader = false }: NemesisShape): boolean =>
+    !hitsLeader && (!needsLeader || target.onlyFollowersDial === true);
+  for (const word of words.split(',').map((one) => one.trim())) {
+    const [kind = '', shape] = word.split(':');
+    const named = nemeses.get(kind)?.shapes.find((one) => one.shape === shape);
+    if (named === undefined || isPossible(named)) continue;
+    throw usageError({
+      code: 'GONG-E154',
+      what: `--nemesis ${word} needs a leader, and ${target.name} does not say that it has one`,
+      why: 'its target has no hasLeader: true, and so nobody knows whom to hit',
+      fix: `choose another shape of ${kind}, or have the target's probe tell role and term`,
+    });
+  }
+  return new Map(
+    [...nemeses].map(([kind, nemesis]) => [
+      kind,
+      { ...nemesis, shapes: nemesis.shapes.filter(isPossible) },
+    ]),
+  );
+}
+
+/**
+ * What judges a run: the workload's model, but where the target promises less of reads and the workload
+ * measures how much less.
+ */
+export function modelOf(workload: Workload, { consistency }: ConsistencyPromise): string {
+  const { model, laggingModel = model } = workload;
+  return consistency === 'linearizable' ? model : laggingModel;
+}
+
+/** The anomalies that the target documents for this run, for people; undefined if there are none. */
+export function describePromise({
+  promise,
+  readMode,
+  workload,
+}: Pick<System, 'promise' | 'readMode'> & { readonly workload: Workload }): string | undefined {
+  const { weaknesses } = documentedAnomalies(promise, workload);
+  const isMeasured = modelOf(workload, promise) !== workload.model;
+  const sentences = weaknesses.map((weakness) => {
+    const { allows, note, faults } = weakness;
+    const exception =
+      weakness.needsOldLeader === true ? ', and not after the leader was killed' : '';
+    const allowed = `that allows only ${allows.join(', ')}${exception}`;
+    if (promise.weaknesses?.includes(weakness) === true) {
+      const scope = faults === undefined ? '' : ` with the fault ${faults.join(' or ')}`;
+      return `this target has a documented weakness${scope}: ${note}; ${allowed}`;
+    }
+    return (
+      `with reads ${readMode} this target promises less than linearizability: ${note}; ` +
+      (isMeasured ? 'how stale they are is measured here, and is no violation' : allowed)
+    );
+  });
+  return sentences.length === 0 ? undefined : sentences.join('; and ');
+}

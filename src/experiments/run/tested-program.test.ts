@@ -1,0 +1,114 @@
+import { mkdirSync, readdirSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import packageJson from '../../../package.json' with { type: 'json' };
+import { formatProgram } from '../../results/program.ts';
+import { present } from '../../dev/testing/present.ts';
+import { FLAWED_TARGET, ScratchProject } from '../../dev/testing/scratch-project.ts';
+
+const SHORT = ['--nodes', '1', '--workload', 'rw-register', '--duration', '1s'];
+
+afterEach(() => {
+  vi.unstubAllEnvs();
+});
+
+/** Writes a variant of the flawed target. @returns the flags of a short run against it */
+function writeTarget(project: ScratchProject, members: string): readonly string[] {
+  const source = `import { target as base } from ${JSON.stringify(FLAWED_TARGET)};
+    export const target = { ...base, name: 'store', ${members} };`;
+  writeFileSync(path.join(project.root, 'store.ts'), source);
+  return ['--target', './store.ts', ...SHORT];
+}
+
+describe('the tested version', () => {
+  test('every report of a run has the version from the probe, as one line of text', () => {
+    using project = new ScratchProject();
+    const probe = `probe: async (...args) => ({ ...(await base.probe(...args)), version: '1.2\\n::error' })`;
+    const { stdout } = project.gong('run', ...writeTarget(project, probe));
+    expect(JSON.parse(project.read('results/latest/manifest.json')).program).toEqual({
+      name: 'store',
+      version: '1.2 ::error',
+      path: process.execPath,
+    });
+    expect(stdout).toContain(`tested  store 1.2 ::error (${process.execPath})\n`);
+    for (const file of ['summary.md', 'junit.xml', 'report.html']) {
+      expect(project.read(`results/latest/${file}`), file).toContain('store 1.2 ');
+    }
+  });
+
+  test("the reference node reports Gong's version", () => {
+    using project = new ScratchProject();
+    const { stdout } = project.gong('run', ...SHORT, '--json', '--no-html');
+    const expected = { name: 'raft', version: packageJson.version, path: null };
+    expect(JSON.parse(stdout).program).toEqual(expected);
+  });
+
+  test('gong bench says that a version is unknown', () => {
+    using project = new ScratchProject();
+    const store = ['--target', FLAWED_TARGET, '--nodes', '1'];
+    const load = [
+      '--operations',
+      'write',
+      '--connections',
+      '1',
+      '--duration',
+      '1s',
+      '--keys',
+      '10',
+    ];
+    const { stdout } = project.gong('bench', ...store, ...load);
+    expect(stdout).toContain('tested  flawed-target, version unknown');
+    expect(JSON.parse(project.read('results/latest/bench.json')).program.version).toBeNull();
+  });
+
+  test('the version of a run that was recorded without one is unknown', () => {
+    expect(formatProgram({ target: 'etcd' })).toBe('etcd, version unknown');
+  });
+});
+
+describe.runIf(await present('etcd'))('the tested version of etcd', () => {
+  test('has the patch level and the path of the program that ran', () => {
+    using project = new ScratchProject();
+    const { stdout } = project.gong('run', '--target', 'etcd', ...SHORT, '--json', '--no-html');
+    expect(JSON.parse(stdout).program).toEqual({
+      name: 'etcd',
+      version: expect.stringMatching(/^3\.\d+\.\d+$/),
+      path: expect.stringMatching(/\/etcd$/),
+    });
+  });
+});
+
+describe('a missing program', () => {
+  test.each([
+    ['run', 'consul', 'GONG-E402'],
+    ['bench', 'etcd', 'GONG-E225'],
+  ])('gong %s refuses %s without a verdict or a directory', (command, target, code) => {
+    using project = new ScratchProject();
+    vi.stubEnv('PATH', project.root);
+    vi.stubEnv('XDG_CACHE_HOME', project.root);
+    const { status, stdout, stderr } = project.gong(command, '--target', target);
+    expect({ status, stdout }).toEqual({ status: 75, stdout: '' });
+    expect(stderr).toContain(`${code}  ${target} is not installed`);
+    expect(readdirSync(project.root)).toEqual([]);
+  });
+
+  test("a target file's command that is not in PATH leaves no results", () => {
+    using project = new ScratchProject();
+    const flags = writeTarget(project, `launch: () => ({ command: 'gong-no-such-store' })`);
+    const { status, stdout, stderr } = project.gong('run', ...flags);
+    expect({ status, stdout }).toEqual({ status: 75, stdout: '' });
+    expect(stderr).toMatch(/GONG-E035.*gong-no-such-store/);
+    expect(readdirSync(project.root)).toEqual(['store.ts']);
+  });
+
+  test('results/latest still points at the previous run', () => {
+    using project = new ScratchProject();
+    const results = path.join(project.root, 'results');
+    mkdirSync(path.join(results, 'run/previous'), { recursive: true });
+    symlinkSync('run/previous', path.join(results, 'latest'));
+    const flags = writeTarget(project, `launch: () => ({ command: './missing' })`);
+    expect(project.gong('run', ...flags).status).toBe(75);
+    expect(readdirSync(path.join(results, 'run'))).toEqual(['previous']);
+    expect(readlinkSync(path.join(results, 'latest'))).toBe('run/previous');
+  });
+});

@@ -1,0 +1,68 @@
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { githubAnnotations, readRunRecord } from '../../report/index.ts';
+import { junitXml } from '../../report/junit.ts';
+import { summaryMarkdown } from '../../report/summary.ts';
+import type { JudgeVerdict } from '../../results/verdict.ts';
+
+const DOOR = join(import.meta.dirname, '../../cli/gong.mjs');
+const cwd = mkdtempSync(join(tmpdir(), 'gong-transactions-'));
+const RUN = join(cwd, 'results/latest');
+let ran: Ended;
+
+type Ended = readonly [code: unknown, stdout: string];
+
+function gong(...words: readonly string[]): Promise<Ended> {
+  return new Promise((resolve) => {
+    execFile(process.execPath, [DOOR, ...words], { cwd }, (error, stdout) =>
+      resolve([error?.code ?? 0, stdout]),
+    );
+  });
+}
+
+// The first write skew ends the run, however slow the machine is.
+beforeAll(async () => {
+  ran = await gong('run', '--defect', 'txn-g2-item', '--duration', '4m');
+}, 300_000);
+afterAll(() => rmSync(cwd, { recursive: true }));
+
+test('a run that breaks its level stops, and every report names the anomaly', async () => {
+  const [code, stdout] = ran;
+  expect(code).toBe(1);
+  expect(stdout).toContain('at the first violation');
+  expect(stdout).toContain('ISOLATION BROKEN  serializable');
+  const files = ['verdict.json', 'junit.xml', 'summary.md', 'failure/explain.md', 'report.html'];
+  for (const text of [stdout, ...files.map((file) => readFileSync(join(RUN, file), 'utf8'))]) {
+    expect(text).toContain('G2-item');
+    expect(text).toContain('strong-snapshot-isolation');
+    expect(text).toMatch(/line \d+, process \d+/);
+  }
+  expect(githubAnnotations(await readRunRecord(RUN))[0]).toContain('G2-item breaks serializable');
+  expect((await gong('ls'))[1]).toContain('NOT serializable');
+});
+
+test('at a level that allows the anomaly, reports name it and do not say linearizable', async () => {
+  const [code, stdout] = await gong('check', RUN, '--isolation', 'snapshot-isolation', '--json');
+  expect(code).toBe(0);
+  const verdict: JudgeVerdict = JSON.parse(stdout);
+  const record = { ...(await readRunRecord(RUN)), verdict };
+  for (const text of [junitXml(record), summaryMarkdown(record)]) {
+    expect(text).toContain('G2-item');
+    expect(text).toContain('snapshot-isolation allows');
+    expect(text).not.toMatch(/linearizab|<failure/i);
+  }
+});
+
+test('gong check judges at the level of the run, and --expect excuses the violation', async () => {
+  const entry = { target: 'planted-store', workload: 'write-skew', check: 'linearizable' };
+  writeFileSync(
+    join(cwd, 'known.json'),
+    JSON.stringify([{ ...entry, reason: 'planted', expires: '2999-01-01' }]),
+  );
+  const [code, stdout] = await gong('check', RUN, '--expect', 'known.json');
+  expect(stdout).toContain('ISOLATION BROKEN  serializable');
+  expect(code).toBe(0);
+});

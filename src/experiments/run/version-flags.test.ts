@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { readRunConfig, type RunFlags } from './options.ts';
+import { USUAL_FLAGS } from './defaults.ts';
+
+const UPGRADE = {
+  ...USUAL_FLAGS,
+  target: 'etcd',
+  nemesis: 'rolling:upgrade',
+  from: '3.4',
+  to: '3.5',
+};
+
+test.each([
+  ['rolling:upgrade', { first: 'a', older: 'a', newer: 'b' }],
+  ['rolling:downgrade', { first: 'a', older: 'b', newer: 'a' }],
+  ['rolling:downgrade,rolling:upgrade', { first: 'a', older: 'a', newer: 'b' }],
+])('with %s nodes start with --from and go to --to', async (nemesis, versions) => {
+  const config = await readRunConfig({ ...USUAL_FLAGS, nemesis, from: 'a', to: 'b' });
+  expect(config.versions).toEqual(versions);
+});
+
+test.each<[Partial<RunFlags>, string]>([
+  [{ nemesis: 'partition,rolling' }, 'need a fault that changes versions'],
+  [{ to: '' }, 'needs two different versions'],
+  [{ to: '3.4' }, 'needs two different versions'],
+  [{ to: '9.9' }, '--to 9.9'],
+  [{ from: '3.5', to: '3.4' }, 'is no upgrade'],
+  [{ nemesis: 'rolling:downgrade', from: '3.5', to: '3.4' }, 'cannot go back from 3.5 to 3.4'],
+  [{ nemesis: 'rolling:upgrade,membership' }, 'spare nodes'],
+  [{ cluster: 'docker' }, '--cluster docker'],
+  [{ target: 'consul' }, 'consul cannot do rolling:upgrade'],
+])('an upgrade with %j is refused before anything starts', async (flags, message) => {
+  await expect(readRunConfig({ ...UPGRADE, ...flags })).rejects.toMatchObject({
+    kind: 'usage',
+    message: expect.stringContaining(message),
+  });
+});

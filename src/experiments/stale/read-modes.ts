@@ -1,0 +1,220 @@
+import { randomInt } from 'node:crypto';
+import { meaningOfExit, readRunRecord, type RunRecord } from '../../report/index.ts';
+import { measuredRun } from '../../report/run-staleness.ts';
+import { lateness, share } from '../../report/text/stale-reads.ts';
+import { formatDuration } from '../../lib/duration.ts';
+import { formatProgram } from '../../results/program.ts';
+import type { StalenessReport } from '../../analysis/staleness/report.ts';
+import { isMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
+import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
+import { coloured } from '../../report/text/coloured.ts';
+import { aligned } from '../../report/text/table.ts';
+import { ON_SIGNAL } from '../compare/live.ts';
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
+import { oneOf } from '../run/flag-values.ts';
+import { summarizeRun } from '../outcome/count-run.ts';
+import { type CountedRun, decideOutcome, interruption } from '../outcome/outcome.ts';
+import { outcomeText } from '../outcome/render.ts';
+import { printFailure, runError } from '../../report/text/print-failure.ts';
+import { readRunConfig, type RunFlags } from '../run/options.ts';
+import { type PerformRun, runVerb } from '../run/run.ts';
+import { onSignals } from '../../lib/processes/signals.ts';
+
+interface ReadModesFlags extends Omit<RunFlags, 'values' | 'readMode'> {
+  readonly readModes: string;
+  readonly values?: unknown;
+}
+
+/** What one read mode gives, and what it costs. Times are nanoseconds; null: nothing was measured. */
+export interface ReadModeResult {
+  readonly readMode: string;
+  /** What `gong run` ended with. */
+  readonly exit: ExitCode;
+  readonly directory: string | null;
+  readonly reads: number;
+  readonly stale: number;
+  readonly corrupt: number;
+  readonly staleP99Ns: number | null;
+  readonly staleMaxNs: number | null;
+  /** Latency of reads that succeeded. */
+  readonly readP50Ns: number | null;
+  readonly readP99Ns: number | null;
+  /** Share of reads that succeeded, 0 … 1. */
+  readonly readOkRatio: number | null;
+  readonly okPerSecond: number | null;
+  /** Longest time in which no operation succeeded. */
+  readonly unavailableNs: number | null;
+}
+
+/**
+ * Runs a store once in each read mode, with the same load and the same plan of faults, and prints one table.
+ *
+ * @param argv - of this command line, for the manifests of the runs
+ * @param perform - performs one run
+ * @returns the worst exit code of the runs. A violation that the read mode allows is excused
+ * @throws UserError (`usage`) before anything starts
+ */
+export async function compareReadModes(
+  flags: ReadModesFlags,
+  argv: readonly string[],
+  perform: PerformRun = runVerb,
+): Promise<ExitCode> {
+  const seed = flags.seed ?? String(randomInt(1_000_000_000));
+  const modes = await modesOf(flags);
+  const results: ReadModeResult[] = [];
+  const runs: CountedRun[] = [];
+  const programs = new Set<string>();
+  using signals = onSignals(ON_SIGNAL);
+  for (const [i, readMode] of modes.entries()) {
+    if (signals.exit !== undefined) break;
+    process.stderr.write(`\n--read-mode ${readMode}, ${i + 1} of ${modes.length}\n`);
+    const subject = `read mode ${readMode}`;
+    let directory: string | undefined;
+    let why: string | undefined;
+    const exit = await perform(
+      flagsOfRun(flags, { readMode, seed }),
+      argvOfRun(argv, readMode, seed),
+      {
+        onReported: (root) => (directory = root),
+        signals,
+      },
+    ).catch((error: unknown) => {
+      // An error in a later run must not mask the violation of an earlier one.
+      if (i === 0 || flags.dryRun === true) throw error;
+      printFailure(error);
+      why = `${runError(error).code} ${runError(error).what}`;
+      return exitCodeOf(error);
+    });
+    if (flags.dryRun === true) continue;
+    const record = directory === undefined ? undefined : await readRunRecord(directory);
+    const staleness = record && (await measuredRun(record)).staleness;
+    results.push(resultOf({ readMode, exit, record, staleness }));
+    const summary = record && (await summarizeRun(record, { honorsPromise: true, exit }));
+    runs.push({ subject, directory, exit, why, ...summary });
+    if (record?.manifest !== undefined) programs.add(formatProgram(record.manifest));
+  }
+  if (flags.dryRun === true) return EXIT.pass;
+  const outcome = decideOutcome(runs, interruption(signals.exit));
+  const lines = [...tableOf(results), ...Array.from(programs, (program) => `tested ${program}`)];
+  process.stdout.write(
+    flags.json === true
+      ? `${JSON.stringify({ schema: 1, seed, ...outcome, programs: [...programs], readModes: results })}\n`
+      : coloured(`${lines.join('\n')}\n${outcomeText(outcome)}`, process.stdout),
+  );
+  process.stderr.write(
+    `\nexit ${outcome.exit} (${meaningOfExit(outcome.exit)})   all read modes\n`,
+  );
+  return outcome.exit;
+}
+
+/** @throws UserError (`usage`) for what `gong run` refuses, and for reads that cannot be measured */
+async function modesOf(flags: ReadModesFlags): Promise<readonly string[]> {
+  if (flags.threshold.length > 0) {
+    throw usageError({
+      code: 'GONG-E293',
+      what: '--threshold does not go with --read-modes',
+      why: 'modes are compared because they promise different things',
+      fix: "judge one of them: gong run --read-mode MODE --threshold 'staleness(max) < 200ms'",
+    });
+  }
+  const { target, workload } = await readRunConfig(flagsOfRun(flags, { seed: '0' }));
+  if (!isMeasurable(workload)) {
+    throw usageError({
+      code: 'GONG-E290',
+      what: `how stale the reads of the workload ${workload.name} are cannot be measured`,
+      why: `its objects (model ${workload.model}) are no registers`,
+      fix: 'use --workload register, kv or staleness',
+    });
+  }
+  const named = flags.readModes.split(',').map((mode) => mode.trim());
+  if (named.join() === 'all') return target.readModes;
+  for (const mode of named) oneOf('--read-modes', mode, ['all', ...target.readModes]);
+  return [...new Set(named)];
+}
+
+function flagsOfRun(
+  flags: ReadModesFlags,
+  its: { readonly readMode?: string; readonly seed: string },
+): RunFlags {
+  const { json: _json, values: _values, readModes: _readModes, ...rest } = flags;
+  return { ...rest, ...its, stopOnViolation: false };
+}
+
+/** The same run as a command line of its own, which its report tells. */
+function argvOfRun(argv: readonly string[], readMode: string, seed: string): readonly string[] {
+  const words = argv.filter(
+    (word, i) =>
+      !/^--(?:read-modes|seed)(?:=|$)/.test(word) &&
+      !/^--(?:read-modes|seed)$/.test(argv[i - 1] ?? '') &&
+      !['stale', '--json'].includes(word),
+  );
+  return ['run', ...words, '--read-mode', readMode, '--seed', seed];
+}
+
+function resultOf(run: {
+  readonly readMode: string;
+  readonly exit: ExitCode;
+  readonly record: RunRecord | undefined;
+  readonly staleness: StalenessReport | undefined;
+}): ReadModeResult {
+  const { readMode, exit, record, staleness } = run;
+  const { statistics } = record ?? {};
+  const [all] = staleness?.rows ?? [];
+  const rows = (statistics?.rows ?? []).filter(({ f }) => f === 'read' || f === 'get');
+  const latency = new LatencyHistogram();
+  let [ok, asked] = [0, 0];
+  for (const { outcome, histogram, latency: its } of rows) {
+    asked += its.count;
+    if (outcome !== 'ok') continue;
+    ok += its.count;
+    latency.merge(LatencyHistogram.decode(histogram));
+  }
+  const { p50Ns, p99Ns } = latency.summary();
+  return {
+    readMode,
+    exit,
+    directory: record?.paths.root ?? null,
+    reads: all?.reads ?? 0,
+    stale: all?.stale ?? 0,
+    corrupt: staleness?.corrupt.length ?? 0,
+    staleP99Ns: all?.p99Ns ?? null,
+    staleMaxNs: all?.maxNs ?? null,
+    readP50Ns: ok === 0 ? null : p50Ns,
+    readP99Ns: ok === 0 ? null : p99Ns,
+    readOkRatio: asked === 0 ? null : ok / asked,
+    okPerSecond: statistics?.okPerSecond ?? null,
+    unavailableNs: statistics?.unavailability.durationNs ?? null,
+  };
+}
+
+const HEADER = [
+  'read mode',
+  'stale reads',
+  'late p99',
+  'max',
+  'read p50',
+  'p99',
+  'reads ok',
+  'ok/s',
+  'nothing ok for',
+] as const;
+
+function tableOf(results: readonly ReadModeResult[]): readonly string[] {
+  const rows = results.map((result) => {
+    const { readMode, reads, corrupt, readOkRatio, okPerSecond, unavailableNs } = result;
+    const time = (ns: number | null): string => (ns === null ? '-' : lateness(ns));
+    return [
+      readMode,
+      reads === 0 ? '-' : `${share(result)}${corrupt === 0 ? '' : `, ${corrupt} CORRUPT`}`,
+      time(result.staleP99Ns),
+      time(result.staleMaxNs),
+      time(result.readP50Ns),
+      time(result.readP99Ns),
+      readOkRatio === null ? '-' : `${(100 * readOkRatio).toFixed(1)} %`,
+      okPerSecond === null ? '-' : okPerSecond.toFixed(0),
+      unavailableNs === null ? '-' : formatDuration(unavailableNs),
+    ];
+  });
+  return aligned([HEADER, ...rows]);
+}

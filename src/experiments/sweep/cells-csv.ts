@@ -1,0 +1,44 @@
+import { stringify } from 'csv-stringify/sync';
+import type { MeasuredRun } from '../compare/comparison-report.ts';
+import { combinationsOf, type Dimension } from './matrix.ts';
+import type { ComparedMetric } from '../compare/metrics.ts';
+import { textCell } from '../../report/csv-cells.ts';
+import { OPERATION_COLUMNS, operationCells } from '../compare/runs-csv.ts';
+
+/** `runs.csv` of a sweep: a row for each run, a column for each dimension and each metric. */
+export function cellsCsv(
+  dimensions: readonly Dimension[],
+  metrics: readonly ComparedMetric[],
+  cells: ReadonlyMap<number, MeasuredRun>,
+): string {
+  const combinations = combinationsOf(dimensions);
+  const header = [
+    'cell',
+    ...dimensions.map(({ name }) => textCell(name)),
+    'repetition',
+    'seed',
+    'started_at',
+    'exit',
+    'violated',
+    'directory',
+    ...metrics.map(({ name, unit }) => textCell(`${name}${unit === 'ns' ? '_ns' : ''}`)),
+    ...OPERATION_COLUMNS,
+  ];
+  const rows = [...cells].map(([number, run]) => [
+    number,
+    ...dimensions.map(({ name: dimension }, i) => {
+      const name = combinations[run.variant]?.[i]?.name ?? '';
+      // Of a setting only its value: its name is the column's.
+      return textCell(name.startsWith(`${dimension}=`) ? name.slice(dimension.length + 1) : name);
+    }),
+    run.pair,
+    textCell(run.seed),
+    run.startedAt ?? '',
+    run.exit,
+    run.kept === null ? '' : String(!run.kept),
+    textCell(run.directory),
+    ...metrics.map(({ name }) => run.values[name] ?? ''),
+    ...operationCells(run),
+  ]);
+  return stringify([header, ...rows]);
+}

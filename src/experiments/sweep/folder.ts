@@ -1,0 +1,151 @@
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { readdir, readFile, rename } from 'node:fs/promises';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import type { MeasuredRun } from '../compare/comparison-report.ts';
+import type { Dimension, Shard } from './matrix.ts';
+import { machineKind } from '../../results/machine.ts';
+import { makeDirectories } from '../../results/make-directories.ts';
+import { writeJson } from '../../results/whole-file.ts';
+import { cannotWrite } from '../../results/write-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { Inputs } from './inputs.ts';
+import type { SweepPlan } from './plan.ts';
+
+const SWEEP_SCHEMA = 1;
+
+/** `sweep.json`: what was asked for. Shards of one sweep have the same, but for `shard` and `machine`. */
+export interface SweepDefinition {
+  readonly schema: typeof SWEEP_SCHEMA;
+  /** Of everything that decides what its cells are. */
+  readonly id: string;
+  readonly words: readonly string[];
+  readonly dimensions: readonly Dimension[];
+  readonly repeat: number;
+  readonly seed: string;
+  readonly hasFaults: boolean;
+  readonly shard: Shard | null;
+  readonly machine: string;
+  /** Absent if any stored run is from a version of Gong that did not record them. */
+  readonly inputs?: Inputs | undefined;
+}
+
+export function definitionOf(plan: SweepPlan): SweepDefinition {
+  const { words, dimensions, repeat, seed, shard, metrics, inputs } = plan;
+  const its = { words, dimensions, repeat, seed };
+  const id = createHash('sha256').update(JSON.stringify(its)).digest('hex').slice(0, 10);
+  const hasFaults = metrics.some(({ name }) => name === 'leaderless');
+  const machine = machineKind();
+  return { schema: SWEEP_SCHEMA, id, ...its, hasFaults, shard: shard ?? null, machine, inputs };
+}
+
+/** `results/sweep/<id>`, with the shard behind it: the same command line finds it again. */
+export function sweepFolder(
+  resultsDir: string,
+  { id, shard }: Pick<SweepDefinition, 'id' | 'shard'>,
+): string {
+  return join(resultsDir, 'sweep', shard === null ? id : `${id}-${shard.index}-of-${shard.count}`);
+}
+
+/**
+ * The cells of a sweep on disk: `cells/<number>.json` is written when the run of a cell is over, so a cell without it was
+ * never begun, or not finished.
+ */
+export class SweepCells {
+  readonly root: string;
+
+  constructor(root: string) {
+    this.root = root;
+  }
+
+  /** @throws UserError (`infrastructure`, GONG-E041) */
+  async begin(definition: SweepDefinition): Promise<void> {
+    await makeDirectories(join(this.root, 'cells'));
+    await writeJson(join(this.root, 'sweep.json'), definition);
+  }
+
+  /** The results directory of a cell. Each attempt has its own run directory in it. */
+  runFolder(number: number): string {
+    return join(this.root, 'runs', String(number));
+  }
+
+  /**
+   * Renames the folder, so that new results do not overwrite the evidence in it.
+   *
+   * @returns the new path
+   * @throws UserError (`infrastructure`, GONG-E041)
+   */
+  async setAside(): Promise<string> {
+    // A sibling would match `results/sweep/*`, and be merged by mistake.
+    const parent = join(dirname(this.root), '..', 'sweep-earlier');
+    const aside = join(
+      parent,
+      `${basename(this.root)}-${new Date().toISOString().replaceAll(/[-:.]/g, '')}`,
+    );
+    await makeDirectories(parent);
+    await rename(this.root, aside).catch((cause: unknown) => {
+      throw cannotWrite(aside, cause);
+    });
+    return aside;
+  }
+
+  async save(number: number, run: MeasuredRun): Promise<void> {
+    // The folder may be moved, with its runs in it.
+    const directory = run.directory === null ? null : relative(this.root, run.directory);
+    await writeJson(this.#path(number), { ...run, directory });
+  }
+
+  /** Cells that are over, by their numbers. A damaged file counts as missing. */
+  async read(): Promise<ReadonlyMap<number, MeasuredRun>> {
+    const names = await readdir(join(this.root, 'cells')).catch(() => []);
+    const numbers = names.flatMap((name) => /^(\d+)\.json$/.exec(name)?.[1] ?? []).map(Number);
+    const cells = new Map<number, MeasuredRun>();
+    for (const number of numbers.toSorted((a, b) => a - b)) {
+      const run = parseCell(await readFile(this.#path(number), 'utf8').catch(() => ''));
+      if (run === undefined) continue;
+      const directory = run.directory === null ? null : join(this.root, run.directory);
+      cells.set(number, { ...run, directory });
+    }
+    return cells;
+  }
+
+  #path(number: number): string {
+    return join(this.root, 'cells', `${number}.json`);
+  }
+}
+
+function parseCell(text: string): MeasuredRun | undefined {
+  try {
+    const run = JSON.parse(text) as MeasuredRun;
+    const hasNumbers = [run.variant, run.pair, run.exit].every(Number.isInteger);
+    const hasDirectory = run.directory === null || typeof run.directory === 'string';
+    return hasNumbers && hasDirectory && (run.values as unknown) instanceof Object
+      ? run
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** @throws UserError (`usage`, GONG-E363) for a directory that no sweep wrote */
+export async function readDefinition(root: string): Promise<SweepDefinition> {
+  const path = join(root, 'sweep.json');
+  let why = 'it has no sweep.json';
+  if (existsSync(path)) {
+    try {
+      const found: unknown = JSON.parse(await readFile(path, 'utf8'));
+      if (typeof found === 'object' && found !== null && 'schema' in found) {
+        if (found.schema === SWEEP_SCHEMA) return found as SweepDefinition;
+        why = `its schema is ${JSON.stringify(found.schema)}, this Gong reads ${SWEEP_SCHEMA}`;
+      } else why = 'its sweep.json says no schema';
+    } catch (error) {
+      why = error instanceof Error ? error.message : String(error);
+    }
+  }
+  throw usageError({
+    code: 'GONG-E363',
+    what: `${root} is no sweep`,
+    why,
+    fix: `name directories that gong sweep or gong nightly has written, such as those in ${resolve('results/sweep')}`,
+  });
+}

@@ -1,0 +1,160 @@
+import { createHash } from 'node:crypto';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { nodeId } from '../../contracts/names.ts';
+import type { LaunchSpec } from '../../contracts/target.ts';
+import { isExecutable, requireCommand } from '../../targets/install/command.ts';
+import { gongRevision } from '../run/revision.ts';
+import type { RunConfig } from '../run/options.ts';
+import { locateProgram } from '../run/tested-program.ts';
+
+/** Everything that the results of a sweep depend on, apart from its command line: a SHA-256 by name. */
+export type Inputs = Readonly<Record<string, string>>;
+
+/** One combination of a sweep. */
+export interface PlannedRun {
+  readonly config: RunConfig;
+  readonly words: readonly string[];
+}
+
+/** Scripts are searched for the names of further files, such as the modules that they import. */
+const SCRIPT = /\.(?:[cm]?[jt]s|py|rb|pl|lua|php|(?:ba)?sh)$/i;
+/** Other files count only if they are executable. A store may rewrite its logs and data at any time. */
+const STATIC = /\.(?:jar|wasm|go|json|ya?ml|toml|conf|cfg|ini|xml|properties|edn)$/i;
+const FILES_MAX = 2000;
+/** These tools select the files of the program themselves. */
+const LAUNCHER =
+  /(?:^|[\s/;&|])(?:npm|npx|pnpm|yarn|bun run|deno task|go run|cargo|make|mvnw?|gradlew?|sbt|lein|mix|dotnet|docker|podman|uv|poetry|bundle|python[\d.]* -m)(?:\s|$)/m;
+/** These programs are not the store, so their arguments must name it. */
+const INTERPRETER =
+  /^(?:node|bun|deno|tsx|python[\d.]*|ruby|perl|php|lua|java|env|(?:ba|da|z)?sh)$/;
+const SHELL_SCRIPT = /\.(?:ba)?sh$/i;
+/** An input of this name means that a change of the program may go unnoticed. */
+const UNSEEN = 'a program that Gong cannot locate';
+
+/** Whether the inputs cover the store's program. They do not for `--endpoints` or `npm start`. */
+export function coversProgram(inputs: Inputs): boolean {
+  return !(UNSEEN in inputs);
+}
+
+/**
+ * Digests the settings, the files that the command lines name (target file, schedule, fault scripts),
+ * the program that is started, and the files that any of these scripts name in turn.
+ *
+ * @throws UserError (`infrastructure`) if the program is not installed
+ */
+export async function digestInputs(runs: readonly PlannedRun[]): Promise<Inputs> {
+  const named = runs.map(namedFiles);
+  const files = new Set(named.flatMap((each) => each.files));
+  const inputs: Record<string, string> = {
+    settings: digest(JSON.stringify(runs.map(({ config }) => config.settings))),
+  };
+  if (named.some(({ hasProgram }) => !hasProgram)) inputs[UNSEEN] = digest(UNSEEN);
+  // Gong builds its images, and the node in them, from its own sources.
+  if (runs.some(({ config }) => config.isInContainers)) {
+    inputs['the revision of Gong'] = digest(String(await gongRevision()));
+  }
+  for (const file of files) {
+    // The version identifies Gong's own Node, whose executable is large.
+    const content = file === process.execPath ? Buffer.from(process.version) : readFileSync(file);
+    inputs[path.relative('.', file)] = digest(content);
+    const isScript = SCRIPT.test(file) || content.toString('latin1', 0, 2) === '#!';
+    if (!isScript) continue;
+    const launches =
+      SHELL_SCRIPT.test(file) && LAUNCHER.test(content.toString().replaceAll(/^\s*#.*/gm, ''));
+    if (launches || files.size > FILES_MAX) inputs[UNSEEN] = digest(UNSEEN);
+    if (files.size > FILES_MAX) continue;
+    for (const each of mentionedFiles(file, content.toString())) files.add(each);
+  }
+  return inputs;
+}
+
+/** The names of the inputs that differ. A file may have moved, as it does between machines. */
+export function changedInputs(before: Inputs, now: Inputs): readonly string[] {
+  const missingFrom = (inputs: Inputs, others: Inputs): readonly string[] => {
+    const moved = new Set(
+      Object.entries(others).flatMap(([name, hash]) => (name in inputs ? [] : [hash])),
+    );
+    return Object.entries(inputs)
+      .filter(([name, hash]) => (name in others ? others[name] !== hash : !moved.has(hash)))
+      .map(([name]) => name);
+  };
+  return [...new Set([...missingFrom(now, before), ...missingFrom(before, now)])];
+}
+
+function namedFiles({ config, words }: PlannedRun): {
+  readonly files: readonly string[];
+  readonly hasProgram: boolean;
+} {
+  const isLocal = config.endpoints === undefined && !config.isInContainers;
+  const installed = locateProgram(config).path;
+  // The launchers of the other built-in targets prepare data directories, and `installed` is their program.
+  const isAsked = isLocal && (config.isTargetFile || config.target.name === 'raft');
+  const launch = isAsked ? sampleLaunch(config) : undefined;
+  const { command = '', args = [], cwd = '.' } = launch ?? {};
+  const candidates = (texts: readonly string[], from: string): readonly string[] =>
+    texts.flatMap((text) => [text, ...tokens(text)]).map((name) => path.resolve(from, name));
+  const ofLaunch = candidates(args, cwd).filter(isInput);
+  const isInterpreted = INTERPRETER.test(path.basename(command));
+  const isIndirect =
+    LAUNCHER.test([command, ...args].join(' ')) ||
+    (isInterpreted && ofLaunch.every((file) => STATIC.test(file) && !file.endsWith('.jar')));
+  const programs = [launch && requireCommand(launch), installed].flatMap((file) => file ?? []);
+  return {
+    files: [...candidates(words, '.').filter(isInput), ...ofLaunch, ...programs],
+    hasProgram:
+      config.endpoints === undefined && (!isAsked || (launch !== undefined && !isIndirect)),
+  };
+}
+
+/** The command of a single node; undefined if the target refuses the request. */
+function sampleLaunch({ target, settings }: RunConfig): LaunchSpec | undefined {
+  const dataDir = mkdtempSync(path.join(tmpdir(), 'gong-'));
+  const node = nodeId('n1');
+  const address = { host: '127.0.0.1', clientPort: 1, peerPort: 2, peers: [] };
+  try {
+    return target.launch?.({
+      node,
+      clusterId: 'gong',
+      dataDir,
+      ...address,
+      initial: [node],
+      settings,
+    });
+  } catch {
+    return undefined;
+  } finally {
+    rmSync(dataDir, { recursive: true, force: true });
+  }
+}
+
+function mentionedFiles(script: string, text: string): readonly string[] {
+  const [folder, extension] = [path.dirname(script), path.extname(script)];
+  const entries = new Set(['.', '..', ...readdirSync(folder)]);
+  return [...new Set(tokens(text))]
+    .flatMap((token) => [token, `${token}${extension}`])
+    .filter((name) => entries.has(name.split('/').find((part) => part !== '') ?? ''))
+    .map((name) => path.join(folder, name))
+    .filter(isInput);
+}
+
+function tokens(text: string): readonly string[] {
+  return text.match(/[\p{L}\p{N}_.@/-]{1,250}/gu) ?? [];
+}
+
+function isInput(file: string): boolean {
+  try {
+    const entry = statSync(file, { throwIfNoEntry: false });
+    return (
+      entry?.isFile() === true && (SCRIPT.test(file) || STATIC.test(file) || isExecutable(file))
+    );
+  } catch {
+    // The token is no valid path.
+    return false;
+  }
+}
+
+function digest(content: string | Uint8Array): string {
+  return createHash('sha256').update(content).digest('hex');
+}

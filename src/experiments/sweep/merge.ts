@@ -1,0 +1,154 @@
+import { existsSync, globSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import type { MeasuredRun } from '../compare/comparison-report.ts';
+import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import { isRetried, type Reason } from '../outcome/outcome.ts';
+import { readDefinition, SweepCells, type SweepDefinition, sweepFolder } from './folder.ts';
+import { changedInputs } from './inputs.ts';
+import { allCells, publishSweep } from './results.ts';
+import { readResults } from './resume.ts';
+
+type Cells = Map<number, MeasuredRun>;
+
+/** The options of `gong merge` as the parser gives them. */
+export interface MergeFlags {
+  readonly resultsDir: string;
+  readonly force?: boolean;
+  readonly json?: boolean;
+  readonly verbose?: boolean;
+}
+
+/**
+ * `gong merge`: puts shards of one sweep together, where the same command line without `--shard` would have put it.
+ *
+ * @returns the worst exit code of the runs; at least 75 if any run is missing
+ * @throws UserError (`usage`) for directories that are no sweep, or of different ones
+ */
+export async function mergeVerb(
+  directories: readonly string[],
+  flags: MergeFlags,
+  argv: readonly string[],
+): Promise<ExitCode> {
+  const shards = [];
+  for (const root of directories.flatMap(findSweeps))
+    shards.push({ root, definition: await readDefinition(root) });
+  const [first] = shards;
+  if (first === undefined) throw new Error('the parser asks for one directory at least');
+  const definitions = shards.map(({ definition }) => definition);
+  refuseOthers(
+    definitions,
+    shards.map(({ root }) => root),
+  );
+  refuseUnequal(definitions, flags.force === true);
+  const isVerified = definitions.every(({ inputs }) => inputs !== undefined);
+  const inputs = isVerified ? first.definition.inputs : undefined;
+  const definition = { ...first.definition, shard: null, inputs };
+  const root = sweepFolder(flags.resultsDir, definition);
+  const folder = new SweepCells(root);
+  const done: Cells = new Map();
+  for (const shard of shards)
+    addCells(done, await readResults(new SweepCells(shard.root), shard.definition));
+  const isInput = shards.some((shard) => resolve(shard.root) === resolve(root));
+  if (!isInput && existsSync(root)) await handleEarlierResults(folder, definition, done);
+  await folder.begin(definition);
+  for (const [number, run] of done) await folder.save(number, run);
+  const cells = allCells(definition);
+  return publishSweep(root, definition, {
+    done,
+    reused: [...done.values()],
+    cells,
+    argv,
+    isJson: flags.json === true,
+    problems: done.size < cells ? [missingRuns(cells - done.size, cells)] : [],
+  });
+}
+
+/** The directory itself, or else the sweeps in the results directories and CI artifacts below it. */
+function findSweeps(directory: string): readonly string[] {
+  const below = ['sweep.json', '*/sweep.json', '{sweep,*/sweep,*/*/sweep}/*/sweep.json']
+    .map((pattern) => globSync(pattern, { cwd: directory }).toSorted())
+    .find((files) => files.length > 0);
+  return below?.map((file) => join(directory, dirname(file))) ?? [directory];
+}
+
+/** Of two runs of one cell the worse one counts, but a retry replaces an infrastructure error. */
+function addCells(done: Cells, cells: ReadonlyMap<number, MeasuredRun>): void {
+  for (const [number, run] of cells) {
+    const known = done.get(number);
+    if (known === undefined || isRetried(known.exit)) done.set(number, run);
+    else if (!isRetried(run.exit)) {
+      const worst = worstExit([known.exit, run.exit].map(exitOfProcess));
+      if (worst !== known.exit) done.set(number, run);
+    }
+  }
+}
+
+/**
+ * Adds the cells of an incomplete earlier merge of the same runs. Any other results in the folder are
+ * set aside: they must neither fill the gap of a missing shard nor be overwritten.
+ */
+async function handleEarlierResults(
+  folder: SweepCells,
+  definition: SweepDefinition,
+  done: Cells,
+): Promise<void> {
+  const earlier = await folder.read();
+  const before = await readDefinition(folder.root).catch(() => undefined);
+  const numbers = [...earlier.keys()];
+  const isSameRun = (number: number): boolean =>
+    earlier.get(number)?.startedAt === done.get(number)?.startedAt &&
+    earlier.get(number)?.exit === done.get(number)?.exit;
+  const isContinued =
+    before !== undefined &&
+    differencesOf([before, definition]) === undefined &&
+    earlier.size < allCells(definition) &&
+    numbers.every((number) => !done.has(number) || isSameRun(number));
+  if (isContinued) addCells(done, earlier);
+  else if (!numbers.every(isSameRun)) {
+    process.stderr.write(`the earlier results are now in ${await folder.setAside()}\n`);
+  }
+}
+
+function missingRuns(missing: number, cells: number): Reason {
+  const text = `${missing} of ${cells} runs are missing: a shard was not given, or did not finish`;
+  return { exit: EXIT.infrastructure, subject: null, text };
+}
+
+function refuseOthers(definitions: readonly SweepDefinition[], roots: readonly string[]): void {
+  const other = definitions.findIndex(({ id }) => id !== definitions[0]?.id);
+  if (other < 0) return;
+  throw usageError({
+    code: 'GONG-E365',
+    what: `${roots[0] ?? ''} and ${roots[other] ?? ''} are not of one sweep`,
+    why: 'they were made with different settings, repetitions or seeds',
+    fix: 'merge shards of one command line, which differ in --shard alone',
+  });
+}
+
+/** Why these shards are not comparable; undefined if they are. */
+function differencesOf(definitions: readonly SweepDefinition[]): string | undefined {
+  const machines = [...new Set(definitions.map(({ machine }) => machine))];
+  if (machines.length > 1)
+    return `they ran on machines of different kinds: ${machines.join(' / ')}`;
+  const [first = {}, ...others] = definitions
+    .map(({ inputs }) => inputs)
+    .filter((inputs) => inputs !== undefined);
+  const [changed] = others.flatMap((inputs) => changedInputs(first, inputs));
+  return changed === undefined ? undefined : `they tested different stores: ${changed} differs`;
+}
+
+function refuseUnequal(definitions: readonly SweepDefinition[], isForced: boolean): void {
+  const why = differencesOf(definitions);
+  if (why === undefined) return;
+  if (isForced) {
+    process.stderr.write(`merged all the same, though ${why}\n`);
+    return;
+  }
+  throw usageError({
+    code: 'GONG-E366',
+    what: 'these shards are not comparable',
+    why,
+    fix: 'run all of them with one build of the store on one kind of machine, or pass --force',
+  });
+}

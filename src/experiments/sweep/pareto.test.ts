@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import { frontOf } from './pareto.ts';
+
+test('what another one beats in something and loses to in nothing is not in the front', () => {
+  const items = { quick: [1, 9], calm: [9, 1], middle: [5, 5], bad: [9, 9], worse: [5, 6] };
+  expect(frontOf(Object.entries(items), ([, figures]) => figures).map(([name]) => name)).toEqual([
+    'quick',
+    'calm',
+    'middle',
+  ]);
+});
+
+test('equals stay together, and what was not measured is not compared', () => {
+  const items = [
+    [1, 2],
+    [1, 2],
+    [null, 0],
+  ];
+  expect(frontOf(items, (figures) => figures)).toEqual([items[0], items[1]]);
+});

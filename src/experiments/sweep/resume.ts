@@ -1,0 +1,78 @@
+import { existsSync } from 'node:fs';
+import type { MeasuredRun } from '../compare/comparison-report.ts';
+import { cellsOf } from './matrix.ts';
+import { usualMetrics } from '../compare/metrics.ts';
+import { runDirectoriesIn } from '../compare/directories.ts';
+import { readMeasuredRun } from '../compare/measured-run.ts';
+import { EXIT } from '../../lib/exit-codes.ts';
+import { isRetried } from '../outcome/outcome.ts';
+import { readDefinition, type SweepCells, type SweepDefinition } from './folder.ts';
+import { changedInputs, coversProgram } from './inputs.ts';
+import type { SweepPlan } from './plan.ts';
+
+const NAMES_MAX = 5;
+
+/** The stored runs that a sweep continues with. */
+export interface Resumption {
+  readonly done: Map<number, MeasuredRun>;
+  /** Why the stored runs are set aside instead; undefined if they are reused, or if there are none. */
+  readonly outdated: string | undefined;
+  readonly warning: string | undefined;
+}
+
+/** Decides which stored runs of a sweep still count. Changes nothing on disk. */
+export async function findResumption(
+  folder: SweepCells,
+  { plan, definition }: { readonly plan: SweepPlan; readonly definition: SweepDefinition },
+  isFresh: boolean,
+): Promise<Resumption> {
+  const none = { done: new Map(), outdated: undefined, warning: undefined };
+  if (!existsSync(folder.root)) return none;
+  if (isFresh) return { ...none, outdated: '--fresh was given' };
+  const before = await readDefinition(folder.root).catch(() => undefined);
+  const changed = before?.inputs && changedInputs(before.inputs, definition.inputs ?? {});
+  if (changed !== undefined && changed.length > 0) {
+    const more = changed.length > NAMES_MAX ? ` and ${changed.length - NAMES_MAX} more` : '';
+    return { ...none, outdated: `changed: ${changed.slice(0, NAMES_MAX).join(', ')}${more}` };
+  }
+  if (before !== undefined && before.machine !== definition.machine) {
+    return { ...none, outdated: `they are from another kind of machine: ${before.machine}` };
+  }
+  const stored = await readResults(folder, definition);
+  const done = new Map([...stored].filter(([, { exit }]) => !isRetried(exit)));
+  const isVerified = changed !== undefined && coversProgram(plan.inputs);
+  if (done.size === 0 || isVerified) return { ...none, done };
+  // A sweep of an earlier version recorded no inputs. Its results still open.
+  const isLegacy = before !== undefined && before.inputs === undefined;
+  const hasPassed = [...done.values()].every(({ exit }) => exit === EXIT.pass);
+  if (!isLegacy && hasPassed && done.size === plan.cells.length) {
+    return { ...none, outdated: 'Gong cannot verify that the store is unchanged' };
+  }
+  const warning =
+    'Gong cannot verify that the store is unchanged since the stored runs; --fresh starts again';
+  return { ...none, done, warning };
+}
+
+/**
+ * The stored run of each cell. A run whose cell file is missing or damaged is left out, unless its
+ * directory records a failure.
+ */
+export async function readResults(
+  folder: SweepCells,
+  definition: SweepDefinition,
+): Promise<ReadonlyMap<number, MeasuredRun>> {
+  const results = new Map(await folder.read());
+  const metrics = usualMetrics(definition.hasFaults);
+  for (const { number, combination: variant, repetition: pair } of cellsOf(
+    definition,
+    definition.seed,
+  )) {
+    const run = results.get(number);
+    if (run !== undefined && !isRetried(run.exit)) continue;
+    for (const directory of await runDirectoriesIn(folder.runFolder(number))) {
+      const found = await readMeasuredRun(directory, { variant, pair }, metrics);
+      if (found.exit !== EXIT.pass && !isRetried(found.exit)) results.set(number, found);
+    }
+  }
+  return results;
+}

@@ -1,0 +1,65 @@
+import { expect, test } from 'vitest';
+import type { MeasuredRun } from '../compare/comparison-report.ts';
+import { usualMetrics } from '../compare/metrics.ts';
+import { combinationOf, reportSweep } from './sweep-report.ts';
+import { refusing } from '../compare/testing/compared.ts';
+
+/** What the front weighs, in milliseconds; undefined for a run that failed. */
+function run(
+  variant: number,
+  figures?: readonly [elections: number, leaderless: number, p99: number],
+  kept = true,
+): MeasuredRun {
+  const [elections = 0, leaderless = 0, p99 = 0] = figures ?? [];
+  const known = { pair: 1, seed: '7', directory: null, startedAt: null, exit: 0 };
+  return { variant, ...known, kept, values: figures ? { elections, leaderless, p99 } : {} };
+}
+
+test('settings that nothing else beats are named; one that violated, or failed, is never among them', () => {
+  const runs = [
+    run(0, [0, 1500, 10]),
+    run(0, [1, 1300, 10]),
+    run(1, [4, 300, 10]),
+    run(2, [4, 900, 12]),
+    run(3, [0, 1, 1], false),
+    run(4),
+  ];
+  const names = ['calm', 'quick', 'beaten', 'wrong', 'broken'].map((name) => ({
+    name,
+    settings: name,
+    load: '',
+  }));
+  const report = reportSweep(names, runs, usualMetrics(true));
+  expect(report.filter(({ isBest }) => isBest).map(({ name }) => name)).toEqual(['calm', 'quick']);
+  expect(report.map(({ failed }) => failed)).toEqual([0, 0, 0, 0, 1]);
+  expect(report[0]?.spreads).toContainEqual({ middle: 1400, min: 1300, max: 1500 });
+  expect(report[0]?.spreads).toContainEqual({ middle: 0.5, min: 0, max: 1 });
+});
+
+test('settings compete under one load: that the store is quicker without faults says nothing of them', () => {
+  const variant = (name: string, ...words: readonly string[]) => ({ name, words });
+  const combinations = [variant('calm', '--nemesis', 'none'), variant('slow', '--schedule=s.json')]
+    .flatMap((load) => ['a=1', 'a=2'].map((set) => [variant(set, '--set', set), load]))
+    .map(combinationOf);
+  expect(combinations[0]).toEqual({ name: 'a=1 calm', settings: 'a=1', load: 'calm' });
+  const runs = [run(0, [0, 1, 1]), run(1, [0, 1, 2]), run(2, [0, 1, 9]), run(3, [0, 1, 8])];
+  const best = reportSweep(combinations, runs, usualMetrics(true)).filter(({ isBest }) => isBest);
+  expect(best.map(({ name }) => name)).toEqual(['a=1 calm', 'a=2 slow']);
+});
+
+test('a combination that refuses operations, proved nothing or broke a threshold is never best', () => {
+  const runs = [
+    { ...run(0, [0, 9, 30]), ...refusing(0) },
+    { ...run(1, [0, 1, 3]), ...refusing(600) },
+    { ...run(2, [0, 1, 3]), exit: 5 },
+    { ...run(3, [0, 1, 3]), exit: 3 },
+  ];
+  const names = ['a', 'b', 'c', 'd'].map((name) => ({ name, settings: name, load: '' }));
+  const report = reportSweep(names, runs, usualMetrics(true));
+  expect(report.map(({ isBest, disqualified }) => isBest || disqualified)).toEqual([
+    true,
+    'its operations fail more often (60 % against 0 %)',
+    'a run proved nothing',
+    'it broke a threshold',
+  ]);
+});

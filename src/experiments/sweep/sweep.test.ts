@@ -1,0 +1,93 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { MeasuredRun } from '../compare/comparison-report.ts';
+import { dimensionOfSetting } from './matrix.ts';
+import { SweepCells, type SweepDefinition } from './folder.ts';
+
+const DOOR = path.join(import.meta.dirname, '../../cli/gong.mjs');
+const MATRIX = ['--set', 'raft.fsync=always,interval', '--set', 'raft.batchDelay=0ms,2ms'];
+
+let place = '';
+beforeAll(() => void (place = mkdtempSync(path.join(tmpdir(), 'gong-sweep-'))));
+afterAll(() => rmSync(place, { recursive: true, force: true }));
+
+function gong(...args: readonly string[]) {
+  return spawnSync(process.execPath, [DOOR, ...args, '--results-dir', place], { encoding: 'utf8' });
+}
+
+const HUNDRED = Array.from({ length: 100 }, (_, i) => i + 1).join();
+
+test.each([
+  ['nothing to vary', ['--set', 'raft.fsync=always'], 'GONG-E360'],
+  ['the same value twice', ['--set', 'raft.fsync=always,always'], 'raft.fsync has one value only'],
+  ['an unknown value in one combination', ['--set', 'raft.fsync=always,often'], 'GONG-E052'],
+  ['a shard that is none', [...MATRIX, '--shard', '5/4'], 'GONG-E361'],
+  [
+    '10,000 runs',
+    [
+      '--set',
+      `raft.maxInflightAppends=${HUNDRED}`,
+      '--set',
+      `raft.maxEntriesPerAppend=${HUNDRED}`,
+      '--repeat',
+      '1',
+    ],
+    'this sweep has 10000 runs, which take 1.3 days',
+  ],
+])('%s: refused before anything starts', (_, args, said) => {
+  const { status, stderr } = gong('sweep', ...args);
+  expect(stderr).toContain(said);
+  expect(status).toBe(64);
+});
+
+test('--dry-run says how many runs there are, and how long they take', () => {
+  const { status, stderr } = gong('sweep', ...MATRIX, '--shard', '1/2', '--dry-run');
+  expect(stderr).toMatch(/^gong sweep {2}6 runs: about 66.0 s\n {2}.*-1-of-2$/m);
+  expect(status).toBe(0);
+});
+
+const DEFINITION: SweepDefinition = {
+  schema: 1,
+  id: 'abc',
+  words: [],
+  dimensions: [dimensionOfSetting('a', ['=1,2'])],
+  repeat: 1,
+  seed: '1',
+  hasFaults: false,
+  shard: { index: 1, count: 2 },
+  machine: 'one',
+};
+
+/** A shard that has run this one cell. */
+async function shard(name: string, cell: number, its: Partial<SweepDefinition> = {}) {
+  const root = path.join(place, name);
+  const cells = new SweepCells(root);
+  await cells.begin({ ...DEFINITION, ...its });
+  const known = { pair: 1, seed: '1-1', directory: null, startedAt: null, exit: 0, kept: true };
+  const run: MeasuredRun = { variant: cell - 1, ...known, values: { p50: cell * 1e6 } };
+  await cells.save(cell, run);
+  return root;
+}
+
+test('merged shards are one sweep, and its CSV keeps text a text', async () => {
+  const shards = [await shard('first', 1), await shard('second', 2)];
+  const { status, stdout } = gong('merge', ...shards);
+  expect(stdout).toMatch(/a==1 +1 +- +1.00 ms/);
+  expect(status).toBe(0);
+  const csv = readFileSync(path.join(place, 'sweep/abc/runs.csv'), 'utf8').split('\n');
+  expect(csv[1]).toMatch(/^1,'=1,1,1-1,/);
+  expect(csv[2]).toMatch(/^2,2,1,1-1,/);
+});
+
+test('shards of other sweeps and other machines are not merged', async () => {
+  const first = await shard('one', 1);
+  const other = gong('merge', first, await shard('other', 2, { id: 'def' }));
+  expect([other.status, other.stderr]).toEqual([64, expect.stringContaining('GONG-E365')]);
+  const foreign = gong('merge', first, await shard('foreign', 2, { machine: 'two' }));
+  expect([foreign.status, foreign.stderr]).toEqual([64, expect.stringContaining('GONG-E366')]);
+  const none = gong('merge', import.meta.dirname);
+  expect([none.status, none.stderr]).toEqual([64, expect.stringContaining('GONG-E363')]);
+});

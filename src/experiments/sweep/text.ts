@@ -1,0 +1,103 @@
+import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
+import { showValue } from '../compare/answer.ts';
+import { showErrorRate } from '../compare/error-rate.ts';
+import type { ComparedMetric } from '../compare/metrics.ts';
+import { type CombinationReport, type Spread, weighedIn } from './sweep-report.ts';
+import { fenced, plain, table } from '../../report/markdown.ts';
+import { aligned } from '../../report/text/table.ts';
+import type { SetOutcome } from '../outcome/outcome.ts';
+import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
+
+/** A sweep as far as it went. */
+export interface SweepResult {
+  readonly metrics: readonly ComparedMetric[];
+  readonly combinations: readonly CombinationReport[];
+  readonly cells: number;
+  readonly done: number;
+  readonly repeat: number;
+  readonly programs: readonly string[];
+  /** How old the results are that this command did not measure itself, and any doubt about them. */
+  readonly notes?: readonly string[];
+}
+
+/** All combinations in a table, then what is best. */
+export function sweepText(result: SweepResult, outcome: SetOutcome): string {
+  return [...sweepTable(result), ...sentencesOf(result), outcomeText(outcome)].join('\n');
+}
+
+export function sweepTable(result: SweepResult): readonly string[] {
+  return aligned([headerOf(result), ...rowsOf(result)]);
+}
+
+/** The same for a pull request. */
+export function sweepMarkdown(result: SweepResult, outcome: SetOutcome, command: string): string {
+  return [
+    ...outcomeMarkdown(outcome),
+    ...table(headerOf(result), rowsOf(result)),
+    '',
+    ...sentencesOf(result).map((line) => `- ${plain(line)}`),
+    '',
+    ...fenced([command], 'sh'),
+    '',
+  ].join('\n');
+}
+
+function headerOf({ metrics }: SweepResult): readonly string[] {
+  return ['', 'runs', 'errors', ...metrics.map(({ title }) => title)];
+}
+
+function rowsOf({ metrics, combinations }: SweepResult): readonly (readonly string[])[] {
+  return combinations.map(({ name, correctness, failed, spreads, operations, isBest }) => {
+    const { runs, violated } = correctness;
+    const marks = [
+      ...(violated === 0 ? [] : [`${violated} VIOLATED`]),
+      ...(failed === 0 ? [] : [`${failed} FAILED`]),
+    ];
+    const cells = metrics.map((metric, i) => spreadText(metric, spreads[i] ?? null));
+    return [
+      `${isBest ? '* ' : '  '}${name}`,
+      [String(runs), ...marks].join(', '),
+      showErrorRate(operations),
+      ...cells,
+    ];
+  });
+}
+
+/** `1.42 s (1.10 to 1.90)`. */
+function spreadText(metric: ComparedMetric, spread: Spread | null): string {
+  if (spread === null) return '-';
+  const { middle, min, max } = spread;
+  const shown = showValue(metric, middle);
+  return min === max ? shown : `${shown} (${showValue(metric, min)} to ${showValue(metric, max)})`;
+}
+
+/** What is best, and what is to be known of the rest. */
+export function sentencesOf(result: SweepResult): readonly string[] {
+  const { metrics, combinations, cells, done, repeat, programs, notes = [] } = result;
+  const loads = [...new Set(combinations.map(({ load }) => load))];
+  const weighed = weighedIn(metrics).map(({ title }) => title);
+  return [
+    ...loads.flatMap((load) => {
+      const best = combinations.filter((one) => one.isBest && one.load === load);
+      if (best.length === 0) return [];
+      const settings = best.map((one) => one.settings || one.name).join('; ');
+      return [`* nothing else beats${load === '' ? '' : `, with ${load}`}: ${settings}`];
+    }),
+    ...(combinations.some(({ isBest }) => isBest) ? [`  weighed: ${weighed.join(', ')}`] : []),
+    ...combinations.flatMap(({ name, disqualified }) =>
+      disqualified === null ? [] : [`never best: ${name}, because ${disqualified}`],
+    ),
+    ...combinations.flatMap(({ name, operations }) => {
+      const errors = summarizeErrors(operations);
+      return errors === undefined ? [] : [`errors of ${name}: ${errors}`];
+    }),
+    ...programs.map((program) => `tested ${program}`),
+    ...notes,
+    ...(done === cells
+      ? []
+      : [`${done} of ${cells} runs are done; gong sweep with the same options does the rest`]),
+    ...(repeat === 1
+      ? ['one run of each tells no difference from noise: --repeat 5, or gong compare for two']
+      : []),
+  ];
+}

@@ -1,9 +1,0 @@
-// A thread that takes a key and dies.
-import { Host } from '../../threads/host.ts';
-import type { PoolThread } from '../pool-messages.ts';
-import { take } from '../work-queue.ts';
-
-new Host<PoolThread>().serve(({ queue }) => {
-  take(queue);
-  process.exit(1);
-});

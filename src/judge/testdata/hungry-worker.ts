@@ -1,8 +1,0 @@
-// A judge's thread that holds more and more, until its heap is full.
-import { Host } from '../../threads/host.ts';
-import type { LiveThread } from '../live-messages.ts';
-
-const held: object[] = [];
-new Host<LiveThread>().serve(() => {
-  for (;;) held.push({ held: [held.length] });
-});

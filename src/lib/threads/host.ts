@@ -1,0 +1,44 @@
+import { parentPort, workerData } from 'node:worker_threads';
+import { assertNever, defined } from '../assert.ts';
+import { UserError } from '../user-error.ts';
+import type { Conversation, FromThread, ToThread } from './thread.ts';
+
+/** Connects the program of a thread to its host, which started it with `new Thread`. */
+export class Host<C extends Conversation> {
+  readonly #port = defined(parentPort ?? undefined, 'this program is started as a thread');
+  readonly data = workerData as C['data'];
+
+  /** Answers questions until the host ends the thread. `Thread.ask` throws what `answer` throws. */
+  serve(
+    answer: (question: C['question']) => C['answer'] | Promise<C['answer']>,
+    onNotice?: (notice: C['notice']) => void,
+  ): void {
+    const reply = async (question: C['question']): Promise<void> => {
+      try {
+        this.#post({ type: 'answer', answer: await answer(question) });
+      } catch (error) {
+        if (!(error instanceof UserError)) return this.#post({ type: 'threw', error });
+        const { kind, code, message: what, why, fix, log } = error;
+        this.#post({ type: 'refused', error: { kind, code, what, why, fix, log } });
+      }
+    };
+    this.#port.on('message', (message: ToThread<C>) => {
+      switch (message.type) {
+        case 'question':
+          return void reply(message.question);
+        case 'notice':
+          return onNotice?.(message.notice);
+        default:
+          return assertNever(message);
+      }
+    });
+  }
+
+  report(progress: C['progress']): void {
+    this.#post({ type: 'progress', progress });
+  }
+
+  #post(message: FromThread<C>): void {
+    this.#port.postMessage(message, []);
+  }
+}

@@ -1,0 +1,101 @@
+import { setTimeout } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { MILLISECOND } from '../duration.ts';
+import { UserError } from '../user-error.ts';
+import type { ObedientThread } from './testdata/obedient-thread.ts';
+import { Thread, ThreadLostError } from './thread.ts';
+
+const PROGRAM = new URL('./testdata/obedient-thread.ts', import.meta.url);
+
+function scene(program = PROGRAM) {
+  const data = new Int32Array(new SharedArrayBuffer(4));
+  const reported: string[] = [];
+  const thread = new Thread<ObedientThread>(program, {
+    name: 'obedient',
+    heapMebibytesMax: 32,
+    data,
+    onProgress: (progress) => void reported.push(progress),
+  });
+  return { thread, reported, turns: () => Atomics.load(data, 0) };
+}
+
+test('notices and questions reach a thread in order, and its progress and answers come back', async () => {
+  const { thread, reported } = scene();
+  await using _thread = thread;
+  thread.notify(2);
+  thread.notify(3);
+  const first = thread.ask('add');
+  thread.notify(4);
+  expect([await first, await thread.ask('add')]).toEqual([5, 9]);
+  expect(reported).toEqual(['asked to add', 'asked to add']);
+});
+
+test('what a thread throws is thrown where it was asked, and it can be asked again', async () => {
+  await using thread = scene().thread;
+  await expect(thread.ask('throw')).rejects.toThrow(new RangeError('planted'));
+  const refused: unknown = await thread.ask('refuse').catch((error: unknown) => error);
+  expect(refused).toBeInstanceOf(UserError);
+  expect(refused).toMatchObject({ code: 'GONG-E000', message: 'planted', why: 'a reason' });
+  expect([await thread.ask('add'), thread.isAlive]).toEqual([0, true]);
+});
+
+test.each([
+  ['exits', 'exit', 'ended', 'it ended the thread with code 3'],
+  ['crashes while it waits', 'crash', 'ended', 'planted elsewhere'],
+  ['fills its heap', 'eat', 'memory', 'it reached its memory limit of 32 MiB'],
+] as const)(
+  'a thread that %s leaves no question open, also none that comes later',
+  async (_, question, reason, message) => {
+    const { thread, reported } = scene();
+    await using _thread = thread;
+    await expect(thread.ask(question)).rejects.toMatchObject({ reason, message });
+    expect(thread.isAlive).toBe(false);
+    await expect(thread.ask('add')).rejects.toMatchObject({ reason, message });
+    await thread[Symbol.asyncDispose]();
+    expect(reported, 'what it reported before').toEqual([`asked to ${question}`]);
+  },
+);
+
+test('the first question to a program that does not exist says so', async () => {
+  await using thread = scene(new URL('file:///nowhere/thread.ts')).thread;
+  await expect(thread.ask('add')).rejects.toThrow(/nowhere/);
+});
+
+test('a thread that loops is ended when its time is over', async () => {
+  const { thread, turns } = scene();
+  await using _thread = thread;
+  const answer = thread.ask('loop');
+  while (turns() === 0) await setTimeout(5);
+  thread.expectAnswer(20 * MILLISECOND);
+  await expect(answer).rejects.toMatchObject({
+    reason: 'time',
+    message: 'it is stuck: silent for 0.02 s',
+  });
+});
+
+test('a limit that is set again replaces the one before', async () => {
+  await using thread = scene().thread;
+  const answer = thread.ask('add', 0);
+  thread.expectAnswer(Infinity);
+  expect(await answer).toBe(0);
+});
+
+test('a disposed thread stops, and whoever waits for its answer hears of it', async () => {
+  const { thread, turns } = scene();
+  const answer = thread.ask('loop').catch((error: unknown) => error);
+  while (turns() === 0) await setTimeout(5);
+  await thread[Symbol.asyncDispose]();
+  const turnsAtEnd = turns();
+  expect(await answer).toBeInstanceOf(ThreadLostError);
+  expect(await answer).toMatchObject({ reason: 'disposed' });
+  await setTimeout(20);
+  expect(turns()).toBe(turnsAtEnd);
+});
+
+test('a second question before the answer to the first is a bug', async () => {
+  await using thread = scene().thread;
+  const first = thread.ask('wait').catch((error: unknown) => error);
+  await expect(thread.ask('add')).rejects.toThrow('one question at a time');
+  await thread[Symbol.asyncDispose]();
+  expect(await first).toMatchObject({ reason: 'disposed' });
+});

@@ -1,0 +1,97 @@
+import type uPlot from 'uplot';
+import { formatInstant } from '../../lib/duration.ts';
+import { axes } from './axes.ts';
+import type { TimeChart } from './time-axis.ts';
+import type { Charts, Lane, LaneStretch } from './data.ts';
+import { h } from './dom.ts';
+import { colour } from './theme.ts';
+
+const LANE_HEIGHT = 26;
+const AXIS_HEIGHT = 48;
+const FONT = 11;
+
+/** Who led which term, who asked for votes, who was silent or began anew: a lane for each node. */
+export function lanesChart({ lanes, startNs, endNs }: Charts): TimeChart | undefined {
+  if (lanes.length === 0) return undefined;
+  const centres = lanes.map((_, i) => lanes.length - i - 0.5);
+  return {
+    title: 'Nodes and elections',
+    height: lanes.length * LANE_HEIGHT + AXIS_HEIGHT,
+    legend: [
+      h('span', { class: 'key leader' }, 'leader, with its term'),
+      h('span', { class: 'key follower' }, 'follower'),
+      h('span', { class: 'key candidate' }, 'asks for votes'),
+      h('span', {}, 'empty: did not answer'),
+      h('span', {}, '↻ restarted'),
+    ],
+    data: [
+      [startNs / 1e9, endNs / 1e9],
+      [null, null],
+    ],
+    options: {
+      scales: { y: { range: [0, lanes.length] } },
+      axes: axes({
+        splits: () => centres,
+        values: () => lanes.map(({ node }) => node.slice(0, 8)),
+        grid: { show: false },
+        ticks: { show: false },
+      }),
+      series: [{}, { points: { show: false } }],
+      hooks: { draw: [(plot) => drawLanes(plot, lanes)] },
+    },
+    onCursor: (plot) => atCursor(plot, lanes),
+  };
+}
+
+function drawLanes(plot: uPlot, lanes: readonly Lane[]): void {
+  const { ctx, bbox } = plot;
+  const ratio = devicePixelRatio;
+  ctx.save();
+  ctx.beginPath();
+  ctx.rect(bbox.left, bbox.top, bbox.width, bbox.height);
+  ctx.clip();
+  ctx.font = `${FONT * ratio}px system-ui, sans-serif`;
+  ctx.textBaseline = 'middle';
+  ctx.textAlign = 'left';
+  const height = bbox.height / lanes.length;
+  for (const [i, { stretches, restartsNs }] of lanes.entries()) {
+    const middle = bbox.top + (i + 0.5) * height;
+    for (const stretch of stretches) drawStretch(plot, stretch, middle, height);
+    ctx.fillStyle = colour('text');
+    for (const ns of restartsNs) ctx.fillText('↻', plot.valToPos(ns / 1e9, 'x', true), middle);
+  }
+  ctx.restore();
+}
+
+function drawStretch(plot: uPlot, stretch: LaneStretch, middle: number, lane: number): void {
+  const { ctx, bbox } = plot;
+  const { role, term, startNs, endNs } = stretch;
+  const from = Math.max(bbox.left, plot.valToPos(startNs / 1e9, 'x', true));
+  const to = Math.min(bbox.left + bbox.width, plot.valToPos(endNs / 1e9, 'x', true));
+  if (role === 'silent' || to < from) return;
+  const width = Math.max(devicePixelRatio, to - from);
+  const isLeader = role === 'leader';
+  const isFollower = role === 'follower' || role === 'running' || role === 'learner';
+  const height = isLeader ? lane * 0.72 : isFollower ? lane * 0.16 : lane * 0.5;
+  ctx.fillStyle = colour(isLeader ? 'leader' : isFollower ? 'follower' : 'candidate');
+  ctx.fillRect(from, middle - height / 2, width, height);
+  const text = `term ${term ?? '?'}`;
+  const brief = String(term ?? '?');
+  const room = width - 8 * devicePixelRatio;
+  if (!isLeader) return;
+  ctx.fillStyle = colour('on-leader');
+  const shown = [text, brief].find((each) => ctx.measureText(each).width <= room);
+  if (shown !== undefined) ctx.fillText(shown, from + 4 * devicePixelRatio, middle);
+}
+
+function atCursor(plot: uPlot, lanes: readonly Lane[]): string {
+  const { left = -1 } = plot.cursor;
+  if (left < 0) return '';
+  const ns = plot.posToVal(left, 'x') * 1e9;
+  const said = lanes.map(({ node, stretches }) => {
+    const now = stretches.findLast(({ startNs, endNs }) => startNs <= ns && ns <= endNs);
+    const term = now?.term === undefined || now.term === null ? '' : ` (${now.term})`;
+    return `${node} ${now?.role ?? 'silent'}${term}`;
+  });
+  return `${formatInstant(ns)}: ${said.join(', ')}`;
+}

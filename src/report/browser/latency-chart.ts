@@ -1,0 +1,135 @@
+import type uPlot from 'uplot';
+import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import type { TimeChart } from './time-axis.ts';
+import { type Charts, type Density, OUTCOMES, type Points } from './data.ts';
+import { h } from './dom.ts';
+import { logarithmicAxes } from './logarithmic.ts';
+import { addMark, signOf } from './marks.ts';
+import { clipped, nearestPoint } from './points.ts';
+import { colour } from './theme.ts';
+
+const HEIGHT = 300;
+const SAID = { ok: 'ok', fail: 'failed', info: 'outcome unknown' } as const;
+
+/** Latency over time on a logarithmic axis: every operation, or how many there are, with quantiles above. */
+export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart | undefined {
+  const { functions, points, density, quantiles } = charts;
+  if (functions.length === 0) return undefined;
+  const shapes = points === null ? [] : functions.map((f, i) => h('span', {}, `${signOf(i)} ${f}`));
+  return {
+    title: 'Latency',
+    height: HEIGHT,
+    legend: [
+      ...OUTCOMES.map((outcome) => h('span', { class: `key ${outcome}` }, SAID[outcome])),
+      ...shapes,
+      ...(density === null ? [] : [h('span', {}, 'the darker, the more operations')]),
+      ...(quantiles === null
+        ? []
+        : [h('span', { class: 'line' }, '— p50'), h('span', {}, '- - p99 of ok')]),
+    ],
+    data: [
+      (quantiles?.timeNs ?? [charts.startNs, charts.endNs]).map((ns) => ns / 1e9),
+      [...(quantiles?.p50Ns ?? [null, null])],
+      [...(quantiles?.p99Ns ?? [null, null])],
+    ],
+    options: {
+      scales: { y: { distr: 3, range: rangeOf(all) } },
+      axes: logarithmicAxes(),
+      series: [
+        {},
+        { stroke: () => colour('text'), width: 2, points: { show: false } },
+        { stroke: () => colour('text'), width: 1.5, dash: [6, 4], points: { show: false } },
+      ],
+      hooks: {
+        drawAxes: [
+          (plot) => {
+            if (points !== null) drawPoints(plot, points);
+            if (density !== null) drawDensity(plot, density);
+          },
+        ],
+      },
+    },
+    onCursor: (plot) =>
+      points === null ? nothing(plot, quantiles) : nearest(plot, points, functions),
+  };
+}
+
+/** Somewhat more than all that is drawn, the same for all runs. */
+function rangeOf(all: readonly Charts[]): [number, number] {
+  let low = Infinity;
+  let high = 0;
+  const take = (ns: number): void => {
+    low = Math.min(low, ns);
+    high = Math.max(high, ns);
+  };
+  for (const { points, density } of all) {
+    for (const us of points?.latencyUs ?? []) take(Math.max(1, us) * 1e3);
+    for (const row of density?.row ?? []) take(1e3 * 10 ** (row / (density?.rowsPerDecade ?? 1)));
+  }
+  if (high === 0) return [1e5, 1e9];
+  return [low / 1.3, high * 1.5];
+}
+
+function drawPoints(plot: uPlot, { timeUs, latencyUs, kind }: Points): void {
+  const r = (timeUs.length > 5_000 ? 1.6 : 2.4) * devicePixelRatio;
+  const paths = new Map<number, Path2D>();
+  for (const [i, us] of timeUs.entries()) {
+    const x = plot.valToPos(us / 1e6, 'x', true);
+    const y = plot.valToPos(Math.max(1, latencyUs[i] ?? 1) * 1e3, 'y', true);
+    const of = kind[i] ?? 0;
+    const path = paths.get(of) ?? new Path2D();
+    paths.set(of, path);
+    const outcome = of % OUTCOMES.length;
+    addMark(path, Math.floor(of / OUTCOMES.length), [x, y, outcome === 0 ? r : r * 1.4]);
+  }
+  clipped(plot, () => {
+    const { ctx } = plot;
+    // What failed is drawn above what did not.
+    for (const [of, path] of [...paths].toSorted(([a], [b]) => (a % 3) - (b % 3))) {
+      ctx.globalAlpha = of % OUTCOMES.length === 0 ? 0.5 : 0.9;
+      ctx.fillStyle = colour(OUTCOMES[of % OUTCOMES.length] ?? 'ok');
+      ctx.fill(path);
+    }
+  });
+}
+
+function drawDensity(plot: uPlot, density: Density): void {
+  const { widthNs, rowsPerDecade, time, row, kind, count } = density;
+  const most = Math.log1p(count.reduce((a, b) => Math.max(a, b), 1));
+  const latencyNs = (of: number): number => 1e3 * 10 ** (of / rowsPerDecade);
+  clipped(plot, () => {
+    const { ctx } = plot;
+    for (const [outcome, name] of OUTCOMES.entries()) {
+      ctx.fillStyle = colour(name);
+      for (const [i, at] of time.entries()) {
+        if ((kind[i] ?? 0) % OUTCOMES.length !== outcome) continue;
+        const x = plot.valToPos((at * widthNs) / 1e9, 'x', true);
+        const end = plot.valToPos(((at + 1) * widthNs) / 1e9, 'x', true);
+        const low = plot.valToPos(latencyNs(row[i] ?? 0), 'y', true);
+        const high = plot.valToPos(latencyNs((row[i] ?? 0) + 1), 'y', true);
+        ctx.globalAlpha = 0.12 + 0.75 * (Math.log1p(count[i] ?? 0) / most);
+        // What failed is a thin line through its cell: it shows above the others.
+        const height = outcome === 0 ? low - high : (low - high) / 2.5;
+        ctx.fillRect(x, high, Math.max(1, end - x), height);
+      }
+    }
+  });
+}
+
+function nothing(plot: uPlot, all: Charts['quantiles']): string {
+  const i = plot.cursor.idx ?? -1;
+  const [p50, p99] = [all?.p50Ns[i], all?.p99Ns[i]];
+  if (typeof p50 !== 'number' || typeof p99 !== 'number') return '';
+  return `${formatInstant(all?.timeNs[i] ?? 0, 0)}: p50 ${formatDuration(p50)}, p99 ${formatDuration(p99)}`;
+}
+
+function nearest(plot: uPlot, points: Points, functions: readonly string[]): string {
+  const found = nearestPoint(plot, points.timeUs, points.latencyUs);
+  if (found === undefined) return '';
+  const kind = points.kind[found] ?? 0;
+  const f = functions[Math.floor(kind / OUTCOMES.length)] ?? '?';
+  const outcome = SAID[OUTCOMES[kind % OUTCOMES.length] ?? 'ok'];
+  const took = formatDuration((points.latencyUs[found] ?? 0) * 1e3);
+  const at = formatInstant((points.timeUs[found] ?? 0) * 1e3);
+  return `${f}, ${outcome}, ${took}, ended at ${at}: line ${points.line[found]} of history.jsonl`;
+}

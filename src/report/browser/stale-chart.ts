@@ -1,0 +1,71 @@
+import type uPlot from 'uplot';
+import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import type { TimeChart } from './time-axis.ts';
+import type { Charts, StalePoints } from './data.ts';
+import { h } from './dom.ts';
+import { logarithmicAxes } from './logarithmic.ts';
+import { addMark, signOf } from './marks.ts';
+import { clipped, nearestPoint } from './points.ts';
+import { colour } from './theme.ts';
+
+const HEIGHT = 160;
+
+/** When reads returned old values, how late they were, and who answered: a shape for each node. */
+export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | undefined {
+  if (staleReads === null) return undefined;
+  const { nodes, lateUs, leftOut } = staleReads;
+  const [low, high] = lateUs.reduce(
+    ([min, max], us) => [Math.min(min, us), Math.max(max, us)],
+    [Infinity, 1],
+  );
+  return {
+    title: 'Stale reads: how late',
+    height: HEIGHT,
+    legend: [
+      ...nodes.map((node, i) => h('span', { class: 'stale' }, `${signOf(i)} ${node}`)),
+      ...(leftOut === 0 ? [] : [h('span', {}, `${leftOut} that were less late are not drawn`)]),
+    ],
+    data: [
+      [startNs / 1e9, endNs / 1e9],
+      [null, null],
+    ],
+    options: {
+      scales: { y: { distr: 3, range: [(Math.max(1, low) * 1e3) / 1.5, high * 1.5e3] } },
+      axes: logarithmicAxes(),
+      series: [{}, { points: { show: false } }],
+      hooks: { drawAxes: [(plot) => drawReads(plot, staleReads)] },
+    },
+    onCursor: (plot) => {
+      const found = nearestPoint(plot, staleReads.timeUs, lateUs);
+      return found === undefined ? '' : describe(staleReads, found);
+    },
+  };
+}
+
+function drawReads(plot: uPlot, reads: StalePoints): void {
+  const marks = marksOf(plot, reads);
+  clipped(plot, () => {
+    const { ctx } = plot;
+    ctx.globalAlpha = 0.6;
+    ctx.fillStyle = colour('fail');
+    ctx.fill(marks);
+  });
+}
+
+function marksOf(plot: uPlot, { timeUs, lateUs, node }: StalePoints): Path2D {
+  const path = new Path2D();
+  const r = 3 * devicePixelRatio;
+  for (const [i, us] of timeUs.entries()) {
+    const x = plot.valToPos(us / 1e6, 'x', true);
+    const y = plot.valToPos(Math.max(1, lateUs[i] ?? 1) * 1e3, 'y', true);
+    addMark(path, node[i] ?? 0, [x, y, r]);
+  }
+  return path;
+}
+
+function describe({ timeUs, lateUs, node, nodes, line }: StalePoints, i: number): string {
+  const late = formatDuration((lateUs[i] ?? 0) * 1e3);
+  const at = formatInstant((timeUs[i] ?? 0) * 1e3);
+  const who = nodes[node[i] ?? 0] ?? '?';
+  return `${late} late, answered by ${who}, asked at ${at}: line ${line[i]} of history.jsonl`;
+}

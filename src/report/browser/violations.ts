@@ -1,0 +1,183 @@
+import type { PageData, PageOperation, Violation } from './data.ts';
+import { button, h, section } from './dom.ts';
+import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import { drawTimeline, namesWidth } from './timeline.ts';
+import { fittingStep } from './timeline-layout.ts';
+
+/** Each step doubles what is seen, or halves it. */
+const ZOOM_MAX = 5;
+
+/** The history around each failed key, one at a time; undefined when none failed. */
+export function violations({
+  violations: all,
+  violationsLeftOut,
+}: PageData): HTMLElement | undefined {
+  const [first] = all;
+  if (first === undefined) return undefined;
+  const view = new ViolationView(all);
+  const more =
+    violationsLeftOut === 0
+      ? undefined
+      : h('p', { class: 'fact' }, `${violationsLeftOut} more keys failed: see verdict.json`);
+  return section('violations', 'The history around it', ...view.parts, more);
+}
+
+class ViolationView {
+  readonly #all: readonly Violation[];
+  readonly #choice = h('select', { 'aria-label': 'Failed key' });
+  readonly #sentence = h('p', { class: 'sentence' });
+  readonly #drawing = h('div');
+  readonly #details = h('p', { class: 'details', 'aria-live': 'polite' });
+  readonly #notes = h('div');
+  #index = 0;
+  #zoom = 0;
+  #line: number | undefined;
+
+  constructor(all: readonly Violation[]) {
+    this.#all = all;
+    for (const [i, { key }] of all.entries()) {
+      this.#choice.append(
+        h('option', { value: i }, `${i + 1} of ${all.length}: ${key.slice(0, 60)}`),
+      );
+    }
+    this.#choice.addEventListener('change', () => this.#show(Number(this.#choice.value)));
+    addEventListener('hashchange', () => this.#followAddress());
+    this.#show(0);
+    // Its width is known only when the page is laid out.
+    let width = 0;
+    new ResizeObserver(() => {
+      if (this.#drawing.clientWidth === width) return;
+      const isFirst = width === 0;
+      width = this.#drawing.clientWidth;
+      this.#draw();
+      this.#scrollToChosen();
+      if (isFirst) this.#followAddress();
+    }).observe(this.#drawing);
+  }
+
+  get parts(): readonly HTMLElement[] {
+    const step = (by: number) => (): void =>
+      this.#show((this.#index + by + this.#all.length) % this.#all.length);
+    const zoom = (by: number) => (): void => {
+      this.#zoom = Math.min(ZOOM_MAX, Math.max(-2, this.#zoom + by));
+      this.#draw();
+      this.#scrollToChosen();
+    };
+    const controls = h(
+      'div',
+      { class: 'controls' },
+      button('‹ previous', 'Previous violation', step(-1)),
+      this.#choice,
+      button('next ›', 'Next violation', step(1)),
+      h('span', { class: 'space' }),
+      button('−', 'Zoom out of the timeline', zoom(-1)),
+      button('+', 'Zoom into the timeline', zoom(1)),
+    );
+    const legend = h(
+      'p',
+      { class: 'legend' },
+      h('span', { class: 'key culprit' }, '✕ fits nowhere'),
+      h('span', { class: 'key proof' }, 'with it proves the violation'),
+      h('span', { class: 'key unneeded' }, 'the proof does not need its result'),
+      h('span', { class: 'key placed' }, '1 2 3 the last legal order'),
+      h('span', { class: 'key weak' }, 'at any time, or never'),
+      h('span', {}, 'Events in their order, not to scale.'),
+    );
+    return [controls, this.#sentence, this.#drawing, legend, this.#details, this.#notes];
+  }
+
+  #show(index: number, line?: number): void {
+    const violation = this.#all[index];
+    if (violation === undefined) return;
+    this.#index = index;
+    this.#choice.value = String(index);
+    this.#sentence.textContent = violation.sentence;
+    this.#line = line ?? violation.culprit;
+    const order = violation.order.map((each) => {
+      const operation = violation.operations.find((one) => one.line === each);
+      return h('li', {}, operation === undefined ? '' : linkTo(operation));
+    });
+    this.#notes.replaceChildren(
+      h('ul', {}, ...violation.notes.map((note) => h('li', {}, note))),
+      order.length === 0
+        ? h('p', {}, 'No operation could be placed before it.')
+        : h(
+            'details',
+            {},
+            h('summary', {}, `How the last legal order ends (${order.length})`),
+            h('ol', {}, ...order),
+          ),
+    );
+    this.#draw();
+    this.#scrollToChosen();
+  }
+
+  #draw(): void {
+    const violation = this.#all[this.#index];
+    if (violation === undefined) return;
+    const room = this.#drawing.clientWidth - namesWidth(violation) - 4;
+    const drawing = drawTimeline({
+      violation,
+      step: fittingStep(violation, room) * 2 ** this.#zoom,
+      room,
+      selected: this.#line,
+      onSelect: (operation) => this.#select(operation),
+    });
+    const scrolled = this.#drawing.querySelector('.scroll')?.scrollLeft ?? 0;
+    this.#drawing.replaceChildren(drawing);
+    const scroll = drawing.querySelector('.scroll');
+    if (scroll !== null) scroll.scrollLeft = scrolled;
+    const chosen = violation.operations.find(({ line }) => line === this.#line);
+    this.#details.replaceChildren(...(chosen === undefined ? [] : detailsOf(chosen)));
+  }
+
+  #select(operation: PageOperation): void {
+    this.#line = operation.line;
+    this.#draw();
+    this.#drawing.querySelector<SVGElement>('.chosen')?.focus({ preventScroll: true });
+    this.#scrollToChosen(false);
+    // The address of this very operation, for whom it is sent to.
+    if (operation.line > 0) history.replaceState(null, '', `#line-${operation.line}`);
+  }
+
+  /** @param isCentred - or only as far as it takes to see it */
+  #scrollToChosen(isCentred: boolean = true): void {
+    const scroll = this.#drawing.querySelector('.scroll');
+    const rect = this.#drawing.querySelector<SVGRectElement>('.chosen rect');
+    if (scroll === null || rect === null) return;
+    const x = rect.x.baseVal.value;
+    const end = x + Math.min(rect.width.baseVal.value, scroll.clientWidth / 2);
+    const isSeen = x >= scroll.scrollLeft && end <= scroll.scrollLeft + scroll.clientWidth;
+    if (isCentred || !isSeen) scroll.scrollLeft = end - scroll.clientWidth * 0.75;
+  }
+
+  /** `#line-2627`: an operation, wherever it stands. */
+  #followAddress(): void {
+    const line = Number(/^#line-(\d+)$/.exec(location.hash)?.[1]);
+    if (!Number.isInteger(line)) return;
+    const has = ({ operations }: Violation): boolean => operations.some((one) => one.line === line);
+    const here = this.#all[this.#index];
+    const index = here !== undefined && has(here) ? this.#index : this.#all.findIndex(has);
+    if (index >= 0) this.#show(index, line);
+    else this.#details.textContent = `Line ${line} of history.jsonl is not in this page.`;
+    this.#drawing.scrollIntoView({ block: 'center' });
+  }
+}
+
+function linkTo({ line, text, client, node }: PageOperation): HTMLElement {
+  const words = `${text}, ${client} on ${node}`;
+  return line > 0 ? h('a', { href: `#line-${line}` }, words) : h('span', {}, words);
+}
+
+function detailsOf(operation: PageOperation): readonly Node[] {
+  const { line, text, client, node, outcome, beginNs, endNs, isWeak } = operation;
+  const from = beginNs === null ? '' : `, ${formatInstant(beginNs)}`;
+  const to = endNs === null ? '' : ` to ${formatInstant(endNs)}`;
+  const took = beginNs === null || endNs === null ? '' : ` (${formatDuration(endNs - beginNs)})`;
+  const ended = { ok: '', fail: '; it failed', info: '; its outcome is unknown' }[outcome];
+  const unneeded = isWeak ? '; the proof does not need its result' : '';
+  const said = `${client} on ${node}${from}${to}${took}${ended}${unneeded}`;
+  const where =
+    line > 0 ? h('a', { href: `#line-${line}` }, `line ${line} of history.jsonl`) : 'made by Gong';
+  return [h('strong', {}, text), document.createTextNode(`, ${said}, `), h('span', {}, where)];
+}

@@ -1,0 +1,114 @@
+import { nemeses } from '../../../nemesis/index.ts';
+import type { Charts, PageFault, Quantiles, Unavailable } from '../browser/data.ts';
+import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import {
+  decodeCounts,
+  mergeCounts,
+  NO_COUNTS,
+  quantileNs,
+} from '../../analysis/statistics/latency-cells.ts';
+import type { RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.ts';
+import type { StalenessReport } from '../../analysis/staleness/report.ts';
+import type { RunRecord } from '../record.ts';
+import { describeFault, onVictims } from '../text/faults.ts';
+import { type FaultSpan, nameOf } from './fault-spans.ts';
+import type { HistoryPass } from './history-pass.ts';
+import { readLanes } from './lanes.ts';
+import { stalePointsOf } from './stale-reads.ts';
+import { told } from './texts.ts';
+
+/** Of faults that no nemesis of today knows. */
+const UNKNOWN_BAND = { light: '#57606a', dark: '#9da7b3' } as const;
+const FAULTS_MAX = 500;
+
+/** Everything on the time axis; null when there is nothing to draw. */
+export async function chartsOf(
+  record: RunRecord,
+  { cells, faults }: Pick<HistoryPass, 'cells' | 'faults'>,
+  staleness: StalenessReport | undefined,
+): Promise<Charts | null> {
+  const { statistics, paths } = record;
+  const lanes = await readLanes(paths.cluster);
+  if (cells.isEmpty && lanes.length === 0) return null;
+  const drawn = cells.result();
+  const { throughput } = drawn;
+  const startNs = throughput.first * throughput.widthNs;
+  const endNs = startNs + throughput.counts.ok.length * throughput.widthNs;
+  const isCounted = statistics !== undefined && statistics.endNs > statistics.startNs;
+  return {
+    ...drawn,
+    startNs: isCounted ? Math.min(startNs, statistics.startNs) : startNs,
+    endNs: isCounted ? Math.max(endNs, statistics.endNs) : endNs,
+    functions: drawn.functions.map((f) => told(f, 40)),
+    nodes: lanes.map(({ node }) => node),
+    // What was seen of a fault is written at the end of a run: until then only its times are known.
+    faults:
+      record.faults.length > 0 ? faultsOf(record) : faults.map((span) => spanned(span, endNs)),
+    quantiles: statistics === undefined ? null : quantilesOf(statistics),
+    staleReads: staleness === undefined ? null : stalePointsOf(staleness),
+    lanes,
+    unavailable: statistics === undefined ? [] : unavailableOf(statistics),
+  };
+}
+
+function faultsOf({ faults }: RunRecord): readonly PageFault[] {
+  return faults.slice(0, FAULTS_MAX).flatMap((fault) => {
+    if (fault.outcome !== 'injected') return [];
+    const { light, dark } = nemeses.get(fault.kind)?.band ?? UNKNOWN_BAND;
+    return {
+      number: fault.fault + 1,
+      name: told(`${fault.kind}:${fault.shape}`, 80),
+      victims: fault.victims,
+      startNs: fault.startedNs,
+      healNs: fault.healedNs,
+      evidence: told(describeFault(fault), 1_000),
+      light,
+      dark,
+    };
+  });
+}
+
+function spanned(span: FaultSpan, endNs: number): PageFault {
+  const { fault = 0, kind, shape, victims, beginNs, endNs: healNs } = span;
+  const { light, dark } = nemeses.get(kind)?.band ?? UNKNOWN_BAND;
+  const name = told(nameOf(kind, shape), 80);
+  const until = healNs === null ? 'in force' : `until ${formatInstant(healNs)}`;
+  return {
+    number: fault + 1,
+    name,
+    victims,
+    startNs: beginNs,
+    healNs: healNs ?? Math.max(beginNs, endNs),
+    evidence: `fault ${fault + 1} ${name}${onVictims(victims)}, from ${formatInstant(beginNs)}, ${until}`,
+    light,
+    dark,
+  };
+}
+
+/** Of all operations together; the series tells them by function. */
+function quantilesOf({ series }: RunStatisticsSnapshot): Quantiles {
+  const stretches = [...Map.groupBy(series.points, ({ startNs }) => startNs)];
+  const latencies = stretches.map(([, points]) => ({
+    counts: points.map(({ histogram }) => decodeCounts(histogram)).reduce(mergeCounts, NO_COUNTS),
+    maxNs: Math.max(...points.map(({ maxNs }) => maxNs)),
+  }));
+  const quantiles = (quantile: number): readonly (number | null)[] =>
+    latencies.map(({ counts, maxNs }) => quantileNs(counts, quantile, maxNs) || null);
+  return {
+    timeNs: stretches.map(([startNs]) => startNs + series.intervalNs / 2),
+    p50Ns: quantiles(0.5),
+    p99Ns: quantiles(0.99),
+  };
+}
+
+function unavailableOf(statistics: RunStatisticsSnapshot): readonly Unavailable[] {
+  // Runs of the first released version did not tell all of them.
+  const windows = statistics.unavailabilityWindows?.all.windows ?? [];
+  return windows.map(({ startNs, endNs, durationNs, fault }) => ({
+    startNs,
+    endNs,
+    sentence:
+      `nothing succeeded for ${formatDuration(durationNs)}, from ${formatInstant(startNs)}` +
+      (fault === null ? '' : `, ${fault.when} fault ${fault.fault + 1}, ${told(fault.name, 80)}`),
+  }));
+}

@@ -1,0 +1,66 @@
+import type { HistoryEvent } from '../../../checker/index.ts';
+import type { Violation } from '../browser/data.ts';
+import { told } from './texts.ts';
+
+/** From the beginning of a fault to its healing, as the run wrote both into its history. */
+export interface FaultSpan {
+  /** From 0; undefined where the history does not number its faults. */
+  readonly fault: number | undefined;
+  readonly kind: string;
+  readonly shape: string | undefined;
+  readonly victims: readonly string[];
+  /** Position in the history, and the time. */
+  readonly begin: number;
+  readonly beginNs: number;
+  /** Null: it is in force until the end. */
+  readonly end: number | null;
+  readonly endNs: number | null;
+}
+
+/** Notes the faults of a history event by event. */
+export class FaultSpans {
+  readonly #spans: FaultSpan[] = [];
+
+  get all(): readonly FaultSpan[] {
+    return this.#spans;
+  }
+
+  add({ f, value, index, time }: HistoryEvent): void {
+    if (typeof value !== 'object' || value === null || Array.isArray(value)) return;
+    const { phase, shape, victims, fault } = value as Readonly<Record<string, unknown>>;
+    const number = typeof fault === 'number' ? fault : undefined;
+    if (phase === 'start') {
+      this.#spans.push({
+        fault: number,
+        kind: f,
+        shape: typeof shape === 'string' ? shape : undefined,
+        victims: Array.isArray(victims) ? victims.map((victim) => told(String(victim), 40)) : [],
+        begin: index,
+        beginNs: time,
+        end: null,
+        endNs: null,
+      });
+    } else if (phase === 'heal') {
+      const open = this.#spans.findLastIndex(
+        (span) => span.end === null && span.kind === f && span.fault === number,
+      );
+      const span = this.#spans[open];
+      if (span !== undefined) this.#spans[open] = { ...span, end: index, endNs: time };
+    }
+  }
+
+  /** As the history around a violation names them. */
+  named(): Violation['faults'] {
+    return this.#spans.map(({ fault, kind, shape, victims, begin, end }) => ({
+      name: told(`${fault === undefined ? '' : `fault ${fault + 1}, `}${nameOf(kind, shape)}`, 80),
+      shortName: fault === undefined ? told(kind, 80) : `fault ${fault + 1}`,
+      victims,
+      begin,
+      end,
+    }));
+  }
+}
+
+export function nameOf(kind: string, shape: string | undefined): string {
+  return shape === undefined ? kind : `${kind}:${shape}`;
+}

@@ -1,0 +1,85 @@
+import type { Finding } from '../browser/data.ts';
+import { crashesOf, describeExit, hasCrashed } from '../exit-of-node.ts';
+import { reportExpectations } from '../known-failures.ts';
+import type { RunRecord } from '../record.ts';
+import { describeAnomaly } from '../text/anomalies.ts';
+import { describeEarlyEnd } from '../text/early-end.ts';
+import { describeThreshold, thresholdsOf } from '../thresholds.ts';
+import { told } from './texts.ts';
+
+const LINES_MAX = 60;
+
+/** What a run found beside the verdict, the worst first. */
+export function findingsOf(record: RunRecord): readonly Finding[] {
+  const findings = [
+    anomalies(record),
+    crashes(record),
+    gates(record),
+    thresholds(record),
+    beside(record),
+    known(record),
+    { title: 'What is missing', tone: 'doubt', lines: record.missing } as const,
+  ];
+  return findings
+    .filter(({ lines }) => lines.length > 0)
+    .map((finding) => ({ ...finding, lines: bounded(finding.lines) }))
+    .toSorted((a, b) => Number(a.tone === 'good') - Number(b.tone === 'good'));
+}
+
+function anomalies({ outcome }: RunRecord): Finding {
+  const found = outcome?.anomalies ?? [];
+  const tone = found.every(({ excusedBy }) => excusedBy === 'expectation') ? 'doubt' : 'bad';
+  return { title: 'Violations by kind', tone, lines: found.map(describeAnomaly) };
+}
+
+function crashes({ exits }: RunRecord): Finding {
+  const { told: crashed, more } = crashesOf(exits);
+  const lines = crashed.flatMap(({ node, sentence, lastLines = [] }) => [
+    `${sentence}${lastLines.length === 0 ? '' : `; its last lines, of logs/${node}.log:`}`,
+    ...lastLines,
+  ]);
+  if (more > 0) lines.push(`… and ${more} more`);
+  return { title: 'Nodes that crashed', tone: 'bad', lines };
+}
+
+function gates({ gateFailures, outcome }: RunRecord): Finding {
+  const kept = outcome?.gatesKept ?? [];
+  if (gateFailures.length === 0) {
+    const lines = kept.length === 0 ? [] : [`all ${kept.length} kept: ${kept.join(', ')}`];
+    return { title: 'Gates: what a run must prove', tone: 'good', lines };
+  }
+  const lines = gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`);
+  if (kept.length > 0) lines.push(`${kept.length} others kept`);
+  return { title: 'Gates: this run proved nothing', tone: 'bad', lines };
+}
+
+function thresholds({ statistics }: RunRecord): Finding {
+  const results = thresholdsOf(statistics);
+  const tone = results.every(({ kept }) => kept) ? 'good' : 'bad';
+  return { title: 'Thresholds', tone, lines: results.map(describeThreshold) };
+}
+
+function beside({ exits, outcome, verdict }: RunRecord): Finding {
+  const lines = (outcome?.errors ?? []).map(({ code, what, why }) => `${code} ${what}: ${why}`);
+  for (const exit of exits) if (!hasCrashed(exit)) lines.push(describeExit(exit));
+  const silent = outcome?.silentNodes ?? [];
+  if (silent.length > 0) lines.push(`final reads were not all answered by ${silent.join(', ')}`);
+  if (outcome?.endedEarly) lines.push(describeEarlyEnd(outcome.endedEarly));
+  if (outcome?.interrupted === true) lines.push('the run was interrupted');
+  for (const { key, reason } of verdict?.unknown ?? []) {
+    lines.push(`${key === null ? 'the object' : `key ${told(key)}`} was not decided (${reason})`);
+  }
+  return { title: 'What went wrong beside', tone: 'doubt', lines };
+}
+
+function known({ outcome }: RunRecord): Finding {
+  const applied = outcome?.expectations ?? undefined;
+  const lines = applied === undefined ? [] : reportExpectations(applied);
+  return { title: 'Known failures', tone: 'doubt', lines };
+}
+
+function bounded(lines: readonly string[]): readonly string[] {
+  const shown = lines.slice(0, LINES_MAX).map((line) => told(line, 1_000));
+  const more = lines.length - shown.length;
+  return more === 0 ? shown : [...shown, `… and ${more} more`];
+}

@@ -1,0 +1,81 @@
+import { createReadStream } from 'node:fs';
+import { type HistoryEvent, JsonlReader } from '../../../checker/index.ts';
+import type { Violation } from '../browser/data.ts';
+import { failuresInOrder, type JudgeVerdict, worstStaleRead } from '../../results/verdict.ts';
+import { type FaultSpan, FaultSpans } from './fault-spans.ts';
+import { OperationCells } from './operation-cells.ts';
+import { ViolationContext } from './violation-context.ts';
+
+/** Failed keys that are shown; `verdict.json` has more. */
+const VIOLATIONS_MAX = 50;
+/** Operations around all of them together, and around each. */
+const OTHERS_MAX = 6_000;
+const OTHERS_EACH_MAX = 200;
+
+const CHUNK_BYTES = 1 << 18;
+
+export interface HistoryPass {
+  readonly cells: OperationCells;
+  readonly violations: readonly Violation[];
+  readonly faults: readonly FaultSpan[];
+  /** What became of the write that the worst stale read missed; undefined when none was. */
+  readonly fateOfMissedWrite: string | undefined;
+  /** Why the page knows only the beginning; undefined when it knows all. */
+  readonly problem: string | undefined;
+}
+
+/** Reads the history once, for all that the page shows of it. Memory does not grow with it. */
+export async function readForPage(
+  history: string | undefined,
+  verdict: JudgeVerdict | undefined,
+): Promise<HistoryPass> {
+  const failures = verdict === undefined ? [] : failuresInOrder(verdict).slice(0, VIOLATIONS_MAX);
+  const each = Math.min(OTHERS_EACH_MAX, Math.ceil(OTHERS_MAX / Math.max(1, failures.length)));
+  const contexts = new Map(
+    failures.map((failure) => [
+      failure.key,
+      new ViolationContext(failure, verdict && worstStaleRead(verdict, failure.key), each),
+    ]),
+  );
+  const cells = new OperationCells();
+  const faults = new FaultSpans();
+  const underWay = new Map<number, HistoryEvent>();
+  const add = (event: HistoryEvent): void => {
+    if (event.process === 'nemesis') {
+      faults.add(event);
+      return;
+    }
+    if (contexts.size > 0) contexts.get(event.key ?? null)?.add(event);
+    if (event.type === 'invoke') {
+      underWay.set(event.process, event);
+      return;
+    }
+    const invoke = underWay.get(event.process);
+    underWay.delete(event.process);
+    if (invoke !== undefined) cells.add(invoke, event);
+  };
+  const problem = history === undefined ? undefined : await readEvents(history, add);
+  const violations = [...contexts.values()].map((context) => context.violation(faults.named()));
+  const [first] = contexts.values();
+  return {
+    cells,
+    violations,
+    faults: faults.all,
+    fateOfMissedWrite: first?.fateOfMissedWrite,
+    problem,
+  };
+}
+
+async function readEvents(
+  history: string,
+  add: (event: HistoryEvent) => void,
+): Promise<string | undefined> {
+  const reader = new JsonlReader();
+  for await (const chunk of createReadStream(history, { highWaterMark: CHUNK_BYTES })) {
+    const { events, error } = reader.push(chunk as Uint8Array);
+    for (const event of events) add(event);
+    if (error !== undefined) return `history.jsonl, line ${error.line}: ${error.message}`;
+  }
+  for (const event of reader.end().events) add(event);
+  return undefined;
+}

@@ -1,0 +1,58 @@
+import { existsSync } from 'node:fs';
+import type { Lane, LaneStretch } from '../browser/data.ts';
+import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';
+
+/** Changes that are kept of one node: one in a loop of elections would fill the page. */
+const STRETCHES_MAX = 1_000;
+
+/** A lane under way. */
+class NodeLane {
+  readonly #stretches: { startNs: number; endNs: number; role: string; term: number | null }[] = [];
+  readonly #restartsNs: number[] = [];
+  #pid: number | null = null;
+  #isFull = false;
+
+  add(event: Extract<ClusterEvent, { readonly type: 'status' | 'unreachable' }>): void {
+    const { time } = event;
+    const isSilent = event.type === 'unreachable';
+    const role = isSilent ? 'silent' : (event.role ?? 'running');
+    const term = isSilent ? null : event.term;
+    if (!isSilent && event.pid !== null) {
+      if (this.#pid !== null && this.#pid !== event.pid) this.#restartsNs.push(time);
+      this.#pid = event.pid;
+    }
+    if (this.#isFull) return;
+    const last = this.#stretches.at(-1);
+    if (last !== undefined) last.endNs = time;
+    if (last?.role === role && last.term === term) return;
+    if (this.#stretches.length < STRETCHES_MAX) {
+      this.#stretches.push({ startNs: time, endNs: time, role, term });
+    } else {
+      this.#isFull = true;
+    }
+  }
+
+  lane(node: string): Lane {
+    const stretches: readonly LaneStretch[] = this.#stretches;
+    return { node, stretches, restartsNs: this.#restartsNs.slice(0, STRETCHES_MAX) };
+  }
+}
+
+/** What each node said of itself over time; what can be read of a damaged log. */
+export async function readLanes(path: string): Promise<readonly Lane[]> {
+  const lanes = new Map<string, NodeLane>();
+  if (!existsSync(path)) return [];
+  try {
+    for await (const event of readClusterLog(path)) {
+      if (event.type !== 'status' && event.type !== 'unreachable') continue;
+      const lane = lanes.get(event.node) ?? new NodeLane();
+      lanes.set(event.node, lane);
+      lane.add(event);
+    }
+  } catch {
+    // The record names it as damaged.
+  }
+  return [...lanes]
+    .map(([node, lane]) => lane.lane(node))
+    .toSorted((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }));
+}

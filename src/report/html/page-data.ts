@@ -1,0 +1,176 @@
+import type { Command, PageData, Table, Tone } from '../browser/data.ts';
+import { formatDuration, formatInstant } from '../../lib/duration.ts';
+import { describePlantedBug } from '../../results/planted-bug.ts';
+import { formatProgram } from '../../results/program.ts';
+import { verdictHeadline } from '../../results/verdict-headline.ts';
+import { commandOf, optionOf, withoutDefect, withoutFaults } from '../command-line.ts';
+import type { RunRecord } from '../record.ts';
+import { meaningOfExit } from '../text/exit.ts';
+import { measuredRun } from '../run-staleness.ts';
+import { describeStaleness } from '../text/staleness.ts';
+import { answersOf } from './answers.ts';
+import { chartsOf } from './charts.ts';
+import { findingsOf } from './findings.ts';
+import { readForPage } from './history-pass.ts';
+import { settingsOf, type UsualSettings } from './settings.ts';
+import { staleReadsOf } from './stale-reads.ts';
+import { told } from './texts.ts';
+import { isolationHtml } from '../isolation/html.ts';
+import { countsOf } from '../isolation/wording.ts';
+
+const ROWS_MAX = 100;
+const PHASES = ['steady', 'fault', 'recovery'] as const;
+
+/** All that the page shows. @returns with why it knows only the beginning of the history, where it does */
+export async function pageDataOf(
+  record: RunRecord,
+  usual: UsualSettings,
+): Promise<{ readonly data: PageData; readonly problem: string | undefined }> {
+  const { verdict, paths, historyBytes } = record;
+  const history = historyBytes === undefined ? undefined : paths.history;
+  const pass = await readForPage(history, verdict);
+  const { violations, problem } = pass;
+  const { staleness } = await measuredRun(record);
+  const said = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
+  const data: PageData = {
+    title: `${told(said)}: Gong`,
+    headline: told(said),
+    tone: toneOf(record),
+    sentence: sentenceOf(record),
+    facts: factsOf(record),
+    answers: answersOf(record, pass.fateOfMissedWrite),
+    ...(verdict?.transactions && { isolationHtml: isolationHtml(verdict.transactions) }),
+    violations,
+    violationsLeftOut: (verdict?.keys.invalid ?? 0) - violations.length,
+    findings: findingsOf(record),
+    charts: await chartsOf(record, pass, staleness),
+    staleReads: staleness === undefined ? null : staleReadsOf(staleness),
+    // Where the whole history was not measured, the workload may have told how old reads were.
+    tables: tablesOf(record, staleness === undefined),
+    settings: record.manifest === undefined ? [] : settingsOf(record.manifest, usual),
+    commands: commandsOf(record),
+    files: filesOf(record),
+  };
+  return { data, problem };
+}
+
+function toneOf({ verdict, outcome }: RunRecord): Tone {
+  if (verdict?.valid === false && outcome?.expectations?.excuses !== true) return 'bad';
+  return outcome?.exit === 0 ? 'good' : outcome?.exit === 6 ? 'bad' : 'doubt';
+}
+
+function sentenceOf({ verdict, outcome }: RunRecord): string {
+  const exit =
+    outcome === undefined
+      ? 'the run did not reach its end'
+      : `exit ${outcome.exit}, ${meaningOfExit(outcome.exit)}`;
+  if (verdict === undefined) return `The history was not judged: ${exit}.`;
+  if (verdict.transactions !== undefined) return `${countsOf(verdict.transactions)} (${exit}).`;
+  const { keys, completed, valid } = verdict;
+  const of = `of ${keys.total} ${keys.total === 1 ? 'key' : 'keys'}`;
+  const { anomalies = [] } = outcome ?? {};
+  const isDocumented = anomalies.length > 0 && anomalies.every((a) => a.excusedBy === 'promise');
+  const weaker = isDocumented ? '; the target documents these kinds of violation' : '';
+  if (valid === false) {
+    return `For ${keys.invalid} ${of} no order of the operations is legal${weaker} (${exit}).`;
+  }
+  if (valid === 'unknown') return `For ${keys.unknown} ${of} the budget ran out (${exit}).`;
+  if (completed === 0) return `No operation completed (${exit}).`;
+  return `All ${completed} operations have a legal order, key by key (${exit}).`;
+}
+
+function factsOf({ manifest, verdict, statistics }: RunRecord): readonly string[] {
+  const facts: string[] = [];
+  if (manifest?.plantedBug !== undefined) facts.push(describePlantedBug(manifest.plantedBug));
+  if (manifest !== undefined) {
+    const { target, cluster, nodes, workload, seed, config, startedAt, gong } = manifest;
+    const where = cluster === 'docker' ? ' in containers' : '';
+    facts.push(
+      `${workload} on ${nodes} ${target} nodes${where} for ${optionOf(config, 'duration')}, ` +
+        `reads ${optionOf(config, 'readMode')}, nemesis ${optionOf(config, 'nemesis')}`,
+      `tested ${formatProgram(manifest)}`,
+      `seed ${seed}, begun ${startedAt}, Gong ${gong}`,
+    );
+  }
+  if (statistics !== undefined) {
+    const { operations, okPerSecond, unavailability } = statistics;
+    facts.push(
+      `${operations.ok} ok, ${operations.fail} failed, ${operations.info} with unknown outcome; ` +
+        `${Math.round(okPerSecond)} ok/s; nothing succeeded for ` +
+        `${formatDuration(unavailability.durationNs)} at most, from ${formatInstant(unavailability.startNs)}`,
+    );
+  }
+  if (verdict !== undefined && verdict.stale.total > 0) {
+    facts.push(`${verdict.stale.total} stale reads, by proof`);
+  }
+  return facts.map((fact) => told(fact, 1_000));
+}
+
+function tablesOf({ statistics }: RunRecord, hasAges: boolean): readonly Table[] {
+  if (statistics === undefined) return [];
+  const header = ['operation', 'count', 'per s', 'p50', 'p99', 'max'];
+  const rows = statistics.rows.map(({ f, outcome, perSecond, latency }) => [
+    `${told(f, 40)} ${outcome}`,
+    String(latency.count),
+    perSecond.toFixed(1),
+    ...[latency.p50Ns, latency.p99Ns, latency.maxNs].map(formatDuration),
+    ...PHASES.map((phase) => {
+      const own = statistics.phases.find(
+        (row) => row.f === f && row.outcome === outcome && row.phase === phase,
+      );
+      if (own === undefined) return '–';
+      const { p50Ns, p99Ns, count } = own.latency;
+      return `${formatDuration(p50Ns)}, ${formatDuration(p99Ns)} (${count})`;
+    }),
+  ]);
+  const phases = PHASES.map((phase) => `${phase}: p50, p99 (count)`);
+  const { steady, fault, recovery } = statistics.phaseNs;
+  const note =
+    `Of the time, ${formatDuration(steady)} were steady, ${formatDuration(fault)} under a fault, ` +
+    `${formatDuration(recovery)} recovery. Latency counts from the intended start.`;
+  const stale = describeStaleness(hasAges ? (statistics.staleness ?? []) : []).map((table) => ({
+    title: 'How stale reads were',
+    header: table.header,
+    rows: table.rows,
+    note: `${table.sentence}.`,
+  }));
+  return [
+    { title: 'Phases', header: [...header, ...phases], rows: rows.slice(0, ROWS_MAX), note },
+    ...stale,
+  ];
+}
+
+function commandsOf({ manifest, historyBytes, faults }: RunRecord): readonly Command[] {
+  const commands: Command[] = [];
+  if (manifest !== undefined) {
+    commands.push({ about: 'the same plan of faults', command: commandOf(manifest) });
+    if (faults.length > 0) {
+      const { argv, seed } = withoutFaults(manifest);
+      const same = { argv: [...argv.slice(0, -2), '--schedule', 'DIR'], seed };
+      const about = 'the same nodes hit at the same time; DIR is this directory';
+      commands.push({ about, command: commandOf(same) });
+      commands.push({ about: 'without faults', command: commandOf(withoutFaults(manifest)) });
+    }
+    if (manifest.plantedBug !== undefined) {
+      const about = 'without the planted bug';
+      commands.push({ about, command: commandOf(withoutDefect(manifest)) });
+    }
+  }
+  if (historyBytes !== undefined) {
+    commands.push({ about: 'judge the history again', command: 'npx gong check DIR' });
+  }
+  return commands.map(({ about, command }) => ({ about, command: told(command, 4_000) }));
+}
+
+/** Beside the page, for who wants more. */
+function filesOf({ verdict, historyBytes }: RunRecord): readonly string[] {
+  return [
+    ...(verdict?.valid === false ? ['failure/explain.md'] : []),
+    ...(historyBytes === undefined ? [] : ['history.jsonl']),
+    ...(verdict === undefined ? [] : ['verdict.json']),
+    'cluster.jsonl',
+    'summary.md',
+    'run.log',
+    'logs/',
+  ];
+}

@@ -1,0 +1,245 @@
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { judgeRun } from '../../analysis/judge/isolation/judge.ts';
+import { linesOf, recordPlanted } from '../../dev/testing/record-planted.ts';
+import type { PageData } from '../browser/data.ts';
+import { present } from '../../dev/testing/present.ts';
+import { readRunRecord } from '../record.ts';
+import { openBrowser, show, type ShownPage } from '../../dev/testing/browser.ts';
+import { largeRun } from '../testing/large-run.ts';
+import { type SampleRun, sampleRun } from '../testing/sample-run.ts';
+import { reportPage } from './index.ts';
+import { sideBySidePage } from './side-by-side.ts';
+
+/** A busy machine takes its time. */
+const PATIENT = { timeout: 240_000 };
+
+/** A run directory as commit c8fea27 left it. */
+const FIRST_RELEASE = fileURLToPath(
+  new URL(
+    '../../dev/acceptance/testdata/released/c8fea27/results/run/20261221T020852Z-4242/',
+    import.meta.url,
+  ),
+);
+
+const MARKUP = '</script><script>globalThis.isHit=1</script><img src=x onerror="isHit=1"><!--';
+
+async function write({ paths }: SampleRun): Promise<string> {
+  const record = await readRunRecord(paths.root);
+  await reportPage.write(paths.report, record, { opsCsvHistoryBytesMax: 0 });
+  return paths.report;
+}
+
+describe.runIf(await present('chromium'))('report.html in a browser', () => {
+  let browser: Browser;
+
+  beforeAll(async () => {
+    browser = await openBrowser();
+  });
+  afterAll(() => browser.close());
+
+  async function shown(run: SampleRun): Promise<ShownPage> {
+    return show(browser, pathToFileURL(await write(run)).href);
+  }
+
+  test('a run that passed says so, and shows its charts and its settings', async () => {
+    using run = await sampleRun();
+    await using opened = await shown(run);
+    const { page, complaints } = opened;
+    expect(await page.title()).toBe('LINEARIZABLE: Gong');
+    expect(await page.locator('h1').innerText()).toContain('LINEARIZABLE');
+    expect(await page.locator('canvas').count()).toBeGreaterThanOrEqual(2);
+    expect(await page.locator('#answers, #violations').count()).toBe(0);
+    expect(await page.locator('.faults a').innerText()).toContain(
+      'partition:leader-minority on n1',
+    );
+    expect(await page.locator('#settings').innerText()).toContain('All as they are by default');
+    expect(complaints).toEqual([]);
+  });
+
+  test('a run with transactions draws its cycle, and shows markup in keys as text', async () => {
+    using run = await sampleRun();
+    const events = await recordPlanted({ store: 'txn-g2-item', workload: 'write-skew' });
+    const { history: path, verdict } = run.paths;
+    writeFileSync(path, linesOf(events).replaceAll('"k', JSON.stringify(MARKUP).slice(0, -1)));
+    const judged = await judgeRun(
+      { path, model: 'list-append', by: 'dependencies', isolation: 'serializable' },
+      { budgetNs: Infinity, memoryBytesMax: 1024 ** 3 },
+    );
+    writeFileSync(verdict, JSON.stringify(judged));
+    await using opened = await shown(run);
+    const { page, complaints } = opened;
+    expect(await page.locator('h1').innerText()).toContain('ISOLATION BROKEN');
+    expect(await page.locator('#isolation svg').count()).toBeGreaterThan(0);
+    expect(await page.locator('#isolation').innerText()).toContain('<img src=x');
+    expect(await page.locator('#isolation img, #isolation script').count()).toBe(0);
+    expect(complaints).toEqual([]);
+  });
+
+  test('a run that failed answers what was lost, who served it, what was broken, and how to repeat it', async () => {
+    using run = await sampleRun({ isStale: true });
+    await using opened = await shown(run);
+    const { page, complaints } = opened;
+    const answers = await page.locator('.answers dd').allInnerTexts();
+    expect(answers).toEqual([
+      expect.stringMatching(/^write of k1 2, by process 0 on n2, line 4, acknowledged at 3\.100 s/),
+      expect.stringMatching(/^n1 answered/),
+      expect.stringMatching(/^partition:leader-minority of n1, 2\.000 s to 8\.000 s; n1 was hit/),
+      expect.stringMatching(/^Not in this run(.|\n)*--nemesis none/),
+      expect.stringMatching(/--nemesis partition:leader-minority --seed 7/),
+    ]);
+    expect(await page.locator('g.culprit').getAttribute('aria-label')).toBe(
+      'read → 1, process 1 on n1 · fault 1 hit it, fits nowhere',
+    );
+    expect(await page.locator('g.proof').count()).toBeGreaterThan(0);
+    expect(complaints).toEqual([]);
+  });
+
+  test('stale reads are drawn over time, and told by node with what follows from them', async () => {
+    using run = await sampleRun({ isStale: true });
+    await using opened = await shown(run);
+    const { page, complaints } = opened;
+    expect(await page.locator('#time').innerText()).toContain('Stale reads: how late');
+    const said = await page.locator('#stale').innerText();
+    expect(said).toContain('1 of 1 read (--read-mode stale) was stale, 100.0 %');
+    expect(said).toMatch(/line 6: read of k1 by process 1 on n1 .* returned 1, overwritten by 2/);
+    expect(complaints).toEqual([]);
+  });
+
+  test('the address of an operation leads to it, and arrow keys go from there to the next', async () => {
+    using run = await sampleRun({ isStale: true });
+    const url = pathToFileURL(await write(run)).href;
+    await using opened = await show(browser, `${url}#line-4`);
+    const { page } = opened;
+    const details = page.locator('.details');
+    await expect.poll(() => details.innerText(), PATIENT).toContain('line 4 of history.jsonl');
+    await page.locator('g.chosen').focus();
+    await page.keyboard.press('ArrowRight');
+    await expect.poll(() => details.innerText(), PATIENT).toContain('line 6 of history.jsonl');
+    expect(page.url()).toBe(`${url}#line-6`);
+  });
+
+  test('every control is reached by the Tab key and says what it does', async () => {
+    using run = await sampleRun({ isStale: true });
+    await using opened = await shown(run);
+    const { page } = opened;
+    // Controls in a closed part are reached once it is open.
+    await page.evaluate(
+      `for (const each of document.querySelectorAll('details')) each.open = true`,
+    );
+    const controls = page.locator('a[href], button, select, summary, [tabindex="0"]');
+    const count = await controls.count();
+    expect(count).toBeGreaterThan(20);
+    const reached = new Set<string>();
+    for (let i = 0; i < count; i++) {
+      await page.keyboard.press('Tab');
+      reached.add(
+        await page.evaluate<string>(`(() => {
+          const all = [...document.querySelectorAll('a[href], button, select, summary, [tabindex="0"]')];
+          const at = document.activeElement;
+          return all.indexOf(at) + (at.ariaLabel || at.textContent.trim() ? '' : ' has no name');
+        })()`),
+      );
+    }
+    expect([...reached].toSorted((a, b) => Number(a) - Number(b))).toEqual(
+      Array.from({ length: count }, (_, i) => String(i)),
+    );
+  });
+
+  test('keys and values that are markup, script and a megabyte long stay texts, and short', async () => {
+    const long = 'x'.repeat(2 ** 20);
+    using run = await sampleRun({
+      isStale: true,
+      key: MARKUP + long,
+      written: (number) => `${number}${MARKUP}${long}`,
+    });
+    await using opened = await shown(run);
+    const { page, complaints } = opened;
+    expect(await page.evaluate('globalThis.isHit')).toBeUndefined();
+    expect(await page.locator('img').count()).toBe(0);
+    expect(await page.locator('#violations .sentence').innerText()).toContain(MARKUP);
+    expect(complaints).toEqual([]);
+    expect(statSync(run.paths.report).size).toBeLessThan(2 ** 20);
+  });
+
+  test('a million operations are drawn as how many there are, in a file below 10 MB', async () => {
+    using run = await largeRun(1_000_000);
+    await using opened = await shown(run);
+    const { page, complaints } = opened;
+    expect(await page.locator('header').innerText()).toContain('989690 ok');
+    expect(await page.locator('#time').innerText()).toContain('the darker, the more operations');
+    expect(complaints).toEqual([]);
+    expect(statSync(run.paths.report).size).toBeLessThan(10e6);
+  });
+
+  test('two runs side by side have one time axis, and the same shapes for the same functions', async () => {
+    using first = await sampleRun();
+    using second = await sampleRun({ isStale: true });
+    const records = await Promise.all(
+      [first, second].map(({ paths }) => readRunRecord(paths.root)),
+    );
+    const runs = records.map((record, i) => ({ name: `run ${i}`, href: 'report.html', record }));
+    writeFileSync(first.paths.report, await sideBySidePage(runs));
+    await using opened = await show(browser, pathToFileURL(first.paths.report).href);
+    const { page, complaints } = opened;
+    expect(await page.locator('h1').allInnerTexts()).toEqual([
+      expect.stringContaining('LINEARIZABLE'),
+      expect.stringContaining('NOT LINEARIZABLE'),
+    ]);
+    expect(await page.locator('#figures').innerText()).toMatch(/stale reads\s+0 %\s+100\.0 %/);
+    expect(await page.locator('#settings').innerText()).toContain('Nothing.');
+    expect(await page.locator('h3').allInnerTexts()).toEqual(
+      expect.arrayContaining(['Latency, run 0', 'Latency, run 1', 'Throughput, run 1']),
+    );
+    const shown = (): Promise<unknown> =>
+      page.evaluate(`[...document.querySelectorAll('.faults a')].map((each) => each.style.left)`);
+    const before = await shown();
+    await page.getByRole('button', { name: 'Zoom into the time' }).click();
+    // Both faults move: one control rules both runs.
+    await expect.poll(async () => (await shown()) as string[], PATIENT).not.toEqual(before);
+    expect(new Set((await shown()) as string[]).size).toBe(1);
+    expect(complaints).toEqual([]);
+  });
+
+  test('a run of 12 hours is shown whole, with the time in hours', async () => {
+    using run = await largeRun(100_000, 12 * 3600e9);
+    await using opened = await shown(run);
+    const { page, complaints } = opened;
+    const { charts } = await page.evaluate<PageData>(
+      `JSON.parse(document.querySelector('#data').textContent)`,
+    );
+    expect(charts?.endNs).toBeGreaterThanOrEqual(12 * 3600e9);
+    expect(charts?.quantiles?.timeNs.at(-1)).toBeGreaterThan(11.9 * 3600e9);
+    expect(await page.locator('#time').innerText()).toContain('the darker, the more operations');
+    expect(complaints).toEqual([]);
+    expect(statSync(run.paths.report).size).toBeLessThan(2e6);
+  });
+});
+
+test('the page lets nothing run but its own program, and asks nobody for anything', async () => {
+  using run = await sampleRun({ isStale: true, key: MARKUP });
+  const text = readFileSync(await write(run), 'utf8');
+  expect(text).toMatch(/Content-Security-Policy" content="default-src 'none'; script-src 'sha256-/);
+  expect(text.match(/<script/g)).toHaveLength(2);
+  expect(text).not.toMatch(/(src|href)=["']?https?:/);
+});
+
+test('a run of the first release gives a whole page', async () => {
+  using place = await sampleRun();
+  const record = await readRunRecord(FIRST_RELEASE);
+  await reportPage.write(place.paths.report, record, { opsCsvHistoryBytesMax: 0 });
+  const text = readFileSync(place.paths.report, 'utf8');
+  const data = JSON.parse(/id="data">(.*)<\/script>/.exec(text)?.[1] ?? '') as PageData;
+  expect(data.answers).toHaveLength(5);
+  expect(data.violations).toHaveLength(6);
+  expect(data.violations[0]?.operations.filter(({ isProof }) => isProof)).toHaveLength(2);
+  // Its stored verdict calls this write's outcome unknown, and its history does not.
+  expect(data.violations[0]?.operations.filter(({ isWeak }) => isWeak)).toMatchObject([
+    { text: 'write 6', outcome: 'ok' },
+  ]);
+  expect(data.charts?.lanes.map(({ node }) => node)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
+  expect(data.charts?.faults.length).toBeGreaterThan(0);
+  expect(data.charts?.quantiles?.p99Ns.some((ns) => ns !== null)).toBe(true);
+});

@@ -1,0 +1,146 @@
+import {
+  type Charts,
+  OUTCOMES,
+  type PageData,
+  type SideBySide,
+  type SideRun,
+  type Table,
+} from '../browser/data.ts';
+import { formatDuration } from '../../lib/duration.ts';
+import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
+import type { RunRecord } from '../record.ts';
+import { measuredRun } from '../run-staleness.ts';
+import { share } from '../text/stale-reads.ts';
+import { pageBundle } from './bundle.ts';
+import { pageDocument } from './document.ts';
+import { pageDataOf } from './page-data.ts';
+import { told } from './texts.ts';
+
+/** A run, with what it is called and where its own report is. */
+export interface NamedRun {
+  readonly name: string;
+  readonly href: string;
+  readonly record: RunRecord;
+}
+
+/** A page that shows runs on one time axis. */
+export async function sideBySidePage(runs: readonly NamedRun[]): Promise<string> {
+  const pages: PageData[] = [];
+  // One after the other: each holds what it reads.
+  for (const { record } of runs) pages.push((await pageDataOf(record, {})).data);
+  const figures = await Promise.all(runs.map(({ record }) => figuresOf(record)));
+  const names = runs.map(({ name }) => told(name, 80));
+  const functions = [...new Set(pages.flatMap(({ charts }) => charts?.functions ?? []))];
+  const data: SideBySide = {
+    title: `${names.join(' and ')}: Gong`,
+    runs: pages.map((page, i): SideRun => {
+      const { headline, tone, facts, charts } = page;
+      const [name = '', href = ''] = [names[i], runs[i]?.href];
+      const drawn = charts && withFunctions(functions, fromFirstOperation(charts));
+      return { name, href, headline, tone, facts, charts: drawn };
+    }),
+    figures: sideTable('In numbers', names, figures),
+    settings: differing(names, pages),
+  };
+  return pageDocument(data, await pageBundle());
+}
+
+/** A row for each name that any of them has. */
+function sideTable(
+  title: string,
+  names: readonly string[],
+  columns: readonly ReadonlyMap<string, string>[],
+): Table {
+  const rows = new Set(columns.flatMap((column) => [...column.keys()]));
+  return {
+    title,
+    header: ['', ...names],
+    rows: [...rows].map((row) => [row, ...columns.map((column) => column.get(row) ?? '–')]),
+  };
+}
+
+function differing(names: readonly string[], pages: readonly PageData[]): Table {
+  const columns = pages.map(
+    ({ settings }) => new Map(settings.map(({ name, value }) => [name, value])),
+  );
+  const table = sideTable('What differs in their settings', names, columns);
+  return { ...table, rows: table.rows.filter(([, ...values]) => new Set(values).size > 1) };
+}
+
+async function figuresOf(record: RunRecord): Promise<ReadonlyMap<string, string>> {
+  const figures = new Map<string, string>();
+  const { statistics } = record;
+  if (statistics !== undefined) {
+    const { operations, okPerSecond, unavailability, rows } = statistics;
+    const latency = new LatencyHistogram();
+    for (const { outcome, histogram } of rows) {
+      if (outcome === 'ok') latency.merge(LatencyHistogram.decode(histogram));
+    }
+    const { p50Ns, p99Ns, maxNs } = latency.summary();
+    figures.set('ok per second', okPerSecond.toFixed(0));
+    figures.set('ok', String(operations.ok));
+    figures.set('failed', String(operations.fail));
+    figures.set('outcome unknown', String(operations.info));
+    figures.set('latency p50', formatDuration(p50Ns));
+    figures.set('latency p99', formatDuration(p99Ns));
+    figures.set('latency max', formatDuration(maxNs));
+    figures.set('nothing succeeded for', formatDuration(unavailability.durationNs));
+  }
+  const [all] = (await measuredRun(record)).staleness?.rows ?? [];
+  if (all !== undefined && all.reads > 0) figures.set('stale reads', share(all));
+  return figures;
+}
+
+/** The same with times that count from the first operation, to within a stretch of the throughput. */
+function fromFirstOperation(charts: Charts): Charts {
+  const { throughput, density, points, quantiles, staleReads } = charts;
+  const byNs = throughput.first * throughput.widthNs;
+  const earlier = <T extends { readonly startNs: number; readonly endNs: number }>(part: T): T => ({
+    ...part,
+    startNs: part.startNs - byNs,
+    endNs: part.endNs - byNs,
+  });
+  const earlierUs = (times: readonly number[]): readonly number[] =>
+    times.map((us) => us - byNs / 1e3);
+  return {
+    ...earlier(charts),
+    startNs: 0,
+    faults: charts.faults.map((fault) => ({
+      ...fault,
+      startNs: fault.startNs - byNs,
+      healNs: fault.healNs - byNs,
+    })),
+    points: points && { ...points, timeUs: earlierUs(points.timeUs) },
+    // Its stretches are whole parts of those of the throughput.
+    density: density && {
+      ...density,
+      time: density.time.map((time) => time - byNs / density.widthNs),
+    },
+    throughput: { ...throughput, first: 0 },
+    quantiles: quantiles && { ...quantiles, timeNs: quantiles.timeNs.map((ns) => ns - byNs) },
+    staleReads: staleReads && { ...staleReads, timeUs: earlierUs(staleReads.timeUs) },
+    lanes: charts.lanes.map((lane) => ({
+      ...lane,
+      stretches: lane.stretches.map(earlier),
+      restartsNs: lane.restartsNs.map((ns) => ns - byNs),
+    })),
+    unavailable: charts.unavailable.map(earlier),
+  };
+}
+
+/** The same with all of these functions in this order: what has one shape in one run has it in all. */
+function withFunctions(functions: readonly string[], charts: Charts): Charts {
+  const renumbered = (kinds: readonly number[]): readonly number[] =>
+    kinds.map((kind) => {
+      const outcome = kind % OUTCOMES.length;
+      const f = charts.functions[(kind - outcome) / OUTCOMES.length] ?? '';
+      return functions.indexOf(f) * OUTCOMES.length + outcome;
+    });
+  const { points, density } = charts;
+  return {
+    ...charts,
+    functions,
+    points: points && { ...points, kind: renumbered(points.kind) },
+    density: density && { ...density, kind: renumbered(density.kind) },
+  };
+}

@@ -1,0 +1,40 @@
+import type { StalePoints, StaleReads } from '../browser/data.ts';
+import type { StalenessReport } from '../../analysis/staleness/report.ts';
+import { describeStaleReads, hasAnomalies } from '../text/stale-reads.ts';
+import { told } from './texts.ts';
+
+/** Points that are drawn: more would hide each other. */
+const POINTS_MAX = 5_000;
+
+/** How stale reads were, in words. */
+export function staleReadsOf(report: StalenessReport): StaleReads {
+  const { headline, header, rows, sentences, worst } = describeStaleReads(report);
+  const isAny = hasAnomalies(report);
+  const table = { title: 'How stale reads were, by node', header, rows };
+  return {
+    headline: told(headline, 1_000),
+    table: isAny && rows.length > 0 ? table : null,
+    sentences: isAny ? sentences.map((line) => told(line, 1_000)) : [],
+    worst: worst.map((line) => told(line, 1_000)),
+  };
+}
+
+/** When which node answered with an old value; null where nobody knows the times, or none did. */
+export function stalePointsOf({ stale }: StalenessReport): StalePoints | null {
+  const timed = stale.flatMap(({ atNs, lateNs, node, line }) =>
+    atNs === null || lateNs === null ? [] : [{ atNs, lateNs, node: node ?? '?', line }],
+  );
+  if (timed.length === 0) return null;
+  const drawn = timed.toSorted((a, b) => b.lateNs - a.lateNs).slice(0, POINTS_MAX);
+  const nodes = [...new Set(drawn.map(({ node }) => node))].toSorted((a, b) =>
+    a.localeCompare(b, 'en', { numeric: true }),
+  );
+  return {
+    timeUs: drawn.map(({ atNs }) => Math.round(atNs / 1e3)),
+    lateUs: drawn.map(({ lateNs }) => Math.round(lateNs / 1e3)),
+    node: drawn.map(({ node }) => nodes.indexOf(node)),
+    line: drawn.map(({ line }) => line),
+    nodes: nodes.map((node) => told(node, 40)),
+    leftOut: timed.length - drawn.length,
+  };
+}

@@ -1,0 +1,216 @@
+import type { HistoryEvent, Json } from '../../../checker/index.ts';
+import type { PageOperation, Violation } from '../browser/data.ts';
+import { formatDuration } from '../../lib/duration.ts';
+import { processOf } from '../../results/operation-text.ts';
+import type {
+  ReportedFailure,
+  ReportedOperation,
+  ReportedStaleRead,
+} from '../../results/verdict.ts';
+import { briefly, told } from './texts.ts';
+
+/** Operations that began after the last that matters: whoever looks wants to see how it went on. */
+const AFTER_MAX = 12;
+/** Of a counterexample; a longer one is told by its end. */
+const PROOF_MAX = 200;
+const ORDER_MAX = 20;
+
+/** Of what Gong summed up: no client did it. */
+const OWN = { client: 'before', node: 'summed up by Gong' } as const;
+
+/** An operation of the history, with the positions of its events. */
+interface Passing {
+  readonly invoke: HistoryEvent;
+  completion: HistoryEvent | undefined;
+}
+
+/** What the history says around one failed key: told event by event, in bounded memory. */
+export class ViolationContext {
+  readonly failure: ReportedFailure;
+  /** The stale read that the page presents for this key. */
+  readonly #stale: ReportedStaleRead | undefined;
+  readonly #othersMax: number;
+  /** By the position of their invocation: those that the verdict names. */
+  readonly #named = new Map<number, Passing | undefined>();
+  readonly #underWay = new Map<number | string, Passing>();
+  #others: Passing[] = [];
+  readonly #lastNamed: number;
+  #after = 0;
+  #foundAgain: number | undefined;
+
+  constructor(failure: ReportedFailure, stale: ReportedStaleRead | undefined, othersMax: number) {
+    this.failure = failure;
+    this.#stale = stale;
+    this.#othersMax = othersMax;
+    for (const { id } of namedIn(failure, stale)) this.#named.set(id, undefined);
+    this.#lastNamed = Math.max(...this.#named.keys());
+  }
+
+  /** The next event of this key. */
+  add(event: HistoryEvent): void {
+    const { process, index, type } = event;
+    if (type !== 'invoke') {
+      const passing = this.#underWay.get(process);
+      this.#underWay.delete(process);
+      if (passing === undefined) return;
+      passing.completion = event;
+      if (type === 'ok') this.#noteFound(passing.invoke, event);
+      return;
+    }
+    const passing: Passing = { invoke: event, completion: undefined };
+    this.#underWay.set(process, passing);
+    if (index > this.#lastNamed && ++this.#after > AFTER_MAX) return;
+    if (this.#named.has(index)) {
+      this.#named.set(index, passing);
+      return;
+    }
+    this.#others.push(passing);
+    if (this.#others.length > 2 * this.#othersMax + AFTER_MAX) {
+      this.#others = this.#others.slice(-this.#othersMax);
+    }
+  }
+
+  /** Whether the write that the worst stale read missed was there for others: undefined when none was missed. */
+  get fateOfMissedWrite(): string | undefined {
+    const worst = this.#stale;
+    if (worst === undefined) return undefined;
+    const value = told(JSON.stringify(worst.newerValue), 80);
+    return this.#foundAgain === undefined
+      ? `No operation that began after its acknowledgement found ${value}.`
+      : `It was not gone: an operation that began after its acknowledgement found ${value}, line ${this.#foundAgain}.`;
+  }
+
+  /** A read finds what it returns, a compare-and-set that was applied what it expected. */
+  #noteFound(invoke: HistoryEvent, { value, applied }: HistoryEvent): void {
+    const worst = this.#stale;
+    if (worst === undefined || this.#foundAgain !== undefined) return;
+    const isSwap = invoke.f === 'cas' && Array.isArray(invoke.value) && applied !== false;
+    if (!isSwap && invoke.f !== 'read' && invoke.f !== 'get') return;
+    const found = isSwap ? (invoke.value as readonly Json[])[0] : value;
+    const acknowledged = worst.overwrittenBy.returnTime;
+    if (acknowledged === null || invoke.time <= acknowledged) return;
+    if (JSON.stringify(found) === JSON.stringify(worst.newerValue)) {
+      this.#foundAgain = invoke.index + 1;
+    }
+  }
+
+  violation(faults: Violation['faults']): Violation {
+    const { failure } = this;
+    const { key, couldNotPlace, stuck, counterexample } = failure;
+    const proof = new Map(
+      (counterexample?.operations ?? []).slice(-PROOF_MAX).map((part) => [part.id, part]),
+    );
+    const operations = new Map<number, PageOperation>();
+    for (const passing of this.#others.slice(-this.#othersMax - AFTER_MAX)) {
+      operations.set(passing.invoke.index, ofHistory(passing));
+    }
+    for (const operation of namedIn(failure, this.#stale)) {
+      const { id } = operation;
+      const part = proof.get(id);
+      const completion = this.#named.get(id)?.completion;
+      const end = completion?.index ?? part?.returnIndex ?? part?.recordedReturnIndex ?? null;
+      const isWeak = part?.isWeak === true && id !== couldNotPlace.id;
+      const isProof = part?.isWeak === false || id === couldNotPlace.id;
+      const endNs = operation.returnTime ?? completion?.time ?? null;
+      const shown = { ...ofVerdict(operation), end, endNs, isProof, isWeak };
+      operations.set(id, part?.isOwn === true ? { ...shown, ...OWN } : shown);
+    }
+    const shown = [...operations.values()].toSorted((a, b) => a.begin - b.begin);
+    const from = shown[0]?.begin ?? 0;
+    const to = Math.max(...shown.map(({ begin, end }) => end ?? begin));
+    return {
+      key: key === null ? '(the object)' : told(key),
+      sentence: told(failure.sentence, 1_000),
+      notes: notesOf(failure),
+      operations: shown,
+      order: stuck.lastPlaced.slice(-ORDER_MAX).map(lineOf),
+      culprit: lineOf(couldNotPlace),
+      faults: faults.filter(({ begin, end }) => begin <= to && (end ?? Infinity) >= from),
+    };
+  }
+}
+
+/** All that the page shows by name: the proof, the last legal order, what fits nowhere, and the worst stale read. */
+function namedIn(
+  { counterexample, stuck, couldNotPlace }: ReportedFailure,
+  worst: ReportedStaleRead | undefined,
+): readonly ReportedOperation[] {
+  return [
+    ...(worst === undefined ? [] : [worst.overwrittenBy, worst.read]),
+    ...stuck.lastPlaced.slice(-ORDER_MAX),
+    couldNotPlace,
+    ...(counterexample?.operations ?? []).slice(-PROOF_MAX),
+  ];
+}
+
+/** What Gong made up itself stands in no line: it gets one below zero. */
+function lineOf({ line, id }: ReportedOperation): number {
+  return line > 0 ? line : -1 - Math.abs(id);
+}
+
+function ofVerdict(
+  operation: ReportedOperation,
+): Omit<PageOperation, 'end' | 'endNs' | 'isProof' | 'isWeak'> {
+  const { id, key, description, node, servedBy, outcome, invokeTime } = operation;
+  const isServedElsewhere = servedBy !== null && servedBy !== node;
+  return {
+    line: lineOf(operation),
+    client: processOf(operation),
+    text: told(key === null ? description : description.replace(` of ${key}`, '')),
+    node: `${node ?? '?'}${isServedElsewhere ? ` → ${servedBy}` : ''}`,
+    outcome,
+    begin: id,
+    beginNs: invokeTime,
+  };
+}
+
+function ofHistory({ invoke, completion }: Passing): PageOperation {
+  const { index, process, f, value, node = '?', time } = invoke;
+  const type = completion?.type ?? 'info';
+  const outcome = type === 'ok' || type === 'fail' ? type : 'info';
+  const servedBy = completion?.servedBy ?? node;
+  const output: Json | undefined = outcome === 'ok' ? completion?.value : undefined;
+  return {
+    line: index + 1,
+    client: `process ${process}`,
+    text: briefly({ f, input: value, output, isApplied: completion?.applied !== false }),
+    node: told(servedBy === node ? node : `${node} → ${servedBy}`, 80),
+    outcome,
+    begin: index,
+    end: completion?.index ?? null,
+    beginNs: time,
+    endNs: completion?.time ?? null,
+    isProof: false,
+    isWeak: false,
+  };
+}
+
+function notesOf(failure: ReportedFailure): readonly string[] {
+  const { counterexample, stuck, couldNotPlace, staleReadsTotal, staleReads } = failure;
+  const notes: string[] = [];
+  const proof = (counterexample?.operations ?? []).filter(({ isWeak }) => !isWeak).length;
+  if (counterexample !== null && counterexample.before !== null) {
+    notes.push(`All that happened before had left ${counterexample.before}.`);
+  }
+  if (proof > 1) {
+    const minimal = counterexample?.isMinimal === true;
+    notes.push(
+      `No order of these ${proof} operations is legal, whatever happened to all others` +
+        `${minimal ? '; were the outcome of any one unknown, one would be' : ''}.`,
+    );
+  }
+  const rejected = stuck.rejection === null ? '' : `: ${stuck.rejection}`;
+  const after = stuck.placed === 0 ? '' : ` after a legal order of ${stuck.placed} before it`;
+  notes.push(`Fits nowhere${after}: ${couldNotPlace.description}${rejected}.`);
+  if (stuck.note !== null) notes.push(stuck.note);
+  const [worst] = staleReads;
+  if (worst !== undefined && staleReadsTotal > 1) {
+    notes.push(`Stale reads of this key, by proof: ${staleReadsTotal}; the worst${late(worst)}.`);
+  }
+  return notes.map((note) => told(note, 1_000));
+}
+
+function late({ staleByNs, read }: ReportedStaleRead): string {
+  const by = staleByNs === null ? '' : ` by ${formatDuration(staleByNs)}`;
+  return `${by} in line ${read.line}`;
+}

@@ -1,0 +1,232 @@
+import path from 'node:path';
+import { formatDuration } from '../../lib/duration.ts';
+import { formatSize } from '../../lib/size.ts';
+import type { ListedRun } from '../index.ts';
+import { Html, html } from '../html/html.ts';
+import { type RunFilter, type RunPage, verdictOf } from './run-index.ts';
+
+/** How a verdict is told: never by colour alone. */
+function verdictLabels(property = 'linearizable'): Record<ReturnType<typeof verdictOf>, string> {
+  return {
+    valid: `✓ ${property}`,
+    invalid: `✗ NOT ${property}`,
+    unknown: '? undecided',
+    none: '– no verdict',
+  };
+}
+
+function page(title: string, body: Html): string {
+  const { text } = html`<!doctype html>
+    <html lang="en">
+      <head>
+        <meta charset="utf-8" />
+        <meta name="viewport" content="width=device-width, initial-scale=1" />
+        <title>${title}</title>
+        <link rel="stylesheet" href="/style.css" />
+      </head>
+      <body>
+        ${body}
+      </body>
+    </html>`;
+  return text;
+}
+
+/** @param hasNights - whether `gong nightly` has left pages of its own */
+export function runsPage(
+  found: RunPage,
+  filter: RunFilter,
+  { size, hasNights }: { readonly size: number; readonly hasNights: boolean },
+): string {
+  const { runs, hasMore, total } = found;
+  const options = Object.entries({
+    '': 'all',
+    ...verdictLabels(),
+    valid: '✓ valid',
+    invalid: '✗ violation',
+  }).map(
+    ([value, label]) =>
+      html`<option value="${value}" ${new Html(value === filter.verdict ? 'selected' : '')}>
+        ${label}
+      </option>`,
+  );
+  const shown =
+    runs.length === 0 ? 'none' : `${filter.from + 1} to ${filter.from + runs.length}, newest first`;
+  return page(
+    'Gong: runs',
+    html`<h1>Runs</h1>
+      <form>
+        <label
+          >verdict<select name="verdict">
+            ${options}
+          </select></label
+        >
+        <label
+          >words: workload, target, fault, suite, setting, seed
+          <input type="search" name="text" value="${filter.text}" size="40"
+        /></label>
+        <button>show</button>
+      </form>
+      <p>
+        ${total} runs in all; shown: ${shown}.
+        ${hasNights ? html`<a href="/runs/nights/">Nights</a> have pages of their own.` : ''}
+      </p>
+      ${trend(runs)}
+      <form class="runs" action="/side-by-side">
+        <table>
+          <thead>
+            <tr>
+              ${COLUMNS.map(({ title, isNumber }) => html`<th scope="col" class="${isNumber === true ? 'number' : ''}">${title}</th>`)}
+            </tr>
+          </thead>
+          <tbody>
+            ${runs.map(
+              (run) =>
+                html`<tr>
+                  ${COLUMNS.map(({ cell }) => cell(run))}
+                </tr>`,
+            )}
+          </tbody>
+        </table>
+        <button>show two ticked runs side by side</button>
+      </form>
+      <p>
+        ${filter.from === 0 ? '' : link(filter, filter.from - size, 'newer')}
+        ${hasMore ? link(filter, filter.from + size, 'older') : ''}
+      </p>`,
+  );
+}
+
+function verdictText(run: ListedRun): string {
+  return verdictLabels(run.isolation)[verdictOf(run)];
+}
+
+function link({ verdict, text }: RunFilter, from: number, label: string): Html {
+  const query = new URLSearchParams({ verdict, text, from: String(Math.max(0, from)) });
+  return html`<a href="/?${query.toString()}">${label}</a>`;
+}
+
+interface Column {
+  readonly title: string;
+  readonly isNumber?: true;
+  readonly cell: (run: ListedRun) => Html;
+}
+
+const plain = (text: string | number | null): Html => html`<td>${text ?? '?'}</td>`;
+const number = (text: string | null): Html => html`<td class="number">${text ?? '?'}</td>`;
+const duration = (ns: number | null): Html => number(ns === null ? null : formatDuration(ns));
+
+const COLUMNS: readonly Column[] = [
+  {
+    title: '',
+    cell: (run) =>
+      html`<td>
+        <input
+          type="checkbox"
+          name="run"
+          value="${nameOf(run)}"
+          aria-label="${nameOf(run)}, side by side with another"
+        />
+      </td>`,
+  },
+  {
+    title: 'run',
+    cell: (run) =>
+      html`<td class="name">
+        <a href="${addressOf(run)}report.html">${nameOf(run)}</a><br />
+        <a href="${addressOf(run)}">files</a>
+        <a href="${addressOf(run)}history.jsonl?download">history</a>
+      </td>`,
+  },
+  {
+    title: 'verdict',
+    cell: (run) => html`<td class="${verdictOf(run)}">${verdictText(run)}</td>`,
+  },
+  { title: 'ended', cell: ({ exit, meaning }) => plain(`${exit ?? ''} ${meaning}`.trim()) },
+  { title: 'workload', cell: ({ workload }) => plain(workload) },
+  {
+    title: 'target',
+    cell: ({ target, nodes, plantedBug }) =>
+      plain(`${target ?? '?'} × ${nodes ?? '?'}${plantedBug === null ? '' : `, ${plantedBug}`}`),
+  },
+  { title: 'faults', cell: ({ nemesis }) => plain(nemesis) },
+  { title: 'set', cell: ({ set }) => plain(set.join(' ')) },
+  {
+    title: 'ok/s',
+    isNumber: true,
+    cell: ({ okPerSecond }) => number(okPerSecond === null ? null : okPerSecond.toFixed(0)),
+  },
+  { title: 'p99', isNumber: true, cell: ({ p99Ns }) => duration(p99Ns) },
+  { title: 'ran', isNumber: true, cell: ({ durationNs }) => duration(durationNs) },
+  { title: 'seed', isNumber: true, cell: ({ seed }) => number(seed) },
+];
+
+/** `nightly/20261221T141223Z-1` */
+function nameOf({ directory }: ListedRun): string {
+  return `${path.basename(path.dirname(directory))}/${path.basename(directory)}`;
+}
+
+function addressOf(run: ListedRun): string {
+  return `/runs/${nameOf(run).split('/').map(encodeURIComponent).join('/')}/`;
+}
+
+const BAR = { width: 10, height: 60 } as const;
+
+/** Operations per second of the runs that are shown, the oldest on the left. */
+function trend(runs: readonly ListedRun[]): Html {
+  const known = runs.filter(({ okPerSecond }) => okPerSecond !== null).toReversed();
+  if (known.length < 2) return html``;
+  const most = Math.max(...known.map(({ okPerSecond }) => okPerSecond ?? 0), 1);
+  const bars = known.map((run, i) => {
+    const height = ((run.okPerSecond ?? 0) / most) * BAR.height;
+    const isBad = run.valid === false;
+    const mark = isBad ? html`<text x="${i * BAR.width + 1}" y="${BAR.height + 12}">✗</text>` : '';
+    return html`<a href="${addressOf(run)}report.html" class="${isBad ? 'bad' : ''}">
+      <title>${nameOf(run)}: ${run.okPerSecond?.toFixed(0)} ok/s, ${verdictText(run)}</title>
+      <rect
+        x="${i * BAR.width}"
+        y="${BAR.height - height}"
+        width="${BAR.width - 2}"
+        height="${height}"
+      />
+      ${mark}
+    </a>`;
+  });
+  return html`<figure>
+    <svg
+      class="trend"
+      viewBox="0 0 ${known.length * BAR.width} ${BAR.height + 14}"
+      role="img"
+      aria-label="operations per second, the oldest run on the left"
+    >
+      ${bars}
+    </svg>
+    <figcaption>
+      operations per second, at most ${most.toFixed(0)}; the oldest run on the left, ✗ a violation
+    </figcaption>
+  </figure>`;
+}
+
+/** A directory of a run. @param address - of the directory, with its last slash */
+export function filesPage(
+  address: string,
+  files: readonly { readonly name: string; readonly bytes: number | undefined }[],
+): string {
+  const rows = files.map(({ name, bytes }) => {
+    const target = `${encodeURIComponent(name)}${bytes === undefined ? '/' : ''}`;
+    const size = bytes === undefined ? 'directory' : formatSize(bytes);
+    return html`<tr>
+      <td class="name"><a href="${target}">${name}</a></td>
+      <td class="number">${size}</td>
+    </tr>`;
+  });
+  return page(
+    `Gong: ${address}`,
+    html`<h1>${address}</h1>
+      <p><a href="/">all runs</a></p>
+      <table>
+        <tbody>
+          ${rows}
+        </tbody>
+      </table>`,
+  );
+}

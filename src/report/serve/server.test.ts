@@ -1,0 +1,209 @@
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import http from 'node:http';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { MANIFEST } from '../testing/sample-run.ts';
+import { type RunServer, serveRuns } from './server.ts';
+
+const place = mkdtempSync(path.join(tmpdir(), 'gong-serve-'));
+const results = path.join(place, 'results');
+let server: RunServer;
+
+/** A run that says only what it was. */
+function writeRun(name: string, config: object, verdict?: boolean): void {
+  const directory = path.join(results, 'nightly', name);
+  mkdirSync(directory, { recursive: true });
+  const manifest = { ...MANIFEST, ...config };
+  writeFileSync(path.join(directory, 'manifest.json'), JSON.stringify(manifest));
+  writeFileSync(path.join(directory, 'history.jsonl'), '{"index":0}\n');
+  if (verdict === undefined) return;
+  const keys = { total: 1, valid: 1, invalid: 0, unknown: 0 };
+  const told = { valid: verdict, keys, failures: [], stale: [], unknown: [], completed: 7 };
+  writeFileSync(path.join(directory, 'verdict.json'), JSON.stringify(told));
+}
+
+beforeAll(async () => {
+  writeRun('20261220T030000Z-1', { workload: 'register', target: 'raft' }, true);
+  writeRun('20261221T030000Z-2', { workload: '<script>alert(1)</script>', target: 'etcd' }, false);
+  const newest = path.join(results, 'nightly', '20261221T030000Z-2');
+  const policy = "default-src 'none'; script-src 'sha256-abc'";
+  const meta = `<meta http-equiv="Content-Security-Policy" content="${policy}">`;
+  writeFileSync(path.join(newest, 'report.html'), `<html>${meta}</html>`);
+  writeFileSync(path.join(newest, 'foreign.html'), '<script>alert(1)</script>');
+  writeFileSync(path.join(place, 'secret.txt'), 'secret');
+  symlinkSync(path.join(place, 'secret.txt'), path.join(newest, 'link.txt'));
+  symlinkSync(place, path.join(newest, 'logs'));
+  symlinkSync('20261221T030000Z-2', path.join(results, 'nightly', 'latest'));
+  server = await serveRuns(results, 0);
+});
+
+afterAll(async () => {
+  await server[Symbol.asyncDispose]();
+  rmSync(place, { recursive: true, force: true });
+});
+
+interface Reply {
+  readonly status: number | undefined;
+  readonly headers: http.IncomingHttpHeaders;
+  readonly body: string;
+}
+
+/** As it is written: `fetch` would resolve `..`, and sets the header Host itself. */
+function ask(target: string, options: http.RequestOptions = {}): Promise<Reply> {
+  const { promise, resolve, reject } = Promise.withResolvers<Reply>();
+  const { hostname, port } = new URL(server.url);
+  const request = http.request({ hostname, port, path: target, ...options }, (response) => {
+    let body = '';
+    response.setEncoding('utf8');
+    response.on('data', (text: string) => (body += text));
+    response.on('end', () => {
+      resolve({ status: response.statusCode, headers: response.headers, body });
+    });
+  });
+  request.on('error', reject).end();
+  return promise;
+}
+
+const RUN = '/runs/nightly/20261221T030000Z-2';
+
+describe('the list of runs', () => {
+  test('names every run, the newest first, and escapes what runs recorded', async () => {
+    const { status, body } = await ask('/');
+    expect(status).toBe(200);
+    expect(body.indexOf('20261221T030000Z-2')).toBeLessThan(body.indexOf('20261220T030000Z-1'));
+    expect(body).toContain('&lt;script&gt;alert(1)&lt;/script&gt;');
+    expect(body).not.toContain('<script>');
+  });
+
+  test.for([
+    ['verdict=valid', ['-1']],
+    ['verdict=invalid', ['-2']],
+    ['text=ETCD+nightly', ['-2']],
+    ['text=nowhere', []],
+    ['from=1', ['-1']],
+    ['from=x&verdict=%3Cb%3E', ['-2', '-1']],
+  ] as const)('with %s shows the runs that fit', async ([query, seeds]) => {
+    const { body } = await ask(`/?${query}`);
+    const shown = Array.from(
+      body.matchAll(/Z(-\d)\/report\.html">\s*nightly/g),
+      ([, seed]) => seed,
+    );
+    expect(shown).toEqual(seeds);
+  });
+});
+
+test('files of a run are shown as what they are, and can be downloaded', async () => {
+  const history = await ask(`${RUN}/history.jsonl?download`);
+  expect(history).toMatchObject({ status: 200, body: '{"index":0}\n' });
+  expect(history.headers['content-disposition']).toContain('20261221T030000Z-2-history.jsonl');
+  expect((await ask(`${RUN}/`)).body).toContain('history.jsonl');
+  expect((await ask(RUN)).headers.location).toBe(`${RUN}/`);
+  expect(await ask(`${RUN}/history.jsonl`, { method: 'HEAD' })).toMatchObject({ body: '' });
+});
+
+test('a run without a report gets one, which is not written', async () => {
+  const older = '/runs/nightly/20261220T030000Z-1';
+  const { status, headers, body } = await ask(`${older}/report.html`);
+  expect(status).toBe(200);
+  expect(headers['content-security-policy']).toContain("script-src 'sha256-");
+  expect(body).toContain('<script type="application/json" id="data">');
+  expect((await ask(`${older}/`)).body).not.toContain('report.html');
+});
+
+test('a page on a run that goes on is asked for again and again, until somebody wants it to stay', async () => {
+  const running = 'running/20261221T040000Z-3';
+  const directory = path.join(results, running);
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(path.join(directory, 'manifest.json'), JSON.stringify(MANIFEST));
+  const address = `/runs/${running}/report.html`;
+  const followed = await ask(address);
+  expect(followed.body).toContain('"UNDER WAY"');
+  expect(Number(followed.headers['refresh'])).toBeGreaterThanOrEqual(2);
+  expect((await ask(`${address}?still`)).headers['refresh']).toBeUndefined();
+  // Long ago: it was ended, and could not say so.
+  const then = new Date('2026-01-01');
+  utimesSync(path.join(directory, 'manifest.json'), then, then);
+  const ended = await ask(address);
+  expect(ended.headers['refresh']).toBeUndefined();
+  expect(ended.body).not.toContain('"UNDER WAY"');
+  rmSync(path.join(results, 'running'), { recursive: true });
+});
+
+describe('two runs side by side', () => {
+  const first = 'run=nightly/20261220T030000Z-1';
+
+  test('are one page, which may run its own program alone', async () => {
+    const { status, headers, body } = await ask(
+      `/side-by-side?${first}&run=nightly/20261221T030000Z-2`,
+    );
+    expect(status).toBe(200);
+    expect(headers['content-security-policy']).toContain("script-src 'sha256-");
+    expect(body).toContain('/runs/nightly/20261221T030000Z-2/report.html');
+  });
+
+  test.each([
+    ['', 400],
+    [first, 400],
+    [`${first}&${first}&${first}`, 400],
+    [`${first}&run=nightly/nothing`, 404],
+    [`${first}&run=../../etc`, 404],
+    [`${first}&run=%2e%2e/%2e%2e/etc`, 404],
+    [`${first}&run=nightly`, 404],
+  ])('with %s are refused', async (query, status) => {
+    expect((await ask(`/side-by-side?${query}`)).status).toBe(status);
+  });
+});
+
+test('a report may run its own scripts, and no other file may run any', async () => {
+  const policyOf = async (name: string) =>
+    (await ask(`${RUN}/${name}`)).headers['content-security-policy'];
+  expect(await policyOf('report.html')).toContain("script-src 'sha256-abc'");
+  expect(await policyOf('foreign.html')).toBe("default-src 'none'; sandbox");
+  expect((await ask('/')).headers['content-security-policy']).not.toContain('unsafe-inline');
+});
+
+test.each([
+  `${RUN}/../../../../secret.txt`,
+  `${RUN}/%2e%2e/%2e%2e/%2e%2e/%2e%2e/secret.txt`,
+  `${RUN}/..%2f..%2f..%2f..%2fsecret.txt`,
+  `${RUN}/%252e%252e/secret.txt`,
+  `${RUN}/..%5c..%5csecret.txt`,
+  `${RUN}/link.txt`,
+  `${RUN}/logs/secret.txt`,
+  `${RUN}/history.jsonl%00.txt`,
+  `${RUN}//history.jsonl`,
+  `${RUN}/%zz`,
+  '/runs/',
+  '/runs/nowhere',
+  '/etc/passwd',
+])('nothing outside of the results is given: %s', async (target) => {
+  const { status, body } = await ask(target);
+  expect(status).toBe(404);
+  expect(body).not.toContain('secret\n');
+});
+
+test('a link within the results is followed', async () => {
+  expect((await ask('/runs/nightly/latest/history.jsonl')).status).toBe(200);
+});
+
+test.each(['example.com', 'example.com:80', '127.0.0.1', 'localhost.example.com'])(
+  'a request for the host "%s" gets nothing',
+  async (host) => {
+    expect(await ask('/', { headers: { host } })).toMatchObject({ status: 403 });
+  },
+);
+
+test.each(['POST', 'PUT', 'DELETE', 'OPTIONS'])('%s is refused', async (method) => {
+  const { status, headers } = await ask('/', { method });
+  expect({ status, allow: headers.allow }).toEqual({ status: 405, allow: 'GET, HEAD' });
+});
+
+test('a port that is taken is named, with what to do', async () => {
+  const port = Number(new URL(server.url).port);
+  await expect(serveRuns(results, port)).rejects.toMatchObject({
+    kind: 'infrastructure',
+    code: 'GONG-E298',
+    fix: expect.stringContaining('--port') as unknown,
+  });
+});

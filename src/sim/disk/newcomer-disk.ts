@@ -1,0 +1,22 @@
+import { readLog, WalDamage } from '../../raft/driver/wal-segments.ts';
+import { beginsWithHead, WalContents } from '../../raft/driver/wal-records.ts';
+import type { SimDisk } from './disk.ts';
+import { isSegment } from './flip.ts';
+
+/**
+ * Whether a node that starts on what is on the platter votes like all others: a leader has brought it up
+ * to date, and it has something. False also where nobody can say, since files are changing.
+ */
+export function isUpToDate(disk: SimDisk): boolean {
+  if (disk.isBorrowed) return false;
+  try {
+    const { batches } = readLog(disk.settledFiles(isSegment) ?? []);
+    const contents = new WalContents();
+    const head = batches.findIndex(({ payload }) => beginsWithHead(payload));
+    for (const { payload } of batches.slice(Math.max(0, head))) contents.replay(payload);
+    return contents.last.index > 0 && !contents.isNewcomer;
+  } catch (error) {
+    if (error instanceof WalDamage) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { SECOND } from '../../lib/duration.ts';
+import { makeRandom } from '../../lib/prng.ts';
+import { injectFault } from './faults.ts';
+import { smallCluster } from '../testing/small-cluster.ts';
+
+const fault = { type: 'copied-directory', victims: ['n2'] } as const;
+
+test("a node refuses a copy of another one's directory, and starts on its own again", async () => {
+  const told: string[] = [];
+  const { cluster, play, pass } = smallCluster({
+    observers: [
+      {
+        started: ({ node }, { entries }) => void told.push(`${node} started on ${entries.length}`),
+        stopped: ({ node }, { type }) => void told.push(`${node} ${type}`),
+      },
+    ],
+  });
+  await pass(2 * SECOND);
+  told.length = 0;
+  const inForce = await play(() => injectFault(cluster, fault, makeRandom('copied')));
+  await pass(SECOND);
+  expect(told).toEqual(['n2 power-failure', 'n2 refused']);
+  await play(async () => inForce[Symbol.asyncDispose]());
+  await pass(SECOND);
+  expect(told.slice(2)).toEqual(['n2 started on 1']);
+});
+
+test('one that starts on it all the same has the log of another node', async () => {
+  const logs: number[] = [];
+  const { cluster, play, pass } = smallCluster({
+    rules: { isOwnDirectory: () => true },
+    observers: [{ started: (_, { entries }) => void logs.push(entries.length) }],
+  });
+  await pass(2 * SECOND);
+  await play(() => injectFault(cluster, fault, makeRandom('copied')));
+  await pass(SECOND);
+  expect(logs).toEqual([0, 0, 0, 1]);
+});

@@ -1,0 +1,34 @@
+import type { Random } from '../../lib/prng.ts';
+import type { SimCluster } from '../cluster.ts';
+import { type Victims, victimsOf } from './victims.ts';
+
+/**
+ * A machine goes down, and its node is started on a copy of another one's directory: somebody mounted the
+ * wrong disk, or restored the wrong backup. At the end it is started on its own again.
+ */
+export interface CopiedDirectoryFault {
+  readonly type: 'copied-directory';
+  /** The first of them gets the copy. */
+  readonly victims: Victims;
+}
+
+export function injectCopiedDirectoryFault(
+  cluster: SimCluster,
+  { victims }: CopiedDirectoryFault,
+  random: Random,
+): AsyncDisposable {
+  const [victim] = victimsOf(cluster, victims, random);
+  const others = cluster.nodes.filter((one) => one !== victim);
+  if (victim === undefined || others.length === 0) return { [Symbol.asyncDispose]: async () => {} };
+  const node = cluster.node(victim);
+  node.stop({ type: 'power-failure' });
+  const giveBack = node.disk.borrow(cluster.node(random.pick(others)).disk);
+  node.start();
+  return {
+    [Symbol.asyncDispose]: async () => {
+      if (giveBack !== undefined) node.stop({ type: 'killed' });
+      giveBack?.();
+      node.start();
+    },
+  };
+}

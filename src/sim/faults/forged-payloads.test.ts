@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest';
+import { SECOND } from '../../lib/duration.ts';
+import { makeRandom } from '../../lib/prng.ts';
+import { batchAt } from '../../raft/driver/wal-segments.ts';
+import { injectFault } from './faults.ts';
+import { Forger } from './forged-payloads.ts';
+import { smallCluster } from '../testing/small-cluster.ts';
+
+/** Salts of the whole batches that stand in a value as it is stored. */
+function saltsIn(value: string): readonly number[] {
+  const bytes = new TextEncoder().encode(value);
+  return Array.from(bytes.keys()).flatMap((at) => batchAt(bytes, at)?.salt ?? []);
+}
+
+test('an adversary writes whole batches of a log, without a salt and with one that is easily guessed', () => {
+  const forger = new Forger();
+  const salts = Array.from({ length: 20 }, (_, i) => saltsIn(forger.value(makeRandom(i))));
+  expect(salts.every((found) => found.length > 0)).toBe(true);
+  expect(new Set(salts.flat())).toEqual(new Set([0, 1]));
+});
+
+test('forged values are written as long as the fault lasts', async () => {
+  const written: string[] = [];
+  const { cluster, play, pass } = smallCluster({
+    observers: [
+      {
+        submitted: (_life, _request, what) => {
+          if (what.type !== 'command' || what.command.type !== 'put') return;
+          written.push(what.command.value);
+        },
+      },
+    ],
+  });
+  await pass(2 * SECOND);
+  const fault = { type: 'forged-values', everyNs: SECOND / 10 } as const;
+  const inForce = await play(() => injectFault(cluster, fault, makeRandom('forger')));
+  await pass(3 * SECOND);
+  await play(async () => inForce[Symbol.asyncDispose]());
+  const count = written.length;
+  expect(count).toBeGreaterThan(15);
+  expect(written.every((value) => saltsIn(value).length > 0)).toBe(true);
+  await pass(3 * SECOND);
+  expect(written.length - count).toBeLessThanOrEqual(1);
+});

@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest';
+import { SECOND } from '../../lib/duration.ts';
+import { makeRandom } from '../../lib/prng.ts';
+import { nodeId } from '../../raft/core/types.ts';
+import { injectFault, type LostDirectoryFault } from './faults.ts';
+import { smallCluster } from '../testing/small-cluster.ts';
+
+const fault: LostDirectoryFault = { type: 'lost-directory', victims: 'all' };
+const random = makeRandom('lost');
+
+test('one node loses its directory, and no other one before a leader has brought it up to date', async () => {
+  const lives: string[] = [];
+  const small = smallCluster({
+    observers: [
+      {
+        started: ({ node, number }, { entries }) =>
+          lives.push(`${node} ${number} ${entries.length}`),
+      },
+    ],
+  });
+  const { cluster, play, pass, count } = small;
+  await play(async () => (await injectFault(cluster, fault, random))[Symbol.asyncDispose]());
+  expect(count('directory-lost'), 'nobody has anything yet').toBe(0);
+  await pass(2 * SECOND);
+  lives.length = 0;
+  const first = await play(() => injectFault(cluster, fault, random));
+  const second = await play(() => injectFault(cluster, fault, random));
+  expect(count('directory-lost')).toBe(1);
+  expect(cluster.unfit).toEqual([nodeId('n1')]);
+  expect(cluster.mayDamage(nodeId('n2')), 'two of three would elect nobody').toBe(false);
+  await play(async () => {
+    await second[Symbol.asyncDispose]();
+    await first[Symbol.asyncDispose]();
+  });
+  await pass(2 * SECOND);
+  expect(lives).toEqual(['n1 2 0']);
+  expect(cluster.unfit).toEqual([]);
+  await play(() => injectFault(cluster, fault, random));
+  expect(count('directory-lost')).toBe(2);
+});
+
+test('nobody loses a directory where a quorum would be gone with it', async () => {
+  for (const size of [1, 2]) {
+    const { cluster, play, pass, count } = smallCluster({ size });
+    await pass(2 * SECOND);
+    await play(() => injectFault(cluster, fault, random));
+    expect(count('directory-lost')).toBe(0);
+  }
+});

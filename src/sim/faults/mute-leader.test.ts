@@ -1,0 +1,65 @@
+import { expect, test } from 'vitest';
+import { nodeId as name } from '../../contracts/names.ts';
+import { defined } from '../../lib/assert.ts';
+import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { makeRandom } from '../../lib/prng.ts';
+import type { SimCluster } from '../cluster.ts';
+import { injectFault, type MuteLeaderFault } from './faults.ts';
+import { smallCluster } from '../testing/small-cluster.ts';
+
+/** Of the newest election. */
+function termOf(cluster: SimCluster): number {
+  return Math.max(...cluster.statuses().map(({ term }) => term));
+}
+
+const fault: MuteLeaderFault = {
+  type: 'mute-leader',
+  afterNsMax: MILLISECOND,
+  lastsNsMax: 10 * SECOND,
+};
+
+test('nobody hears who is elected, and so others are, as long as the fault lasts', async () => {
+  const { cluster, play, pass } = smallCluster();
+  const inForce = await play(() => injectFault(cluster, fault, makeRandom('mute')));
+  await pass(10 * SECOND);
+  expect(termOf(cluster)).toBeGreaterThan(4);
+  await play(async () => inForce[Symbol.asyncDispose]());
+  await pass(3 * SECOND);
+  const { leader } = cluster;
+  expect(leader).toBeDefined();
+  const before = termOf(cluster);
+  // Whatever silence was still to come has gone with the fault.
+  await pass(20 * SECOND);
+  expect(cluster.leader).toBe(leader);
+  expect(termOf(cluster)).toBe(before);
+});
+
+test('a leader that was elected before is heard', async () => {
+  const { cluster, play, pass } = smallCluster();
+  await pass(2 * SECOND);
+  const { leader } = cluster;
+  const before = termOf(cluster);
+  const inForce = await play(() => injectFault(cluster, fault, makeRandom('mute')));
+  await pass(5 * SECOND);
+  expect(cluster.leader).toBe(leader);
+  expect(termOf(cluster)).toBe(before);
+  await play(async () => inForce[Symbol.asyncDispose]());
+});
+
+test('nobody hears a leader that changes members, and so another one is elected', async () => {
+  const { sim, cluster, play, pass } = smallCluster();
+  await pass(2 * SECOND);
+  const old = defined(cluster.leader, 'elected');
+  const silence = { ...fault, once: 'changing-members', lastsNsMax: 1000 * SECOND } as const;
+  const inForce = await play(() => injectFault(cluster, silence, makeRandom('mute')));
+  await pass(5 * SECOND);
+  expect(cluster.leader, 'it is heard as long as it changes nothing').toBe(old);
+  const gone = cluster.nodes.find((node) => String(node) !== old);
+  const voters = cluster.nodes.filter((node) => node !== gone);
+  const asked = { deadlineNs: SECOND, random: sim.random('ask') };
+  await play(() => cluster.changeMembers(name(old), voters, asked));
+  await pass(5 * SECOND);
+  expect(cluster.leader).toBeDefined();
+  expect(cluster.leader).not.toBe(old);
+  await play(async () => inForce[Symbol.asyncDispose]());
+});

@@ -1,0 +1,57 @@
+import { expect, test } from 'vitest';
+import { SECOND } from '../../lib/duration.ts';
+import type { Rules } from '../../raft/core/rules.ts';
+import type { SimCluster } from '../cluster.ts';
+import { handOverBoundNs, proveHandOver } from './transfer.ts';
+import { proveLivenessDuringChange } from './membership.ts';
+import type { Simulation } from '../simulation.ts';
+import { QUICK_RESTARTS } from '../testing/plain-profile.ts';
+import { smallCluster } from '../testing/small-cluster.ts';
+
+/** @returns the cluster, when nothing was missed */
+async function ask(
+  what: (sim: Simulation, cluster: SimCluster) => Promise<void>,
+  { size, rules }: { readonly size: number; readonly rules?: Partial<Rules> },
+): Promise<SimCluster> {
+  const profile = QUICK_RESTARTS;
+  const { sim, cluster, play } = smallCluster({ size, profile, rules: rules ?? {} });
+  return play(async () => {
+    await sim.sleep(2 * SECOND);
+    await what(sim, cluster);
+    // The run ends with the event in which something was missed.
+    await sim.sleep(1);
+    return cluster;
+  });
+}
+
+test.each([3, 5])(
+  'a quorum of %i nodes serves while a change is asked for that it cannot decide (§6)',
+  async (size) => {
+    const cluster = await ask(proveLivenessDuringChange, { size });
+    expect(cluster.configuration.voters).toHaveLength(size);
+    expect(cluster.nodes.every((node) => cluster.node(node).isUp())).toBe(true);
+  },
+);
+
+test('a change that is begun though nobody can decide it ends all service (§6)', async () => {
+  const asked = ask(proveLivenessDuringChange, { size: 3, rules: { canDecide: () => true } });
+  await expect(asked).rejects.toMatchObject({ violation: { invariant: 'liveness-leader' } });
+});
+
+test('a busy leader hands over, and leaves, before anybody misses one (thesis §3.10, §4.2.2)', async () => {
+  const { configuration, leader } = await ask(proveHandOver, { size: 4 });
+  expect(configuration.voters).toHaveLength(3);
+  expect(configuration.voters).toContain(leader);
+});
+
+test('a leader that goes on appending until it leaves is missed', async () => {
+  const asked = ask(proveHandOver, { size: 4, rules: { mayAppendCommands: () => true } });
+  await expect(asked).rejects.toMatchObject({ violation: { invariant: 'liveness-hand-over' } });
+});
+
+test('nothing is asked where messages and disks take as long as patience lasts', () => {
+  const sync = { minNs: 0, maxNs: SECOND };
+  expect(handOverBoundNs(QUICK_RESTARTS)).toBeGreaterThan(0);
+  const slow = { ...QUICK_RESTARTS, disk: { ...QUICK_RESTARTS.disk, sync } };
+  expect(handOverBoundNs(slow)).toBeUndefined();
+});

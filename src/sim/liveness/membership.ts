@@ -1,0 +1,47 @@
+import type { NodeId as Name } from '../../contracts/names.ts';
+import { isJoint } from '../../raft/core/configuration.ts';
+import type { NodeId } from '../../raft/core/types.ts';
+import type { SimCluster } from '../cluster.ts';
+import { followedLeader, proveLiveness } from './liveness.ts';
+import type { Simulation } from '../simulation.ts';
+
+/**
+ * Asks for liveness while a minority is down and somebody wants a change that only those could decide: an
+ * operator names the wrong nodes. Whoever is up is a quorum, and must go on serving (Raft §6; etcd checks
+ * so too). Who is down runs again when this resolves.
+ */
+export async function proveLivenessDuringChange(
+  sim: Simulation,
+  cluster: SimCluster,
+): Promise<void> {
+  const leader = followedLeader(cluster);
+  const { configuration, damaged } = cluster;
+  if (leader === undefined || isJoint(configuration)) return;
+  const { voters } = configuration;
+  const living = [leader];
+  const down: NodeId[] = [];
+  for (const voter of voters.filter((one) => one !== leader)) {
+    (cluster.canBear([...damaged, ...down, voter]) ? down : living).push(voter);
+  }
+  if (down.length === 0) return;
+  for (const node of down) cluster.node(node).stop({ type: 'killed' });
+  // Half of these: no majority.
+  const wished = [...down, ...living.slice(0, down.length)];
+  await ask(sim, cluster, { via: leader, voters: wished });
+  await proveLiveness(sim, cluster);
+  for (const node of down) cluster.node(node).start();
+}
+
+/** Until it is answered, or would have begun. */
+async function ask(
+  sim: Simulation,
+  cluster: SimCluster,
+  { via, voters }: { readonly via: NodeId; readonly voters: readonly NodeId[] },
+): Promise<void> {
+  const named = (id: NodeId): Name[] => cluster.nodes.filter((node) => String(node) === id);
+  const [leader] = named(via);
+  if (leader === undefined) return;
+  const deadlineNs = 2 * cluster.profile.node.electionTimeout.maxNs;
+  const random = sim.random(`changes/${sim.now()}`);
+  await cluster.changeMembers(leader, voters.flatMap(named), { deadlineNs, random });
+}

@@ -1,0 +1,96 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { defined } from '../../lib/assert.ts';
+import { nodeId } from '../../raft/core/types.ts';
+import type { Defect } from '../../raft/defects/defect.ts';
+import { DEFECTS } from '../../raft/defects/index.ts';
+import { Trace } from '../trace/trace.ts';
+import { replaceBlock, table } from '../../dev/testing/markdown.ts';
+import { readCorpus } from './corpus.ts';
+import { planted } from './planted.ts';
+import { runScenario, type ScenarioResult } from './run-scenario.ts';
+import { nodesOf, type Scenario } from './scenario.ts';
+import { readScenarioFile } from './scenario-file.ts';
+
+const ROOT = join(import.meta.dirname, '../../..');
+const BUGS = join(ROOT, 'docs/planted-bugs.md');
+const TRACES = join(ROOT, 'docs/simulator-traces.md');
+const FORGET_VOTE = readScenarioFile(join(ROOT, 'src/sim/search/testdata/forget-vote.json'));
+/** Where the story on the page begins, in seconds of simulated time. */
+const STORY_BEGINS = 0.476;
+
+async function traced(
+  scenario: Scenario,
+  defect: string,
+): Promise<{ readonly lines: readonly string[]; readonly run: ScenarioResult }> {
+  const nodes = nodesOf(scenario).map(nodeId);
+  const lines: string[] = [];
+  const sink = (line: string): void => void lines.push(line);
+  const traces: Trace[] = [];
+  const run = await runScenario(scenario, {
+    ...planted(defect),
+    observe: (sim) => {
+      traces.push(new Trace({ nodes, level: 'story', now: () => sim.now(), sink }));
+      return traces;
+    },
+  });
+  for (const trace of traces) trace.ended(run.violation);
+  return { lines, run };
+}
+
+test('the table in docs/planted-bugs.md is what the code says (vitest -u writes it)', async () => {
+  const bugs = table([
+    [
+      'planted bug',
+      'what clients see',
+      'broken rule',
+      'seen in',
+      'found by',
+      'smallest run',
+      '`gong run`',
+    ],
+    ...[...DEFECTS.values()].map(rowOf),
+  ]);
+  const page = replaceBlock(readFileSync(BUGS, 'utf8'), 'planted-bugs', bugs);
+  await expect(page).toMatchFileSnapshot(BUGS);
+});
+
+test('the trace in docs/simulator-traces.md is that of the run it names (vitest -u writes it)', async () => {
+  const { lines, run } = await traced(FORGET_VOTE, 'forget-vote');
+  // When the simulator has changed so that this run does not fail any more, shrink another one.
+  expect(run.violation?.invariant).toBe('vote-kept');
+  const [, names = '', ...events] = lines;
+  const end = events.filter((line) => Number.parseFloat(line) >= STORY_BEGINS);
+  const trace = ['```text', names, ...end, '```'].join('\n');
+  const page = replaceBlock(readFileSync(TRACES, 'utf8'), 'trace', trace);
+  await expect(page).toMatchFileSnapshot(TRACES);
+});
+
+function rowOf({ name, clientSees, source, seenWith }: Defect): readonly string[] {
+  const { finds, scenario } = defined(
+    readCorpus().find(({ defect }) => defect === name),
+    `${name} is in the corpus`,
+  );
+  const [rule = '', systems = ''] = source.split('; ');
+  // Which of their issues it was stands beside the bug in the code.
+  const named = systems.split(', ').map((system) => system.replace(/( PR)?#\d+$/, ''));
+  const nodes = scenario.nodes + (scenario.spares ?? 0);
+  return [
+    `\`${name}\``,
+    clientSees,
+    rule,
+    [...new Set(named)].join(', '),
+    `\`${finds}\``,
+    `${counted(nodes, 'node')}, ${counted(scenario.faults.length, 'fault')}`,
+    seenWith === undefined ? '' : 'yes',
+  ];
+}
+
+function counted(count: number, what: string): string {
+  return `${count} ${what}${count === 1 ? '' : 's'}`;
+}
+
+test('the reference node, in the schedule that makes a node forget its vote, keeps it', async () => {
+  expect((await runScenario(FORGET_VOTE)).violation).toBeUndefined();
+});

@@ -1,0 +1,20 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { INVARIANTS } from '../invariants/report.ts';
+import { replaceBlock, table } from '../../dev/testing/markdown.ts';
+
+const PAGE = join(import.meta.dirname, '../../../docs/simulator.md');
+
+test('the invariants in docs/simulator.md are those of the code (vitest -u writes them)', async () => {
+  const invariants = table([
+    ['invariant', 'what must hold', 'source'],
+    ...Object.entries(INVARIANTS).map(([name, { says, section }]) => [
+      `\`${name}\``,
+      says,
+      section,
+    ]),
+  ]);
+  const page = replaceBlock(readFileSync(PAGE, 'utf8'), 'invariants', invariants);
+  await expect(page).toMatchFileSnapshot(PAGE);
+});

@@ -1,0 +1,38 @@
+// A thread of the pool whose seeds say what becomes of them: `ok`, `fail`, `slow-fail`, `hang`, `die`, `throw`.
+import { setTimeout } from 'node:timers/promises';
+import { noCounts } from '../../coverage/coverage.ts';
+import { Host } from '../../../lib/threads/host.ts';
+import type { SeedThread } from '../pool-messages.ts';
+import type { SeedOutcome } from '../run-seed.ts';
+
+function outcome(seed: string, isFailure: boolean): SeedOutcome {
+  const violation = { invariant: 'planted', section: '', sentence: seed, atNs: 1, nodes: [] };
+  return {
+    seed,
+    violation: isFailure ? violation : undefined,
+    simulatedNs: 1_000,
+    cpuNs: 10,
+    events: 100,
+    operations: 1,
+    coverage: noCounts(),
+    liveness: {
+      requests: 2,
+      failedRequests: 1,
+      elections: 1,
+      needlessElections: 0,
+      leaderlessNsMax: 5,
+    },
+    undecided: 0,
+    digest: seed,
+  };
+}
+
+new Host<SeedThread>().serve(async ({ seed }) => {
+  const what = seed.replace(/^\d+-/, '');
+  // As a run that never comes to its end: the thread hears nothing.
+  if (what === 'hang') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+  if (what === 'die') process.exit(3);
+  if (what === 'throw') throw new Error('planted');
+  if (what === 'slow-fail') await setTimeout(300);
+  return outcome(seed, what.endsWith('fail'));
+});

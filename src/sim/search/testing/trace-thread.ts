@@ -1,0 +1,28 @@
+// A thread that runs one seed and answers with its whole trace: for those who compare threads.
+import { nodeId } from '../../../raft/core/types.ts';
+import { Trace } from '../../trace/trace.ts';
+import { Host } from '../../../lib/threads/host.ts';
+import type { Conversation } from '../../../lib/threads/thread.ts';
+import { runSeed } from '../run-seed.ts';
+import { nodesOf } from '../scenario.ts';
+import { type Constraints, drawScenario } from '../swarm/swarm.ts';
+
+export interface TraceThread extends Conversation {
+  readonly question: { readonly seed: string; readonly constraints: Constraints };
+  readonly answer: string;
+}
+
+new Host<TraceThread>().serve(async ({ seed, constraints }) => {
+  const lines: string[] = [];
+  const nodes = nodesOf(drawScenario(seed, constraints)).map(nodeId);
+  const traces: Trace[] = [];
+  const { violation } = await runSeed(seed, constraints, {
+    observe: (sim) => {
+      const sink = (line: string): void => void lines.push(line);
+      traces.push(new Trace({ nodes, level: 'full', now: () => sim.now(), sink }));
+      return traces;
+    },
+  });
+  for (const trace of traces) trace.ended(violation);
+  return lines.map((line) => `${line}\n`).join('');
+});

@@ -1,0 +1,14 @@
+import type { Workload } from '../../contracts/workload.ts';
+import { FUNCTIONS_KNOWN } from '../../raft/client/calls.ts';
+import { workloads } from '../../../workloads/index.ts';
+
+/**
+ * The workloads that run in simulated time: the reference store can do their operations, and
+ * linearizability judges them.
+ */
+export const simulated: ReadonlyMap<string, Workload> = new Map(
+  [...workloads].filter(
+    ([, { functions, isolationBy }]) =>
+      isolationBy !== 'dependencies' && functions.every((f) => FUNCTIONS_KNOWN.includes(f)),
+  ),
+);

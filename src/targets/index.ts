@@ -1,0 +1,41 @@
+import type { Target } from '../contracts/target.ts';
+import type { Workload } from '../contracts/workload.ts';
+import { makeConsulTarget } from './consul/index.ts';
+import { makeEtcdTarget } from './etcd/index.ts';
+import { makeMariadbTarget, makeTidbTarget } from './mariadb/index.ts';
+import { makeNatsTarget } from './nats/index.ts';
+import { makeCockroachTarget, makePostgresTarget, makeYugabyteTarget } from './postgres/index.ts';
+import { makePatroniTarget } from './postgres/patroni/index.ts';
+import { makeRaftTarget } from './raft/index.ts';
+import { makeRedisTarget } from './redis/index.ts';
+import { makeRedlockTarget } from './redis/redlock/index.ts';
+import { makeZooKeeperTarget } from './zookeeper/index.ts';
+import { misfit } from './workload-fit.ts';
+
+/** What comes with Gong, by the words of `--target`. */
+export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => Target>([
+  ['raft', () => makeRaftTarget()],
+  ['etcd', makeEtcdTarget],
+  ['consul', makeConsulTarget],
+  ['zookeeper', makeZooKeeperTarget],
+  ['nats', makeNatsTarget],
+  ['redis', makeRedisTarget],
+  ['valkey', () => makeRedisTarget('valkey')],
+  ['redlock', makeRedlockTarget],
+  ['postgres', makePostgresTarget],
+  ['patroni', makePatroniTarget],
+  ['mariadb', makeMariadbTarget],
+  ['cockroachdb', makeCockroachTarget],
+  ['yugabytedb', makeYugabyteTarget],
+  ['tidb', makeTidbTarget],
+]);
+
+/** What of Gong's own targets can do a workload, with their own way to read. */
+export function targetsFor(workload: Workload): readonly string[] {
+  return [...TARGETS].flatMap(([name, make]) => {
+    const target = make();
+    const settings = target.resolveSettings({});
+    const promise = target.promises({ readMode: target.readModes[0] ?? '', settings });
+    return misfit(target, promise, workload) === undefined ? [name] : [];
+  });
+}

@@ -1,0 +1,39 @@
+import { accessSync, constants, statSync } from 'node:fs';
+import path from 'node:path';
+import type { LaunchSpec } from '../../contracts/target.ts';
+import { UserError } from '../../lib/user-error.ts';
+
+/** Node searches these folders when the environment has no PATH. */
+const DEFAULT_PATH = '/usr/bin:/bin';
+
+/**
+ * Finds the executable that a launch would start, using the launch's own PATH and working directory.
+ *
+ * @returns its absolute path
+ * @throws UserError (`infrastructure`, GONG-E035) when there is none
+ */
+export function requireCommand({ command, cwd = '.', env }: LaunchSpec): string {
+  const isPath = command.includes(path.sep);
+  const searched = env['PATH'] ?? process.env['PATH'] ?? DEFAULT_PATH;
+  const folders = isPath ? [''] : searched.split(path.delimiter);
+  const file = folders.map((folder) => path.resolve(cwd, folder, command)).find(isExecutable);
+  if (file !== undefined) return file;
+  throw new UserError({
+    kind: 'infrastructure',
+    code: 'GONG-E035',
+    what: `no node can be started: the program ${command} was not found`,
+    why: isPath
+      ? 'the file does not exist or is not executable'
+      : 'no folder of PATH has an executable file of that name',
+    fix: "install the program, or correct the command in the target's launch",
+  });
+}
+
+export function isExecutable(file: string): boolean {
+  try {
+    accessSync(file, constants.X_OK);
+    return statSync(file).isFile();
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,115 @@
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { debianMirror } from '../../clusters/docker/images/debian-packages.ts';
+import type { Program } from './catalog.ts';
+import { fetchProgram } from './fetch.ts';
+import { directoryOf, findProgram, requireProgram } from './find.ts';
+
+const STORE: Program = {
+  target: 'store',
+  version: '1.0',
+  command: 'gong-test-store',
+  packages: ['store', 'libstore1'],
+  suite: 'bullseye',
+};
+
+let place: string;
+beforeEach(() => {
+  place = mkdtempSync(path.join(tmpdir(), 'gong-programs-'));
+  vi.stubEnv('XDG_CACHE_HOME', path.join(place, 'cache'));
+  vi.stubEnv('PATH', `${place}/bin:${process.env['PATH']}`);
+  mkdirSync(path.join(place, 'bin'));
+});
+afterEach(() => {
+  vi.unstubAllEnvs();
+  rmSync(place, { recursive: true, force: true });
+});
+
+function program(name: string, script: string): void {
+  const file = path.join(place, 'bin', name);
+  writeFileSync(file, `#!/bin/sh\n${script}\n`);
+  chmodSync(file, 0o755);
+}
+
+/** Stands in for Debian's tools: nothing is asked of a network. */
+function fakeDebian(update: string = ''): void {
+  program(
+    'apt-get',
+    `echo "$*" >> ${place}/asked
+     case $1 in
+       update) ${update === '' ? ':' : update} ;;
+       download) for last; do :; done; touch "$last.deb" ;;
+     esac`,
+  );
+  program(
+    'dpkg-deb',
+    `mkdir -p "$3/usr/bin" "$3/usr/lib/x86_64-linux-gnu"
+     printf '#!/bin/sh\\n' > "$3/usr/bin/gong-test-store"; chmod +x "$3/usr/bin/gong-test-store"`,
+  );
+}
+
+const asked = (): readonly string[] => readFileSync(`${place}/asked`, 'utf8').trim().split('\n');
+
+test('a program in PATH is taken as it is, and nothing is fetched', async () => {
+  program(STORE.command, '');
+  const file = path.join(place, 'bin', STORE.command);
+  expect(await fetchProgram(STORE)).toBe(file);
+  expect(findProgram(STORE)).toEqual({ file, env: {}, isFetched: false });
+});
+
+test('a target whose program is missing says how to fetch it', () => {
+  vi.stubEnv('PATH', '');
+  expect(() => requireProgram('consul')).toThrow(
+    expect.objectContaining({
+      code: 'GONG-E402',
+      fix: expect.stringContaining('gong target fetch consul') as unknown,
+    }) as Error,
+  );
+});
+
+describe.runIf((await debianMirror()) !== undefined)('on a machine with Debian packages', () => {
+  test('packages are unpacked into the cache, once, and nothing else is left', async () => {
+    fakeDebian();
+    const file = await fetchProgram(STORE);
+    expect(file).toBe(
+      path.join(place, 'cache/gong/programs/store-bullseye/usr/bin', STORE.command),
+    );
+    expect(asked()).toHaveLength(2);
+    expect(asked()[1]).toMatch(/^download .* store libstore1$/);
+    const libraries = path.join(directoryOf(STORE), 'usr/lib/x86_64-linux-gnu');
+    expect(findProgram(STORE)).toEqual({
+      file,
+      env: { LD_LIBRARY_PATH: libraries },
+      isFetched: true,
+      root: directoryOf(STORE),
+    });
+    expect(await fetchProgram(STORE)).toBe(file);
+    expect(asked(), 'the second call asks nobody').toHaveLength(2);
+    expect(await readdir(path.dirname(directoryOf(STORE)))).toEqual(['store-bullseye']);
+  });
+
+  test("a release that the mirror has given up is taken from Debian's archive", async () => {
+    fakeDebian(`[ -e ${place}/once ] || {
+      touch ${place}/once
+      echo "E: The repository 'x bullseye Release' does not have a Release file." >&2; exit 100
+    }`);
+    const said: string[] = [];
+    await fetchProgram(STORE, { onProgress: (line) => said.push(line) });
+    expect(said).toHaveLength(2);
+    expect(said[1]).toContain('from http://archive.debian.org/debian');
+  });
+
+  test('a package that cannot be had is an error with its reason, and leaves nothing', async () => {
+    fakeDebian('echo "E: Failed to fetch http://mirror/x  Could not resolve" >&2; exit 100');
+    await expect(fetchProgram(STORE)).rejects.toMatchObject({
+      code: 'GONG-E400',
+      kind: 'infrastructure',
+      why: 'Failed to fetch http://mirror/x  Could not resolve',
+    });
+    expect(asked(), 'no other address is tried').toHaveLength(1);
+    expect(await readdir(path.dirname(directoryOf(STORE)))).toEqual([]);
+  });
+});

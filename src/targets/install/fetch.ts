@@ -1,0 +1,133 @@
+import { existsSync } from 'node:fs';
+import { glob, mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { output } from '../../clusters/docker/images/command.ts';
+import { debianMirror } from '../../clusters/docker/images/debian-packages.ts';
+import { defined } from '../../lib/assert.ts';
+import { UserError } from '../../lib/user-error.ts';
+import type { Program } from './catalog.ts';
+import { directoryOf, fileIn, findProgram } from './find.ts';
+import { relocate } from './relocate.ts';
+
+export interface FetchOptions {
+  readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: ((line: string) => void) | undefined;
+}
+
+/** Where Debian keeps releases that its mirrors have given up. */
+const ARCHIVE = 'http://archive.debian.org/debian';
+
+/**
+ * Unpacks the packages of a program into the user's cache. Installs nothing and needs no root. Does nothing
+ * when the program is there.
+ *
+ * @returns the program's file
+ * @throws UserError (`infrastructure`, GONG-E400) when a package cannot be had
+ */
+export async function fetchProgram(program: Program, options: FetchOptions = {}): Promise<string> {
+  if (program.runtime !== undefined) await fetchProgram(program.runtime, options);
+  const found = findProgram(program);
+  if (found !== undefined) return found.file;
+  const to = directoryOf(program);
+  await mkdir(path.dirname(to), { recursive: true });
+  const scratch = await mkdtemp(`${to}-`);
+  try {
+    await download(program, scratch, options);
+    const root = path.join(scratch, 'root');
+    for await (const file of glob(path.join(scratch, 'packages/*.deb'))) {
+      await output('dpkg-deb', ['--extract', file, root], options.signal);
+    }
+    const file = fileIn(root, program);
+    if (file === undefined) throw new Error(`the packages have no ${program.command}`);
+    await relocate(root, file);
+    // Another process may have fetched it meanwhile, and may be running it.
+    if (findProgram(program) === undefined) {
+      await rm(to, { recursive: true, force: true });
+      await rename(root, to);
+    }
+    return defined(findProgram(program), 'a program that was unpacked is found').file;
+  } catch (cause) {
+    options.signal?.throwIfAborted();
+    throw notToBeHad(program, cause);
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+}
+
+/** Tries the machine's own mirror, then Debian's archive. */
+async function download(
+  program: Program,
+  scratch: string,
+  { signal, onProgress }: FetchOptions,
+): Promise<void> {
+  const mirror = await debianMirror();
+  if (mirror === undefined) throw new Error('/etc/apt names no mirror of Debian');
+  const packages = path.join(scratch, 'packages');
+  await mkdir(path.join(scratch, 'lists/partial'), { recursive: true });
+  await mkdir(packages);
+  const list = path.join(scratch, 'debian.list');
+  const flags = [
+    `Dir::Etc::sourcelist=${list}`,
+    'Dir::Etc::sourceparts=-',
+    `Dir::State::Lists=${scratch}/lists`,
+    `Dir::Cache=${scratch}`,
+    // As if nothing were installed, so that every dependency is named.
+    'Dir::State::status=/dev/null',
+    'Debug::NoLocking=1',
+    'APT::Sandbox::User=',
+    'Acquire::Retries=2',
+    'Acquire::http::Timeout=20',
+  ].flatMap((option) => ['-o', option]);
+  const from = async (uri: string, more: string): Promise<void> => {
+    onProgress?.(`fetching ${program.packages.join(', ')} of Debian ${program.suite} from ${uri}`);
+    const options = `[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg${more}]`;
+    await writeFile(list, `deb ${options} ${uri} ${program.suite} main\n`);
+    await output('apt-get', ['update', '--error-on=any', ...flags], signal);
+    const names = new Set([...program.packages, ...(await dependenciesOf(program, flags, signal))]);
+    // It downloads into the directory that it runs in.
+    const get = ['apt-get', 'download', ...flags, ...names];
+    await output('env', [`--chdir=${packages}`, ...get], signal);
+  };
+  try {
+    await from(mirror, '');
+  } catch (error) {
+    signal?.throwIfAborted();
+    // Another address helps only when the mirror answered that it has no such release.
+    if (!/does not have a Release file|no longer has a Release file/.test(String(error)))
+      throw error;
+    // What is in the archive is not signed anew.
+    await from(ARCHIVE, ' check-valid-until=no');
+  }
+}
+
+/** The packages that a program needs beside its own. The C library is among them if the machine's is older. */
+async function dependenciesOf(
+  { packages, dependencies }: Program,
+  flags: readonly string[],
+  signal: AbortSignal | undefined,
+): Promise<readonly string[]> {
+  if (dependencies === undefined) return [];
+  const simulate = ['install', '--simulate', '--no-install-recommends', ...flags, ...packages];
+  const plan = await output('apt-get', simulate, signal);
+  const [, ownLibc] = (await output('getconf', ['GNU_LIBC_VERSION'], signal)).split('.');
+  return Array.from(plan.matchAll(/^Inst (\S+) \((?:2\.(\d+))?/gm))
+    .filter(([, name, minor]) => name !== 'libc6' || Number(minor) > Number(ownLibc))
+    .map(([, name = '']) => name)
+    .filter((name) => dependencies.test(name));
+}
+
+function notToBeHad({ target, packages, suite }: Program, cause: unknown): UserError {
+  const hasApt = existsSync('/usr/bin/apt-get');
+  const said = cause instanceof Error ? cause.message : String(cause);
+  const line = said.split('\n').find((one) => one.startsWith('E: ')) ?? said.split('\n')[0] ?? '';
+  return new UserError({
+    kind: 'infrastructure',
+    code: 'GONG-E400',
+    what: `${target} cannot be fetched: Debian's ${packages.join(', ')} of ${suite}`,
+    why: hasApt ? line.replace(/^E: /, '') : 'this machine has no apt-get',
+    fix: hasApt
+      ? `see that \`apt-get update\` works here and try again; or install ${target} so that PATH has it`
+      : `install ${target} so that PATH has it`,
+    cause,
+  });
+}

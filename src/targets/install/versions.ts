@@ -1,0 +1,14 @@
+import type { TargetVersions } from '../../contracts/target.ts';
+import { defined } from '../../lib/assert.ts';
+import { programOf, versionsOf } from './catalog.ts';
+
+/** The versions of a target that Debian's releases hold. A run fetches those that it needs. */
+export function debianVersions(target: string): TargetVersions {
+  return {
+    known: versionsOf(target),
+    async prepare(version, options) {
+      const { fetchProgram } = await import('./fetch.ts');
+      await fetchProgram(defined(programOf(target, version), 'the version is known'), options);
+    },
+  };
+}
