@@ -7,7 +7,7 @@ import {
   type ImageSource,
 } from '../clusters/docker/images/index.ts';
 import { type ImageName, RECIPES } from '../clusters/docker/images/recipes.ts';
-import { aligned } from '../report/text/table.ts';
+import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { onSignals } from '../lib/processes/signals.ts';
 
@@ -106,7 +106,7 @@ export function imagesText({ images }: ImagesJson): string {
     sizeBytes === null ? '' : `${(sizeBytes / 2 ** 20).toFixed(0)} MiB`,
     about,
   ]);
-  const table = aligned([['IMAGE', 'TAG', 'ID', 'SIZE', 'WHAT IT HOLDS'], ...rows]);
+  const table = formatTable([['IMAGE', 'TAG', 'ID', 'SIZE', 'WHAT IT HOLDS'], ...rows]);
   const hint =
     'A run in containers makes those that it needs, gong image build does it beforehand.';
   return [...table, ...(images.some(({ id }) => id === null) ? ['', hint] : []), ''].join('\n');

@@ -1,7 +1,7 @@
 import type { Capability } from '../contracts/cluster.ts';
 import type { Nemesis, NemesisShape } from '../contracts/nemesis.ts';
 import { nemeses } from '../../nemesis/index.ts';
-import { aligned } from '../report/text/table.ts';
+import { formatTable } from '../report/text/table.ts';
 import { CLUSTERS, type ClusterKind } from '../experiments/run/clusters.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { oneOf } from '../experiments/run/flag-values.ts';
@@ -89,7 +89,7 @@ export function describeNemeses(all: readonly Nemesis[], clusters: Clusters): st
     const able = capable(requires, clusters);
     return [kind, ...names.map((name) => (able.includes(name) ? 'yes' : '-')), about];
   });
-  const table = aligned([
+  const table = formatTable([
     ['NEMESIS', ...names.map((name) => name.toUpperCase()), 'WHAT IT DOES'],
     ...rows,
   ]);
@@ -114,7 +114,7 @@ export function describeShapes(kinds: readonly Nemesis[], clusters: Clusters): s
       ...(shapes.length === 0
         ? [`gong run --nemesis ${kind}:WORD takes a word of your own.`]
         : [
-            ...aligned([
+            ...formatTable([
               ['SHAPE', 'NODES', 'MUST SHOW', 'WHOM IT HITS, OR HOW'],
               ...shapes.map(({ shape, nodesMin, evidence, about: what }) => [
                 `${kind}:${shape}`,

@@ -1,7 +1,7 @@
 import { type Program, programOf, PROGRAMS, versionsOf } from '../targets/install/catalog.ts';
 import { fetchProgram } from '../targets/install/fetch.ts';
 import { findProgram } from '../targets/install/find.ts';
-import { aligned } from '../report/text/table.ts';
+import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
 import { onSignals } from '../lib/processes/signals.ts';
@@ -103,5 +103,5 @@ function targetsText({ targets }: TargetsJson): string {
     [versions].flat().join(', '),
     program ?? (canBeFetched ? `not there: npx gong target fetch ${name}` : withoutProgram(name)),
   ]);
-  return `${aligned([['TARGET', 'READ MODES', 'UPGRADES', 'PROGRAM'], ...rows]).join('\n')}\n`;
+  return `${formatTable([['TARGET', 'READ MODES', 'UPGRADES', 'PROGRAM'], ...rows]).join('\n')}\n`;
 }

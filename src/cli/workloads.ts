@@ -1,6 +1,6 @@
 import { workloads } from '../../workloads/index.ts';
 import type { Workload, WorkloadSetting } from '../contracts/workload.ts';
-import { aligned } from '../report/text/table.ts';
+import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { oneOf } from '../experiments/run/flag-values.ts';
 import { targetsFor } from '../targets/index.ts';
@@ -61,7 +61,7 @@ export function workloadsAsJson(all: readonly Workload[]): WorkloadsJson {
 /** For people: a line for each. */
 export function describeWorkloads(all: readonly Workload[]): string {
   return [
-    ...aligned([
+    ...formatTable([
       ['WORKLOAD', 'TARGETS', 'WHAT CLIENTS DO'],
       ...all.map((workload) => [workload.name, targetsFor(workload).join(', '), workload.about]),
     ]),
@@ -88,7 +88,7 @@ export function describeInFull(some: readonly Workload[]): string {
         ...(setting === undefined
           ? [`gong run --workload ${name}`]
           : [
-              ...aligned([
+              ...formatTable([
                 ['SETTING', 'DEFAULT', 'BOUNDS', 'WHAT IT IS'],
                 ...settings.map((one) => [
                   `workload.${one.name}`,

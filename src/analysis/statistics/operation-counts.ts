@@ -1,3 +1,4 @@
+import { formatPercent } from '../../lib/text.ts';
 import { onOneLine } from '../../lib/one-line.ts';
 
 /** Errors with the same outcome and the same message, apart from the numbers in it. */
@@ -25,11 +26,6 @@ export interface OperationCounts {
 /** The share of the operations that did not succeed, from 0 to 1. */
 export function errorRateOf({ started, succeeded }: OperationCounts): number {
   return started === 0 ? 0 : (started - succeeded) / started;
-}
-
-/** Three significant digits, so that a few errors are never shown as 0 %. */
-export function formatPercent(share: number): string {
-  return `${Number((100 * share).toPrecision(3))} %`;
 }
 
 /** `400 started, 390 succeeded, 8 failed, 2 unanswered (error rate 2.5 %)`. */

@@ -6,7 +6,7 @@ import {
   type Mapping,
   type Word,
 } from '../../../checker/index.ts';
-import { aligned } from '../../report/text/table.ts';
+import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { oneOf } from '../../experiments/run/flag-values.ts';
 
@@ -88,7 +88,7 @@ export function explainFormatVerb(model: string | undefined, flags: ExplainForma
 
 function describeFormats(): readonly string[] {
   return [
-    ...aligned([
+    ...formatTable([
       ['FORMAT', 'WHAT IT IS'],
       ...[...FORMATS].map(([name, { about }]) => [name, about]),
     ]),
@@ -118,7 +118,7 @@ function describeFormats(): readonly string[] {
 }
 
 function describeWords(words: readonly Word[]): readonly string[] {
-  return aligned([
+  return formatTable([
     ['f', 'AT INVOKE', 'AT OK', ''],
     ...words.map(({ f, input, output, says, isObservation }) => [
       f,

@@ -1,6 +1,6 @@
 import { styleText } from 'node:util';
 import type { OutputStream } from '../../report/text/coloured.ts';
-import { aligned } from '../../report/text/table.ts';
+import { formatTable } from '../../report/text/table.ts';
 import type { Check, Diagnosis } from './diagnosis.ts';
 
 const LOOKS = { ok: 'green', warning: 'yellow', cannot: 'red' } as const;
@@ -20,7 +20,7 @@ export function describeDiagnosis(diagnosis: Diagnosis, stream: OutputStream): s
   ] as const;
   // All groups have the same columns.
   const all = groups.flatMap(([, checks]) => checks);
-  const rows = aligned(
+  const rows = formatTable(
     all.map(({ status, name, found, why }) => [status.padEnd(7), name, found, why]),
   );
   const rowOf = new Map(all.map((check, i) => [check, rows[i] ?? '']));

@@ -10,7 +10,7 @@ import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import { type ReadFlags, readingOf } from '../check/read-flags.ts';
 import { coloured } from '../../report/text/coloured.ts';
-import { aligned } from '../../report/text/table.ts';
+import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunFlags } from '../../experiments/run/options.ts';
@@ -118,7 +118,7 @@ function textOf(report: StalenessReport, thresholds: readonly ThresholdResult[])
   const { headline, header, rows, sentences, worst } = describeStaleReads(report);
   const lines = [
     headline,
-    ...(rows.length === 0 ? [] : aligned([header, ...rows])).map((line) => `  ${line}`),
+    ...(rows.length === 0 ? [] : formatTable([header, ...rows])).map((line) => `  ${line}`),
     ...sentences,
     ...(worst.length === 0 ? [] : ['the latest:', ...worst.map((line) => `  ${line}`)]),
     ...thresholds.map((result) => `threshold  ${describeThreshold(result)}`),

@@ -1,6 +1,7 @@
 import { type Figures, hasTooManyErrors } from './load/figures.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
-import { describeCounts, formatPercent } from '../../analysis/statistics/operation-counts.ts';
+import { describeCounts } from '../../analysis/statistics/operation-counts.ts';
+import { formatPercent } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { Measured } from './document.ts';
 import { describeMeasurement } from './error-text.ts';

@@ -1,4 +1,5 @@
-import { formatPercent, sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import { formatPercent } from '../../lib/text.ts';
 import type { Figures, Used } from './load/figures.ts';
 import type { Knee, KneeReason } from './load/knee.ts';
 import { formatDuration } from '../../lib/duration.ts';

@@ -1,9 +1,9 @@
 import {
   errorRateOf,
-  formatPercent,
   type OperationCounts,
   sumCounts,
 } from '../../analysis/statistics/operation-counts.ts';
+import { formatPercent } from '../../lib/text.ts';
 import type { MeasuredRun } from './comparison-report.ts';
 
 /** A smaller difference between two error rates is never a clear one. */

@@ -4,7 +4,7 @@ import { sumOperations, failsMoreOften, showErrorRate } from './error-rate.ts';
 import { type ComparisonResult, describeResult } from './result.ts';
 import { fenced, plain, table } from '../../report/markdown.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { aligned } from '../../report/text/table.ts';
+import { formatTable } from '../../report/text/table.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 import type { ComparisonPlan } from './plan.ts';
@@ -30,7 +30,7 @@ export function describeComparisonPlan(
 export function comparisonText(result: ComparisonResult, outcome: SetOutcome): string {
   const lines = [
     describeResult(result).headline,
-    ...aligned([headerOf(result), ...rowsOf(result)]).map((line) => `  ${line}`),
+    ...formatTable([headerOf(result), ...rowsOf(result)]).map((line) => `  ${line}`),
     ...detailsOf(result),
   ];
   return `${lines.join('\n')}\n${outcomeText(outcome)}`;

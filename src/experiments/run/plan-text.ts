@@ -1,7 +1,7 @@
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { onVictims } from '../../report/index.ts';
-import { aligned } from '../../report/text/table.ts';
+import { formatTable } from '../../report/text/table.ts';
 
 /** More than that leave no room on a screen for what else the plan says. */
 const LISTED_MAX = 20;
@@ -29,7 +29,7 @@ function summed(plan: readonly PlannedFault[]): readonly string[] {
   const rows = [...kinds].map(([kind, { length }]) => [String(length), kind]);
   return [
     `  faults    ${plan.length}, about every ${apart} from ${formatInstant(first)} to ${formatInstant(last)}`,
-    ...aligned(rows).map((row) => `    ${row}`),
+    ...formatTable(rows).map((row) => `    ${row}`),
     '    (--dry-run --json lists them all)',
   ];
 }

@@ -8,7 +8,7 @@ import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import { isMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
 import { coloured } from '../../report/text/coloured.ts';
-import { aligned } from '../../report/text/table.ts';
+import { formatTable } from '../../report/text/table.ts';
 import { ON_SIGNAL } from '../compare/live.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
@@ -216,5 +216,5 @@ function tableOf(results: readonly ReadModeResult[]): readonly string[] {
       unavailableNs === null ? '-' : formatDuration(unavailableNs),
     ];
   });
-  return aligned([HEADER, ...rows]);
+  return formatTable([HEADER, ...rows]);
 }

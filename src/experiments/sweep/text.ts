@@ -4,7 +4,7 @@ import { showErrorRate } from '../compare/error-rate.ts';
 import type { ComparedMetric } from '../compare/metrics.ts';
 import { type CombinationReport, type Spread, weighedIn } from './sweep-report.ts';
 import { fenced, plain, table } from '../../report/markdown.ts';
-import { aligned } from '../../report/text/table.ts';
+import { formatTable } from '../../report/text/table.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 
@@ -26,7 +26,7 @@ export function sweepText(result: SweepResult, outcome: SetOutcome): string {
 }
 
 export function sweepTable(result: SweepResult): readonly string[] {
-  return aligned([headerOf(result), ...rowsOf(result)]);
+  return formatTable([headerOf(result), ...rowsOf(result)]);
 }
 
 /** The same for a pull request. */

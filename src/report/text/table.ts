@@ -1,12 +1,19 @@
-/** Rows of cells as lines of columns. @param rows - the first says how many columns there are */
-export function aligned(rows: readonly (readonly string[])[]): readonly string[] {
-  const widths = (rows[0] ?? []).map((_, column) =>
-    Math.max(...rows.map((row) => row[column]?.length ?? 0)),
-  );
-  return rows.map((row) =>
-    row
-      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  );
+/**
+ * Formats rows as aligned columns, two spaces apart.
+ *
+ * @param options.alignRight - returns whether the column with this index is aligned to the right
+ */
+export function formatTable(
+  rows: readonly (readonly string[])[],
+  { alignRight }: { readonly alignRight?: (column: number) => boolean } = {},
+): string[] {
+  const widths: number[] = [];
+  for (const row of rows) {
+    row.forEach((cell, column) => (widths[column] = Math.max(widths[column] ?? 0, cell.length)));
+  }
+  const pad = (cell: string, column: number): string =>
+    alignRight?.(column) === true
+      ? cell.padStart(widths[column] ?? 0)
+      : cell.padEnd(widths[column] ?? 0);
+  return rows.map((row) => row.map(pad).join('  ').trimEnd());
 }

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { format, resolveConfig } from 'prettier';
-import { aligned } from '../../../report/text/table.ts';
+import { formatTable } from '../../../report/text/table.ts';
 import { EXIT } from '../../../lib/exit-codes.ts';
 import { onSignals } from '../../../lib/processes/signals.ts';
 import { ROOT } from '../gong.ts';
@@ -34,7 +34,7 @@ async function main(words: readonly string[]): Promise<number> {
 
   const rows = rowsOf(cases, trials);
   const shown = rows.map((row) => row.slice(0, -1).map((cell) => cell.replaceAll('`', '')));
-  process.stdout.write(`\n${aligned(shown).join('\n')}\n`);
+  process.stdout.write(`\n${formatTable(shown).join('\n')}\n`);
   if (!isShort) {
     const before = await readFile(PAGE, 'utf8');
     const page = withTable(before, withKeptRows(before, CASES, rows));

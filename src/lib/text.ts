@@ -1,0 +1,19 @@
+/** Returns the count with its noun: `1 run`, `3 runs`. */
+export function plural(count: number, noun: string, pluralNoun = `${noun}s`): string {
+  return `${count} ${count === 1 ? noun : pluralNoun}`;
+}
+
+/**
+ * Formats a share from 0 to 1 as a percentage.
+ *
+ * @param decimals - by default three significant digits, so that a small share never shows as 0 %
+ */
+export function formatPercent(share: number, decimals?: number): string {
+  const percent = 100 * share;
+  return `${decimals === undefined ? Number(percent.toPrecision(3)) : percent.toFixed(decimals)} %`;
+}
+
+/** Returns the message of a thrown value, which need not be an `Error`. */
+export function errorMessage(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
