@@ -34,7 +34,7 @@ const files = TOP_LEVEL.flatMap((top) =>
 const text = new Map(files.map((file) => [file, fs.readFileSync(path.join(ROOT, file), 'utf8')]));
 const edges = files.flatMap((file) => findImports(file, text.get(file) ?? ''));
 
-/** Static and dynamic imports, re-exports, and files named by `new URL('./x.ts', import.meta.url)`. */
+/** Finds imports, re-exports, and files named by `new URL('./x.ts', import.meta.url)`. */
 function findImports(from: string, source: string): Import[] {
   const found: Import[] = [];
   const statements =

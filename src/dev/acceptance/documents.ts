@@ -1,7 +1,7 @@
 /** The type of each field of a JSON document, by its path: `verdict.keys.total`. */
 export type Fields = Readonly<Record<string, string>>;
 
-/** Values by name, such as the JSON path `rows[0].reads`. */
+/** Values by their JSON path, such as `rows[0].reads`. */
 export type Values = Readonly<Record<string, string | number | boolean>>;
 
 /** The parts of a command's or a route's output that programs rely on. */
@@ -10,13 +10,13 @@ export interface Output {
   readonly values: Values;
 }
 
-/** Keys that depend on what was decided or measured, and are not fixed fields. */
+/** Matches keys that depend on the result or the measurement, and are not fixed fields. */
 const BY_NAME = /(^|\.)(engines|config|settings)\.|\.limit\.node$/;
 
-/** Elements of a model's example values are any JSON. A new model may add a type there, but none may go. */
+/** Matches elements of a model's example values. A new model may add a JSON type there. */
 const IN_EXAMPLE = /^models\[\]\.words\[\]\.(input|output)\[\]$/;
 
-/** Every field with the types that it has; elements of an array are one field, `failures[].key`. */
+/** Lists the types of every field. The elements of an array are one field: `failures[].key`. */
 export function fieldsOf(document: unknown): Fields {
   const types = new Map<string, Set<string>>();
   const look = (value: unknown, place: string): void => {
@@ -35,7 +35,7 @@ export function fieldsOf(document: unknown): Fields {
   );
 }
 
-/** The strings, numbers and booleans of a document whose paths match `wanted`. */
+/** Collects the strings, numbers and booleans of a document whose paths match `wanted`. */
 export function valuesOf(document: unknown, wanted: RegExp, place = ''): Values {
   if (
     typeof document === 'string' ||
@@ -53,12 +53,12 @@ export function valuesOf(document: unknown, wanted: RegExp, place = ''): Values 
   );
 }
 
-/** Fields that are gone or have a new type, and values that changed. New fields and values are compatible. */
+/** Lists removed fields, changed types and changed values. Additions are compatible. */
 export function differences(before: Output, now: Output): readonly string[] {
   const fields = Object.entries(before.fields).flatMap(([field, types]) => {
     const known = types.split(' or ');
     const found = now.fields[field];
-    if (found === undefined) return [`no ${field}`];
+    if (found === undefined) return [`the field ${field} is missing`];
     const present = found.split(' or ');
     const isKept = IN_EXAMPLE.test(field)
       ? known.every((type) => present.includes(type))

@@ -10,8 +10,8 @@ export const ROOT: string = path.resolve(import.meta.dirname, '../../..');
 export const DOOR: string = path.join(ROOT, 'src/cli/gong.mjs');
 
 /**
- * For runs beside others that do not need many operations: enough for every gate. Clients that ask again as
- * soon as they are answered take the whole machine.
+ * Limits a run that shares the machine with others. The rate is enough for every gate; a closed
+ * loop would use all CPUs.
  */
 export const UNHURRIED: readonly string[] = ['--rate', '100/s'];
 
@@ -25,7 +25,7 @@ export interface Ended {
 export interface Started {
   readonly child: ChildProcess;
   readonly ended: Promise<Ended>;
-  /** What it has said on standard error so far. */
+  /** Returns the standard error of the process so far. */
   readonly said: () => string;
 }
 
@@ -36,7 +36,7 @@ export interface StartOptions {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-/** Starts a program whose processes carry the mark `id`. */
+/** Starts a program. All of its processes carry `id` in their environment. */
 export function start(args: readonly string[], options: StartOptions): Started {
   const began = performance.now();
   const child = spawn(options.command ?? process.execPath, args, {
@@ -54,12 +54,12 @@ export function start(args: readonly string[], options: StartOptions): Started {
   return { child, ended, said: () => stderr };
 }
 
-/** Runs `gong` to its end. */
+/** Runs `gong` and waits for its exit. */
 export async function gong(args: readonly string[], options: StartOptions): Promise<Ended> {
   return start([DOOR, ...args], options).ended;
 }
 
-/** What the gates said that failed, of a result as JSON: all of it would be too long to be read. */
+/** Extracts the messages of the failed gates from a JSON result, which is too long to print. */
 export function gatesIn(json: string): string {
   if (json === '') return '';
   const { gateFailures = [] }: { gateFailures?: readonly { sentence: string }[] } =
@@ -67,13 +67,16 @@ export function gatesIn(json: string): string {
   return gateFailures.map(({ sentence }) => sentence).join('\n');
 }
 
-/** PATH without this project's own programs: what a fresh shell has. */
+/** Returns PATH without the project's own programs, as a fresh shell has it. */
 export function machinePath(): string {
   const parts = (process.env['PATH'] ?? '').split(path.delimiter);
   return parts.filter((part) => !part.includes('node_modules')).join(path.delimiter);
 }
 
-/** The machine's own Node when it is too old for Gong's sources, so that the door must hand over. */
+/**
+ * Finds the system's Node if it is too old for Gong's sources, so that `gong.mjs` must switch to
+ * the pinned runtime.
+ */
 export function oldNode(): string | undefined {
   for (const folder of machinePath().split(path.delimiter)) {
     const candidate = path.join(folder, 'node');
@@ -88,7 +91,7 @@ process.on('exit', () => {
   for (const directory of temporaries) rmSync(directory, { recursive: true, force: true });
 });
 
-/** A directory of one scenario's own, removed at its end, or with this program. */
+/** Creates a directory that is removed on disposal, or when this process exits. */
 export async function temporary(): Promise<{ readonly path: string } & AsyncDisposable> {
   const directory = await mkdtemp(path.join(tmpdir(), 'gong-acceptance-'));
   temporaries.add(directory);

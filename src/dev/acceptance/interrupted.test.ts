@@ -10,7 +10,7 @@ test.each([
   ['SIGINT', 130],
   ['SIGTERM', 143],
 ] as const)(
-  '%s ends what the scenarios have started, and leaves no directory',
+  '%s stops all processes of the running scenarios and removes their directories',
   async (by, code) => {
     using here = mkdtempDisposableSync(path.join(tmpdir(), 'gong-'));
     const main = path.join(import.meta.dirname, 'main.ts');
@@ -20,7 +20,7 @@ test.each([
     });
     const ended = once(child, 'exit');
     const id = `membership-${child.pid}`;
-    // Of all that it starts nothing ends by a signal to the runner alone.
+    // A signal to the runner alone does not reach the nodes, so the runner must stop them.
     await until('nodes', 60_000, () => {
       return processesOf(id).filter(({ command }) => command.includes('--data-dir')).length >= 3;
     });

@@ -4,7 +4,7 @@ function event(type: string, process: number, value: readonly unknown[]): string
   return `${JSON.stringify({ type, process, f: 'txn', value })}\n`;
 }
 
-/** Two overlapping transactions with many appends each, and a write skew between them. */
+/** Builds two overlapping transactions with many appends each, and a write skew between them. */
 function hugeTransactions(appends: number): string {
   const stepsOf = (own: string, other: string, seen: unknown): readonly unknown[] => [
     ['r', other, seen],
@@ -18,7 +18,10 @@ function hugeTransactions(appends: number): string {
   ].join('');
 }
 
-/** Each transaction reads the write of the previous one, and the last one misses that of the first. */
+/**
+ * Builds a chain in which each transaction reads its predecessor's write, and the last one misses
+ * the first one's.
+ */
 function longChain(length: number): string {
   const steps = Array.from({ length }, (_, i) => [
     ...(i === 0 ? [['w', 'first', 1]] : [['r', 'chain', i]]),
@@ -28,7 +31,10 @@ function longChain(length: number): string {
   return ['invoke', 'ok'].flatMap((type) => steps.map((its, i) => event(type, i, its))).join('');
 }
 
-/** Cases whose size once broke the stack or the budget. Their inputs are built when they are needed. */
+/**
+ * Builds inputs that are large enough to overflow the stack or exceed the budget of a naive
+ * checker.
+ */
 export function largeCases(): readonly RecordedCase[] {
   return [
     {

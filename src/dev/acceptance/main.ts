@@ -1,4 +1,4 @@
-// What Gong promises, run from outside as a user would: npm run acceptance -- NAME… [--short]
+// Runs end-to-end scenarios as a user would: npm run acceptance -- NAME… [--short]
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { endAll, nothingLeft, signalAll } from './processes.ts';
@@ -149,7 +149,9 @@ const unknown = positionals.filter(
   (name) => name !== 'all' && !SCENARIOS.some((scenario) => scenario.name === name),
 );
 if (unknown.length > 0) {
-  say(`no scenario ${unknown.join(', ')}; there are: ${SCENARIOS.map((s) => s.name).join(', ')}`);
+  say(
+    `unknown scenario ${unknown.join(', ')}; available: ${SCENARIOS.map((s) => s.name).join(', ')}`,
+  );
   process.exit(64);
 }
 
@@ -166,17 +168,18 @@ const groups: readonly (readonly [atOnce: number, scenarios: readonly Scenario[]
 const order = groups.flatMap(([, scenarios]) => scenarios);
 const lines = new InOrder(say);
 let failed = 0;
-/** Marks of the scenarios that run now. */
+/** The process tags of the scenarios that are running. */
 const running = new Set<string>();
-/** Set by a signal: the program ends with it. */
+/** A signal sets this promise, which exits the process after the cleanup. */
 let interrupted: Promise<void> | undefined;
 
-// Ctrl-C: what the scenarios have started goes, too. Nodes and guardians live on otherwise, as they should.
+// Nodes and watchdogs are built to outlive their parent, so Ctrl-C must stop them explicitly.
 for (const [signal, code] of [
   ['SIGINT', 130],
   ['SIGTERM', 143],
 ] as const) {
-  // Not once: what removes lock files when a program ends, in a library, ends it at once where nobody listens.
+  // Not `once`: a library that removes lock files on exit ends the process at once if no listener
+  // is left.
   process.on(signal, () => {
     interrupted ??= Promise.all(Array.from(running, endAll)).then(() => process.exit(code));
   });
@@ -194,19 +197,19 @@ async function keep(scenario: Scenario): Promise<void> {
     await run({ isShort: values.short, id, say: (line) => lines.say(at, `  ${line}`) });
     await nothingLeft(id);
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
-    lines.say(at, `  kept, in ${seconds} s; nothing left running`);
+    lines.say(at, `  passed in ${seconds} s; no process left running`);
   } catch (error) {
-    // What it started was ended under it.
+    // The interruption stopped the scenario's processes, so the error is no failure.
     if (interrupted !== undefined) return interrupted;
     failed += 1;
     signalAll(id, 'SIGKILL');
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    lines.say(at, `  BROKEN: ${text}`);
+    lines.say(at, `  FAILED: ${text}`);
   }
   running.delete(id);
   lines.end(at);
 }
 
 for (const [atOnce, scenarios] of groups) await sideBySide(scenarios, atOnce, keep);
-say(`\nacceptance: ${order.length - failed} kept, ${failed} broken`);
+say(`\nacceptance: ${order.length - failed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);

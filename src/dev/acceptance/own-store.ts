@@ -8,7 +8,7 @@ import { ROOT, start } from './gong.ts';
 
 export const STORE_PROGRAM: string = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
 
-/** A store of somebody's own: it belongs to no run, and carries a mark of its own. */
+/** A store that is not started by Gong. Its process has a tag of its own. */
 export interface OwnStore extends AsyncDisposable {
   readonly url: string;
   readonly pid: number;
@@ -23,19 +23,19 @@ export async function startStore(id: string, planted: PlantedFaults = {}): Promi
     url: String(line).trim(),
     pid: child.pid,
     async [Symbol.asyncDispose]() {
-      // SIGKILL: a script may have left it stopped.
+      // Only SIGKILL works if a fault script left the store stopped.
       child.kill('SIGKILL');
       await ended;
     },
   };
 }
 
-/** The example of docs/own-store.md, as a user would have it in a file. */
+/** Returns the example target file from the manual. */
 export function example(root: string = ROOT): string {
   return shownFile('my-target.ts', root);
 }
 
-/** @returns its path */
+/** Writes an executable script that logs its arguments, and returns its path. */
 export async function writeScript(directory: string, name: string, body: string): Promise<string> {
   const file = path.join(directory, name);
   await writeFile(file, `#!/bin/bash\ncd "$(dirname "$0")"\necho "$*" >> ${name}.calls\n${body}\n`);
@@ -43,7 +43,7 @@ export async function writeScript(directory: string, name: string, body: string)
   return file;
 }
 
-/** With what a script was called so far, a line each. */
+/** Returns the arguments of each call of a script from `writeScript`. */
 export function callsOf(script: string): readonly string[] {
   try {
     return readFileSync(`${script}.calls`, 'utf8').split('\n').slice(0, -1);

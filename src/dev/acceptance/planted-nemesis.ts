@@ -1,4 +1,4 @@
-// gong with faults that are not what they claim: node planted-nemesis.ts DECEIT run --nemesis …
+// Runs gong with a defective nemesis: node planted-nemesis.ts DEFECT run --nemesis …
 import type { Cluster } from '../../contracts/cluster.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../../contracts/nemesis.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
@@ -20,7 +20,7 @@ async function continueAll(cluster: Cluster): Promise<void> {
   for (const node of cluster.nodes) await cluster.processes?.resume(node);
 }
 
-/** The fault as it should be, and something else when it has healed. */
+/** Injects the real fault, and calls `act` after the fault has healed. */
 function afterwards(own: Nemesis, act: (cluster: Cluster) => Promise<void>): Nemesis['inject'] {
   return async (cluster, ...what) => {
     const injected = await own.inject(cluster, ...what);
@@ -40,7 +40,7 @@ function withShapes(
   return { ...own, shapes: own.shapes.map((shape) => ({ ...shape, resolve: resolve(shape) })) };
 }
 
-/** Cuts off a follower, and says that it leads. */
+/** Isolates a follower, but reports it as the leader. */
 const misled =
   (shape: NemesisShape): NemesisShape['resolve'] =>
   (view, random): ResolvedFault | undefined => {
@@ -87,7 +87,7 @@ const DECEITS: Readonly<Record<string, (own: Nemesis) => Nemesis>> = {
 };
 
 const deceive = DECEITS[deceit];
-if (deceive === undefined) throw new Error(`no deceit ${deceit}`);
+if (deceive === undefined) throw new Error(`unknown nemesis defect ${deceit}`);
 const planted = new Map([...nemeses].map(([kind, own]) => [kind, deceive(own)]));
 const code = await runProgram(argv, { nemeses: planted });
 await flushed();

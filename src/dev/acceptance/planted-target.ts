@@ -1,4 +1,4 @@
-// A store in gong's own process that is not what it claims to be: the read mode says how not.
+// An in-process store with planted defects. The read mode selects the defect.
 import type { Answer, Invocation, TargetDefinition } from '../../targets/kit.ts';
 
 type Value = Invocation['value'];
@@ -8,14 +8,17 @@ const WAIT_MS_MAX = 500;
 const later = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const data = new Map<string, Value>();
 
-/** Undefined where it does what it should. */
+/** A defective response, or undefined for the correct one. */
 type Twisted = Answer | undefined | Promise<Answer | undefined>;
 
 const DECEITS: Readonly<Record<string, (operation: Invocation) => Twisted>> = {
-  /** None: the workload is what proves little. */
+  /** The store is correct; the scenario supplies a workload that proves little. */
   sound: () => undefined,
   'no-cas': ({ f }) => (f === 'cas' ? { type: 'fail', error: 'not today' } : undefined),
-  /** A CAS that could be applied waits until somebody has written another value: no lie, no use. */
+  /**
+   * A CAS that would succeed waits until the value has changed. The history stays linearizable but
+   * proves little.
+   */
   'refuses-cas': async ({ f, key = '', value }) => {
     if (f !== 'cas') return undefined;
     const [from] = Array.isArray(value) ? value : [];
@@ -49,7 +52,7 @@ export const target: TargetDefinition = {
     async invoke(operation) {
       await later(LATENCY_MS);
       const twisted = DECEITS[readMode]?.(operation);
-      // What is not awaited happens at once, between two turns of anybody else.
+      // Without an `await`, the operation is atomic.
       return (twisted instanceof Promise ? await twisted : twisted) ?? serve(operation);
     },
   }),

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
-/** Every process that a scenario starts carries this in its environment, and so do its children. */
+/** The environment variable that tags every process of a scenario, including its children. */
 const MARK = 'GONG_ACCEPTANCE';
 
 export function marked(id: string): NodeJS.ProcessEnv {
@@ -12,14 +12,17 @@ export interface Left {
   readonly command: string;
 }
 
-/** Processes of this mark that run now, this one left out. */
+/** Lists the running processes with this tag, except the current process. */
 export function processesOf(id: string): readonly Left[] {
   return processesWhere((pid) =>
     readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0').includes(`${MARK}=${id}`),
   );
 }
 
-/** Processes that work in this folder. Redis and PostgreSQL write their title over the mark. */
+/**
+ * Lists processes by working directory. Redis and PostgreSQL overwrite their environment with a
+ * process title.
+ */
 export function processesIn(folder: string): readonly Left[] {
   return processesWhere((pid) => readlinkSync(`/proc/${pid}/cwd`).startsWith(folder));
 }
@@ -30,17 +33,17 @@ function processesWhere(isMeant: (pid: string) => boolean): readonly Left[] {
     if (!/^\d+$/.test(name) || Number(name) === process.pid) continue;
     try {
       if (!isMeant(name)) continue;
-      // A zombie has no memory left, and so no command.
+      // A zombie has an empty command line.
       const command = readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' ').trim();
       if (command !== '') found.push({ pid: Number(name), command });
     } catch {
-      // It ended while we looked.
+      // The process exited during the scan.
     }
   }
   return found;
 }
 
-/** Resolves when `isDone`, looking every 50 ms. @throws after `limitMs`, saying what was awaited */
+/** Polls `isDone` every 50 ms, and throws after `limitMs`. */
 export async function until(
   what: string,
   limitMs: number,
@@ -48,26 +51,28 @@ export async function until(
 ): Promise<void> {
   const end = performance.now() + limitMs;
   while (!(await isDone())) {
-    if (performance.now() > end) throw new Error(`not within ${limitMs} ms: ${what}`);
+    if (performance.now() > end)
+      throw new Error(`timed out after ${limitMs} ms while waiting for ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }
 
-/** A signal for every process of this mark. */
 export function signalAll(id: string, signal: NodeJS.Signals): void {
   for (const { pid } of processesOf(id)) {
     try {
       process.kill(pid, signal);
     } catch {
-      // It ended by itself.
+      // The process has already exited.
     }
   }
 }
 
-/** What a harness does at Ctrl-C takes a second or two; on a busy machine so long at most. */
+/** The time for the cleanup after SIGINT. It takes two seconds on an idle machine. */
 const INTERRUPTED_MS = 30_000;
 
-/** Ends every process of this mark: as Ctrl-C does, so that they clean up, and then without asking. */
+/**
+ * Stops every process with this tag: first with SIGINT, so that it cleans up, then with SIGKILL.
+ */
 export async function endAll(id: string): Promise<void> {
   signalAll(id, 'SIGINT');
   await until('processes to end', INTERRUPTED_MS, () => processesOf(id).length === 0).catch(() =>
@@ -75,12 +80,12 @@ export async function endAll(id: string): Promise<void> {
   );
 }
 
-/** @throws when a process of this mark still runs after `limitMs` */
+/** Throws if a process with this tag is still running after `limitMs`. */
 export async function nothingLeft(id: string, limitMs: number = 30_000): Promise<void> {
   try {
     await until('every process to end', limitMs, () => processesOf(id).length === 0);
   } catch (cause) {
     const left = processesOf(id).map(({ pid, command }) => `${pid} ${command}`);
-    throw new Error(`left running: ${left.join('; ')}`, { cause });
+    throw new Error(`processes left running: ${left.join('; ')}`, { cause });
   }
 }

@@ -1,20 +1,20 @@
-/** One input with a known right answer, as a command line. */
+/** A command line with an input whose correct result is known. */
 export interface RecordedCase {
   readonly claim: string;
   /** The arguments of `gong`, with `FILE` for the history and `FILE2` for a second file. */
   readonly command: string;
   readonly exit: number;
-  /** What the output says, and what it must not say. */
+  /** `expected` must match the output, and `omits` must not. */
   readonly says?: RegExp;
   readonly omits?: RegExp;
-  /** The files of the same case in the shared collection, and its command where that differs. */
+  /** The files of the same case in the shared collection. */
   readonly shared: readonly string[];
   readonly sharedCommand?: string;
   /** The contents of `FILE` and `FILE2`, by their names. */
   readonly own: Readonly<Record<string, string>>;
 }
 
-/** Events of Jepsen, each written as `process type f value`. */
+/** Writes Jepsen events, each given as `process type f value`, as EDN. */
 function edn(...events: readonly string[]): { readonly 'history.edn': string } {
   const lines = events.map((event) => {
     const [, process, type, f, value] = /^(\S+) (\S+) (\S+) (.*)$/.exec(event) ?? [];
@@ -23,7 +23,9 @@ function edn(...events: readonly string[]): { readonly 'history.edn': string } {
   return { 'history.edn': lines.join('') };
 }
 
-/** Transactions that commit one after the other. Reads are invoked with nil. */
+/**
+ * Returns the events of transactions that commit one after the other. Reads are invoked with nil.
+ */
 function serial(...transactions: readonly string[]): readonly string[] {
   return transactions.flatMap((steps, i) => [
     `${i} invoke txn ${asked(steps)}`,
@@ -31,7 +33,7 @@ function serial(...transactions: readonly string[]): readonly string[] {
   ]);
 }
 
-/** Transactions that all overlap, and commit. */
+/** Returns the events of transactions that all overlap and commit. */
 function concurrent(...transactions: readonly string[]): readonly string[] {
   const events = serial(...transactions);
   return [0, 1].flatMap((half) => events.filter((_, i) => i % 2 === half));
@@ -45,7 +47,7 @@ function jsonl(...events: readonly object[]): string {
   return events.map((event) => `${JSON.stringify(event)}\n`).join('');
 }
 
-/** Both events of a transaction in JSON. */
+/** Returns the invocation and the completion of a transaction as JSON events. */
 function txn(fields: object, value: unknown, done: object = { value }): readonly object[] {
   return [
     { type: 'invoke', f: 'txn', value, ...fields },
@@ -71,7 +73,7 @@ const PORCUPINE = { process: 'ClientId', start: 'Call', end: 'Return' };
 
 export const RECORDED_CASES: readonly RecordedCase[] = [
   {
-    claim: 'an operation from time 0 to time 0 has an end',
+    claim: 'an operation from time 0 to time 0 counts as completed',
     command: 'check FILE',
     exit: 1,
     shared: ['recorded/first-write-at-time-zero.csv'],
@@ -100,7 +102,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     ),
   },
   {
-    claim: 'a mapped value wins over a field that is called input',
+    claim: 'a mapped value field takes precedence over a field named input',
     command: 'check FILE --mapping FILE2',
     exit: 0,
     shared: ['recorded/value-inside-input-VALID.json', 'recorded/value-inside-input.mapping.json'],
@@ -275,7 +277,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     ),
   },
   {
-    claim: 'blank lines carry nothing',
+    claim: 'blank lines are ignored',
     command: 'check FILE',
     exit: 0,
     shared: ['recorded/blank-lines-VALID.jsonl'],
@@ -289,7 +291,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     },
   },
   {
-    claim: "a mapping wins over the guess that a file is etcd's",
+    claim: "a mapping takes precedence over the detection of etcd's format",
     command: 'check FILE --mapping FILE2',
     exit: 0,
     shared: ['recorded/porcupine-fields-VALID.jsonl', 'recorded/porcupine-fields.mapping.json'],
@@ -311,7 +313,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     },
   },
   {
-    claim: 'a history that proves nothing is not valid',
+    claim: 'a history without a completed operation has the verdict unknown',
     command: 'check FILE --json',
     exit: 5,
     says: /^(?=.*"valid":"unknown")(?=.*its 2 operations)/s,
@@ -344,7 +346,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     own: edn(...serial('[[:w :a "5"]]', '[[:r :a 5]]')),
   },
   {
-    claim: 'a rising index means one log',
+    claim: 'events with an increasing index are read as one log',
     command: 'check FILE',
     exit: 0,
     omits: /logs stand/,
@@ -370,7 +372,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     },
   },
   {
-    claim: 'an alias of output has the results',
+    claim: 'a field that is an alias of output holds the results',
     command: 'check FILE',
     exit: 0,
     shared: ['isolation/alias-output.jsonl'],
@@ -382,7 +384,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     },
   },
   {
-    claim: 'fractions of times count',
+    claim: 'fractional timestamps are compared exactly',
     command: 'check FILE',
     exit: 0,
     shared: ['isolation/fraction-times.jsonl'],
@@ -414,7 +416,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     ),
   },
   {
-    claim: 'a cut line does not swallow the rest of the file',
+    claim: 'a truncated line in the middle of a file is an error',
     command: 'check FILE',
     exit: 64,
     shared: ['isolation/swallowed-rest.jsonl'],
@@ -465,7 +467,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     },
   },
   {
-    claim: 'a transaction reads what it has not written yet',
+    claim: 'a transaction that reads its own later write violates read committed',
     command: 'check FILE --isolation read-committed',
     exit: 1,
     shared: ['isolation/future-read.edn'],

@@ -9,18 +9,18 @@ import { ROOT } from './gong.ts';
 import { kitDirectories, readKitJson } from './released/kit.ts';
 import { commandsOf, ENTRY_POINTS, type Surface, surfaceOf } from './surface.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout is generous because the machine may be busy.
 vi.setConfig({ testTimeout: 120_000 });
 
 const KITS = kitDirectories().map((directory) => [path.basename(directory), directory]);
 
-/** `--set` takes nothing else; whatever takes a word takes this one. */
+/** Every flag that takes a value accepts this one, including `--set`. */
 const SOME_VALUE = 'a=b';
 
-describe.each(KITS)('what worked with %s', (_, directory) => {
+describe.each(KITS)('compatibility with release %s', (_, directory) => {
   const surface = readKitJson(directory, 'surface.json') as Surface;
 
-  test('is exported under the same names', async () => {
+  test('every export of the release still exists', async () => {
     const { exports } = await surfaceOf(ROOT);
     for (const [entryPoint, names] of Object.entries(surface.exports)) {
       expect(names.length).toBeGreaterThan(0);
@@ -28,7 +28,7 @@ describe.each(KITS)('what worked with %s', (_, directory) => {
     }
   });
 
-  test('is asked for with the same flags and words', async () => {
+  test('every command, flag, model, workload and nemesis of the release is still accepted', async () => {
     const commands = await commandsOf(ROOT);
     const refused: string[] = [];
     for (const [name, flags] of Object.entries(surface.commands)) {
@@ -38,7 +38,7 @@ describe.each(KITS)('what worked with %s', (_, directory) => {
         const words = takes === 'nothing' ? [[flag]] : choices.map((value) => [flag, value]);
         if (takes === 'a value or nothing') words.push([flag]);
         for (const line of words) {
-          // What is no value of a flag is left over.
+          // The parser leaves over any argument that it did not take as the value of a flag.
           const left = command?.parseOptions(line);
           if (left?.unknown.length !== 0 || left.operands.length !== 0) {
             refused.push([name, ...line].join(' '));
@@ -53,7 +53,7 @@ describe.each(KITS)('what worked with %s', (_, directory) => {
     }
   });
 
-  test('is read from its run directories, and judged as it was', async () => {
+  test('the run directories of the release are readable and get the same verdicts', async () => {
     // Comparisons and sweeps have results directories of their own.
     const histories = globSync('results/**/history.jsonl', { cwd: directory });
     const folders = new Set(histories.map((file) => path.join(directory, file, '../../..')));
@@ -70,7 +70,7 @@ describe.each(KITS)('what worked with %s', (_, directory) => {
         valid: verdict?.valid,
         seed: manifest?.seed,
       });
-      // The scenario `released` judges transactions again, with `gong check`.
+      // The scenario `released` checks the transaction histories with `gong check`.
       if (verdict?.transactions !== undefined) continue;
       const model = manifest?.model ?? '';
       const again = await judgeFile(record.paths.history, { model, now: () => 0 });
@@ -90,8 +90,7 @@ describe.each(KITS)('what worked with %s', (_, directory) => {
   });
 });
 
-// The test of the test: what is not there is found.
-test('a flag that no command has is refused', async () => {
+test('the compatibility check notices an unknown flag', async () => {
   const run = (await commandsOf(ROOT)).get('run');
   expect(run?.parseOptions(['--worklaod', 'x']).unknown).toEqual(['--worklaod', 'x']);
 });
@@ -101,7 +100,7 @@ test('every export of the package is an entry point that the kits record', () =>
   expect(subpaths.map((name) => name.replace('./', 'gong/'))).toEqual(Object.keys(ENTRY_POINTS));
 });
 
-test('a missing field, a new type and a changed value are found, and a new field is accepted', () => {
+test('the comparison of JSON documents reports removed fields, changed types and changed values, but not new fields', () => {
   const of = (document: unknown) => ({
     fields: fieldsOf(document),
     values: valuesOf(document, /^runs\[0\]\.exit$/),
@@ -112,7 +111,7 @@ test('a missing field, a new type and a changed value are found, and a new field
   );
   expect(differences(before, of({ runs: [{ exit: '1', seed: null }] }))).toEqual([
     'runs[].exit was null or number, and is string',
-    'no total',
+    'the field total is missing',
     'runs[0].exit was 1, and is "1"',
   ]);
 });

@@ -3,7 +3,6 @@ import path from 'node:path';
 import { CASES } from '../testing/needs.ts';
 import type { RecordedCase } from './recorded-cases.ts';
 
-/** One command line for a case. */
 export interface CaseRun {
   readonly recorded: RecordedCase;
   /** The name of the input in reports. */
@@ -13,9 +12,9 @@ export interface CaseRun {
 }
 
 /**
- * Writes the project's own inputs into a directory.
+ * Writes the project's own inputs into a directory, and returns a command line for each.
  *
- * @param hasShared - also returns a run for each input in the shared collection
+ * @param hasShared - whether to add a command line for each input of the shared collection
  */
 export function runsOf(
   cases: readonly RecordedCase[],
@@ -53,7 +52,7 @@ function argsOf(command: string, [first = '', second = '']: readonly string[]): 
     .map((word) => (word === 'FILE' ? first : word === 'FILE2' ? second : word));
 }
 
-/** Whether a command ended as its case says. The name of a file says nothing about its content. */
+/** Checks the exit code and the output. File names are removed first, so that they cannot match. */
 export function isAsRecorded(
   { recorded, files }: CaseRun,
   code: number | null,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { InOrder, sideBySide } from './side-by-side.ts';
 
-test('lines of those that run at once are told whole and in their order', () => {
+test('the output of concurrent tasks is printed task by task, in the order of the tasks', () => {
   const told: string[] = [];
   const lines = new InOrder((line) => told.push(line));
   lines.say(1, 'b1');
@@ -18,7 +18,7 @@ test('lines of those that run at once are told whole and in their order', () => 
   expect(told).toEqual(['a1', 'a2', 'b1', 'c1', 'c2']);
 });
 
-test('so many at once, never more, each once and started in their order', async () => {
+test('runConcurrently starts each item once, in order, and never exceeds the concurrency limit', async () => {
   const started: number[] = [];
   let running = 0;
   let most = 0;

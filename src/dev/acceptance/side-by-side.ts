@@ -1,6 +1,6 @@
 /**
- * What several say that run at once, one after the other in their order, so that lines never mix: the
- * first is told as it speaks, the others as soon as all before them have ended.
+ * Prints the lines of concurrent tasks without interleaving. The first unfinished task prints at
+ * once; the lines of later tasks are buffered.
  */
 export class InOrder {
   readonly #print: (line: string) => void;
@@ -12,7 +12,7 @@ export class InOrder {
     this.#print = print;
   }
 
-  /** @param at - whose line it is, counted from 0 */
+  /** @param at - the index of the task */
   say(at: number, line: string): void {
     if (at === this.#turn) this.#print(line);
     else this.#kept.set(at, [...(this.#kept.get(at) ?? []), line]);
@@ -28,7 +28,7 @@ export class InOrder {
   }
 }
 
-/** Starts them in their order, so many at once. `run` must not throw. */
+/** Starts the items in order, at most `atOnce` at a time. `run` must not throw. */
 export async function sideBySide<T>(
   items: Iterable<T>,
   atOnce: number,

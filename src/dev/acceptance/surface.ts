@@ -1,4 +1,4 @@
-/** The names that users of a version rely on: its exports, commands and flags. Each kit has them in `surface.json`. */
+/** A command-line flag, as recorded in the `surface.json` of a release kit. */
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
@@ -8,27 +8,27 @@ import type { Command } from 'commander';
 export interface Flag {
   readonly flag: string;
   readonly takes: 'nothing' | 'a value' | 'a value or nothing';
-  /** Its values where only these are taken. */
+  /** The accepted values, if the flag restricts them. */
   readonly choices?: readonly string[];
 }
 
 export interface Surface {
-  /** By the name that is imported: values and types. */
+  /** The exported values and types of each entry point. */
   readonly exports: Readonly<Record<string, readonly string[]>>;
-  /** By command: `image build`. */
+  /** The flags of each command, such as `image build`. */
   readonly commands: Readonly<Record<string, readonly Flag[]>>;
-  /** What flags name: models, engines, workloads, nemeses with their shapes. */
+  /** The names that flags accept: models, engines, workloads, and nemeses with their shapes. */
   readonly words: Readonly<Record<string, readonly string[]>>;
 }
 
-/** What users import, and the file that it is. */
+/** The source file of each public entry point. */
 export const ENTRY_POINTS: Readonly<Record<string, string>> = {
   'gong/checker': 'checker/index.ts',
   'gong/config': 'src/experiments/nightly/config/kit.ts',
   'gong/target': 'src/targets/kit.ts',
 };
 
-/** @param root - of a checkout whose packages are installed */
+/** Lists the exports, commands and flags of a checkout whose packages are installed. */
 export async function surfaceOf(root: string): Promise<Surface> {
   const exports = Object.fromEntries(
     Object.entries(ENTRY_POINTS)
@@ -60,13 +60,13 @@ async function wordsOf(root: string): Promise<Surface['words']> {
   };
 }
 
-/** The exports of an entry point, which declares nothing itself. */
+/** Lists the exports of an entry point, which must consist only of re-exports. */
 function exportsOf(file: string): readonly string[] {
   const code = readFileSync(file, 'utf8').replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
   const lists = [...code.matchAll(/export\s+(?:type\s+)?\{([^}]*)\}/g)];
   const modules = [...code.matchAll(/export \* from '([^']+)'/g)];
   if (lists.length + modules.length !== code.match(/\bexport\b/g)?.length)
-    throw new Error(`${file} has other exports`);
+    throw new Error(`${file} has an export that is not a re-export`);
   return lists
     .flatMap(([, names = '']) => names.split(','))
     .map((name) => /(\w+)\s*$/.exec(name)?.[1])
@@ -75,12 +75,12 @@ function exportsOf(file: string): readonly string[] {
     .toSorted();
 }
 
-/** Every command by its words, `image build` among them. */
+/** Loads the parser of every command, including subcommands such as `image build`. */
 export async function commandsOf(root: string): Promise<ReadonlyMap<string, Command>> {
   const found = new Map<string, Command>();
   const whole = await parserOf(root, []);
   for (const { name } of named(whole)) {
-    // What the flags of a verb may name is known only where it is called.
+    // A command adds its choices and flags only when the command line names it.
     const again = named(await parserOf(root, name.split(' ')));
     for (const one of again) if (one.name === name) found.set(name, one.command);
   }
@@ -97,7 +97,7 @@ function named(
   });
 }
 
-/** The parser that a command line is given to; it is taken away before it begins. */
+/** Intercepts the parser that `runProgram` builds for a command line, before it parses. */
 async function parserOf(root: string, argv: readonly string[]): Promise<Command> {
   const url = pathToFileURL(path.join(root, 'src/cli/program.ts')).href;
   const { runProgram } = (await import(url)) as {
@@ -119,7 +119,7 @@ async function parserOf(root: string, argv: readonly string[]): Promise<Command>
     if (parse !== undefined) Object.defineProperty(prototype, 'parseAsync', parse);
   }
   const [parser] = parsers;
-  if (parser === undefined) throw new Error(`${url} parses with something else`);
+  if (parser === undefined) throw new Error(`${url} did not call commander's parseAsync`);
   return parser;
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
 import { testGreater } from './rank-test.ts';
 
-/** The share of all ways to deal out the values that make `a` at least as great: the definition. */
+/** Computes the exact p-value by enumerating all assignments of the values to the two samples. */
 function exactly(a: readonly number[], b: readonly number[]): number {
   const all = [...a, ...b];
   const u = (left: readonly number[], right: readonly number[]): number => {
@@ -29,7 +29,7 @@ function exactly(a: readonly number[], b: readonly number[]): number {
   return greater / ways;
 }
 
-test('the approximation agrees with the count of all ways, ties or not', () => {
+test('the approximate p-value of the rank test agrees with the exact one, with and without ties', () => {
   const random = makeRandom(1);
   for (let round = 0; round < 40; round++) {
     const top = round % 2 === 0 ? 1_000_000 : 8;
@@ -41,7 +41,7 @@ test('the approximation agrees with the count of all ways, ties or not', () => {
   }
 });
 
-test('samples of one distribution are seldom called different, shifted ones nearly always', () => {
+test('the rank test rarely rejects samples of one distribution, and nearly always detects a shift', () => {
   const random = makeRandom(2);
   const draw = (shift: number): number[] =>
     Array.from({ length: 30 }, () => random.float() * 1000 + shift);
@@ -55,7 +55,7 @@ test('samples of one distribution are seldom called different, shifted ones near
   expect(found(-300)).toBe(0);
 });
 
-test('a known value: ranks 4 to 6 of 6, and values that are all equal', () => {
+test('the rank test gives the known p-values for ranks 4 to 6 of 6 and for equal values', () => {
   const { shareGreater, pValue } = testGreater([4, 5, 6], [1, 2, 3]);
   expect(shareGreater).toBe(1);
   // U = 9, mean 4.5, variance 5.25: z = 4 / 2.2913

@@ -1,20 +1,19 @@
 import { upperTail } from '../../analysis/statistics/normal-tail.ts';
 
-/** What a rank test says of two samples. */
 export interface RankTest {
-  /** Of all pairs (a, b), the share with a > b; ties count half. 0.5: neither tends to be larger. */
+  /** The share of all pairs (a, b) with a > b, where ties count half. */
   readonly shareGreater: number;
-  /** How probable so large a share is when both are drawn from one distribution. */
+  /** The probability of a share this large if both samples have one distribution. */
   readonly pValue: number;
 }
 
 /**
- * Whether values of `a` tend to be greater than those of `b`: Mann and Whitney's U, one-sided, by the normal
- * approximation with corrections for ties and continuity. Good from about eight values each.
+ * Tests whether values of `a` tend to be greater than those of `b`: the one-sided Mann–Whitney U
+ * test, by the normal approximation with tie and continuity corrections. It needs about eight
+ * values in each sample.
  *
- * @param a - at least one
- * @param b - at least one
- * @see Mann & Whitney 1947, On a test of whether one of two random variables is stochastically larger
+ * @see Mann & Whitney 1947, On a test of whether one of two random variables is stochastically
+ *   larger
  */
 export function testGreater(a: readonly number[], b: readonly number[]): RankTest {
   const pairs = a.length * b.length;
@@ -30,7 +29,7 @@ export function testGreater(a: readonly number[], b: readonly number[]): RankTes
   return { shareGreater, pValue: upperTail(z) };
 }
 
-/** Equal values share the mean of their ranks. */
+/** Ranks the values. Equal values share the mean of their ranks. */
 function ranksOf(sorted: readonly number[]): {
   readonly rankOf: ReadonlyMap<number, number>;
   readonly tieSum: number;

@@ -1,5 +1,4 @@
-// Measures what the statistics of one operation cost the clients' event loop: npm run
-// bench:statistics
+// Measures the event-loop time to record the statistics of one operation: npm run bench:statistics
 import { PhaseTracker } from '../../analysis/statistics/phase.ts';
 import { RunStatistics } from '../../analysis/statistics/run-statistics.ts';
 

@@ -2,28 +2,31 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { build } from 'esbuild';
 
-/** What of a package becomes part of Gong's own, and so is installed by nobody. */
+/** A dependency that is bundled into Gong's package instead of being installed. */
 export interface BuiltIn {
   readonly name: string;
-  /** What Gong uses of it; the rest is left out. */
+  /** The exports that Gong uses. The rest of the package is left out. */
   readonly exports: readonly string[];
-  /** Addons that it uses where they are installed, and does without elsewhere. */
+  /** Optional native addons, which stay external. */
   readonly optional: readonly string[];
 }
 
-/** Its name in `dist/`. */
+/** Returns the name of the bundle in `dist/`. */
 export function builtInFile(name: string): string {
   return `built-in-${name.replaceAll(/[^a-z0-9]+/g, '-')}.js`;
 }
 
-/** Packages in the older format ask for these names, which an ES module does not have. */
+/** CommonJS packages need these names, which an ES module lacks. */
 const OLDER_FORMAT = `import { createRequire as __createRequire } from 'node:module';
 import { fileURLToPath as __fileURLToPath } from 'node:url';
 const require = __createRequire(import.meta.url);
 const __filename = __fileURLToPath(import.meta.url);
 const __dirname = __fileURLToPath(new URL('.', import.meta.url));`;
 
-/** Writes what Gong uses of a package into one file, and beside it the licences of all that is in there. */
+/**
+ * Bundles the used exports of a package into one file, and writes the licences of its contents
+ * beside it.
+ */
 export async function writeBuiltIn(root: string, outdir: string, builtIn: BuiltIn): Promise<void> {
   const outfile = path.join(outdir, builtInFile(builtIn.name));
   const { metafile } = await build({
@@ -50,7 +53,7 @@ export async function writeBuiltIn(root: string, outdir: string, builtIn: BuiltI
   );
 }
 
-/** The text that each package asks to be kept beside copies of it. */
+/** Collects the licence text of every bundled package. */
 function licencesOf(root: string, inputs: readonly string[]): string {
   const folders = new Set(
     inputs.flatMap((input) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? []),

@@ -5,7 +5,7 @@ import { build, type OutputFile, type Plugin } from 'esbuild';
 import { pageBundle } from '../../report/html/bundle.ts';
 import { builtInFile } from './built-in.ts';
 
-/** Files that others load by name, and what they are called in `dist/`. */
+/** The public entry points, and their names in `dist/`. */
 const DOORS: ReadonlyMap<string, string> = new Map([
   ['src/cli/main.ts', 'main'],
   ['checker/index.ts', 'checker'],
@@ -14,28 +14,27 @@ const DOORS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * `new URL('./thread.ts', import.meta.url)` names a program that is started as a thread or a process, or a
- * module; with a stroke at its end a folder of data.
+ * `new URL('./thread.ts', import.meta.url)` names a thread, process or module. With a trailing
+ * slash it names a data folder.
  */
 const NAMED = /new URL\(\s*'(\.[^']+(?:\.ts|\/))',\s*import\.meta\.url,?\s*\)/g;
 
-/** In a text that is written into another program, and right there. */
+/** This use of `import.meta` is part of a banner for another bundle, and is correct there. */
 const OF_ANOTHER_PROGRAM = 'createRequire(import.meta.url)';
 
 export interface PackageOptions {
-  /** Gong's own folder. */
   readonly root: string;
   readonly outdir: string;
-  /** Of the sources, as manifests name it; null where it is not known. */
+  /** The git revision of the sources, if it is known. */
   readonly revision: string | null;
-  /** Packages that are built in. All others are dependencies that an installation brings. */
+  /** The packages that are bundled. All others remain dependencies. */
   readonly builtIn: readonly string[];
 }
 
 /**
- * Writes the sources as JavaScript into one flat folder. A short command takes most of its time for loading
- * files, so modules that are always loaded together become one. What is started by its name gets a file of its
- * own, found in the sources: there is no list that could be forgotten.
+ * Bundles the sources into one flat folder. Module loading dominates short commands, so modules
+ * that always load together become one file. Programs that are started by path are found in the
+ * sources and get their own files.
  */
 export async function bundlePackage(options: PackageOptions): Promise<void> {
   mkdirSync(options.outdir, { recursive: true });
@@ -47,7 +46,7 @@ export async function bundlePackage(options: PackageOptions): Promise<void> {
       for (const { path: file, contents } of files) writeFileSync(file, contents);
       return;
     }
-    // What was named for the first time is an entry of the next round, and may name others.
+    // Newly found files are entries of the next round, and may name further files.
   }
 }
 
@@ -80,7 +79,9 @@ async function bundleEntries(
   return outputFiles;
 }
 
-/** Lets `new URL(…, import.meta.url)` find what became of the file, and notes it as an entry. */
+/**
+ * Rewrites `new URL(…, import.meta.url)` to the bundled file, and registers that file as an entry.
+ */
 function namedFiles({ root, outdir }: PackageOptions, entries: Map<string, string>): Plugin {
   return {
     name: 'named-files',
@@ -93,7 +94,11 @@ function namedFiles({ root, outdir }: PackageOptions, entries: Map<string, strin
           .match(/import\.meta\.\w+/);
         if (others !== null) {
           const where = path.relative(root, file);
-          return { errors: [{ text: `${others[0]} in ${where} is another place in dist/` }] };
+          return {
+            errors: [
+              { text: `${others[0]} in ${where} would point to the wrong location in dist/` },
+            ],
+          };
         }
         const contents = text.replaceAll(NAMED, (_, specifier: string) => {
           const found = path.resolve(path.dirname(file), specifier);
@@ -112,7 +117,7 @@ function namedFiles({ root, outdir }: PackageOptions, entries: Map<string, strin
   };
 }
 
-/** Who installed Gong has no checkout of it to ask. */
+/** Inlines the revision, because an installed package has no git checkout. */
 function knownRevision(revision: string | null): Plugin {
   return {
     name: 'known-revision',
@@ -124,7 +129,7 @@ function knownRevision(revision: string | null): Plugin {
   };
 }
 
-/** Who installed Gong has no sources of the page that reports are shown in. */
+/** Inlines the report page's script, because an installed package lacks its sources. */
 function readyPage(): Plugin {
   return {
     name: 'ready-page',

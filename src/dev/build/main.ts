@@ -1,4 +1,4 @@
-// Writes what is published into dist/: npm run build
+// Builds the published package in dist/: npm run build
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import path from 'node:path';
@@ -10,8 +10,8 @@ const ROOT = path.resolve(import.meta.dirname, '../../..');
 const DIST = path.join(ROOT, 'dist');
 
 /**
- * Gong takes the client of Docker's API from testcontainers, and nothing else. Installed as a dependency it would
- * bring 110 packages and 36 MB.
+ * Gong uses only the Docker client of testcontainers. As a dependency, it would add 110 packages
+ * and 36 MB.
  */
 const BUILT_IN: readonly BuiltIn[] = [
   { name: 'testcontainers', exports: ['getContainerRuntimeClient'], optional: ['cpu-features'] },

@@ -1,5 +1,5 @@
-// npm runs this after an installation in a clone, and where it installs Gong from a git URL: there the package
-// has to be built first. Plain JavaScript, since the Node that runs it may read nothing else.
+// npm runs this script after installing a clone, and when it installs Gong from a git URL, which
+// needs a build. It is plain JavaScript because the system's Node may not read TypeScript.
 import { existsSync } from 'node:fs';
 
 const needed = ['typescript', 'esbuild'].map(
@@ -8,10 +8,10 @@ const needed = ['typescript', 'esbuild'].map(
 const canRead = Number.parseInt(process.versions.node, 10) >= 24;
 
 if (process.env.npm_command === 'pack') {
-  // `prepack` has built it.
+  // `prepack` has already built the package.
 } else if (canRead && needed.every((file) => existsSync(file))) {
   await import('./main.ts');
 } else {
-  // `npm ci --omit=dev` in a clone: the command gong runs the sources and needs no build.
-  process.stdout.write('gong: not built, since development packages are left out\n');
+  // After `npm ci --omit=dev` in a clone, `gong` runs the sources and needs no build.
+  process.stdout.write('gong: not built, because the development dependencies are not installed\n');
 }

@@ -4,22 +4,22 @@ import type { Numbered } from './instrument.ts';
 import { findMutations, type Mutation } from './mutations.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-/** What must not be wrong anywhere. */
+/** The folders whose code is mutated. */
 const FOLDERS = ['src/raft/core', 'src/raft/driver'];
 
-/** A mutation with its place, and the number by which it is switched on. */
+/** A mutation with its location, and the id that switches it on. */
 export interface Mutant extends Mutation {
   readonly id: number;
-  /** From the repository's root. */
+  /** The path from the repository root. */
   readonly file: string;
   readonly line: number;
-  /** All that stands in its first line. */
+  /** The text of the first line of the mutated code. */
   readonly lineText: string;
-  /** What stands there. */
+  /** The code that the mutation replaces. */
   readonly original: string;
 }
 
-/** Everything that may be changed in the core and the driver. The same sources give the same numbers. */
+/** Lists all mutants of the Raft core and driver. Equal sources give equal ids. */
 export function readMutants(): readonly Mutant[] {
   const mutants: Mutant[] = [];
   for (const file of FOLDERS.flatMap(codeIn)) {
@@ -40,7 +40,7 @@ export function readMutants(): readonly Mutant[] {
   return mutants;
 }
 
-/** The sources of all these mutants with them in it, by the path of the file. */
+/** Returns the instrumented source of every file that has a mutant, by path. */
 export function sourcesWith(
   mutants: readonly Mutant[],
   instrument: (source: string, mutants: readonly Numbered[]) => string,

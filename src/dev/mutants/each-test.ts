@@ -1,4 +1,4 @@
-// Tries mutants by each test, before it runs as it is.
+// This setup file runs each test once for every mutant, before the test's normal run.
 import fc from 'fast-check';
 import { beforeEach, inject, TestRunner } from 'vitest';
 import { Trials } from './trials.ts';
@@ -9,14 +9,14 @@ declare module 'vitest' {
   }
 }
 
-/** So often all else has its turn before a test that does nothing counts as stuck. */
+/** A test counts as stuck after this many event-loop turns without progress. */
 const IDLE_TURNS_MAX = 100;
 
 const trials = new Trials(inject('folderOfMutants'));
-// The same values each time; one that fails is enough.
+// Inputs must be the same for every mutant, and shrinking is not needed.
 fc.configureGlobal({ seed: 1, endOnFailure: true });
 
-/** These tests wait for no clock and no file: where nothing happens, nothing ever will. */
+/** These tests use no timer or file, so a test without progress will never finish. */
 async function untilStuck(): Promise<never> {
   let turns = -1;
   for (let idle = 0; idle < IDLE_TURNS_MAX; idle++) {
@@ -24,7 +24,7 @@ async function untilStuck(): Promise<never> {
     if (trials.turns !== turns) idle = 0;
     turns = trials.turns;
   }
-  throw new Error('the test waits for what never comes');
+  throw new Error('the test is stuck');
 }
 
 beforeEach(async ({ task }) => {

@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import type { Mutant } from './catalogue.ts';
 import type { Operator } from './mutations.ts';
 
-/** Mutants that nobody can tell from the code from outside, and why. */
+/** Mutants whose behaviour equals that of the original code, with the reason. */
 export interface Equivalent {
   readonly file: string;
   readonly operators: readonly Operator[];
-  /** The first line of the code that is changed, from its first to its last character. */
+  /** The first line of the mutated code, trimmed. */
   readonly line: string;
-  /** What is changed in it; absent where it does not matter. */
+  /** The mutated expression. If it is absent, every mutant of the line matches. */
   readonly code?: string;
   readonly why: string;
 }

@@ -1,16 +1,15 @@
 import type { Mutation } from './mutations.ts';
 
-/** With the number by which it is switched on. */
 export type Numbered = Mutation & { readonly id: number };
 
-/** Writes what stands in place of the code that a mutation changes; `original` has those within it. */
+/** Returns the replacement for mutated code. `original` already contains the nested mutants. */
 type Write = (mutant: Numbered, original: string) => string;
 
 /**
- * The same source with all mutants in it, each behind a switch, so that one process can run them one after
- * the other (mutant schemata, Untch et al. 1993). Lines stay where they are.
+ * Inserts all mutants into the source, each behind a switch, so that one process can run them all
+ * (mutant schemata, Untch et al. 1993). Line numbers do not change.
  *
- * @param mutants - in the order of the text, outer ones first
+ * @param mutants - in source order, outer ones first
  */
 export function withSwitches(source: string, mutants: readonly Numbered[]): string {
   return render({ source, from: 0, to: source.length, mutants }, ({ id, text }, original) =>
@@ -21,8 +20,8 @@ export function withSwitches(source: string, mutants: readonly Numbered[]): stri
 }
 
 /**
- * The same source, which tells what mutants would make a difference at once: one that gives the value that
- * the code gives anyhow, each time, cannot be noticed in such a run.
+ * Instruments the source to record which mutants would change a value. A run cannot detect a mutant
+ * that always yields the original value.
  */
 export function withWatches(source: string, mutants: readonly Numbered[]): string {
   return render({ source, from: 0, to: source.length, mutants }, ({ id, text }, original) => {
@@ -32,7 +31,9 @@ export function withWatches(source: string, mutants: readonly Numbered[]): strin
   });
 }
 
-/** May be asked once more without any effect: it calls, awaits and assigns nothing. */
+/**
+ * Returns whether the expression has no call, await or assignment, and so can be evaluated twice.
+ */
 function isPure(text: string): boolean {
   return !/\w\(|\?\.\(|\bawait\b|\byield\b|\+\+|--|=>|(?<![=!<>])=(?!=)/.test(text);
 }

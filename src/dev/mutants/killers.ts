@@ -7,19 +7,22 @@ import { fileURLToPath } from 'node:url';
 import type { Passed } from './switch.ts';
 import { journalBytes, type Order, outcomeOf, readJournal, writeOrder } from './trials.ts';
 
-/** A mutant that makes a process grow without end is stopped here. */
+/** This limit stops a mutant that allocates without bound. */
 const HEAP_MEBIBYTES_MAX = 400;
-/** Whoever computes for so long and writes nothing goes round in circles where no count of turns sees it. */
+/**
+ * A process that uses this much CPU without a journal entry is in a loop that the turn counter
+ * misses.
+ */
 const SILENCE_CPU_SECONDS_MAX = 60;
 const LOOK_MS = 5000;
-/** Of Linux on every architecture that Node runs on (`getconf CLK_TCK`). */
+/** The value of `getconf CLK_TCK` on every Linux architecture that Node supports. */
 const TICKS_PER_SECOND = 100;
 
-/** A program that tries mutants, started as often as one of them ends it. */
+/** Runs a program that tests mutants, and restarts it whenever a mutant crashes it. */
 export class Killers implements Disposable {
   readonly #program: string;
   readonly #folder = mkdtempSync(join(tmpdir(), 'gong-mutants-'));
-  /** What each trial passes, by its name. */
+  /** The mutants that each trial reaches, by the trial's name. */
   #passed: ReadonlyMap<string, Passed> = new Map();
   #end: () => void = () => {};
 
@@ -32,11 +35,7 @@ export class Killers implements Disposable {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  /**
-   * Runs every trial once as the code is.
-   *
-   * @returns mutants that would make a difference in any
-   */
+  /** Runs every trial on the unmutated code, and returns the mutants that any trial reaches. */
   async watch(sources: Order['sources']): Promise<ReadonlySet<number>> {
     writeOrder(this.#folder, { sources, mutants: [], passed: undefined });
     const code = await this.#start();
@@ -47,10 +46,9 @@ export class Killers implements Disposable {
   }
 
   /**
-   * Tries these mutants by each trial that was not tried with them before.
+   * Tests the mutants with each trial that has not yet run them, and returns the killed ones.
    *
-   * @param turnsMax - trials that come by mutants more often are left out
-   * @returns those that were killed
+   * @param turnsMax - trials that pass mutation points more often than this are skipped
    */
   async kill(
     sources: Order['sources'],
@@ -63,7 +61,8 @@ export class Killers implements Disposable {
       const before = readJournal(this.#folder).length;
       const code = await this.#start();
       const journal = readJournal(this.#folder);
-      // Where the last one has not ended it has taken its process with it: the others are still to come.
+      // A mutant without an `ended` event crashed the process; the remaining mutants need a
+      // restart.
       const isCutOff = journal
         .slice(before)
         .some(({ type }, i, since) => type === 'begun' && since[i + 1]?.type !== 'ended');
@@ -93,7 +92,7 @@ export class Killers implements Disposable {
   }
 }
 
-/** Without a /proc to ask, time passes for a process as for everybody. */
+/** Without /proc, wall time stands in for CPU time. */
 function cpuSecondsOf(pid: number | undefined): number {
   try {
     const text = readFileSync(`/proc/${pid}/stat`, 'utf8');

@@ -1,16 +1,17 @@
-// Changes the core and the driver in small ways, and counts who notices: npm run mutants
+// Runs mutation testing on the Raft core and driver: npm run mutants
 import { parseArgs } from 'node:util';
 import { makeRandom } from '../../lib/prng.ts';
 import { type Mutant, readMutants, sourcesWith } from './catalogue.ts';
 import { readEquivalents } from './equivalents.ts';
 import { withSwitches, withWatches } from './instrument.ts';
 import { Killers } from './killers.ts';
-import { percent, reportOf, SCORE_MIN, scoreOf } from './report.ts';
+import { reportOf, SCORE_MIN, scoreOf } from './report.ts';
+import { formatPercent } from '../../lib/text.ts';
 
 const USAGE = `npm run mutants -- [--file src/raft/core/election.ts] [--sample 100] [--seed 1]
   all mutants of src/raft/core and src/raft/driver without --file and --sample`;
 
-/** What is quick comes first: what it kills need not be tried by the others. */
+/** Fast trials run first, so that slower ones need not test the mutants that are already killed. */
 const ROUNDS = [
   { name: 'tests', turnsMax: 3000 },
   { name: 'tests', turnsMax: 12_000 },
@@ -33,7 +34,7 @@ const { values } = parseArgs({
 });
 if (values.help) quit(0, USAGE);
 const sample = Number(values.sample ?? Infinity);
-if (!(sample >= 1)) quit(64, `--sample ${values.sample} is no number of mutants\n${USAGE}`);
+if (!(sample >= 1)) quit(64, `--sample must be a positive number, not ${values.sample}\n${USAGE}`);
 const all = readMutants();
 const inFile = all.filter(({ file }) => values.file === undefined || file === values.file);
 if (inFile.length === 0) quit(64, `--file ${values.file} has no mutants\n${USAGE}`);
@@ -45,10 +46,13 @@ const equivalents = readEquivalents();
 for (const line of reportOf(mutants, killed, equivalents)) say(line);
 const { share } = scoreOf(mutants, killed, equivalents);
 if (share < SCORE_MIN) {
-  quit(1, `${percent(share)} are killed, and at least ${percent(SCORE_MIN)} must be`);
+  quit(
+    1,
+    `${formatPercent(share, 1)} of the mutants are killed; at least ${formatPercent(SCORE_MIN, 1)} must be`,
+  );
 }
 
-/** So many of them, in their order; the same for the same seed. */
+/** Draws the sample of mutants from the seed, ordered by id. */
 function drawn(from: readonly Mutant[]): readonly Mutant[] {
   if (sample >= from.length) return from;
   const shuffled = makeRandom(values.seed).fork('mutants').shuffle(from);
@@ -68,11 +72,12 @@ async function kill(): Promise<ReadonlySet<number>> {
       process.exit(code);
     });
   }
-  // All of them are in the code, also where few are tried: whether a test still does something shows by them.
+  // All mutants are instrumented, even for a small sample, because their counters detect stuck
+  // tests.
   const watched = sourcesWith(all, withWatches);
   const passed = await Promise.all([tests.watch(watched), runs.watch(watched)]);
   const noticeable = mutants.filter(({ id }) => passed.some((ids) => ids.has(id)));
-  say(`${noticeable.length} of ${mutants.length} mutants make a difference somewhere`);
+  say(`${noticeable.length} of ${mutants.length} mutants are reached by a test or run`);
   const dead = new Set<number>();
   const switched = sourcesWith(all, withSwitches);
   for (const { name, turnsMax } of ROUNDS) {

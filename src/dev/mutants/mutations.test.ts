@@ -21,15 +21,15 @@ export function clamp(value: number, seen: number[]): number {
 
 const numbered = findMutations(SOURCE).map((mutation, id) => ({ ...mutation, id }));
 
-/** The function of the source, made by this code. */
+/** Compiles the source, and returns its function. */
 function made(source: string): (value: number, seen: number[]) => number {
   const code = stripTypeScriptTypes(source).replace('export function', 'return function');
-  // The code is this file's own.
+  // The evaluated code is a constant of this file.
   // oxlint-disable-next-line no-new-func, typescript/no-implied-eval
   return new Function('assert', code)(() => {}) as (value: number, seen: number[]) => number;
 }
 
-test('comparisons, conditions, constants and calls are changed; not what is asserted, thrown or made once', () => {
+test('mutation changes comparisons, conditions, constants and calls, but not assertions, throws or top-level code', () => {
   const changes = numbered.map(({ operator, start, end, text }) => [
     operator,
     SOURCE.slice(start, end),
@@ -52,7 +52,7 @@ test('comparisons, conditions, constants and calls are changed; not what is asse
   ]);
 });
 
-test('one copy of the code holds all mutants, and is the code itself while none is on', async () => {
+test('instrumented code contains all mutants, and behaves as the original while none is switched on', async () => {
   const mutants = new MutantSwitch();
   const clamp = made(withSwitches(SOURCE, numbered));
   expect([clamp(3, []), clamp(10, []), clamp(10, [1, 2])]).toEqual([4, 9, 11]);
@@ -64,7 +64,7 @@ test('one copy of the code holds all mutants, and is the code itself while none 
       results.push([clamp(9, seen), seen.length]);
     });
   }
-  // The fourth takes 9 for too much, the second everything; the seventh does not remember it.
+  // Mutants 2 to 4 clamp the value 9, and mutant 7 does not record it.
   expect(results).toEqual([
     [10, 1],
     [9, 0],
@@ -80,10 +80,10 @@ test('one copy of the code holds all mutants, and is the code itself while none 
   ]);
 });
 
-test('only what would make a difference in a run is tried by it', async () => {
+test('a trial tests only the mutants that would change a value in that trial', async () => {
   const mutants = new MutantSwitch();
   const clamp = made(withWatches(SOURCE, numbered));
-  // It is no more than the limit, so that nobody asks how many there are.
+  // The value is within the limit, so `seen.length` is never evaluated.
   const { mutants: passed, turns } = await mutants.watch(async () => void clamp(3, []));
   const inWords = numbered.map(({ operator, start, end }) => [operator, SOURCE.slice(start, end)]);
   expect(passed.map((id) => inWords[id])).toEqual([
@@ -97,7 +97,7 @@ test('only what would make a difference in a run is tried by it', async () => {
   expect(turns).toBeGreaterThan(0);
 });
 
-test('a mutant that throws, or never ends, is killed', async () => {
+test('a mutant that throws or loops forever counts as killed', async () => {
   const mutants = new MutantSwitch();
   const passed = { mutants: [1], turns: 10 };
   const isKilled = (run: () => Promise<void>): Promise<boolean> => mutants.kills(1, passed, run);
@@ -112,11 +112,11 @@ test('a mutant that throws, or never ends, is killed', async () => {
       while (globalThis.gongMutant(1)) continue;
     }),
   ).toBe(true);
-  // Nothing is counted between two mutants.
+  // The turn limit does not apply between mutants.
   for (let i = 0; i < 100_000; i++) globalThis.gongMutant(1);
 });
 
-test('a mutant that took its process with it is killed', () => {
+test('a mutant that crashes its process counts as killed', () => {
   const { killed } = outcomeOf([
     { type: 'begun', trial: 'a', mutant: 1 },
     { type: 'ended', isKilled: false },
@@ -145,7 +145,7 @@ function mutant(id: number, file: string): Mutant {
   };
 }
 
-test('equivalent mutants count for nothing; all others must be killed, and survivors are shown', () => {
+test('the mutation score excludes equivalent mutants, and the report lists the survivors', () => {
   const mutants = [mutant(0, 'x.ts'), mutant(1, 'x.ts'), mutant(2, 'y.ts'), mutant(3, 'y.ts')];
   const equivalent = {
     file: 'y.ts',
@@ -170,7 +170,7 @@ test('equivalent mutants count for nothing; all others must be killed, and survi
   ]);
 });
 
-test('every mutant that is called equivalent is there, with its reason', () => {
+test('every entry of equivalents.json matches an existing mutant and gives a reason', () => {
   const mutants = readMutants();
   expect(mutants.length).toBeGreaterThan(2000);
   const unknown = readEquivalents().filter(

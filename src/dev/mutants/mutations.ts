@@ -1,6 +1,5 @@
 import { parseAst } from 'vitest/node';
 
-/** What is done to the code. */
 export type Operator =
   | 'comparison turned'
   | 'condition never holds'
@@ -8,16 +7,16 @@ export type Operator =
   | 'constant shifted'
   | 'call dropped';
 
-/** One small change of a source; `start` and `end` are offsets in its text. */
+/** One small change to a source file. `start` and `end` are offsets in its text. */
 export interface Mutation {
   readonly operator: Operator;
   readonly start: number;
   readonly end: number;
-  /** What stands there instead; undefined when a statement is left out. */
+  /** The replacement code; undefined if a statement is removed. */
   readonly text: string | undefined;
 }
 
-/** A node of the syntax tree (ESTree, with types of TypeScript), as far as mutations look at it. */
+/** The fields of an ESTree or TypeScript syntax node that mutations need. */
 interface SyntaxNode {
   readonly type: string;
   readonly start: number;
@@ -36,14 +35,14 @@ const TURNED: Readonly<Record<string, string>> = {
   '||': '&&',
 };
 
-/** Code that runs each time, not once when its module is loaded: only that can be switched. */
+/** Only code inside these nodes runs after module loading, so only that code can be switched. */
 const RUNS_LATER = /^(Arrow)?Function(Expression|Declaration)?$|^PropertyDefinition$/;
-/** Of TypeScript's own nodes these hold code; the others are types. */
+/** These TypeScript nodes contain runtime code; all others are types. */
 const HOLDS_CODE = new Set(['TSAsExpression', 'TSSatisfiesExpression', 'TSNonNullExpression']);
 
 /**
- * Everything that may be changed in a source, in the order of its text, outer changes first. Assertions and what is thrown are
- * left alone: they say what must not happen, in words.
+ * Lists the possible mutations in source order, outer ones first. Assertions and `throw` statements
+ * are not mutated.
  */
 export function findMutations(source: string): readonly Mutation[] {
   const found: Mutation[] = [];
@@ -76,7 +75,7 @@ export function findMutations(source: string): readonly Mutation[] {
     }
     const isLater = runsLater || RUNS_LATER.test(node.type);
     for (const [key, value] of Object.entries(node)) {
-      // The name of a property is no constant.
+      // A numeric property name is not a constant.
       if (key === 'key' && node['computed'] !== true) continue;
       for (const one of Array.isArray(value) ? value : [value])
         if (isNode(one)) visit(one, isLater);
@@ -106,7 +105,7 @@ function isLeftAlone(node: SyntaxNode): boolean {
   return callee.type === 'Identifier' && String(callee['name']).startsWith('assert');
 }
 
-/** A call whose result nobody takes: it is there for what it does. */
+/** Returns whether the expression is a call that is made only for its effect. */
 function isCall(expression: SyntaxNode): boolean {
   switch (expression.type) {
     case 'CallExpression':

@@ -1,18 +1,19 @@
 import type { Mutant } from './catalogue.ts';
 import { type Equivalent, isEquivalent } from './equivalents.ts';
+import { formatPercent } from '../../lib/text.ts';
+import { formatTable } from '../../report/text/table.ts';
 
-/** The share of mutants that must be killed, but for those that nobody can tell from the code. */
+/** The required share of killed mutants, excluding equivalent ones. */
 export const SCORE_MIN = 0.9;
 
 export interface Score {
   readonly killed: number;
   readonly equivalent: number;
   readonly survivors: readonly Mutant[];
-  /** Of those that are not equivalent the share that is killed; 1 when there is none. */
+  /** The killed share of the non-equivalent mutants; 1 if there are none. */
   readonly share: number;
 }
 
-/** @param killed - numbers of mutants */
 export function scoreOf(
   mutants: readonly Mutant[],
   killed: ReadonlySet<number>,
@@ -30,33 +31,29 @@ export function scoreOf(
   };
 }
 
-/** A line for each file and one for all, then the survivors with what was changed. */
+/** Formats the scores by file and in total, followed by the surviving mutants. */
 export function reportOf(
   mutants: readonly Mutant[],
   killed: ReadonlySet<number>,
   equivalents: readonly Equivalent[],
 ): readonly string[] {
-  const row = (name: string, some: readonly Mutant[]): string => {
+  const row = (name: string, some: readonly Mutant[]): readonly string[] => {
     const { killed: count, equivalent, survivors, share } = scoreOf(some, killed, equivalents);
-    const cells = [some.length, count, equivalent, survivors.length].map((n) =>
-      String(n).padStart(12),
-    );
-    return `${name.padEnd(40)}${cells.join('')}${percent(share).padStart(9)}`;
+    const counts = [some.length, count, equivalent, survivors.length].map(String);
+    return [name, ...counts, formatPercent(share, 1)];
   };
-  const head = ['mutants', 'killed', 'equivalent', 'alive']
-    .map((name) => name.padStart(12))
-    .join('');
-  const byFile = Object.entries(Object.groupBy(mutants, ({ file }) => file));
-  return [
-    `${'file'.padEnd(40)}${head}${'score'.padStart(9)}`,
-    ...byFile.map(([file, own = []]) => row(file, own)),
+  const rows = [
+    ['file', 'mutants', 'killed', 'equivalent', 'alive', 'score'],
+    ...Array.from(
+      Map.groupBy(mutants, ({ file }) => file),
+      ([file, own]) => row(file, own),
+    ),
     row('all', mutants),
+  ];
+  return [
+    ...formatTable(rows, { alignRight: (column) => column > 0 }),
     ...scoreOf(mutants, killed, equivalents).survivors.map(describe),
   ];
-}
-
-export function percent(share: number): string {
-  return `${(100 * share).toFixed(1)} %`;
 }
 
 function describe({ file, line, operator, original, text }: Mutant): string {

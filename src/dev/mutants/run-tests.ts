@@ -1,9 +1,9 @@
-// Tries mutants by the unit tests. Started with the folder of its order.
+// Tests mutants with the unit tests. The argument is the folder of the job.
 import { fileURLToPath } from 'node:url';
 import { startVitest } from 'vitest/node';
 import { readOrder } from './trials.ts';
 
-/** Random schedules: simulated runs do that better. */
+/** Simulated runs cover random schedules better than these tests do. */
 const LEFT_OUT = '**/{safety,membership,driver}.property.test.ts';
 
 const folder = process.argv[2] ?? '';
@@ -13,19 +13,19 @@ const vitest = await startVitest(
   ['src/raft/core', 'src/raft/driver'],
   {
     watch: false,
-    // One thread of this process: who ends that ends all.
+    // With a thread pool, killing this process stops all tests.
     pool: 'threads',
     isolate: false,
     fileParallelism: false,
     testTimeout: 0,
     hookTimeout: 0,
     reporters: [],
-    // It would keep code with mutants for the next run.
+    // The cache would serve mutated code to the next normal test run.
     fsModuleCache: false,
     setupFiles: [fileURLToPath(new URL('./each-test.ts', import.meta.url))],
     exclude: [LEFT_OUT],
     provide: { folderOfMutants: folder },
-    // What a mutant left behind may fail later.
+    // A mutant may leave a promise behind that rejects later.
     dangerouslyIgnoreUnhandledErrors: true,
   },
   { plugins: [{ name: 'mutants', enforce: 'pre', load: (id) => sources[id] }] },

@@ -1,12 +1,12 @@
-// Tries mutants by simulated runs. Started with the folder of its order.
+// Tests mutants with simulated runs. The argument is the folder of the job.
 import { registerHooks } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { SECOND } from '../../lib/duration.ts';
 import { readOrder, Trials } from './trials.ts';
 
 /**
- * Seeds whose runs pass most mutants for their time, the best first. In three seconds clusters elect, are
- * cut, lose power, change their members and heal.
+ * These seeds reach the most mutants per second, best first. Their three seconds include elections,
+ * partitions, power failures and membership changes.
  */
 const SEEDS = [58, 47, 67, 59, 65, 44, 11, 20, 36, 45, 6, 33, 38, 60];
 const SIM_TIME_NS = 3 * SECOND;
@@ -21,7 +21,7 @@ registerHooks({
   },
 });
 const trials = new Trials(folder);
-// Not before the hook is there.
+// The import must follow the registration of the hook.
 const { runSeed } = await import('../../sim/search/run-seed.ts');
 for (const seed of SEEDS.map(String)) {
   await trials.run(`seed ${seed}`, async () => {

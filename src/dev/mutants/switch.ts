@@ -1,31 +1,30 @@
-/** What code with mutants in it asks at each of them; code that is watched tells instead. */
+/** Instrumented code calls these globals at each mutation point. */
 declare global {
-  /** Whether this one is on. */
+  /** Returns whether this mutant is switched on. */
   var gongMutant: (id: number) => boolean;
-  /** A place whose mutant would make a difference. */
+  /** Records that the mutant was reached. */
   var gongPasses: (id: number) => void;
-  /** A value, and what a mutant would make of it. */
+  /** Records the mutant if it would change the value. */
   var gongDiffers: <T>(id: number, value: T, mutated: () => unknown) => T;
 }
 
-/** So many times what a run takes without a mutant, and some more: what goes on for longer never ends. */
+/** A run counts as endless after this multiple of its normal turns, plus `TURNS_MIN`. */
 const PATIENCE = 3;
 const TURNS_MIN = 20_000;
 
-/** A run that would go round for ever. */
 class EndlessError extends Error {
   override readonly name = 'EndlessError';
 }
 
-/** What a run does where nothing is changed. */
+/** The mutation coverage of one run of the unmutated code. */
 export interface Passed {
-  /** Mutants that would make a difference in it, ascending. */
+  /** The mutants that would change a value, in ascending order. */
   readonly mutants: readonly number[];
-  /** How many times it comes by any. */
+  /** How often the run passes any mutation point. */
   readonly turns: number;
 }
 
-/** Turns mutants on, one at a time, for all code of this thread. */
+/** Switches on one mutant at a time, for all code in this thread. */
 export class MutantSwitch {
   #on = -1;
   #turns = 0;
@@ -48,12 +47,12 @@ export class MutantSwitch {
     };
   }
 
-  /** Grows as long as any of the code with mutants runs. */
+  /** This counter increases whenever instrumented code runs. */
   get turns(): number {
     return this.#turns;
   }
 
-  /** Runs code that is watched. */
+  /** Runs code that has probes, and returns its coverage. */
   async watch(run: () => Promise<void>): Promise<Passed> {
     this.#turns = 0;
     this.#passed = new Set();
@@ -61,7 +60,7 @@ export class MutantSwitch {
     return { mutants: [...this.#passed].toSorted((a, b) => a - b), turns: this.#turns };
   }
 
-  /** Runs the code with a mutant: true when something throws, or it would not end. */
+  /** Runs the code with a mutant, and returns whether it threw or looped forever. */
   async kills(id: number, { turns }: Passed, run: () => Promise<void>): Promise<boolean> {
     this.#on = id;
     this.#turns = 0;
@@ -79,7 +78,7 @@ export class MutantSwitch {
 
   #turn(): void {
     this.#turns += 1;
-    if (this.#turns > this.#turnsMax) throw new EndlessError(`mutant ${this.#on} goes on for ever`);
+    if (this.#turns > this.#turnsMax) throw new EndlessError(`mutant ${this.#on} loops forever`);
   }
 }
 

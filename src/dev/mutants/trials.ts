@@ -2,17 +2,17 @@ import { appendFileSync, existsSync, readFileSync, statSync, writeFileSync } fro
 import { join } from 'node:path';
 import { MutantSwitch, type Passed } from './switch.ts';
 
-/** What a process that tries mutants is to do. */
+/** The job of a process that tests mutants. */
 export interface Order {
-  /** Sources with mutants in them, by path. */
+  /** The instrumented sources, by path. */
   readonly sources: Readonly<Record<string, string>>;
-  /** Numbers of the mutants to try. */
+  /** The ids of the mutants to test. */
   readonly mutants: readonly number[];
-  /** What each trial passes; undefined when that is to be found out, and nothing to be tried. */
+  /** The coverage of each trial. If it is undefined, the job only measures coverage. */
   readonly passed: Readonly<Record<string, Passed>> | undefined;
 }
 
-/** What such a process writes down as it goes: a mutant may end it at any time. */
+/** A journal entry. The process writes each at once, because a mutant may crash it at any time. */
 export type Event =
   | { readonly type: 'passed'; readonly trial: string; readonly passed: Passed }
   | { readonly type: 'begun'; readonly trial: string; readonly mutant: number }
@@ -21,7 +21,7 @@ export type Event =
 const orderIn = (folder: string): string => join(folder, 'order.json');
 const journalIn = (folder: string): string => join(folder, 'journal.jsonl');
 
-/** The journal goes on. */
+/** Replaces the job, and preserves the journal. */
 export function writeOrder(folder: string, order: Order): void {
   writeFileSync(orderIn(folder), JSON.stringify(order));
 }
@@ -34,7 +34,6 @@ export function tell(folder: string, event: Event): void {
   appendFileSync(journalIn(folder), `${JSON.stringify(event)}\n`);
 }
 
-/** Grows with every event. */
 export function journalBytes(folder: string): number {
   return statSync(journalIn(folder), { throwIfNoEntry: false })?.size ?? 0;
 }
@@ -45,15 +44,17 @@ export function readJournal(folder: string): readonly Event[] {
   return lines.filter((line) => line !== '').map((line) => JSON.parse(line));
 }
 
-/** What became of mutants, by the trials that ended. */
+/** The results of the trials so far. */
 export interface Outcome {
-  /** By mutant, the trial that failed with it. */
+  /** The trial that failed, for each killed mutant. */
   readonly killed: ReadonlyMap<number, string>;
-  /** Trial and mutant of all that were begun. */
+  /** Every combination of mutant and trial that was started. */
   readonly begun: ReadonlySet<string>;
 }
 
-/** A mutant that was begun and never ended has taken its process with it: it is killed, too. */
+/**
+ * Reads the journal. A mutant without an `ended` event crashed its process and counts as killed.
+ */
 export function outcomeOf(journal: readonly Event[]): Outcome {
   const killed = new Map<number, string>();
   const begun = new Set<string>();
@@ -70,7 +71,7 @@ function pair({ trial, mutant }: { readonly trial: string; readonly mutant: numb
   return `${mutant} ${trial}`;
 }
 
-/** Tries mutants by whatever can fail: a simulated run, a test. Goes on where an earlier process ended. */
+/** Tests mutants with tests or simulated runs, and resumes where an earlier process stopped. */
 export class Trials {
   readonly #folder: string;
   readonly #order: Order;
@@ -86,15 +87,12 @@ export class Trials {
     this.#begun = begun;
   }
 
-  /** Stands still where nothing happens any more. */
+  /** This counter stops increasing when a trial is stuck. */
   get turns(): number {
     return this.#switch.turns;
   }
 
-  /**
-   * Runs what does not fail as the code is with each mutant that would make a difference in it, or finds
-   * out which would.
-   */
+  /** Runs a trial once for each mutant that it reaches, or measures which mutants it reaches. */
   async run(trial: string, run: () => Promise<void>): Promise<void> {
     if (this.#order.passed === undefined) {
       const passed = await this.#switch.watch(run);

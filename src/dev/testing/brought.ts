@@ -2,16 +2,16 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { ReadFlags } from '../../cli/check/read-flags.ts';
 
-/** A small file as somebody may bring it. */
+/** A small history file as a user might supply it, with its expected result. */
 export interface Brought {
   readonly file: string;
-  /** What is right. */
+  /** The reason for the expected result. */
   readonly claim: string;
-  /** Null: it is refused. */
+  /** The expected verdict; null if the file must be rejected. */
   readonly valid: boolean | null;
-  /** What its message, its remarks or its sentences say, as a pattern. */
+  /** A pattern that the error, the warnings or the explanation must match. */
   readonly says?: string;
-  /** Files that they name stand beside it. */
+  /** Files that the flags name are in the same folder. */
   readonly flags?: ReadFlags & { readonly model?: string };
 }
 

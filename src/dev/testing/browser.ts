@@ -1,16 +1,16 @@
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { chromiumPath } from './needs.ts';
 
-/** A page that a browser shows, with all that went wrong in it. */
+/** A page that is open in the browser. */
 export interface ShownPage extends AsyncDisposable {
   readonly page: Page;
-  /** Errors of the console, exceptions, and requests to anywhere but the file itself. */
+  /** Console messages, exceptions, and requests for anything but the page itself. */
   readonly complaints: readonly string[];
 }
 
-/** A browser without a window; the tests' own machine is the only thing that it could reach. */
+/** Launches headless Chromium. */
 export async function openBrowser(): Promise<Browser> {
-  // Whoever runs tests as root has no sandbox to offer.
+  // Chromium's sandbox does not work as root.
   return chromium.launch({
     executablePath: chromiumPath() ?? '',
     args: ['--no-sandbox'],
@@ -18,16 +18,16 @@ export async function openBrowser(): Promise<Browser> {
   });
 }
 
-/** Opens a file and waits until it has drawn itself. */
+/** Opens a page, and waits until it has rendered. */
 export async function show(browser: Browser, url: string): Promise<ShownPage> {
   const page = await browser.newPage({ viewport: { width: 1400, height: 900 } });
-  // A busy machine takes its time.
+  // The timeout is generous because the machine may be busy.
   page.setDefaultTimeout(240_000);
   const complaints: string[] = [];
   page.on('console', (message) => complaints.push(`${message.type()}: ${message.text()}`));
   page.on('pageerror', ({ message }) => complaints.push(message));
   page.on('request', (request) => {
-    if (!request.url().startsWith(url)) complaints.push(`asks for ${request.url()}`);
+    if (!request.url().startsWith(url)) complaints.push(`requested ${request.url()}`);
   });
   await page.goto(url);
   // The charts draw in the first frame.

@@ -8,7 +8,7 @@ export interface Captured {
   readonly stderr: string;
 }
 
-/** Runs a command of Gong in this process, with a substitute for its runs. */
+/** Runs a command in this process, with a substitute for its runs, and captures its output. */
 export async function runCaptured(args: readonly string[], perform: PerformRun): Promise<Captured> {
   const output = { stdout: '', stderr: '' };
   using stack = new DisposableStack();

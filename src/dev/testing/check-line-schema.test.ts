@@ -17,7 +17,7 @@ const JUDGED = {
   elapsedNs: 12.5,
 };
 
-test('lines of files that were judged, and of one that could not be; new fields are no harm', () => {
+test('the schema of gong check --json accepts checked files, unreadable files and new fields', () => {
   const unjudged = { schema: 1, file: 'gone', valid: null, error: 'gone cannot be read' };
   for (const line of [JUDGED, { ...JUDGED, valid: 'unknown', later: 1 }, unjudged]) {
     expect(readCheckLine(JSON.stringify(line))).toEqual(line);
@@ -32,10 +32,13 @@ test.each<readonly [place: string, line: unknown]>([
   ['operations', { ...JUDGED, operations: -1 }],
   ['keys', { ...JUDGED, keys: { total: 1 } }],
   ['unknown', { ...JUDGED, unknown: 0 }],
-])('a line whose %s is not as promised is refused, and says so', (place, line) => {
-  expect(() => readCheckLine(JSON.stringify(line))).toThrow(`"${place}"`);
-});
+])(
+  'the schema of gong check --json rejects a line with an invalid %s, and names the field',
+  (place, line) => {
+    expect(() => readCheckLine(JSON.stringify(line))).toThrow(`"${place}"`);
+  },
+);
 
-test('what is no JSON is refused', () => {
+test('the schema of gong check --json rejects invalid JSON', () => {
   expect(() => readCheckLine('{"schema":1')).toThrow(SyntaxError);
 });

@@ -4,7 +4,7 @@ import { CHECK_SCHEMA, type CheckJson } from '../../results/check-line.ts';
 const count = z.int().nonnegative();
 const ofAll = { schema: z.literal(CHECK_SCHEMA), file: z.string() };
 
-/** What stands in every line, beside what may have been added since. */
+/** The fields that every line must have. Later versions may add fields. */
 const line = z.union([
   z.looseObject({
     ...ofAll,
@@ -27,9 +27,8 @@ const line = z.union([
 ]);
 
 /**
- * One line of `gong check --json`. Not for the command itself: that would load a library for nothing.
- *
- * @throws SyntaxError when it is no JSON; ZodError with the places that are not as promised
+ * Validates one line of `gong check --json`. The command itself does not use this, to avoid loading
+ * zod.
  */
 export function readCheckLine(text: string): CheckJson {
   return line.parse(JSON.parse(text)) as CheckJson;

@@ -3,15 +3,15 @@ import { present } from './present.ts';
 import { connectEngine, type Engine } from '../../clusters/docker/engine.ts';
 
 /**
- * For `describe.runIf(hasEngine)`: without an engine those tests are shown as skipped, with the reason; with
- * `GONG_REQUIRE=docker` the file fails.
+ * Use with `describe.runIf`. Without Docker the tests are skipped with a reason, or fail under
+ * `GONG_REQUIRE=docker`.
  */
 export const hasEngine: boolean = await present('docker');
 
 const found = hasEngine ? await connectEngine() : undefined;
 
-/** The machine's engine, in tests that do not run without one. */
+/** Returns the local Docker engine, for tests that run only if `hasEngine` is true. */
 export function engineHere(): Engine {
-  assert(found !== undefined, 'this test is skipped where no engine answers');
+  assert(found !== undefined, 'this test needs a Docker engine');
   return found;
 }

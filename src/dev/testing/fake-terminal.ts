@@ -1,7 +1,10 @@
 import { Writable } from 'node:stream';
 import type { OutputStream } from '../../report/text/coloured.ts';
 
-/** A terminal of that many columns, with so many bits of colour; or a pipe. What is written is lost. */
+/**
+ * Creates an output stream that discards its data: a terminal if options are given, otherwise a
+ * pipe.
+ */
 export function fakeOutput(terminal?: {
   readonly columns: number;
   readonly colourDepth?: number;
@@ -12,7 +15,7 @@ export function fakeOutput(terminal?: {
   return Object.assign(stream, { isTTY: true, columns, getColorDepth: () => colourDepth });
 }
 
-/** A terminal that shows what a person would see: lines, wrapping, cursor up, clear below. */
+/** Emulates a terminal screen: line wrapping, cursor up, and clear below. */
 export class FakeTerminal {
   columns: number;
   readonly isTTY = true;
@@ -33,12 +36,12 @@ export class FakeTerminal {
     return true;
   }
 
-  /** The screen, empty lines at its end left out. */
+  /** The screen's text, without trailing empty lines. */
   get shown(): string {
     return this.#rows.join('\n').trimEnd();
   }
 
-  /** Where the next character goes; the row counts from the top. */
+  /** The cursor position. Rows count from the top. */
   get cursor(): { readonly row: number; readonly column: number } {
     return { row: this.#row, column: this.#column };
   }
@@ -62,7 +65,8 @@ export class FakeTerminal {
     else if (sequence.endsWith('J')) {
       this.#rows.length = this.#row + 1;
       this.#rows[this.#row] = (this.#rows[this.#row] ?? '').slice(0, this.#column);
-    } else if (!sequence.endsWith('m')) throw new Error(`not obeyed: ${JSON.stringify(sequence)}`);
+    } else if (!sequence.endsWith('m'))
+      throw new Error(`unsupported escape sequence: ${JSON.stringify(sequence)}`);
   }
 
   #moveTo(row: number, column: number): void {

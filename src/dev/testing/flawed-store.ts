@@ -21,7 +21,7 @@ interface Flaws {
   readonly loseEvery?: string;
   /** The read returns the previous value. */
   readonly staleEvery?: string;
-  /** The read returns a value that nobody wrote. */
+  /** The read returns a value that was never written. */
   readonly inventEvery?: string;
   /** The server throws an error with this message after its third request. */
   readonly crash?: string;
@@ -49,7 +49,7 @@ function isDue(count: number, period: string | undefined): boolean {
   return period !== undefined && count % Number(period) === 0;
 }
 
-/** @returns the value that a read or an increment responds with */
+/** Applies a request, and returns the response body of a read or an increment. */
 function apply(method: string, key: string, body: string): string {
   const [current, previous] = versions.get(key) ?? [];
   if (method === 'GET') {

@@ -16,25 +16,21 @@ import { type Done, Objects } from '../../../workloads/testing/objects.ts';
 export interface InProcessOptions {
   readonly seed: string;
   readonly workload: Workload;
-  /** The flaw that the store shows now and then, one of `FLAWS`; undefined for a correct store. */
+  /** The flaw that the store occasionally shows, one of `FLAWS`; undefined for a correct store. */
   readonly flaw?: string | undefined;
   readonly settings?: Readonly<Record<string, number>>;
   readonly durationNs?: number;
   readonly keyOps?: number;
-  /** Share of operations whose answer is lost, whether they took effect or not. */
+  /** The share of operations whose response is lost, whether they took effect or not. */
   readonly lossRate?: number;
 }
 
 const NODES = ['n1', 'n2', 'n3'].map(nodeId);
-/** How likely the flaw is to show whenever it can. */
+/** The probability that the flaw shows at each opportunity. */
 const FLAW_RATE = 1 / 15;
 const LOSS_RATE = 0.02;
 
-/**
- * Records a workload on a store inside this process, in simulated time.
- *
- * @returns the history
- */
+/** Records the history of a workload on an in-process store, in simulated time. */
 export async function recordInProcess(options: InProcessOptions): Promise<readonly HistoryEvent[]> {
   const { workload, flaw, settings = {}, durationNs = 10 * SECOND, keyOps = 150 } = options;
   const sim = new Simulation(options.seed);
@@ -81,13 +77,13 @@ export async function recordInProcess(options: InProcessOptions): Promise<readon
   return history.events;
 }
 
-/** A store behind a network that delays and loses answers. */
+/** A store behind a network that delays and loses responses. */
 class LossyStore {
   readonly #sim: Simulation;
   readonly #objects: Objects;
   readonly #options: InProcessOptions;
   readonly #random: Random;
-  /** The answers to all requests of sessions, by session and number. */
+  /** The responses to session requests, by session and sequence number. */
   readonly #answers = new Map<string, Done>();
   #sessions = 0;
 
@@ -108,8 +104,7 @@ class LossyStore {
         [Symbol.asyncDispose]: close,
       };
     }
-    // The session client translates operations for a real store. Keep the original one for this
-    // store.
+    // The session client translates operations for a real store; this store needs the original.
     let asked: Invocation = { f: 'read', value: null };
     const attempt: Attempt = (call, stamp) =>
       this.#ask(() => {
@@ -148,7 +143,7 @@ class LossyStore {
 
   async #ask(perform: () => Done): Promise<Attempted> {
     const { inSessions = false } = this.#options.workload;
-    // Clients with sessions repeat lost requests, so they can stand more losses than others.
+    // Clients with sessions retry lost requests, so they tolerate more losses.
     const lossRate = this.#options.lossRate ?? (inSessions ? 10 * LOSS_RATE : LOSS_RATE);
     await this.#travel();
     const isLost = this.#random.float() < lossRate;

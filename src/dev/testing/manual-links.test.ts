@@ -15,11 +15,11 @@ function pagesIn(folder: string): string[] {
   });
 }
 
-/** Without what stands in code, where brackets are no links and `#` begins no heading. */
+/** Removes code blocks, in which brackets are not links and `#` starts no heading. */
 const proseOf = (text: string): string => text.replaceAll(/^```[\s\S]*?^```$/gm, '');
 const textOf = (page: string): string => proseOf(readFileSync(path.join(ROOT, page), 'utf8'));
 
-/** As GitHub names headings: the second of two equal ones gets `-1`. */
+/** Computes anchors as GitHub does: the second of two equal headings gets `-1`. */
 function anchorsOf(text: string): string[] {
   const seen = new Map<string, number>();
   return Array.from(text.matchAll(/^#{1,6} +(.+)$/gm), ([, heading = '']) => {
@@ -31,7 +31,7 @@ function anchorsOf(text: string): string[] {
   });
 }
 
-/** @returns what is wrong with the links of a page */
+/** Returns the links of a page whose file or heading does not exist. */
 function brokenLinks(
   page: string,
   text: string,
@@ -50,14 +50,14 @@ function brokenLinks(
     });
 }
 
-// Of the results only this one is part of the project.
+// This is the only file in `results/` that belongs to the project.
 const pages = pagesIn('.').concat('results/README.md');
 
-test('every page of the project is looked at', () => {
+test('the link check covers every page of the project', () => {
   expect(pages).toEqual(expect.arrayContaining(['CHANGELOG.md', ...manualPages()]));
 });
 
-test.each(pages)('the links of %s lead to files and headings that exist', (page) => {
+test.each(pages)('the links of %s lead to existing files and headings', (page) => {
   expect(brokenLinks(page, readFileSync(path.join(ROOT, page), 'utf8'))).toEqual([]);
 });
 
@@ -76,24 +76,24 @@ test('the README leads to every page of the manual', () => {
   ).toEqual([]);
 });
 
-test.each(manualPages())('%s is short enough to look things up in', (page) => {
+test.each(manualPages())('%s stays within its size limit', (page) => {
   const { size } = statSync(path.join(ROOT, page));
   expect(size).toBeLessThanOrEqual((page === 'README.md' ? 6 : 12) * KIB);
 });
 
-describe('a link is found to be broken', () => {
+describe('the link check', () => {
   const anchors = () => anchorsOf('# One `two`, three\n## Same\n## Same\n');
   test.each([
     ['[x](docs/nowhere.md)', 1],
     ['[x](README.md#four)', 1],
     ['[x](README.md#one-two-three) [x](#same-1)', 0],
     ['`[x](nowhere)` [x](https://example.org/nowhere)', 0],
-  ])('%s', (text, count) => {
+  ])('counts the broken links in %s', (text, count) => {
     expect(brokenLinks('README.md', text, anchors)).toHaveLength(count);
   });
 });
 
-test.each(pages)('every file of the project that %s names exists', (page) => {
+test.each(pages)('every project file that %s names exists', (page) => {
   const folders = 'src|checker|nemesis|workloads|docs';
   const named = textOf(page).matchAll(new RegExp(`\`((?:${folders})/[\\w./-]+)\``, 'g'));
   const names = Array.from(named, ([, name = '']) => name);

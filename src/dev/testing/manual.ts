@@ -3,22 +3,22 @@ import path from 'node:path';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
 
-/** What stands between two fences in a page. */
+/** A fenced code block of a manual page. */
 export interface Block {
-  /** Of the page, from the project's root. */
+  /** The path of the page from the repository root. */
   readonly page: string;
-  /** Where it begins, from 1. */
+  /** The first line of the block, counted from 1. */
   readonly line: number;
-  /** The word behind the fence: `sh`, `ts`, … */
+  /** The language after the fence, such as `sh` or `ts`. */
   readonly language: string;
-  /** The second word: the name under which a reader is to save it. */
+  /** The file name after the language, under which a reader saves the block. */
   readonly file: string | undefined;
   readonly text: string;
-  /** True when nothing but blanks stands between it and the block above. */
+  /** Whether only white space separates the block from the previous one. */
   readonly isNext: boolean;
 }
 
-/** README, manual, and the checker's own README, from the project's root. */
+/** Lists the README, the manual and the checker's README, by path from the repository root. */
 export function manualPages(root: string = ROOT): readonly string[] {
   const docs = readdirSync(path.join(root, 'docs')).filter((name) => name.endsWith('.md'));
   return ['README.md', ...docs.toSorted().map((name) => `docs/${name}`), 'checker/README.md'];
@@ -43,9 +43,7 @@ export function blocksOf(page: string, root: string = ROOT): readonly Block[] {
 }
 
 /**
- * The file that a page shows under this name, as a user would save it.
- *
- * @throws Error when not exactly one page does
+ * Returns the content of the code block with this file name, which must be unique in the manual.
  */
 export function shownFile(name: string, root: string = ROOT): string {
   const found = manualPages(root)
@@ -53,7 +51,7 @@ export function shownFile(name: string, root: string = ROOT): string {
     .filter(({ file }) => file === name);
   const [block] = found;
   if (block === undefined || found.length > 1) {
-    throw new Error(`${found.length} pages of the manual show a file ${name}, and not one`);
+    throw new Error(`the manual has ${found.length} code blocks named ${name}, not one`);
   }
   return block.text;
 }

@@ -1,8 +1,4 @@
-/**
- * Replaces what stands between the comments `<!-- name -->` and `<!-- /name -->` of a page.
- *
- * @throws when the page has no such block
- */
+/** Replaces the text between the comments `<!-- name -->` and `<!-- /name -->` of a page. */
 export function replaceBlock(page: string, name: string, inside: string): string {
   const pattern = new RegExp(`(<!-- ${name} -->\n)[^]*?(<!-- /${name} -->)`);
   if (!pattern.test(page)) throw new Error(`the page has no block <!-- ${name} -->`);
@@ -10,10 +6,8 @@ export function replaceBlock(page: string, name: string, inside: string): string
 }
 
 /**
- * A table whose columns are not aligned: with long cells, blanks would be most of the page. Prettier is told
- * to leave it so.
- *
- * @param rows - the first one is the head
+ * Formats a Markdown table without padding, which would make up most of a page with long cells. The
+ * first row is the header.
  */
 export function table([head = [], ...rows]: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;

@@ -5,14 +5,14 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-test('what GONG_REQUIRE names is required, and a word that it does not know is no silence', () => {
+test('GONG_REQUIRE makes the named dependencies required, and rejects an unknown name', () => {
   expect(isRequired('docker', 'corpus,docker')).toBe(true);
   expect(isRequired('etcd', 'corpus,docker')).toBe(false);
   expect(isRequired('etcd', '')).toBe(false);
   expect(() => isRequired('etcd', 'corpus,dokcer')).toThrow(/dokcer/);
 });
 
-test('Docker that does not answer is skipped aloud, and a failure where it is required', async () => {
+test('an unreachable Docker engine is a visible skip, or a failure if GONG_REQUIRE names it', async () => {
   vi.stubEnv('DOCKER_HOST', 'unix:///nowhere/docker.sock');
   vi.stubEnv('GONG_REQUIRE', 'corpus');
   const said: string[] = [];

@@ -7,7 +7,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { PROGRAMS } from '../../targets/install/catalog.ts';
 import { findProgram } from '../../targets/install/find.ts';
 
-/** What some tests and programs need of the machine, and do without where it is not there. */
+/** An external dependency of tests. Tests that need a missing one are skipped. */
 export type Need =
   | 'corpus'
   | 'cases'
@@ -23,23 +23,25 @@ export type Need =
   | 'docker'
   | 'chromium';
 
-/** Histories with known verdicts, beside the repository: too many to keep in it. */
+/**
+ * Histories with known verdicts. They are too large for the repository and are stored beside it.
+ */
 export const CORPUS: string = fileURLToPath(new URL('../../../../shared/corpus/', import.meta.url));
 
-/** Small histories as people brought them, beside the repository as well. */
+/** Small histories from users, also stored beside the repository. */
 export const CASES: string = fileURLToPath(
   new URL('../../../../shared/cases/histories/', import.meta.url),
 );
 
-/** Where the browser is that shows reports in tests; undefined when there is none. */
+/** Finds Chromium on the PATH. */
 export function chromiumPath(): string | undefined {
   const folders = (process.env['PATH'] ?? '').split(delimiter);
   return folders.map((folder) => join(folder, 'chromium')).find((file) => existsSync(file));
 }
 
 const PROBES: Readonly<Record<Need, () => string | undefined | Promise<string | undefined>>> = {
-  corpus: () => (existsSync(`${CORPUS}index.json`) ? undefined : `${CORPUS} is not there`),
-  cases: () => (existsSync(CASES) ? undefined : `${CASES} is not there`),
+  corpus: () => (existsSync(`${CORPUS}index.json`) ? undefined : `${CORPUS} does not exist`),
+  cases: () => (existsSync(CASES) ? undefined : `${CASES} does not exist`),
   etcd: () =>
     spawnSync('etcd', ['--version']).status === 0
       ? undefined
@@ -60,31 +62,37 @@ const PROBES: Readonly<Record<Need, () => string | undefined | Promise<string | 
     chromiumPath() === undefined ? 'chromium is not installed (Debian: chromium)' : undefined,
 };
 
-/** Why it is not there; undefined when it is. */
+/** Returns the reason why a dependency is unavailable, or undefined if it is available. */
 export async function whyMissing(need: Need): Promise<string | undefined> {
   return PROBES[need]();
 }
 
 /**
- * True when `GONG_REQUIRE` (a list by comma) names it: what is skipped elsewhere fails then.
+ * Returns whether the comma-separated `GONG_REQUIRE` names the dependency, so that tests fail
+ * instead of being skipped.
  *
- * @throws Error when the list holds a word that nobody asks for: it would require nothing
+ * @throws if the list has an unknown name, which would silently require nothing
  */
 export function isRequired(need: Need, list: string = process.env['GONG_REQUIRE'] ?? ''): boolean {
   const words = list.split(',').filter((word) => word !== '');
   const unknown = words.find((word) => !Object.hasOwn(PROBES, word));
   if (unknown !== undefined) {
-    throw new Error(`GONG_REQUIRE names ${unknown}; it knows ${Object.keys(PROBES).join(', ')}`);
+    throw new Error(
+      `GONG_REQUIRE has the unknown name ${unknown}; valid names are ${Object.keys(PROBES).join(', ')}`,
+    );
   }
   return words.includes(need);
 }
 
-/** @throws Error when it is not there, and required */
+/**
+ * Returns whether a dependency is available. Logs the skip if it is not, or throws if it is
+ * required.
+ */
 export async function isPresent(need: Need, say: (line: string) => void): Promise<boolean> {
   const why = await whyMissing(need);
   if (why === undefined) return true;
   if (isRequired(need)) throw new Error(`${why}, and GONG_REQUIRE names ${need}`);
-  say(`SKIPPED, since ${why}`);
+  say(`SKIPPED: ${why}`);
   return false;
 }
 

@@ -2,23 +2,23 @@ import { test } from 'vitest';
 import { isRequired, type Need, whyMissing } from './needs.ts';
 
 /**
- * Whether a test file has what it needs of the machine:
+ * Returns whether a dependency of a test file is available:
  *
  * ```ts
  * const hasDocker = await present('docker');
  * describe.runIf(hasDocker)('a cluster in containers', () => { … });
  * ```
  *
- * Where it is missing, a test of its own says why: skipped, or failed where `GONG_REQUIRE` names it.
+ * If it is missing, an extra test reports the reason: skipped, or failed under `GONG_REQUIRE`.
  */
 export async function present(need: Need): Promise<boolean> {
   const why = await whyMissing(need);
   if (why === undefined) return true;
-  // A test that skips itself, instead of one that is left out: only so the reason is told.
-  test(`needs ${need}`, ({ skip }) => {
+  // Only a test that skips itself can give a reason.
+  test(`the tests of this file need ${need}`, ({ skip }) => {
     if (isRequired(need)) throw new Error(`${why}, and GONG_REQUIRE names ${need}`);
-    // The reporter counts what is skipped and keeps the reason to itself.
-    process.stderr.write(`SKIPPED what needs ${need}: ${why}\n`);
+    // The reporter counts skipped tests but does not print their reasons.
+    process.stderr.write(`SKIPPED the tests that need ${need}: ${why}\n`);
     skip(why);
   });
   return false;

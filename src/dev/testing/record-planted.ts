@@ -56,7 +56,7 @@ export async function recordPlanted(run: {
   return events;
 }
 
-/** Events as the text of a `history.jsonl`. */
+/** Formats events as the content of a `history.jsonl`. */
 export function linesOf(events: readonly HistoryEvent[]): string {
   return events.map((event) => `${JSON.stringify(event)}\n`).join('');
 }

@@ -1,6 +1,6 @@
 /**
- * For `node --import`, before any test: properties are tried on the values that `GONG_TEST_SEED` (an integer)
- * gives, so that whoever runs the tests of the same sources sees the same.
+ * Preload this module (`node --import`) to seed all property tests with the integer
+ * `GONG_TEST_SEED`.
  */
 import fc from 'fast-check';
 

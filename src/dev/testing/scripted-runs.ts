@@ -23,7 +23,7 @@ interface Script extends SampleParts {
   readonly interrupts?: boolean;
 }
 
-/** The ways in which a run can end. `unstarted` fails before it has a directory. */
+/** The ways in which a run can end. `unstarted` fails before the run has a directory. */
 export const SCRIPTS: Readonly<Record<string, Script>> = {
   pass: { exit: 0 },
   violation: { exit: 1, isStale: true },

@@ -18,7 +18,10 @@ export interface CommandLine {
   readonly type: 'live' | 'plan' | 'stored' | 'other';
 }
 
-/** Each line holds an exit code and the arguments of `gong`. An argument with blanks is in double quotes. */
+/**
+ * Reads a kit's command lines: an exit code, then the arguments of `gong`, quoted if they contain
+ * spaces.
+ */
 export function commandLinesOf(kit: string): readonly CommandLine[] {
   return FILES.flatMap((file) => readFileSync(path.join(kit, file), 'utf8').split('\n'))
     .filter((line) => line !== '' && !line.startsWith('#'))
@@ -45,8 +48,8 @@ function typeOf(args: readonly string[]): CommandLine['type'] {
 }
 
 /**
- * The earlier lines that put stored data into a directory that this line uses: a night continues the log that
- * `gong merge` wrote from the shards of the release.
+ * Finds the earlier lines that fill a directory which this line uses. For example, a nightly run
+ * continues the log that `gong merge` wrote.
  */
 export function prerequisitesOf(
   line: CommandLine,

@@ -4,17 +4,17 @@ import { ROOT } from '../gong.ts';
 
 const KITS = path.join(ROOT, 'src/dev/acceptance/testdata/released');
 
-/** A kit, and the version of Gong that is run on it. */
+/** A release kit, and the version of Gong that runs it. */
 export interface KitTrial {
   /** The directory of the kit. It is copied before anything runs, and never written to. */
   readonly kit: string;
   /** A checkout of Gong whose packages are installed. */
   readonly root: string;
-  /** Marks the processes that are started. */
+  /** The tag of the processes that are started. */
   readonly id: string;
 }
 
-/** The directory of each kit: the programs and stored data of one released commit. */
+/** Lists the release kits. A kit holds the programs and stored data of one released commit. */
 export function kitDirectories(): readonly string[] {
   return readdirSync(KITS).map((commit) => path.join(KITS, commit));
 }

@@ -5,11 +5,14 @@ import { RUNTIME_FLAGS } from '../../../raft/node/config.ts';
 import { fieldsOf, type Output } from '../documents.ts';
 import { start, temporary } from '../gong.ts';
 import { until } from '../processes.ts';
-import { freePort } from '../raft-nodes.ts';
 import { must } from '../scenario.ts';
 import { type KitTrial, readKitJson } from './kit.ts';
+import { freePort } from '../../../raft/node/testing/ports.ts';
 
-/** One request for each route of docs/node-api.md, with its body. No lock has token 1, and no session has id 1. */
+/**
+ * One request for each route of the node's HTTP API, with its body. No lock has token 1, and no
+ * session has id 1.
+ */
 const REQUESTS: Readonly<Record<string, object | undefined>> = {
   'PUT /kv/new': { value: '1' },
   'GET /kv/new': undefined,
@@ -39,7 +42,6 @@ const REQUESTS: Readonly<Record<string, object | undefined>> = {
   'GET /healthz': undefined,
 };
 
-/** The body of an answer about a stored object. */
 interface Answer {
   readonly value?: unknown;
   readonly applied?: boolean;
@@ -54,7 +56,10 @@ interface Held {
   readonly session: number;
   /** A key with a number, which the session increments. */
   readonly counter: string;
-  /** The stored answer to the session's first write, if it made one. That write incremented the counter. */
+  /**
+   * The stored response to the session's first write, if it made one. That write incremented the
+   * counter.
+   */
   readonly firstAnswer?: number;
   readonly lock: string;
   readonly owner: string;
@@ -62,10 +67,11 @@ interface Held {
 }
 
 /**
- * Starts a node on a copy of `node-data`, verifies its values, sessions and locks, and then calls every route.
+ * Starts a node on a copy of `node-data`, verifies its values, sessions and locks, and then calls
+ * every route.
  *
- * @returns the answers by route
- * @throws when the node has lost any of the stored state
+ * @returns the responses by route
+ * @throws if the node has lost any of the stored state
  */
 export async function runNode({
   kit,
@@ -94,7 +100,7 @@ export async function runNode({
   const ask: Ask = async (route, more) => (await (await send(route, more)).json()) as Answer;
   try {
     await until('the node to lead', 60_000, async () => {
-      must(node.child.exitCode === null, `the node ended: ${node.said()}`);
+      must(node.child.exitCode === null, `the node exited: ${node.said()}`);
       const status = await ask('GET /status').catch(() => undefined);
       return status?.role === 'leader';
     });
@@ -118,7 +124,10 @@ function expectAnswer(what: string, answer: Answer, isRight: boolean): void {
   must(isRight, `${what}: ${JSON.stringify(answer)}`);
 }
 
-/** The session is alive, and a write that is sent again takes effect once, also across the upgrade. */
+/**
+ * Verifies that the session is alive and that a retried write takes effect once, even across the
+ * upgrade.
+ */
 async function verifySession(ask: Ask, { session, counter, firstAnswer }: Held): Promise<void> {
   const kept = await ask(`POST /sessions/${session}`);
   expectAnswer('a keep-alive', kept, kept.applied === true);
@@ -135,7 +144,9 @@ async function verifySession(ask: Ask, { session, counter, firstAnswer }: Held):
   expectAnswer('a retry of a new write', second, isOnce);
 }
 
-/** The lock belongs to its owner until the owner releases it, and the next token is greater. */
+/**
+ * Verifies that the lock is held until its owner releases it, and that the next token is greater.
+ */
 async function verifyLock(ask: Ask, { lock, owner, token }: Held): Promise<void> {
   const holder = await ask(`GET /lock/${lock}`);
   const { value } = holder;
@@ -161,7 +172,7 @@ async function callRoutes(send: Send): Promise<Readonly<Record<string, Output>>>
   return outputs;
 }
 
-/** The type of each of Gong's own metrics, by name. */
+/** Parses the type of each of Gong's own metrics. */
 function metricTypes(text: string): Output['fields'] {
   const declarations = text.matchAll(/^# TYPE (gong_\w+) (\w+)$/gm);
   return Object.fromEntries(Array.from(declarations, ([, name = '', type = '']) => [name, type]));

@@ -9,16 +9,17 @@ import type { KitTrial } from './kit.ts';
 
 /** JSON fields whose values depend on neither the machine nor the date, for any command. */
 const CONSTANT = /^(schema|exit|(verdict\.)?valid|earlierControls\.\w+)$/;
-/** JSON fields whose values follow from stored data alone. */
+/** JSON fields whose values follow from the stored data alone. */
 const DERIVED =
   /(^|\.)(schema|exit|valid|invalid|model|isolation|seed|target|workload|operations|completed|crashed|failed|total|reads|stale|maxNs|answer|medians\[\d\]|runs|judged|violated|cells?|planted|found)$/;
 const HEADLINE = /^((NOT )?LINEARIZABLE|ISOLATION (KEPT|BROKEN)|UNKNOWN)\b/m;
 
 /**
- * Runs a command line on a fresh copy of the kit, so that it sees the data exactly as the release stored them.
+ * Runs a command line on a fresh copy of the kit, so that it sees the data exactly as the release
+ * stored them.
  *
  * @param all - every line of the kit, in order
- * @throws when the exit code is not the expected one
+ * @throws if the exit code is not the expected one
  */
 export async function runCommandLine(
   line: CommandLine,
@@ -59,7 +60,10 @@ export async function runCommandLine(
   };
 }
 
-/** A baseline applies to one kind of machine. On any other kind Gong would not read the stored runs. */
+/**
+ * Assigns the stored baseline to this machine type, because Gong ignores baselines of other
+ * machines.
+ */
 function adoptBaseline(file: string): void {
   if (!existsSync(file)) return;
   const baseline = JSON.parse(readFileSync(file, 'utf8'));
@@ -69,7 +73,7 @@ function adoptBaseline(file: string): void {
   writeFileSync(file, JSON.stringify({ ...baseline, machines }));
 }
 
-/** The parts of plain output that scripts rely on. Sentences may be reworded, so they are left out. */
+/** Extracts the parts of the text output that scripts rely on. Prose may change and is left out. */
 function valuesInText({ args, type }: CommandLine, { code, stdout, stderr }: Ended): Values {
   const [headline] = HEADLINE.exec(stdout) ?? [];
   const [errorCode] = code === 64 ? (/^GONG-E\d+/m.exec(stderr) ?? []) : [];
@@ -80,7 +84,7 @@ function valuesInText({ args, type }: CommandLine, { code, stdout, stderr }: End
   };
 }
 
-/** The names of the files that were written, and the columns of each CSV file. */
+/** Lists the names of the written files, and the columns of each CSV file. */
 function filesIn(out: string): Values {
   const values: Record<string, string | boolean> = {};
   for (const file of globSync('**/*.*', { cwd: out }).toSorted()) {

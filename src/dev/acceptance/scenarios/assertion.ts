@@ -6,7 +6,7 @@ import { must, type Scenario } from '../scenario.ts';
 const SCREEN = { rows: 24, columns: 80 };
 const WORDS = 'the commit index went backwards';
 
-/** What goes wrong in the store at its 20th write, and what its target calls fatal. */
+/** Ways in which the store fails at its 20th write. */
 const FAILURES = [
   {
     name: 'a node that dies by an assertion, followed by a long dump',
@@ -17,13 +17,13 @@ const FAILURES = [
     members: '',
   },
   {
-    name: 'a node that logs a fatal line and lives on',
+    name: 'a node that logs a fatal line and keeps running',
     code: `writeSync(2, 'CORRUPT: ${WORDS}\\n');`,
     members: 'fatalPatterns: [/^CORRUPT: /],',
   },
 ];
 
-/** Loaded into the store's process before the store. */
+/** Returns a module that is preloaded into the store and runs `code` at the 20th write. */
 const saboteur = (code: string): string => `
 import assert from 'node:assert';
 import { subscribe } from 'node:diagnostics_channel';
@@ -46,12 +46,11 @@ export const target = {
   }),
 };`;
 
-/** A crash is a finding about the store, not a problem of the machine. */
 export const assertion: Scenario = {
   name: 'assertion',
   promise:
-    'a node that dies by an assertion, or logs what its target calls fatal, ends the run with 6, and ' +
-    'its words stand on the first screen',
+    'a node that dies by an assertion or logs a fatal line ends the run with exit 6, and its ' +
+    'message is on the first screen',
   async run({ id, say }) {
     for (const { name, code, members } of FAILURES) {
       await using project = await temporary();
@@ -64,7 +63,7 @@ export const assertion: Scenario = {
       must(exit === 6, `${name} ended the run with ${exit}\n${stdout}${stderr}`);
       const rows = stdout.match(new RegExp(`.{1,${SCREEN.columns}}`, 'g')) ?? [];
       const screen = rows.slice(0, SCREEN.rows).join('');
-      must(screen.includes(WORDS), `the first screen does not have its words:\n${stdout}`);
+      must(screen.includes(WORDS), `the first screen lacks the node's message:\n${stdout}`);
       say(`${name}: exit 6, ${stdout.split('\n')[0]}`);
     }
   },

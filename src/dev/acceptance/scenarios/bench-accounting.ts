@@ -90,7 +90,9 @@ async function runUndisturbedTrial(
   return [`${trial.generator.name}: too much steal time in ${ATTEMPTS_MAX} attempts`];
 }
 
-/** Checks the counts. @returns the timings that are out of tolerance; none in the short form */
+/**
+ * Checks the counts, and returns the timings that are out of tolerance (none in the short form).
+ */
 async function runTrial(trial: Trial, context: ScenarioContext): Promise<readonly string[]> {
   const { generator, latencyMs, connections, measuredMs } = trial;
   const { id, isShort, say } = context;
@@ -155,7 +157,7 @@ function behaviourOf(
   };
 }
 
-/** @returns the counts as text. @throws unless they are exactly those of the log */
+/** Throws unless the counts equal those of the log, and returns them as text. */
 function checkCounts(subject: string, counts: OperationCounts, log: readonly LogEntry[]): string {
   const logged = (outcome: LogEntry['outcome']): number =>
     log.filter((entry) => entry.outcome === outcome).length;
@@ -182,7 +184,7 @@ function checkCounts(subject: string, counts: OperationCounts, log: readonly Log
   return actual;
 }
 
-/** @returns the figures that are out of tolerance */
+/** Returns the figures that are out of tolerance. */
 function compareTimings(
   figures: Figures,
   log: readonly LogEntry[],

@@ -7,29 +7,28 @@ import {
   cpuSecondsOfMachine,
 } from '../../../lib/processes/use.ts';
 import { type Ended, gong, ROOT, start, temporary } from '../gong.ts';
-import { nothingLeft, processesOf, until } from '../processes.ts';
-import { RaftNodes } from '../raft-nodes.ts';
+import { nothingLeft, until } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+import { makeRaftTarget } from '../../../targets/raft/index.ts';
+import { Nodes } from '../../nodes.ts';
 
 const SECONDS_MAX = 60;
 const DEVIATION_MAX = 0.05;
 const PAIRS = 5;
-/** Of each measurement. */
+/** The duration of each measurement. */
 const SECONDS = 4;
 const PAIRS_MAX = 15;
 const WARM_UP_SECONDS = 15;
-/** A pair is quiet when others used less of a core. */
+/** A pair counts as undisturbed if other programs used less than this share of a core. */
 const OTHERS_CORES_MAX = 0.35;
 const CONNECTIONS = '16';
-/** A small part of what is asked for by default. */
 const BRIEF = ['--connections', '8', '--duration', '500ms'];
 
-/** Where nobody else uses the machine, the figures are those of the store. */
 export const bench: Scenario = {
   name: 'bench',
   promise:
-    'gong bench prints its table with the ceiling in under 60 s; its throughput is within 5 % of autocannon by hand ' +
-    'on the same node; wrong answers end with 1, Ctrl-C with 130',
+    'gong bench prints its table with the ceiling in under 60 s; its throughput is within 5 % ' +
+    'of standalone autocannon on the same node; a violation exits 1, and Ctrl-C 130',
   isQuiet: true,
   async run(context) {
     await using results = await temporary();
@@ -51,11 +50,14 @@ async function printsItsTable({ isShort, id, say }: ScenarioContext, began: Bega
   must(ended.code === 0, `ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);
   for (const line of ended.stdout.trimEnd().split('\n')) say(line);
   must(/^operation .*ceiling\/s/.test(ended.stdout), 'the table has no ceiling');
-  must(/^answers +linearizable/m.test(ended.stdout), 'it does not say that answers were right');
+  must(/^answers +linearizable/m.test(ended.stdout), 'the output does not report the verdict');
   const directory = ended.stderr.trimEnd().split(/\s+/).at(-1) ?? '';
   const { figures } = JSON.parse(await readFile(path.join(directory, 'bench.json'), 'utf8'));
   const csv = await readFile(path.join(directory, 'bench.csv'), 'utf8');
-  must(csv.trimEnd().split('\n').length === figures.length + 1, 'bench.csv has other rows');
+  must(
+    csv.trimEnd().split('\n').length === figures.length + 1,
+    'bench.csv does not have one row for each measurement',
+  );
   say(`${ended.seconds.toFixed(1)} s in all`);
   must(isShort || ended.seconds < SECONDS_MAX, `it took more than ${SECONDS_MAX} s`);
   await nothingLeft(id);
@@ -66,7 +68,7 @@ async function endsWithWrongAnswers({ say }: ScenarioContext, began: Began): Pro
   const ended = await began([...planted, ...BRIEF]);
   must(ended.code === 1, `a planted bug ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);
   const line = ended.stdout.split('\n').find((one) => one.startsWith('NO RESULT'));
-  must(line !== undefined, `the table does not say so\n${ended.stdout}`);
+  must(line !== undefined, `the output does not report the violation\n${ended.stdout}`);
   say(`exit 1  ${line}`);
 }
 
@@ -77,29 +79,31 @@ async function endsAtCtrlC({ id, say }: ScenarioContext, results: string): Promi
   run.child.kill('SIGINT');
   const ended = await run.ended;
   must(ended.code === 130, `Ctrl-C ended it with ${ended.code}\n${ended.stderr}`);
-  must(/^write +1 /m.test(ended.stdout), `what was measured is not shown\n${ended.stdout}`);
+  must(
+    /^write +1 /m.test(ended.stdout),
+    `the completed measurements are not shown\n${ended.stdout}`,
+  );
   await nothingLeft(id);
-  say('exit 130 at Ctrl-C, with what was measured, and nothing left running');
+  say('Ctrl-C: exit 130, completed measurements shown, no process left');
 }
 
-/** A measurement of ours, and the mean of those by hand right before and right after it. */
+/** Gong's throughput, and the mean of the autocannon runs directly before and after it. */
 interface Pair {
   readonly ours: number;
   readonly theirs: number;
-  /** CPU cores that other programs used meanwhile. */
+  /** The CPU cores that other programs used during the pair. */
   readonly others: number;
 }
 
-/** Both load the leader of one cluster in turns. */
+/** Loads the leader of one cluster alternately with `gong bench` and with autocannon. */
 async function agreesWithAutocannon(
   { id, say }: ScenarioContext,
   began: Began,
   directory: string,
 ): Promise<void> {
-  await using nodes = new RaftNodes(directory, id);
-  await nodes.startAll([]);
-  const leader = nodes.url(await nodes.leader());
-  const endpoints = nodes.ids.map((one) => nodes.url(one)).join(',');
+  await using nodes = await Nodes.start({ target: makeRaftTarget(), directory });
+  const leader = await nodes.leaderUrl();
+  const endpoints = nodes.cluster.nodes.map((node) => nodes.cluster.url(node)).join(',');
   for (const operation of ['write', 'read'] as const) {
     const bench = async (): Promise<number> => {
       const load = ['--operations', operation, '--connections', CONNECTIONS, '--keys', '1'];
@@ -118,13 +122,13 @@ async function agreesWithAutocannon(
     };
     const byHand = (howLong = SECONDS): Promise<number> =>
       autocannon(operation, { id, leader, seconds: howLong });
-    // Nodes that have just started get faster for a while.
+    // New nodes need a warm-up before their throughput is steady.
     await byHand(WARM_UP_SECONDS);
     let before = await byHand();
     const pairs: Pair[] = [];
     const quiet = (): readonly Pair[] => pairs.filter(({ others }) => others <= OTHERS_CORES_MAX);
     while (pairs.length < PAIRS_MAX && quiet().length < PAIRS) {
-      const watch = new OthersWatch(id);
+      const watch = new OthersWatch(nodes.pids);
       const ours = await bench();
       const after = await byHand();
       const pair = { ours, theirs: (before + after) / 2, others: watch.cores() };
@@ -135,7 +139,7 @@ async function agreesWithAutocannon(
           `others used ${pair.others.toFixed(2)} cores`,
       );
     }
-    // Where it was never quiet all of them count: more pairs stand for quieter ones.
+    // Without enough undisturbed pairs all pairs count, and their number offsets the noise.
     const counted = quiet().length < PAIRS ? pairs : quiet();
     const ratios = counted.map(({ ours, theirs }) => ours / theirs);
     const [least, most] = [Math.min(...ratios), Math.max(...ratios)];
@@ -144,21 +148,24 @@ async function agreesWithAutocannon(
       `${operation}: ${ratio.toFixed(3)} of it, the median of ${ratios.length} pairs ` +
         `(${least.toFixed(2)} to ${most.toFixed(2)})`,
     );
-    must(Math.abs(ratio - 1) <= DEVIATION_MAX, 'more than 5 % off');
+    must(Math.abs(ratio - 1) <= DEVIATION_MAX, 'the throughput differs by more than 5 %');
   }
 }
 
-/** What programs use that this scenario has not started. */
+/** Measures the CPU use of programs that this scenario did not start. */
 class OthersWatch {
-  readonly #id: string;
+  readonly #pids: readonly number[];
   readonly #first: { readonly atMs: number; readonly seconds: number };
 
-  constructor(id: string) {
-    this.#id = id;
+  constructor(nodePids: readonly number[]) {
+    this.#pids = nodePids;
     this.#first = this.#read();
   }
 
-  /** Since it was made. Children that ended meanwhile count as our own. */
+  /**
+   * Returns the cores used since construction. Children that have exited count as the scenario's
+   * own.
+   */
   cores(): number {
     const last = this.#read();
     const seconds = (last.atMs - this.#first.atMs) / 1000;
@@ -166,13 +173,13 @@ class OthersWatch {
   }
 
   #read(): { readonly atMs: number; readonly seconds: number } {
-    const running = processesOf(this.#id).reduce((sum, { pid }) => sum + cpuSecondsOf(pid), 0);
+    const running = this.#pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
     const own = running + cpuSecondsOf(process.pid) + cpuSecondsOfEnded(process.pid);
     return { atMs: performance.now(), seconds: cpuSecondsOfMachine() - own };
   }
 }
 
-/** As one would call it, after a warm-up. @returns answers per second */
+/** Runs the autocannon command with a warm-up, and returns its responses per second. */
 async function autocannon(
   operation: 'read' | 'write',
   at: { readonly id: string; readonly leader: string; readonly seconds: number },
@@ -188,7 +195,7 @@ async function autocannon(
   });
   const ended = await run.ended;
   must(ended.code === 0, `autocannon ended with ${ended.code}\n${ended.stderr}`);
-  // The warm-up has a line of its own, before it.
+  // The warm-up prints its own result on an earlier line.
   const result = JSON.parse(ended.stdout.trimEnd().split('\n').at(-1) ?? '');
   return result['2xx'] / result.duration;
 }

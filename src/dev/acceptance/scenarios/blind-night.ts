@@ -7,12 +7,11 @@ const ALWAYS_VALID = path.join(ROOT, 'src/dev/acceptance/testdata/always-valid.m
 
 const SOUND_NIGHTS = 20;
 
-/** A night whose judge sees nothing looks green, but for the bugs that were planted. */
 export const blindNight: Scenario = {
   name: 'blind-night',
   promise:
-    'a night whose verdicts are all forced to pass ends with 5: it missed its planted bugs; others say what share of ' +
-    'them they find',
+    'a nightly run whose verdicts are forced to pass exits 5, because it misses its planted ' +
+    'bugs; a sound one reports its detection rate',
   async run(context) {
     const { isShort, id, say } = context;
     await using results = await temporary();
@@ -23,13 +22,16 @@ export const blindNight: Scenario = {
     });
     must(code === 5, `ended with ${code}\n${stderr}`);
     const { controls, findings, blind } = JSON.parse(stdout) as NightResult;
-    must(findings.length === 0 && controls.planted > 0, 'nothing was planted, or something found');
+    must(
+      findings.length === 0 && controls.planted > 0,
+      'the nightly run planted no bug, or reported a finding',
+    );
     say(`found ${controls.found} of ${controls.planted} planted bugs: ${blind}`);
     if (!isShort) await soundNights(context);
   },
 };
 
-/** Short nights on the reference node, each of which goes on from the last. */
+/** Runs short nightly suites on the reference node, each continuing the log of the previous one. */
 async function soundNights({ id, say }: ScenarioContext): Promise<void> {
   await using results = await temporary();
   for (let night = 1; night <= SOUND_NIGHTS; night++) {
@@ -37,7 +39,7 @@ async function soundNights({ id, say }: ScenarioContext): Promise<void> {
     const { code, stdout, stderr } = await gong(words, { id });
     must(code === 0, `night ${night} ended with ${code}\n${stdout}${stderr}`);
     const power = stdout.split('\n').find((line) => line.includes('with 95 % confidence'));
-    must(power !== undefined, `it does not say what it would have seen\n${stdout}`);
+    must(power !== undefined, `the summary does not report the detection rate\n${stdout}`);
     say(`night ${night}: ${power}`);
   }
 }

@@ -6,26 +6,28 @@ import { example, startStore, STORE_PROGRAM } from '../own-store.ts';
 import { nothingLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-/** Bounded whatever the target does: coming up, an operation, a heal and the final reads have limits. */
+/**
+ * Startup, operations, healing and final reads all have timeouts, so every case ends in this time.
+ */
 const SECONDS_MAX = 90;
 const NOBODY = 'http://127.0.0.1:9';
 
 interface Case {
   readonly name: string;
-  /** The text of the target's file. */
+  /** The source of the target file. */
   readonly source: string;
   readonly exits: readonly number[];
-  /** Must stand in what is said. */
+  /** The output must match this pattern. */
   readonly says: RegExp;
-  /** Where it runs; started by Gong when absent. */
+  /** The external store to run against. By default Gong starts the store. */
   readonly store?: PlantedFaults | 'nobody';
-  /** The long form only: it waits as long as another case does. */
+  /** Only the long form runs the case, because it waits for the same timeout as another case. */
   readonly isLong?: boolean;
 }
 
 function launching(command: string, args: string): string {
   const launch = `launch: ({ clientPort }) => ({ command: ${command}, args: ${args} }),`;
-  return example().replace('  // What its', `  ${launch}\n  // What its`);
+  return example().replace('  promises:', `  ${launch}\n  promises:`);
 }
 
 const storeWith = (planted: PlantedFaults): string =>
@@ -34,11 +36,9 @@ const storeWith = (planted: PlantedFaults): string =>
     `[${JSON.stringify(STORE_PROGRAM)}, String(clientPort), ${JSON.stringify(JSON.stringify(planted))}]`,
   );
 
-/** One that believes of every node that it serves. */
+/** Returns a target whose probe reports every node as ready. */
 function credulous(): string {
-  const source = example();
-  const [begin, end] = [source.indexOf('  async probe('), source.indexOf('  // One client')];
-  return `${source.slice(0, begin)}  probe: async () => ({}),\n\n${source.slice(end)}`;
+  return `${example()}\ntarget.probe = async () => ({});\n`;
 }
 
 const exit = 'process.execPath';
@@ -62,13 +62,19 @@ const CASES: readonly Case[] = [
     exits: [75],
     says: /GONG-E033[\s\S]*ECONNREFUSED/,
   },
-  { name: 'nobody there', source: example(), exits: [75], says: /GONG-E033/, store: 'nobody' },
+  {
+    name: 'no server at the endpoint',
+    source: example(),
+    exits: [75],
+    says: /GONG-E033/,
+    store: 'nobody',
+  },
   {
     name: 'a store that answers garbage',
     isLong: true,
     source: example(),
     exits: [75],
-    says: /GONG-E033[\s\S]*probe failed/,
+    says: /GONG-E033[\s\S]*probe/,
     store: { garbage: '<html>' },
   },
   {
@@ -80,7 +86,7 @@ const CASES: readonly Case[] = [
     store: { hang: true },
   },
   {
-    name: 'garbage behind a probe that believes everything',
+    name: 'a store that returns garbage while its probe always succeeds',
     isLong: true,
     source: credulous(),
     exits: [5],
@@ -88,14 +94,14 @@ const CASES: readonly Case[] = [
     store: { garbage: '<html>' },
   },
   {
-    name: 'a store that hangs behind such a probe',
+    name: 'a store that hangs while its probe always succeeds',
     source: credulous(),
     exits: [5],
     says: /enough-read/,
     store: { hang: true },
   },
   {
-    name: 'a store of somebody else that dies in the middle',
+    name: 'an external store that dies during the run',
     isLong: true,
     source: example(),
     exits: [75],
@@ -103,10 +109,10 @@ const CASES: readonly Case[] = [
     store: { dieAfter: 100 },
   },
   {
-    name: 'a store of this run that dies in the middle',
+    name: 'a store that Gong started and that dies during the run',
     source: storeWith({ dieAfter: 100 }),
     exits: [6],
-    says: /^NODE CRASHED {2}node n1 ended by itself/m,
+    says: /^NODE CRASHED .*\bn1\b/m,
   },
   {
     name: 'a client that throws',
@@ -120,7 +126,7 @@ const CASES: readonly Case[] = [
     store: {},
   },
   {
-    name: 'a client that never comes back',
+    name: 'a client that never returns',
     isLong: true,
     source: `export const target = {
       functions: ['read', 'write', 'cas'], promises: () => ({ consistency: 'linearizable' }),
@@ -132,12 +138,11 @@ const CASES: readonly Case[] = [
   },
 ];
 
-/** What is broken in somebody's own target is told, ends in time, and never looks like a violation. */
 export const brokenTargets: Scenario = {
   name: 'broken-targets',
   promise:
-    'a target that does not start, answers garbage, hangs or dies: a clear error or an honest ' +
-    'verdict, no hang, nothing left',
+    'a target that fails to start, returns garbage, hangs or dies gives a clear error or ' +
+    'verdict, in bounded time and with no process left',
   async run(context) {
     for (const one of CASES) {
       if (!context.isShort || one.isLong !== true) await tryOne(one, context);

@@ -16,12 +16,12 @@ const VIOLATION: Pick<Brought, 'claim' | 'valid'> = {
   valid: false,
 };
 
-/** What is right of each file that somebody brought; they are kept beside the repository, as they came. */
+/** The correct result for each file of the shared collection of users' histories. */
 const CASES_KNOWN: Readonly<Record<string, Omit<Brought, 'file'>>> = {
   'seconds-with-fractions.csv': VIOLATION,
   'applied-False-python.csv': { claim: 'False means that a CAS found another value', valid: false },
   'etcd-keys-only-range.json': { claim: 'answers with keys alone hold no values', valid: true },
-  'counter-all-adds-refused.edn': { claim: 'refused adds tell a counter', valid: true },
+  'counter-all-adds-refused.edn': { claim: 'failed adds identify a counter', valid: true },
   'two-clients-one-after-the-other.csv': {
     claim: 'joined logs count in the order of their times',
     valid: true,
@@ -44,19 +44,22 @@ const CASES_KNOWN: Readonly<Record<string, Omit<Brought, 'file'>>> = {
     flags: { mapping: 'mapping-with-a-field-that-is-not-there.json' },
   },
   'txn-nil-read-VALID.edn': {
-    claim: 'a nil within a transaction says nothing, too',
+    claim: 'a nil read inside a transaction is unknown, too',
     valid: true,
     flags: { model: 'multi-register', nil: 'unknown' },
   },
-  'first-read-None-VALID.csv': { claim: 'None is nothing', valid: true },
-  'trailing-spaces-in-values-VALID.csv': { claim: 'blanks are no part of a value', valid: true },
+  'first-read-None-VALID.csv': { claim: 'None is an absent value', valid: true },
+  'trailing-spaces-in-values-VALID.csv': {
+    claim: 'spaces around a value are ignored',
+    valid: true,
+  },
   'read-of-a-refused-write.edn': {
-    claim: 'what was read came from a write that failed',
+    claim: 'the read returned the value of a failed write',
     valid: false,
     says: 'failed',
   },
   'register-that-began-with-zero.edn': {
-    claim: 'what was there at first can be said',
+    claim: 'the output suggests an initial value',
     valid: false,
     says: '--initial 0',
   },
@@ -67,7 +70,7 @@ const CASES_KNOWN: Readonly<Record<string, Omit<Brought, 'file'>>> = {
   },
   'clients-with-names.csv': { claim: 'clients keep their names', valid: false, says: 'client-0' },
   'history-without-times.txt': {
-    claim: 'lines are told where there are no times',
+    claim: 'operations are named by line if there are no times',
     valid: false,
     says: 'line',
   },
@@ -89,13 +92,13 @@ const CASES_KNOWN: Readonly<Record<string, Omit<Brought, 'file'>>> = {
     flags: { mapping: 'client-that-goes-on-after-a-timeout.mapping.json' },
   },
   'object-in-an-error.edn': { claim: 'an object in an error does not matter', valid: true },
-  'unanswered-with-end-zero.csv': { claim: 'an end of 0 never came', valid: true },
+  'unanswered-with-end-zero.csv': { claim: 'an end time of 0 means no response', valid: true },
   'tuples.edn': { claim: 'tuples are operations', valid: true },
   'drain-VALID.edn': { claim: 'a queue may be drained', valid: true },
   'unique-ids.edn': { claim: 'an id was given twice', valid: false },
 };
 
-/** One file, and where it and the files of its flags are. */
+/** A history file and its folder, which also holds any mapping file. */
 interface Case extends Brought {
   readonly folder: string;
 }
@@ -106,17 +109,17 @@ interface CheckLine {
   readonly failures?: readonly { readonly sentence: string }[];
 }
 
-/** What was said of one file. */
+/** The verdict and the messages for one file. */
 interface Said {
   readonly valid: boolean | 'unknown' | null;
   readonly text: string;
 }
 
-/** Histories as people have them: of spreadsheets, programs, and logs that were joined, sorted or cut. */
 export const broughtHistories: Scenario = {
   name: 'brought-histories',
   promise:
-    'histories as people have them get the right verdict, or are refused with the cause and what settles it',
+    'histories from spreadsheets, programs and joined, sorted or truncated logs get the right ' +
+    'verdict, or an error with its cause and remedy',
   async run(context) {
     const own = readBrought().map((one): Case => ({ ...one, folder: BROUGHT_FOLDER }));
     const all = [...(await casesOfOthers(context)), ...own];
@@ -131,7 +134,7 @@ export const broughtHistories: Scenario = {
   },
 };
 
-/** Each case with the project's own input, and with that of the shared collection. */
+/** Runs each case on the project's own input and on that of the shared collection. */
 async function recordedCases({ id, say }: ScenarioContext): Promise<void> {
   await using directory = await temporary();
   const cases = [...RECORDED_CASES, ...largeCases()];
@@ -146,7 +149,7 @@ async function recordedCases({ id, say }: ScenarioContext): Promise<void> {
   must(wrong.length === 0, `${wrong.length} of ${runs.length} are wrong:\n${wrong.join('\n')}`);
 }
 
-/** No file shows this case: only the workload `bank` records conditions on absent accounts. */
+/** This case has no file: only the workload `bank` records conditions on absent accounts. */
 function bankOpenedTwice({ say }: ScenarioContext): void {
   const value = [
     ['if', 'a', null],
@@ -169,7 +172,7 @@ async function casesOfOthers({ say }: ScenarioContext): Promise<readonly Case[]>
   );
   return files.flatMap((file) => {
     const known = CASES_KNOWN[file];
-    if (known === undefined) say(`${file}: SKIPPED, since nobody has said what is right of it`);
+    if (known === undefined) say(`${file}: SKIPPED, no expected result is recorded`);
     return known === undefined ? [] : [{ ...known, file, folder: CASES }];
   });
 }
@@ -200,16 +203,16 @@ async function each(
   return said;
 }
 
-/** As a user would, and reads what he would read. */
+/** Checks one file in its own process, and reads the text output. */
 async function alone(one: Case, { id }: ScenarioContext): Promise<Said> {
   const file = path.join(one.folder, one.file);
   const { code, stdout, stderr } = await gong(['check', file, ...argsOf(one)], { id });
   const valid = code === 0 ? true : code === 1 ? false : code === 64 ? null : 'unknown';
-  // The name of a file says nothing of what is in it.
+  // The file name is removed so that it cannot match an expected pattern.
   return { valid, text: (stdout + stderr).replaceAll(file, '') };
 }
 
-/** Those with the same flags by one process. */
+/** Checks all files with the same flags in one process. */
 async function together(
   all: readonly Case[],
   { id }: ScenarioContext,
@@ -228,7 +231,7 @@ async function together(
         const line = lines[i] ?? '';
         const { valid, remarks = [], failures = [] }: CheckLine = JSON.parse(line);
         const sentences = failures.map(({ sentence }) => sentence);
-        // Why a file was refused, and what to do, stands on standard error alone.
+        // The reason for rejecting a file is printed only on standard error.
         const text = valid === null ? stderr : [...remarks, ...sentences].join('\n');
         said.set(one, { valid, text });
       }

@@ -13,7 +13,7 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 const BUDGET = ['--budget', '2s,256MiB'];
 const SECONDS_MAX = 5;
 const INTERRUPTED_SECONDS_MAX = 2;
-/** Valid, invalid, unknown, refused. */
+/** The exit codes for valid, invalid, unknown and rejected input. */
 const EXITS: readonly (number | null)[] = [0, 1, 2, 64];
 
 const MILLION = { seed: 1, clients: 30, operations: 1_000_000 } as const;
@@ -38,10 +38,10 @@ const GENERATED: Readonly<Record<string, HistoryOptions>> = {
   },
 };
 
-/** The long form judges times, and needs a quiet machine. The short form judges exit codes only. */
+/** The long form checks times and needs a quiet machine. The short form checks only exit codes. */
 export const budgets: Scenario = {
   name: 'budgets',
-  promise: 'a check of any size ends with its budget, and with Ctrl-C',
+  promise: 'a check of any size stops when its budget ends, and on Ctrl-C',
   async run(context) {
     const { id, isShort, say } = context;
     await using directory = await temporary();
@@ -68,7 +68,7 @@ export const budgets: Scenario = {
   },
 };
 
-/** Interrupts the same check later each time, until it ends by itself or has run for 20 s. */
+/** Interrupts the same check later each time, until it completes or has run for 20 s. */
 async function interruptOften(
   args: readonly string[],
   { id, say }: ScenarioContext,

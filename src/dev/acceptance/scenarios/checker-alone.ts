@@ -3,15 +3,14 @@ import path from 'node:path';
 import { ROOT, start, temporary } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-/** The checker is a library of its own. */
 export const checkerAlone: Scenario = {
   name: 'checker-alone',
-  promise: 'checker/ copied out type-checks, passes its tests, and works as its README tells',
+  promise: 'a copy of checker/ type-checks, passes its tests, and runs the example of its README',
   async run({ id, isShort, say }) {
     await using directory = await temporary();
     const home = path.join(directory.path, 'checker');
     await cp(path.join(ROOT, 'checker'), home, { recursive: true });
-    // The compiler and the test runner; nothing of this is a dependency of the library.
+    // The copy needs only the compiler and the test runner; the library has no dependencies.
     await symlink(path.join(ROOT, 'node_modules'), path.join(directory.path, 'node_modules'));
     const run = async (command: string, args: readonly string[]): Promise<string> => {
       const bin = path.join(ROOT, 'node_modules/.bin', command);
@@ -29,11 +28,11 @@ export const checkerAlone: Scenario = {
     await writeFile(path.join(home, 'example.ts'), example);
     await run('tsc', ['--noEmit', '--project', '.']);
     const said = await run('node', ['example.ts']);
-    must(said.includes('false'), `the example says ${said}`);
-    say(`the README's example says: ${said.trimEnd()}`);
+    must(said.includes('false'), `the example printed ${said}`);
+    say(`the README's example printed: ${said.trimEnd()}`);
 
-    // CI has run them already: the short form asks whether they find all that they import.
-    const chosen = isShort ? ['--exclude', '**/*.property.test.ts'] : [];
+    // `npm test` has run these tests, so the short form only loads them to check their imports.
+    const chosen = isShort ? ['--testNamePattern', 'README'] : [];
     const tested = await run('vitest', ['run', '--no-isolate', '--test-timeout=600000', ...chosen]);
     const count = /Tests\s+.*?(\d+) passed/.exec(tested.replaceAll(COLOUR, ''))?.[1];
     must(count !== undefined && Number(count) > 0, `no test ran: ${tested}`);
@@ -44,7 +43,9 @@ export const checkerAlone: Scenario = {
 // eslint-disable-next-line no-control-regex
 const COLOUR = /\u001b\[[\d;]*m/g;
 
-/** The first block of TypeScript in it, which imports from `./index.ts` where the folder is copied. */
+/**
+ * Returns the first TypeScript block of the README, with its import adapted to the copied folder.
+ */
 async function readmeExample(file: string): Promise<string> {
   const text = await readFile(file, 'utf8');
   const block = /```ts[^\n]*\n([\s\S]*?)\n```/.exec(text)?.[1];

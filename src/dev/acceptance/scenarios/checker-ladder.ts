@@ -4,24 +4,26 @@ import { DOOR, temporary } from '../gong.ts';
 import { marked } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-/** So many times faster than Porcupine's stored figure, wherever it needs more than a tenth of a second. */
+/** The required speedup over Porcupine's recorded time, where Porcupine needs more than 0.1 s. */
 const FACTOR = 5;
 const PORCUPINE_SECONDS_MIN = 0.1;
-/** What Porcupine was given before it counted as having given up. */
+/** The timeout after which Porcupine counted as having given up. */
 const PORCUPINE_SECONDS_MAX = 60;
 
 /**
- * The long form judges times, so it wants a machine with little else to do. The short form asks for the
- * verdicts of a third of the smaller rows: tests ask for those of all kinds of history.
+ * The long form checks times and needs a quiet machine. The short form checks only the verdicts of
+ * a third of the small rows.
  */
 export const checkerLadder: Scenario = {
   name: 'checker-ladder',
-  promise: 'generated histories up to a million operations are decided right, within their limits',
+  promise:
+    'generated histories of up to a million operations get the right verdict within their time ' +
+    'and memory limits',
   async run({ id, isShort, say }) {
     await using directory = await temporary();
     const all = ladder(1);
     const small = all.filter(({ options, isOpen }) => options.operations <= 10_000 && !isOpen);
-    // By turns such as are linearizable and such as are not.
+    // This selection alternates between valid and invalid histories.
     const rows = isShort ? small.filter((_, i) => i % 3 === 0) : all;
     const broken: string[] = [];
     for (const row of rows) {

@@ -5,28 +5,26 @@ import { gong, temporary } from '../gong.ts';
 import { nothingLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-/** A leader that waits before it sends anything: so much longer takes every write. */
+/** The batch delay of the second variant adds 50 ms to every write. */
 const SLOWER = ['--set', 'raft.batchDelay=0ms', '--set', 'raft.batchDelay=50ms'];
 
-/** The reference node, which can be slowed down. */
 const SLOWED = path.join(import.meta.dirname, '../testdata/slowed-raft.ts');
-/** So much more CPU the second variant uses, and what is to be said of it: each is asked twice. */
+/** The extra CPU share of the second variant, and the expected result. Each case runs twice. */
 const LIVE = [
   { share: '0', answer: 'no difference', exit: 0 },
   { share: '0.1', answer: 'worse', exit: 4 },
 ] as const;
 
-/** Two settings of which one is certainly slower. */
 export const compare: Scenario = {
   name: 'compare',
   promise:
-    'two settings run in turn until the slower one is called worse; the runs are kept; of two alike none is called ' +
-    'worse, and one that uses 10 % more CPU is',
+    'gong compare reports the slower of two settings as worse and stores the runs; it finds ' +
+    'no difference between equal variants, and finds 10 % more CPU',
   async run(context) {
     const { isShort, id, say } = context;
     await using results = await temporary();
     const runs = ['--nodes', '3', '--duration', '3s', '--rate', '100/s', '--metric', 'p50(write)'];
-    // The short form does one pair: that never tells a difference.
+    // The short form runs one pair, which can never show a difference.
     const maxTime = isShort ? '1s' : '15m';
     const args = ['compare', ...SLOWER, ...runs, '--max-time', maxTime, '--json'];
     const { code, stdout, stderr } = await gong([...args, '--results-dir', results.path], { id });
@@ -50,13 +48,13 @@ export const compare: Scenario = {
     const { primary } = JSON.parse(again.stdout) as ComparisonDocument;
     must(
       JSON.stringify(primary) === JSON.stringify(found.primary),
-      `the same runs, read again, say ${JSON.stringify(primary)}`,
+      `comparing the stored runs again gives ${JSON.stringify(primary)}`,
     );
     if (!isShort) await answersLive(context, results.path);
   },
 };
 
-/** Small differences, one after the other: nothing else may run on this machine. */
+/** Compares variants with small differences. The machine must be quiet. */
 async function answersLive({ id, say }: ScenarioContext, results: string): Promise<void> {
   for (const { share, answer, exit } of [...LIVE, ...LIVE]) {
     const load = ['--workload', 'rw-register', '--nodes', '3', '--metric', 'cpu'];

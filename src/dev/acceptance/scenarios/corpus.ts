@@ -13,14 +13,13 @@ interface Indexed {
   readonly valid: boolean;
 }
 
-/** Of all histories together, on two cores. */
+/** The limit for all histories together, on two cores. */
 const SECONDS_MAX = 60;
 const MEBIBYTES_MAX = 1024;
 
-/** Histories with known verdicts, recorded by others. */
 export const corpus: Scenario = {
   name: 'corpus',
-  promise: 'every JSONL history of the corpus gets its verdict, with evidence that holds',
+  promise: 'every JSONL history of the corpus gets its known verdict, with verified evidence',
   async run({ id, say }) {
     if (!(await isPresent('corpus', say))) return;
     const index: readonly Indexed[] = JSON.parse(
@@ -35,7 +34,7 @@ export const corpus: Scenario = {
   },
 };
 
-/** Nobody says which model: it is guessed for each. */
+/** Checks all histories in one process, which must infer the model of each. */
 async function allAtOnce(
   histories: readonly Indexed[],
   id: string,

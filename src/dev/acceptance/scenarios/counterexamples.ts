@@ -34,31 +34,34 @@ interface Verdict {
 interface Case {
   readonly file: string;
   readonly model: string;
-  /** At most so many operations, own ones included. */
+  /** The largest allowed counterexample, including operations that the checker adds. */
   readonly most: number;
 }
 
-/** A history that was made of a counterexample, and what the general search must say of it. */
+/** A history that was derived from a counterexample, and its expected verdict. */
 interface Derived {
   readonly file: string;
   readonly valid: boolean | 'unknown';
   readonly events: number;
 }
 
-/** Up to here the general search is asked, which shares nothing with the engine that refuted. */
+/**
+ * Histories up to this size go to the WGL search, which shares no code with the specialized
+ * engines.
+ */
 const EVENTS_FOR_SEARCH = 26;
 const AT_ONCE = 200;
-/** Of a register's history with one stale read. */
+/** The largest allowed counterexample for one stale read of a register. */
 const STALE_READ_MOST = 12;
 
-/** The claim of every counterexample is put to the general search, as histories of its own. */
 export const counterexamples: Scenario = {
   name: 'counterexamples',
-  promise: 'every counterexample is illegal, and legal as soon as one operation is weakened',
+  promise:
+    'every counterexample is not linearizable, and becomes linearizable if any one operation is weakened',
   async run({ id, isShort, say }) {
     await using directory = await temporary();
     const known = (await isPresent('corpus', say)) ? corpusCases() : [];
-    const cases = [...known, ...(await generated(directory.path, isShort ? 40 : 500))];
+    const cases = [...known, ...(await generated(directory.path, isShort ? SHAPES.length : 500))];
     let operations = 0;
     let largest = 0;
     let checked = 0;
@@ -85,7 +88,8 @@ export const counterexamples: Scenario = {
           derived.push(...(await derive(events, counterexample.operations, model, stem)));
         }
       }
-      // A lost element of a queue needs every dequeue before: more than the general search can order.
+      // The counterexample for a lost queue element has all earlier dequeues: too many for the WGL
+      // search.
       for (const [engine, few] of Map.groupBy(derived, engineFor)) {
         const files = few.map(({ file }) => file);
         const results = await check(files, ['--model', model, '--engine', engine], id);
@@ -107,7 +111,7 @@ function engineFor({ events }: Derived): 'wgl' | 'auto' {
   return events <= EVENTS_FOR_SEARCH ? 'wgl' : 'auto';
 }
 
-/** Many files for each process. */
+/** Checks the files in batches of `AT_ONCE` per process. */
 async function check(
   files: readonly string[],
   flags: readonly string[],
@@ -129,7 +133,10 @@ async function readEvents(file: string): Promise<readonly HistoryEvent[]> {
   return lines.map((line) => JSON.parse(line));
 }
 
-/** The counterexample as a history, and one more for each completed operation, weakened. */
+/**
+ * Writes the counterexample as a history, and one variant for each completed operation, in which
+ * that operation is weakened.
+ */
 async function derive(
   events: readonly HistoryEvent[],
   members: readonly Member[],
@@ -140,7 +147,7 @@ async function derive(
   must(model !== undefined, `there is a model ${modelName}`);
   const byId = new Map(members.map((member) => [member.id, member]));
   const own = members.filter(({ isOwn }) => isOwn).flatMap(ownEvents);
-  // Each at its position; the checker's own have none of the history's.
+  // Events are ordered by their original index. Those that the checker added come first.
   const chosen = [...own, ...eventsOf(events, byId)]
     .toSorted((a, b) => a.index - b.index)
     .map((event, index) => ({ ...event, index }));
@@ -166,7 +173,9 @@ async function derive(
   return written;
 }
 
-/** The events of the members in the order of the history; weak ones do not complete. */
+/**
+ * Selects the events of the counterexample's operations. Weakened operations have no completion.
+ */
 function eventsOf(
   events: readonly HistoryEvent[],
   byId: ReadonlyMap<number, Member>,
@@ -185,7 +194,10 @@ function eventsOf(
     .map((event, i, all) => withProcess(event, i, all));
 }
 
-/** A process whose operation was weakened goes on in the history, so every operation gets its own. */
+/**
+ * Gives every operation its own process, because a process cannot continue after a weakened
+ * operation.
+ */
 function withProcess(event: HistoryEvent, at: number, all: readonly HistoryEvent[]): HistoryEvent {
   const invoked =
     event.type === 'invoke'
@@ -196,7 +208,7 @@ function withProcess(event: HistoryEvent, at: number, all: readonly HistoryEvent
   return { ...event, process: invoked };
 }
 
-/** The checker's own, which begin before all else. */
+/** Returns the events of an operation that the checker added before the start of the history. */
 function ownEvents(
   { id, f, key, input, output, returnIndex }: Member,
   at: number,

@@ -9,16 +9,16 @@ import { until } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const GONE_MS_MAX = 30_000;
-/** Where others share the machine a timing decides nothing. */
+/** The short form shares the machine, so its limit only guards against a hang. */
 const GONE_MS_MAX_SHORT = 180_000;
 const SEED = '1';
 
-/** Two runs at the same time: one is killed, which the other does not notice, and then Ctrl-C. */
+/** Starts two runs, kills one, checks that the other continues, and then interrupts the other. */
 export const dockerKilled: Scenario = {
   name: 'docker-killed',
   promise:
-    'kill -9 of gong leaves no container, network or volume within 30 s, and disturbs no other ' +
-    'run; Ctrl-C leaves none at its end',
+    'kill -9 of gong leaves no container, network or volume after 30 s and disturbs no other ' +
+    'run; Ctrl-C leaves none on exit',
   async run({ isShort, id, say }) {
     if (!(await isPresent('docker', say))) return;
     const engine = await connectEngine();
@@ -36,7 +36,7 @@ export const dockerKilled: Scenario = {
     await killed.ended;
     say(`kill -9: nothing left after ${((performance.now() - began) / 1000).toFixed(1)} s`);
 
-    must(other.child.exitCode === null, `the other run ended with it:\n${other.said()}`);
+    must(other.child.exitCode === null, `the other run ended too:\n${other.said()}`);
     other.child.kill('SIGINT');
     const { code, stderr } = await other.ended;
     must(code === 130, `exit ${code} after SIGINT\n${stderr}`);
@@ -44,12 +44,15 @@ export const dockerKilled: Scenario = {
     must(left.length === 0, `after Ctrl-C the engine still has ${left.join(', ')}`);
     const [directory = ''] = readdirSync(path.join(results.path, 'other/run'));
     const verdict = path.join(results.path, 'other/run', directory, 'verdict.json');
-    must(JSON.parse(readFileSync(verdict, 'utf8')).valid === true, 'what it saw is linearizable');
+    must(
+      JSON.parse(readFileSync(verdict, 'utf8')).valid === true,
+      'the interrupted run is not linearizable',
+    );
     say('Ctrl-C: healed, stopped, saved and judged, exit 130, nothing left');
   },
 };
 
-/** Resolves when clients have been served for a while, and nodes are paused or cut off. */
+/** Starts a run in containers, and waits until its clients have been served for a while. */
 async function busyRun(engine: Engine, id: string, results: string) {
   const args = ['--cluster', 'docker', '--nodes', '3', '--seed', SEED, '--duration', '10m'];
   args.push('--nemesis', 'partition,pause', '--results-dir', results);
@@ -59,6 +62,9 @@ async function busyRun(engine: Engine, id: string, results: string) {
     return (run.said().match(/ok\/s/g) ?? []).length >= 2;
   });
   const runId = runIdOf(SEED, run.child.pid);
-  must((await leftOf(engine, runId)).length > 6, 'the engine has little of a run that goes on');
+  must(
+    (await leftOf(engine, runId)).length > 6,
+    'the running cluster has too few Docker resources',
+  );
   return { ...run, runId };
 }

@@ -12,12 +12,11 @@ const KINDS = ['partition', 'kill', 'pause', 'slow', 'loss', 'clock', 'disk'];
 const UP_NS_MAX = 10 * SECOND;
 const CUT_NS_MAX = SECOND / 10;
 
-/** Five nodes in containers under every kind of fault. */
 export const docker: Scenario = {
   name: 'docker',
   promise:
-    'every kind of fault bites five nodes in containers, for five seeds, and the engine has nothing ' +
-    'left of them; where the machine disturbs it least, they are up in 10 s and cut in 100 ms',
+    'every kind of fault takes effect on five nodes in containers, for five seeds, and no ' +
+    'Docker resource is left; at best the nodes start in 10 s and a partition in 100 ms',
   isQuiet: true,
   async run({ isShort, id, say }) {
     if (!(await isPresent('docker', say))) return;
@@ -55,9 +54,9 @@ export const docker: Scenario = {
           `cuts within ${cutNs.map(formatDuration).join(', ')}; nothing left`,
       );
     }
-    // Beside the short form the machine does other things.
+    // The short form shares the machine, so it does not check times.
     if (isShort) return;
-    must(Math.min(...ups) < UP_NS_MAX, 'they were never up in time');
-    must(Math.min(...cuts) < CUT_NS_MAX, 'every cut took too long');
+    must(Math.min(...ups) < UP_NS_MAX, 'no cluster started within the limit');
+    must(Math.min(...cuts) < CUT_NS_MAX, 'no partition started within the limit');
   },
 };

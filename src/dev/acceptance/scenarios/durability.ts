@@ -1,6 +1,4 @@
-import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { launchLocalCluster } from '../../../clusters/local/launch.ts';
 import type { LocalCluster } from '../../../clusters/local/local-cluster.ts';
 import type { NodeId } from '../../../contracts/names.ts';
 
@@ -9,19 +7,21 @@ import { makeRaftTarget, type RaftTarget } from '../../../targets/raft/index.ts'
 import { temporary } from '../gong.ts';
 import { until } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
+import { Nodes } from '../../nodes.ts';
 
 const VOLATILE = fileURLToPath(
   new URL('../../../raft/defects/process/volatile-main.ts', import.meta.url),
 );
 const SECOND = 1_000_000_000;
-/** Short elections: most of a round is starting processes. */
+/** Elections are short, so that a round consists mostly of process starts. */
 const SETTINGS = { 'raft.electionTimeout': '100..200ms', 'raft.heartbeatInterval': '20ms' };
 const WRITES_PER_ROUND = 40;
 
-/** Acknowledged writes survive `kill -9` of every node, and a disk that forgets what was not synced. */
 export const durability: Scenario = {
   name: 'durability',
-  promise: 'a restart loses nothing acknowledged; without fsync a volatile disk does lose writes',
+  promise:
+    'kill -9 of every node loses no acknowledged write; on a volatile disk, writes are lost ' +
+    'only without fsync',
   async run({ isShort, say }) {
     const rounds = isShort ? 3 : 200;
     const volatileRounds = isShort ? 2 : 20;
@@ -54,40 +54,24 @@ async function killRounds(options: {
   await using place = await temporary();
   const target = makeRaftTarget(options.entry);
   const settings = { ...SETTINGS, 'raft.fsync': options.fsync ?? 'always' };
-  await using cluster = await launchLocalCluster({
-    target,
-    nodes: options.nodes,
-    dataDir: path.join(place.path, 'data'),
-    logDir: path.join(place.path, 'logs'),
-    settings,
-    clusterId: 'durability',
-    removeOnExit: [place.path],
-  });
-  /** Value by key. */
+  const directory = place.path;
+  await using nodes = await Nodes.start({ target, count: options.nodes, directory, settings });
+  const { cluster } = nodes;
   const acknowledged = new Map<string, number>();
   const lost: string[] = [];
   for (let round = 1; round <= options.rounds; round++) {
-    await settle(cluster, target);
+    await nodes.leader();
     const fresh = [...acknowledged.keys()].slice(-WRITES_PER_ROUND);
     lost.push(...(await missing(cluster, target, fresh, acknowledged)));
     await writeAndKill(cluster, target, round, acknowledged);
     for (const node of cluster.nodes) await cluster.processes.start(node);
   }
-  await settle(cluster, target);
+  await nodes.leader();
   lost.push(...(await missing(cluster, target, [...acknowledged.keys()], acknowledged)));
   return { acknowledged: acknowledged.size, lost: [...new Set(lost)] };
 }
 
-async function settle(cluster: LocalCluster, target: RaftTarget): Promise<void> {
-  await until('a leader that everybody knows', 120_000, async () => {
-    const probes = cluster.nodes.map((node) => target.probe(cluster.url(node), SECOND));
-    const statuses = await Promise.all(probes);
-    const leader = statuses.find((status) => status?.role === 'leader')?.id;
-    return leader !== undefined && statuses.every((status) => status?.leader === leader);
-  });
-}
-
-/** Writes to every node at once; in the middle of it every node is killed. */
+/** Writes to all nodes concurrently, and kills every node during the writes. */
 async function writeAndKill(
   cluster: LocalCluster,
   target: RaftTarget,
@@ -107,21 +91,22 @@ async function writeAndKill(
           inSessions: false,
         });
         const { type } = await client.invoke({ f: 'write', key, value: round * 1000 + i }, SECOND);
-        // A busy machine may cost the cluster its leader once more: the next key is tried.
+        // On a busy machine the cluster may lose its leader again; the writer continues with the
+        // next key.
         if (type !== 'ok') continue;
         acknowledged.set(key, round * 1000 + i);
         count += 1;
         if (count === WRITES_PER_ROUND) half.resolve();
       }
     });
-  // All writers may end early, when the cluster is in trouble: that must not wait for ever.
+  // If the cluster is unavailable, all writers may finish before the count is reached.
   await Promise.race([half.promise, Promise.all(writers)]);
   await Promise.all(cluster.nodes.map((node: NodeId) => cluster.processes.kill(node)));
   await Promise.all(writers);
   must(count > 0, `round ${round}: nothing was acknowledged`);
 }
 
-/** Of these keys, those whose acknowledged value is not there. */
+/** Returns the keys that do not have their acknowledged value. */
 async function missing(
   cluster: LocalCluster,
   target: RaftTarget,

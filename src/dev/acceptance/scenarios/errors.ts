@@ -14,17 +14,17 @@ const SCREEN_LINES = 24;
 
 interface Expected {
   readonly code: number;
-  /** The error's own code. */
+  /** The error code, such as `GONG-E061`. */
   readonly name: string;
-  /** Must stand in what it says. */
+  /** The error message must match this pattern. */
   readonly says: RegExp;
 }
 
-/** What goes wrong is said on one screen: what, why, what to do; and leaves nothing running. */
 export const errors: Scenario = {
   name: 'errors',
   promise:
-    'every mistake gets a code, a reason and a fix, the right exit code, and nothing is left',
+    'every error prints a code, a reason and a fix on one screen, has the right exit code, ' +
+    'and leaves no process',
   async run({ isShort, id, say }) {
     await using place = await temporary();
     const results = path.join(place.path, 'results');
@@ -64,7 +64,7 @@ export const errors: Scenario = {
     const without = await gong(args, { id, env: { DOCKER_HOST } });
     await check('no Docker engine', without, { code: 75, name: 'GONG-E201', says: /docker\.sock/ });
     must(isShort || without.seconds < 2, `that took ${without.seconds} s`);
-    must(!existsSync(results), 'what cannot begin made a results directory');
+    must(!existsSync(results), 'a run that could not start created a results directory');
 
     const { blocker, port } = await takePort();
     await run('a port in use', ['--base-port', String(port - 1), '--duration', '5s'], {
@@ -78,13 +78,13 @@ export const errors: Scenario = {
     const file = path.join(place.path, 'file');
     await writeFile(file, '');
     const unwritable = ['--results-dir', path.join(file, 'results'), '--duration', '5s'];
-    const says = /cannot write/;
+    const says = /results/;
     await run('results that cannot be written', unwritable, { code: 75, name: 'GONG-E041', says });
 
     await histories(place.path, async (name, history, expected) => {
       await check(name, await gong(['check', history], { id }), expected);
     });
-    // Tests of the harness have an error in each of them.
+    // The tests of the harness plant an error in every stage.
     for (const stage of isShort ? ['run', 'report'] : STAGES) {
       const args = [PLANTED, stage, 'run', '--duration', '4s', '--nodes', '3'];
       const ended = await start([...args, '--results-dir', results], { id }).ended;
@@ -96,12 +96,12 @@ export const errors: Scenario = {
       const latest = path.join(results, 'latest');
       must(existsSync(path.join(latest, 'history.jsonl')), `${stage}: no history was kept`);
       const log = readFileSync(path.join(latest, 'run.log'), 'utf8');
-      must(log.includes(`planted in ${stage}`), `${stage}: run.log does not say what happened`);
+      must(log.includes(`planted in ${stage}`), `${stage}: run.log does not contain the error`);
     }
   },
 };
 
-/** Listens on some port, the first one of a cluster that begins right below it. */
+/** Occupies a port, which the scenario then assigns to a cluster. */
 async function takePort(): Promise<{ readonly blocker: net.Server; readonly port: number }> {
   for (let port = 7101; ; port += 100) {
     const blocker = net.createServer().listen(port, '127.0.0.1');
@@ -113,7 +113,7 @@ async function takePort(): Promise<{ readonly blocker: net.Server; readonly port
   }
 }
 
-/** Histories that nobody can judge. */
+/** Checks histories that are damaged or empty. */
 async function histories(
   directory: string,
   judge: (name: string, file: string, expected: Expected) => Promise<void>,
@@ -143,7 +143,7 @@ async function histories(
     says: /orphan\.jsonl:1/,
   });
   const empty = await write('empty.jsonl', []);
-  await judge('an empty history', empty, { code: 5, name: 'GONG-E107', says: /proves nothing/ });
+  await judge('an empty history', empty, { code: 5, name: 'GONG-E107', says: /empty\.jsonl/ });
   const long = await write('long.jsonl', [...lines.slice(0, 2), `"${'x'.repeat(10_000_000)}"`]);
   await judge('a line of 10 MB', long, { code: 64, name: 'GONG-E102', says: /long\.jsonl:3/ });
 }

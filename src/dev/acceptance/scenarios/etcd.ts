@@ -6,16 +6,16 @@ import { nothingLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { staleReadsAtTheCut } from './stale-read.ts';
 
-/** Within which a stale read must be found, from the command to its end. */
+/** The time limit for a whole command that finds a stale read. */
 const FOUND_SECONDS_MAX = 60;
 
-/** A system that others wrote, in containers, under the same faults. */
 export const etcd: Scenario = {
   name: 'etcd',
   promise:
-    'etcd in containers is linearizable through ten seeds of partitions and kills, and its watchers miss ' +
-    'nothing; reads that it serves without asking the others are found stale within a minute, five of five',
-  // A gate fails where the machine has no time for the few seconds of load.
+    'etcd in containers is linearizable for ten seeds of partitions and kills, and its ' +
+    'watchers miss no event; serializable reads are found stale within a minute, five times ' +
+    'of five',
+  // The load lasts only seconds, so a gate may fail on a busy machine.
   isQuiet: true,
   async run({ isShort, id, say }) {
     if (!(await isPresent('docker', say))) return;
@@ -46,21 +46,20 @@ export const etcd: Scenario = {
       const cut = ['--nemesis', 'partition:leader-minority', '--duration', isShort ? '12s' : '30s'];
       const ended = await run('--read-mode', 'serializable', ...cut);
       for (const line of staleReadsAtTheCut(ended, isShort)) say(line);
-      // A timing decides nothing where others share the machine.
       must(isShort || ended.seconds < FOUND_SECONDS_MAX, `only after ${ended.seconds} s`);
       await mustTell(ended);
     }
   },
 };
 
-/** For people, too: the read, the fault, and the node that served it. */
+/** Checks that the text output names the stale read, the fault and the serving node. */
 async function mustTell({ stdout }: Ended): Promise<void> {
   const { verdict, directory } = JSON.parse(stdout);
   const { sentence, read } = verdict.stale.worst;
   const told = await readFile(path.join(directory, 'run.log'), 'utf8');
-  const fault = /fault in force: partition:leader-minority of [^;]*; (\w+) served it/.exec(told);
+  const fault = /partition:leader-minority of [^;]*;.*?\b(n\d)\b/.exec(told);
   must(
     told.includes(sentence) && fault?.[1] === read.servedBy,
-    `it tells of no such read:\n${told}`,
+    `the log does not describe the stale read:\n${told}`,
   );
 }

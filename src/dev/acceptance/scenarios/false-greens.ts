@@ -69,7 +69,7 @@ export const falseGreens: Scenario = {
       (file) => /^(?!lib\.)(.*)\.sh$/.exec(file)?.[1] ?? [],
     );
     await using folder = await temporary();
-    // Some scripts ask for a nightly run of an hour.
+    // Some scripts request a nightly run of an hour; the shim shortens it.
     const shim = `#!/bin/bash\nexec '${process.execPath}' '${DOOR}' "\${@/#1h/45s}"\n`;
     writeFileSync(path.join(folder.path, 'gong'), shim, { mode: 0o755 });
     const env = { PATH: `${folder.path}${path.delimiter}${process.env['PATH']}` };

@@ -7,7 +7,7 @@ import { must, type Scenario } from '../scenario.ts';
 const KINDS = ['partition', 'kill', 'pause', 'slow', 'reset'];
 const TOLERANCE_NS = 100_000_000;
 
-/** What is read of a line of `cluster.jsonl`. */
+/** The fields of `cluster.jsonl` that this scenario reads. */
 interface Line {
   readonly time: number;
   readonly type: string;
@@ -25,14 +25,15 @@ interface Line {
 
 interface Seen {
   readonly faults: readonly Line[];
-  /** When clients began. */
+  /** The time at which the clients started. */
   readonly beganNs: number;
 }
 
-/** All kinds of faults, each with its evidence; and the same again, from what was resolved. */
 export const faults: Scenario = {
   name: 'faults',
-  promise: 'every kind of fault bites, for ten seeds, and a schedule repeats them within 100 ms',
+  promise:
+    'every kind of fault takes effect, for ten seeds, and a replayed schedule repeats the ' +
+    'faults within 100 ms',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const base = ['run', '--nodes', '5', '--json', '--results-dir', results.path];
@@ -56,9 +57,9 @@ export const faults: Scenario = {
       const again = ['--schedule', directory, '--seed', String(seed + 1000)];
       const second = await readSeen(await run(`seed ${seed} again`, again));
       const { begunNs, feltNs } = differences(first, second);
-      // A timing decides nothing where others share the machine.
       must(isShort || begunNs <= TOLERANCE_NS, `${begunNs} ns off`);
-      // How long a process takes to die, or a link to be cut, is the machine's business.
+      // The delay until a process dies or a link is cut depends on the machine, so it is only
+      // reported.
       say(
         `  again on the same nodes: injections and heals begin at most ${ms(begunNs)} off, and ` +
           `their effects ${ms(feltNs)}`,
@@ -78,13 +79,13 @@ async function readSeen(directory: string): Promise<Seen> {
   );
   must(
     faultLines.every(({ required }) => required.length > 0),
-    'a fault of which no evidence is asked',
+    'a fault requires no evidence',
   );
   const began = lines.find(({ type, stage }) => type === 'stage' && stage === 'run');
   return { faults: faultLines, beganNs: began?.time ?? NaN };
 }
 
-/** The largest ones, in nanoseconds. @throws when other nodes were hit */
+/** Returns the largest differences in time between two runs, and throws if their victims differ. */
 function differences(first: Seen, second: Seen): { begunNs: number; feltNs: number } {
   const named = ({ faults: all }: Seen): string =>
     JSON.stringify(all.map(({ kind, shape, victims }) => [kind, shape, victims]));

@@ -4,46 +4,51 @@ import { fileURLToPath } from 'node:url';
 import { type Ended, gong, start, temporary } from '../gong.ts';
 import { nothingLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
+import { errorMessage } from '../../../lib/text.ts';
 
 const PLANTED = fileURLToPath(new URL('../planted-nemesis.ts', import.meta.url));
 const RUN = 'run --duration 8s --json';
 
 interface Provocation {
-  /** The gate that must fail, and no other. Where it stands for each `f`, all of them are it. */
+  /** Matches the only gate that may fail. A gate may exist once for each function. */
   readonly gate: RegExp;
   readonly args: string;
-  /** What the nemesis does instead, if anything. */
+  /** The defect that is planted in the nemesis, if any. */
   readonly deceit?: string;
-  /** Faults by hand, if any. */
+  /** An explicit fault schedule, if any. */
   readonly faults?: readonly object[];
-  /** In the short form, too: a store and nemeses that deceive; tests of the harness have all gates. */
+  /** Whether the short form runs the case. The tests of the harness cover all gates. */
   readonly isShort?: boolean;
 }
 
 const PAUSE_ONE = { kind: 'pause', shape: 'one', at: '1500ms', duration: '4s', nodes: ['n1'] };
-/** Any program that ends with 0. */
+/** A program that exits with 0. */
 const SCRIPT = '/bin/true';
 
-/** Nodes of a store in gong's own process; its read mode says how it deceives. */
+/** The in-process store, whose read mode selects its defect. */
 const OWN_STORE =
   `--target ${fileURLToPath(new URL('../planted-target.ts', import.meta.url))} ` +
   '--endpoints http://a:1,http://b:1,http://c:1 --duration 6s --read-mode';
 const RAFT = '--nodes 3';
-/** Nobody else is elected but by a fault, though other work on the machine may hold the leader up for a while. */
+/**
+ * The election timeout is long, so that only a fault causes an election, even on a busy machine.
+ */
 const CALM_RAFT = `${RAFT} --set raft.electionTimeout=3000..4000ms`;
-/** With short elections a pause of some seconds is long enough to ask for operations, whoever led. */
+/**
+ * Elections are short, so that a pause of a few seconds is long enough for the gates to require
+ * operations.
+ */
 const QUICK_RAFT = `${RAFT} --set raft.electionTimeout=300..500ms --set raft.heartbeatInterval=50ms`;
 
 /**
- * Every gate, and what makes it fail: the command line, a store or a nemesis that deceives. One is
- * left to a test of the harness, `reads-of-others`: a store that never shows one client what another
- * wrote breaks its promise, and that comes before any gate.
+ * A way to make each gate fail. Only `reads-of-others` is left to a test of the harness: a store
+ * that hides other clients' writes gets a violation, which takes precedence over a gate.
  */
 const PROVOCATIONS: readonly Provocation[] = [
   { gate: /^enough-cas$/, args: `${OWN_STORE} no-cas`, isShort: true },
   { gate: /^applied-cas$/, args: `${OWN_STORE} refuses-cas` },
   {
-    // Each key for one operation: whatever the machine delays, nobody meets.
+    // Each key has one operation, so no two operations overlap, whatever the machine's delays.
     gate: /^overlap$/,
     args: `${OWN_STORE} sound --rate 50/s --workload rw-register --key-ops 1 --values 5`,
   },
@@ -81,7 +86,7 @@ const PROVOCATIONS: readonly Provocation[] = [
   {
     gate: /^fault-2-both-sides$/,
     args: `${RAFT} --rate 20/s --concurrency 3`,
-    // So short a cut that nobody is on his way; before it operations overlap, at least.
+    // The partition is too short for any operation. The earlier pause makes operations overlap.
     faults: [
       { ...PAUSE_ONE, duration: '1500ms' },
       { kind: 'partition', shape: 'one', at: '5s', duration: '2ms', nodes: ['n2'] },
@@ -91,7 +96,8 @@ const PROVOCATIONS: readonly Provocation[] = [
   {
     gate: /^enough-(read|write|cas)-fault$/,
     deceit: 'stops-everybody',
-    // What is under way when everybody stops, or goes on, may still succeed: far fewer than are asked for.
+    // Operations in flight when the nodes stop or resume may succeed, but far fewer than the gate
+    // requires.
     args: `${QUICK_RAFT} --concurrency 4 --duration 20s`,
     faults: [{ ...PAUSE_ONE, duration: '8s' }],
   },
@@ -109,18 +115,17 @@ const PROVOCATIONS: readonly Provocation[] = [
   },
 ];
 
-/** A run that proves less than it claims is no pass, and says what to change. */
 export const gates: Scenario = {
   name: 'gates',
-  promise: 'for every gate a run that fails by it alone ends with 5 and says what to change',
+  promise: 'for every gate, a run that fails only that gate exits 5 and prints a remedy',
   async run({ isShort, id, say }) {
     await using place = await temporary();
     const results = ['--results-dir', path.join(place.path, 'results')];
     const calm = await gong([...RUN.split(' '), ...RAFT.split(' '), ...results], { id });
     must(calm.code === 0, `without faults: ${calm.code}\n${calm.stderr}`);
     const { faults } = JSON.parse(calm.stdout);
-    must(faults.length === 0, 'nobody asked for faults');
-    say('without faults: exit 0, no election asked');
+    must(faults.length === 0, 'a run without --nemesis has faults');
+    say('without faults: exit 0, no election required');
     const broken: string[] = [];
     for (const one of PROVOCATIONS) {
       if (isShort && one.isShort !== true) continue;
@@ -138,17 +143,17 @@ export const gates: Scenario = {
       try {
         say(failsByItAlone(one, ended));
       } catch (error) {
-        // The others are of interest all the same: one run after the other takes minutes.
-        broken.push(error instanceof Error ? error.message : String(error));
-        say(`BROKEN: ${broken.at(-1)?.split('\n')[0]}`);
+        // The remaining cases still run, because repeating the scenario takes minutes.
+        broken.push(errorMessage(error));
+        say(`FAILED: ${broken.at(-1)?.split('\n')[0]}`);
       }
     }
     must(broken.length === 0, broken.join('\n'));
   },
 };
 
-/** @returns the sentence that it says */
-function failsByItAlone({ gate, args, deceit = 'no deceit' }: Provocation, ended: Ended): string {
+/** Checks that only the expected gate failed, and returns its message. */
+function failsByItAlone({ gate, args, deceit = 'no defect' }: Provocation, ended: Ended): string {
   const about = `${gate.source} with ${args} (${deceit})`;
   must(ended.code === 5, `${about} ended with ${ended.code}\n${ended.stdout}\n${ended.stderr}`);
   const { gateFailures } = JSON.parse(ended.stdout);
@@ -156,6 +161,6 @@ function failsByItAlone({ gate, args, deceit = 'no deceit' }: Provocation, ended
   const others = names.filter((name) => !gate.test(name));
   must(names.length > 0 && others.length === 0, `${about}: ${JSON.stringify(gateFailures)}`);
   const [{ sentence }] = gateFailures;
-  must(/^expected .+: .+/.test(sentence), `${about} does not say what to change: ${sentence}`);
+  must(/^expected .+: .+/.test(sentence), `${about} prints no remedy: ${sentence}`);
   return `${names.join(', ')}: ${sentence}`;
 }

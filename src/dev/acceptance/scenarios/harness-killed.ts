@@ -5,15 +5,16 @@ import { nothingLeft, processesOf, until } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const GONE_SECONDS_MAX = 5;
-/** So many are in the history before anybody is killed. */
+/** The number of completed operations before the harness is killed. */
 const OPERATIONS_MIN = 100;
 
-/** Whatever kills the harness: its processes end, and what it recorded can be judged. */
 export const harnessKilled: Scenario = {
   name: 'harness-killed',
-  promise: `kill -9 of gong leaves no process within ${GONE_SECONDS_MAX} s, a stopped node included; Ctrl-C saves`,
+  promise:
+    `kill -9 of gong leaves no process after ${GONE_SECONDS_MAX} s, not even a stopped node, ` +
+    'and its history can be checked; Ctrl-C saves the run',
   async run(context) {
-    // Tests of the cluster have it, too.
+    // The tests of the local cluster cover this case, too.
     if (!context.isShort) await killed(context, 'a plain kill -9', () => undefined);
     await killed(context, 'kill -9 with a stopped node', (id) => {
       const [node] = processesOf(id).filter(({ command }) => command.includes('raft/node/main.ts'));
@@ -21,8 +22,9 @@ export const harnessKilled: Scenario = {
       process.kill(node.pid, 'SIGSTOP');
     });
     const old = oldNode();
-    if (old === undefined) context.say('no older Node here: the door does not hand over');
-    else await killed(context, `kill -9 of the door (${old})`, () => undefined, old);
+    if (old === undefined)
+      context.say('no older Node is installed: the switch to the pinned runtime is not tested');
+    else await killed(context, `kill -9 of gong.mjs under ${old}`, () => undefined, old);
     await interrupted(context);
   },
 };
@@ -56,7 +58,7 @@ async function killed(
   const run = await runUntilBusy(id, results.path, command);
   prepare(id);
   const before = processesOf(id).length;
-  // Gong, its supervisor and five nodes, one of which may just be down by a fault.
+  // The processes are Gong, its supervisor and five nodes; a fault may have killed one node.
   must(before >= 6, `only ${before} processes run`);
   run.child.kill('SIGKILL');
   const began = performance.now();
@@ -82,6 +84,9 @@ async function interrupted({ id, say }: ScenarioContext): Promise<void> {
   await nothingLeft(id);
   const [runDirectory = ''] = readdirSync(path.join(results.path, 'run'));
   const verdict = path.join(results.path, 'run', runDirectory, 'verdict.json');
-  must(JSON.parse(readFileSync(verdict, 'utf8')).valid === true, 'what was seen is linearizable');
+  must(
+    JSON.parse(readFileSync(verdict, 'utf8')).valid === true,
+    'the interrupted run is not linearizable',
+  );
   say('SIGINT: healed, stopped, saved and judged, exit 130');
 }

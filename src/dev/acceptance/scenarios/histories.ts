@@ -16,29 +16,28 @@ interface Indexed {
   readonly nil?: string;
 }
 
-/** A history of the corpus, as it was recorded or as it was converted. */
+/** A history of the corpus, in its original or a converted format. */
 interface Recorded extends Pick<Indexed, 'file' | 'format' | 'model' | 'valid'> {
-  /** Its name in the corpus. */
+  /** The name of the history in the corpus. */
   readonly source: string;
-  /** Flags that say what the file does not say of itself. */
+  /** The flags that are needed to read the file. */
   readonly reading: readonly string[];
 }
 
-/** The short form takes one in so many of the corpus; that all keep their verdicts is a test's to show as well. */
+/** The short form takes every 25th history; a unit test checks the verdicts of all. */
 const EVERY_SHORT = 25;
 const FORMATS = ['jsonl', 'edn', 'csv', 'txt'];
 const MEBIBYTES_MAX = 4096;
-/** Values are written once each, by clients that are always busy. */
 const REGISTER = { object: 'register', seed: 7, clients: 10, keys: 10 } as const;
-/** Of the pace at which JSON lines are read. */
+/** The required speed of reading EDN, as a share of the speed for JSON Lines. */
 const EDN_SHARE_MIN = 1 / 3;
 
-/** Histories of others, as they are. */
 export const histories: Scenario = {
   name: 'histories',
   promise:
-    'histories that anyone recorded get their verdicts, and keep them in every format and on the way back; damaged ones are ' +
-    'refused with a reason; EDN is read at a third of the pace of JSON lines, 1 GB of those in 4 GiB',
+    'recorded histories keep their verdicts when converted to every format and back; damaged ' +
+    'ones are rejected with a reason; EDN is read at a third of the speed of JSON Lines, and ' +
+    '1 GB of JSON Lines needs under 4 GiB',
   async run(context) {
     await asRecorded(context);
     await thereAndBack(context);
@@ -91,7 +90,7 @@ async function asRecorded(context: ScenarioContext): Promise<void> {
   context.say(`${all.length} histories get their verdicts (${formats})`);
 }
 
-/** Into each format and back, and judged in both. */
+/** Converts the histories to each format and back, and checks both results. */
 async function thereAndBack(context: ScenarioContext): Promise<void> {
   await using directory = await temporary();
   const all = await recorded(context);
@@ -116,9 +115,7 @@ async function thereAndBack(context: ScenarioContext): Promise<void> {
 }
 
 /**
- * What came from JSON lines and is written so again; lines of text alone lose something on the way.
- *
- * @returns how many there are
+ * Checks that JSON Lines survive a round trip byte for byte, and returns the number of such files.
  */
 function mustKeepBytes(written: readonly Recorded[]): number {
   const own = written.filter(
@@ -126,12 +123,12 @@ function mustKeepBytes(written: readonly Recorded[]): number {
   );
   for (const { source, file } of own) {
     const isSame = readFileSync(file).equals(readFileSync(path.join(CORPUS, source)));
-    must(isSame, `${source} is another file as JSON lines: ${file}`);
+    must(isSame, `${source} differs after the round trip: ${file}`);
   }
   return own.length;
 }
 
-/** Together, as far as they are to be read in the same way. */
+/** Converts the histories, in one process for each set of reading flags. */
 async function converted(
   all: readonly Recorded[],
   format: string,
@@ -156,17 +153,19 @@ async function converted(
   return written;
 }
 
-/** What is told of each file that says less than the one it was made of: with which flags it is to be read. */
+/** Parses, for each converted file, the flags that `gong convert` recommends for reading it. */
 function adviceIn(stderr: string): ReadonlyMap<string, readonly string[]> {
   const advice = new Map<string, readonly string[]>();
-  for (const [, file = '', flags = ''] of stderr.matchAll(/^(.+?): .*read it with (--.+)$/gm)) {
+  for (const [, file = '', flags = ''] of stderr.matchAll(
+    /^(.+?): .*? (--(?:initial|nil|independent|values)\b.*)$/gm,
+  )) {
     advice.set(file, [...(advice.get(file) ?? []), ...flags.split(' ')]);
   }
   return advice;
 }
 
 async function damaged({ isShort, id, say }: ScenarioContext): Promise<void> {
-  const inputs = isShort ? 3000 : 200_000;
+  const inputs = isShort ? 1000 : 200_000;
   const args = ['src/dev/fuzz/histories/main.ts', '--inputs', String(inputs), '--seed', '7'];
   const run = await start(args, { id }).ended;
   must(run.code === 0, `exit ${run.code}: ${run.stdout}${run.stderr}`);
@@ -174,8 +173,7 @@ async function damaged({ isShort, id, say }: ScenarioContext): Promise<void> {
   const slowest = [...run.stdout.matchAll(/slowest (?:took|after) (\d+) ms/g)].map(([, ms]) =>
     Number(ms),
   );
-  // A timing decides nothing where others share the machine.
-  must(isShort || Math.max(...slowest) < 1000, 'an input held the reader up for a second');
+  must(isShort || Math.max(...slowest) < 1000, 'reading one input took more than a second');
 }
 
 async function large({ isShort, id, say }: ScenarioContext): Promise<void> {

@@ -8,16 +8,19 @@ import { nothingLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const FOUND_SECONDS_MAX = 60;
-/** The short form has no time limit. On a busy machine it goes on with the longer runs. */
+/** The short form has no time limit: on a busy machine it continues with longer runs. */
 const DURATIONS = { short: ['2s', '5s', '15s', '60s', '120s'], long: ['10s', '30s'] };
 
-/** One setting of a database. Every run of it must keep a level, and some run must show each anomaly. */
+/**
+ * One configuration of a database. Every run must satisfy a level, and some run must show each
+ * anomaly.
+ */
 interface Case {
   readonly flags: string;
   readonly keeps: IsolationLevel;
   readonly shows: readonly string[];
   readonly isOnlyLong?: boolean;
-  /** In place of those of the long form. */
+  /** Replaces the run durations of the long form. */
   readonly durations?: readonly string[];
 }
 
@@ -53,7 +56,6 @@ const CASES: Readonly<Record<'postgres' | 'mariadb', readonly Case[]>> = {
   ],
 };
 
-/** Real databases at each of their isolation levels. */
 export const isolation: Scenario = {
   name: 'isolation',
   promise:
@@ -110,7 +112,9 @@ async function stayStrict(target: string, { id, say }: ScenarioContext): Promise
   }
 }
 
-/** Runs list-append. The run may prove nothing (exit 2 or 5), but must not fail in another way. */
+/**
+ * Runs list-append, and throws if the run violates the level. It may be inconclusive (exit 2 or 5).
+ */
 async function mustKeep(
   level: IsolationLevel,
   flags: string,

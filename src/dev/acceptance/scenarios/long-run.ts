@@ -10,11 +10,11 @@ const TARGET = path.join(ROOT, 'src/targets/testdata/my-target.ts');
 const MEMORY_BYTES_MAX = 500e6;
 const VERDICT_S_MAX = 10;
 
-/** As many operations as the machine makes, for as long as a nightly run may take. */
 export const longRun: Scenario = {
   name: 'long-run',
   promise:
-    '10 minutes at the highest rate: under 500 MB, no event lost, the verdict within 10 s of its end',
+    'a 10-minute run at the highest rate needs under 500 MB, loses no event, and has its ' +
+    'verdict within 10 s of its end',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const store = start([STORE, '0'], { id });
@@ -33,8 +33,8 @@ export const longRun: Scenario = {
         `${Math.round(statistics.okPerSecond)} operations a second; ` +
           `the harness held ${(peakBytes / 1e6).toFixed(0)} MB at most`,
       );
-      must(peakBytes < MEMORY_BYTES_MAX, `it held ${peakBytes} bytes`);
-      // The history is written to the end of the run, the verdict when it is there.
+      must(peakBytes < MEMORY_BYTES_MAX, `the harness used ${peakBytes} bytes`);
+      // The modification times of the two files mark the end of the run and the verdict.
       const [ranMs, judgedMs] = [paths.history, paths.verdict].map(
         (file) => statSync(file).mtimeMs,
       );
@@ -66,7 +66,7 @@ async function firstLine({ child }: Started): Promise<string> {
   return text.split('\n')[0] ?? '';
 }
 
-/** Looks once a second until the process has ended. @returns bytes; the kernel keeps the peak */
+/** Polls the kernel's record of peak memory until the process exits, and returns it in bytes. */
 async function peakMemory({ child, ended }: Started): Promise<number> {
   let peak = 0;
   while (child.exitCode === null && child.signalCode === null) {
@@ -74,7 +74,7 @@ async function peakMemory({ child, ended }: Started): Promise<number> {
       const status = readFileSync(`/proc/${child.pid}/status`, 'utf8');
       peak = Math.max(peak, Number(/^VmHWM:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024);
     } catch {
-      // It ended a moment ago.
+      // The process has just exited.
     }
     await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, 1000))]);
   }
@@ -82,7 +82,7 @@ async function peakMemory({ child, ended }: Started): Promise<number> {
   return peak;
 }
 
-/** By type, those of clients alone. Not by Gong's own reader: this looks from outside. */
+/** Counts client events by type, independently of Gong's own reader. */
 async function countLines(file: string): Promise<{
   readonly invoke: number;
   readonly ok: number;

@@ -8,7 +8,6 @@ const FILES =
   'manifest.json history.jsonl cluster.jsonl verdict.json stats.json summary.csv ops.csv junit.xml ' +
   'summary.md run.log logs/n1.log logs/n5.log';
 
-/** The README's first command, and its second. */
 export const mainJob: Scenario = {
   name: 'main-job',
   promise: 'npm ci && npm start passes in under 90 s on a fresh clone; npm ci && npm test passes',
@@ -24,7 +23,6 @@ export const mainJob: Scenario = {
     if (!isShort) await sh(`git clone -q ${ROOT} ${clone}`, place.path);
     const install = isShort ? '' : 'npm ci --ignore-scripts && ';
     const started = await sh(`node --version && ${install}npm start`, clone);
-    // A timing decides nothing where others share the machine.
     must(isShort || started.seconds < 90, `npm start took ${started.seconds} s`);
     must(/^LINEARIZABLE$/m.test(started.stdout), `no verdict:\n${started.stdout}`);
     const latest = realpathSync(path.join(clone, 'results/latest'));

@@ -9,7 +9,6 @@ import { must, type Scenario } from '../scenario.ts';
 const NEMESIS = 'partition,kill,membership,transfer';
 const KINDS = ['membership', 'transfer'];
 
-/** What is read of a result and of its files. */
 interface Fault {
   readonly kind: string;
   readonly shape: string;
@@ -31,12 +30,11 @@ interface Line {
   readonly servedBy?: string;
 }
 
-/** Members come, go and lead in turn, while clients work and other faults are about. */
 export const membership: Scenario = {
   name: 'membership',
   promise:
-    'ten seeds in which nodes are added, removed, replaced, several at once, and made leaders, among ' +
-    'partitions and kills, are linearizable; so is every workload',
+    'ten seeds of membership changes and leadership transfers, with partitions and kills, are ' +
+    'linearizable, and so is every workload',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const base = ['run', '--nodes', '5', '--nemesis', NEMESIS, '--results-dir', results.path];
@@ -69,22 +67,25 @@ export const membership: Scenario = {
       (nemeses.get(kind)?.shapes ?? []).map(({ shape }) => `${kind}:${shape}`),
     ).filter((name) => !shapes.has(name));
     must(missing.length === 0, `no seed had ${missing.join(', ')}`);
-    // What the reference store can do, simulated or not.
+    // The simulator's workloads are those that the reference store supports.
     for (const name of simulated.keys()) await run(name, '--workload', name, '--seed', '11');
   },
 };
 
-/** @throws when nobody but the first members ever voted, led and served */
+/**
+ * Summarizes a run, and throws unless the members and the leader changed and every new node served
+ * a client.
+ */
 async function describe({ directory, statistics, verdict, faults }: Result): Promise<string> {
   const cluster = await linesOf(path.join(directory, 'cluster.jsonl'));
   const voters = cluster.flatMap((line) => (line.type === 'members' ? (line.voters ?? []) : []));
   const led = new Set(cluster.flatMap(({ node, role }) => (role === 'leader' ? [node] : [])));
   must(voters.length > 0, 'the members never changed');
-  must(led.size > 1, 'nobody else led');
+  must(led.size > 1, 'the leader never changed');
   const history = await linesOf(path.join(directory, 'history.jsonl'));
   const asked = new Set(history.flatMap(({ type, node }) => (type === 'ok' && node ? [node] : [])));
   const joined = ['n6', 'n7'].filter((node) => voters.includes(node));
-  for (const node of joined) must(asked.has(node), `${node} joined, and served nobody`);
+  for (const node of joined) must(asked.has(node), `${node} joined but served no client`);
   return (
     `${statistics.operations.ok} ok, ${faults.length} faults, ${new Set(voters).size} nodes voted, ` +
     `${led.size} led, ${verdict.keys.valid} keys linearizable`

@@ -7,15 +7,15 @@ import { must, type Scenario } from '../scenario.ts';
 const SHARDS = [1, 2, 3, 4];
 const WORKLOADS = ['register', 'set', 'kv', 'queue'];
 
-/** A matrix in CI: four machines, whose results are copied to one place and merged. */
 export const nightShards: Scenario = {
   name: 'night-shards',
   promise:
-    'four merged shards of a night have each combination once, and simulated runs as one machine has them, byte for byte',
+    'four merged shards of a nightly run have each combination once, and the same simulated ' +
+    'runs as one machine, byte for byte',
   async run({ isShort, id, say }) {
     await using folder = await temporary();
     const at = (name: string): string => path.join(folder.path, name);
-    // Ten seconds for each workload, or twenty minutes.
+    // The short form simulates ten seconds for each workload, the long form twenty minutes.
     const simulated = isShort ? '40s' : '80m';
     const suite = { workloads: WORKLOADS, nemeses: ['none', 'kill'], simulated };
     writeFileSync(at('gong.config.json'), JSON.stringify({ suites: { nightly: suite } }));
@@ -34,7 +34,7 @@ export const nightShards: Scenario = {
       must(listed.toSorted().join() === whole.toSorted().join(), 'shards have other combinations');
     }
 
-    // Real runs differ from machine to machine. Simulated ones end when all their seeds are done.
+    // Only simulated runs are equal across machines. They end when all their seeds are done.
     const only = ['--only', 'simulated', '--budget', '1h', '--json'];
     const [oneText] = await Promise.all([
       night('one', ...only),

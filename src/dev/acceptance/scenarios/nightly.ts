@@ -9,15 +9,15 @@ const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
 const TARGET = path.join(ROOT, 'src/targets/testdata/my-target.ts');
 const ROUNDS = 5;
 
-/** Somebody else's store loses an acknowledged write now and then: a short night finds it. */
 export const nightly: Scenario = {
   name: 'nightly',
   promise:
-    'a night of 3 minutes finds a store that loses one write in 500, and a command that shows it again',
+    'a nightly run of 3 minutes finds a store that loses one write in 500, and prints a ' +
+    'command that reproduces the failure',
   async run({ isShort, id, say }) {
     for (let round = 1; round <= (isShort ? 1 : ROUNDS); round++) {
       await using folder = await temporary();
-      // A short night on a busy machine has few operations.
+      // The short form has few operations on a busy machine, so it loses more writes.
       const planted = JSON.stringify({ loseEvery: isShort ? 50 : 500 });
       const store = start([STORE, '0', planted], { id });
       try {
@@ -42,8 +42,11 @@ export const nightly: Scenario = {
         must(isShort || names.length === 1, `several findings for one defect: ${names.join('; ')}`);
         const [finding] = result.findings;
         const again = finding?.again;
-        must(again !== undefined && again !== null, 'no command shows it again');
-        // Beside other scenarios there may be no time for three more runs.
+        must(
+          again !== undefined && again !== null,
+          'the finding has no command that reproduces it',
+        );
+        // The short form shares the machine and may have no time for three more runs.
         must(
           isShort || again.failed >= 3,
           `the command failed in ${again.failed} of ${again.runs} runs`,

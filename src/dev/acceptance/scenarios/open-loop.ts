@@ -10,13 +10,16 @@ const TARGET = path.join(ROOT, 'src/targets/testdata/my-target.ts');
 const PERIOD_SECONDS = 10;
 const STALL_SECONDS = 2;
 /**
- * Every operation takes the store so long, so that clients limit the rate and not the machine: what the
- * schedule implies is then known from the closed loop's rate alone.
+ * The store's service time makes the clients limit the rate, not the machine. The expected latency
+ * then follows from the closed loop's rate alone.
  */
 const SERVICE_MS = 4;
 const CLIENTS = 4;
 const DEVIATION_MAX = 0.05;
-/** Of the stall: what the short form asks for at least in an open loop, and allows a closed one at most. */
+/**
+ * In the short form, p99 must exceed this share of the stall in an open loop, and stay below it in
+ * a closed loop.
+ */
 const SHORT_SHARE = 0.5;
 
 interface Measured {
@@ -24,15 +27,17 @@ interface Measured {
   readonly p99Seconds: number;
 }
 
-/** Stalls of the server count in an open loop as they would for users, and hide in a closed one. */
 export const openLoop: Scenario = {
   name: 'open-loop',
-  promise: 'while a server stalls, the p99 of an open loop is what its schedule implies',
+  promise:
+    'when a server stalls, the p99 latency of an open loop is the one that its schedule ' +
+    'implies, while a closed loop hides the stall',
   isQuiet: true,
   async run(context) {
     const { isShort, say } = context;
     const closed = await measure(context, ['--concurrency', `${CLIENTS}`]);
-    // What it gives while it works: the closed loop stands still in a stall, too.
+    // The closed loop makes no progress in a stall, so its rate is scaled to the time without
+    // stalls.
     const working = 1 - STALL_SECONDS / PERIOD_SECONDS;
     const closedRate = closed.stats.load.startedPerSecond / working;
     say(`closed loop: ${Math.round(closedRate)}/s, p99 ${shown(closed)}, which hides the stalls`);
@@ -40,8 +45,8 @@ export const openLoop: Scenario = {
     must(closed.p99Seconds < hiddenSeconds, `the closed loop shows a p99 of ${shown(closed)}`);
 
     const half = Math.floor(closedRate / 2);
-    // With as many clients the backlog of a stall goes at the closed loop's rate; with enough clients to
-    // hold it, at once.
+    // With the same number of clients, the backlog of a stall drains at the closed loop's rate.
+    // With enough clients it drains at once.
     await compare(context, { rate: half, concurrency: CLIENTS, drainRate: closedRate });
     if (isShort) return;
     const enough = Math.ceil(half * STALL_SECONDS * 1.3);
@@ -52,7 +57,7 @@ export const openLoop: Scenario = {
 interface Load {
   readonly rate: number;
   readonly concurrency: number;
-  /** Operations per second that are done after a stall. */
+  /** The operations per second that complete after a stall. */
   readonly drainRate: number;
 }
 
@@ -71,15 +76,15 @@ async function compare(
       `at most ${(lateNs.max / 1e9).toFixed(2)} s late, ${neverStarted} never started`,
   );
   if (context.isShort) {
-    // The machine stalls as well where others share it: that is told on top of what the schedule implies.
+    // A shared machine adds stalls of its own, so the short form checks only a lower bound.
     must(open.p99Seconds >= SHORT_SHARE * STALL_SECONDS, 'the open loop hides the stalls, too');
   } else must(deviation <= DEVIATION_MAX, 'more than 5 % off');
 }
 
 /**
- * An operation that is due in a stall waits for its end and then for those that were due before it. Of
- * each period those wait for more than `s` seconds that are due in the first (1 - s / stall) of the
- * stall and the time in which its backlog is worked off.
+ * Computes the expected p99. An operation that is due in a stall waits for its end and then for the
+ * earlier operations. Those that are due in the first (1 - s / stall) of the stall and its drain
+ * time wait longer than `s` seconds.
  */
 function impliedP99Seconds(rate: number, drainRate: number): number {
   const backlogSeconds = (STALL_SECONDS * rate) / (drainRate - rate);
@@ -87,7 +92,7 @@ function impliedP99Seconds(rate: number, drainRate: number): number {
   return STALL_SECONDS * (1 - 0.01 / waitingShare);
 }
 
-/** Two periods against a store of its own, so that every run meets the same stalls. */
+/** Runs two stall periods against a new store, so that every run meets the same stalls. */
 async function measure({ id }: ScenarioContext, load: readonly string[]): Promise<Measured> {
   await using results = await temporary();
   const stall = { everyMs: PERIOD_SECONDS * 1_000, forMs: STALL_SECONDS * 1_000 };
@@ -115,12 +120,12 @@ async function measure({ id }: ScenarioContext, load: readonly string[]): Promis
 }
 
 async function urlOf(store: Started): Promise<string> {
-  must(store.child.stdout !== null, 'the store says nothing');
+  must(store.child.stdout !== null, 'the store has no standard output');
   const [line] = await once(store.child.stdout, 'data');
   return String(line).trim();
 }
 
-/** Of all operations that succeeded, whatever they did. */
+/** Returns the p99 latency of all successful operations. */
 function p99Seconds({ rows }: StatsFile): number {
   const all = new LatencyHistogram();
   for (const { outcome, histogram } of rows) {

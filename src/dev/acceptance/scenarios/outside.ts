@@ -14,15 +14,14 @@ import { processesOf } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const RUN = ['run', '--cluster', 'docker', '--nodes', '3', '--duration', '8s', '--json'];
-/** Where this machine's engine is mounted in the container that Gong runs in. */
+/** The path of the host's Docker socket inside the container that runs Gong. */
 const SOCKET = '/var/run/docker.sock';
 
-/** What Gong assumes of the engines that people have. */
 export const outside: Scenario = {
   name: 'outside',
   promise:
-    'every port that a run in containers opens here is on loopback, however the address of the engine is ' +
-    'spelled; from inside a container Gong reaches its nodes by a network that it shares with them',
+    'a run in containers opens ports only on loopback, for every form of DOCKER_HOST; from ' +
+    'inside a container, Gong reaches its nodes over a shared network',
   async run({ isShort, id, say }) {
     if (!(await isPresent('docker', say))) return;
     const engine = await connectEngine();
@@ -44,7 +43,7 @@ export const outside: Scenario = {
       { DOCKER_HOST: `unix://${socket}` },
       { DOCKER_HOST: `unix://${socket}`, TESTCONTAINERS_HOST_OVERRIDE: 'localhost' },
     ];
-    // The short form takes a name, an address of IPv6, and a socket.
+    // The short form tries a host name, an IPv6 address and a Unix socket.
     const tried = spellings.filter((_, i) => !isShort || [0, 2, 5].includes(i));
     for (const [i, spelled] of tried.entries()) {
       const name = Object.values(spelled).join(' and ');
@@ -60,8 +59,8 @@ export const outside: Scenario = {
       const { code, stdout, stderr } = await run.ended;
       must(code === 0, `${name}: exit ${code}\n${gatesIn(stdout)}\n${stderr}`);
       const open = [...seen].filter((one) => !/^(?:127\.|\[::1\])/.test(one));
-      must(open.length === 0, `${name}: it listens for others on ${open.join(', ')}`);
-      // The reaper's and one for each node.
+      must(open.length === 0, `${name}: these addresses are not on loopback: ${open.join(', ')}`);
+      // The reaper and each node have one port.
       must(seen.size >= 4, `${name}: only ${[...seen].join(', ')} was seen`);
       const left = await leftOf(engine, runId);
       must(left.length === 0, `${name}: the engine still has ${left.join(', ')}`);
@@ -71,7 +70,7 @@ export const outside: Scenario = {
   },
 };
 
-/** Leads to the engine's own socket, and listens on this machine's loopback or a socket alone. */
+/** Forwards connections from a loopback port or a Unix socket to the Docker engine. */
 async function forwarder(
   { address }: Engine,
   at: net.ListenOptions,
@@ -105,7 +104,7 @@ async function forwarder(
   };
 }
 
-/** Addresses on which this machine listens now for a run: the kernel's word for processes, the engine's for containers. */
+/** Lists the addresses on which the processes and containers of a run listen. */
 async function openedBy({ docker }: Engine, runId: string, id: string): Promise<readonly string[]> {
   const containers = await Promise.all(
     [LABEL.run, LABEL.reaper].map((label) =>
@@ -127,9 +126,9 @@ async function openedBy({ docker }: Engine, runId: string, id: string): Promise<
   ];
 }
 
-/** Inodes of the sockets that a process has open. */
+/** Lists the inodes of the open sockets of a process. */
 function socketsOf(pid: number): readonly string[] {
-  // It may end, or close one, while we look.
+  // The process may exit or close a socket during the scan.
   const found = whileThere(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
   return found.flatMap((fd) => {
     const leadsTo = whileThere(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '';
@@ -145,7 +144,10 @@ function whileThere<T>(look: () => T): T | undefined {
   }
 }
 
-/** Rows of /proc/net/tcp that listen, see proc_pid_net(5): addresses are hexadecimal, in words of the machine's order. */
+/**
+ * Parses the listening sockets in /proc/net/tcp. Addresses are hexadecimal words in host byte
+ * order; see proc_pid_net(5).
+ */
 function listeners(
   table: 'tcp' | 'tcp6',
 ): readonly { readonly address: string; readonly port: number; readonly inode: string }[] {
@@ -165,8 +167,8 @@ function listeners(
 }
 
 /**
- * Gong's own folder in a container that mounts the engine's socket, as dev containers and agents of a CI do. It
- * lies elsewhere there, and the images that were made outside are found all the same: it could make none.
+ * Runs Gong in a container that mounts the Docker socket, as dev containers and CI agents do. Gong
+ * has another path there and cannot build images, so it must find those built outside.
  */
 async function fromInside(engine: Engine, isShort: boolean): Promise<string> {
   const { docker, socketPath } = engine;
@@ -184,7 +186,7 @@ async function fromInside(engine: Engine, isShort: boolean): Promise<string> {
       '/tmp/results',
     ],
     WorkingDir: '/tmp',
-    // Whoever comes next removes it when this program was killed.
+    // With these labels, the next run removes the container if this process is killed.
     Labels: labelsOf(`gong-outside-${process.pid}`),
     HostConfig: {
       Binds: [`${ROOT}:/elsewhere:ro`, `${socketPath}:${SOCKET}`],
@@ -204,8 +206,8 @@ async function fromInside(engine: Engine, isShort: boolean): Promise<string> {
     const { verdict } = JSON.parse(stdout);
     const { NetworkSettings } = await container.inspect();
     const networks = Object.keys(NetworkSettings.Networks);
-    must(networks.join() === 'bridge', `it is still on ${networks.join(', ')}`);
-    return `inside a container: ${verdict.completed} operations, by a network that it has left again`;
+    must(networks.join() === 'bridge', `the container is still attached to ${networks.join(', ')}`);
+    return `inside a container: ${verdict.completed} operations, and the container has left the run's network`;
   } finally {
     await container.remove({ force: true, v: true });
   }

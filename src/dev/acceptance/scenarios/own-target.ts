@@ -6,11 +6,11 @@ import { callsOf, example, startStore, writeScript } from '../own-store.ts';
 import { nothingLeft, until } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-/** A store that Gong knows nothing of, tried as a new user would. */
 export const ownTarget: Scenario = {
   name: 'own-target',
   promise:
-    "the manual's target works as told and finds a lost write; scripts are faults, and always healed",
+    "the manual's example target works and finds a lost write; fault scripts take effect and " +
+    'are always healed',
   async run(context) {
     await asTheManualTells(context);
     await lostWrite(context);
@@ -61,7 +61,7 @@ async function asTheManualTells({ id, isShort, say }: ScenarioContext): Promise<
     await sh(`git clone -q ${ROOT} ${clone}`, place.path);
     await sh('npm ci --ignore-scripts', clone);
   }
-  // Beside the clone, not in it: the file may lie anywhere.
+  // The target file is outside the clone, because it must work from any directory.
   const target = path.join(place.path, 'my-target.ts');
   await writeFile(target, example(clone));
   const results = path.join(place.path, 'results');
@@ -70,13 +70,13 @@ async function asTheManualTells({ id, isShort, say }: ScenarioContext): Promise<
     clone,
   );
   must(/^LINEARIZABLE$/m.test(ended.stdout), shown(ended));
-  say(`as the manual tells: LINEARIZABLE, ${/\d+ ok\/s/.exec(ended.stdout)?.[0] ?? ''}`);
+  say(`the manual's example: LINEARIZABLE, ${/\d+ ok\/s/.exec(ended.stdout)?.[0] ?? ''}`);
 }
 
 async function lostWrite({ id, say }: ScenarioContext): Promise<void> {
   await using store = await startStore(id, { loseEvery: 200 });
   await withPlace(async (place) => {
-    // However few operations the machine makes just now: it ends when one is found.
+    // The run stops at the first violation, so it does not depend on the machine's speed.
     const ended = await run(place, store.url, '--duration 60s --stop-on-violation', id);
     must(ended.code === 1, `a lost write: ${shown(ended)}`);
     say('one write in 200 lost: exit 1');
@@ -105,14 +105,14 @@ async function stoppedByScript({ id, say }: ScenarioContext): Promise<void> {
     must(info.length > 0, 'no operation timed out while the store was stopped');
     const cluster = jsonLines(path.join(place.path, 'results/latest/cluster.jsonl'));
     const fault = JSON.stringify(cluster.find(({ type }) => type === 'fault'));
-    must(fault.includes('stopping\\n'), `what the script said is not recorded: ${fault}`);
+    must(fault.includes('stopping\\n'), `the script's output is not recorded: ${fault}`);
     const calls = callsOf(script);
     must(calls.at(-1) === 'heal' && calls.at(-2) === 'heal', `no final heal: ${calls.join()}`);
     say(`a script stops the store: in the history, ${info.length} operations unknown, exit 0`);
   });
 }
 
-/** Each with what its record of calls must be. */
+/** Failing fault scripts, each with the expected error code. */
 const FAILING: readonly (readonly [what: string, body: string, code: string])[] = [
   ['fails', '[ $1 = heal ] || exit 3', 'GONG-E151'],
   ['hangs', '[ $1 = heal ] || { sleep 300 & wait; }', 'GONG-E151'],
@@ -122,7 +122,7 @@ const FAILING: readonly (readonly [what: string, body: string, code: string])[] 
 
 async function scriptsThatFail({ id, isShort, say }: ScenarioContext): Promise<void> {
   await using store = await startStore(id);
-  // Tests of the cluster have all of them.
+  // The tests of the endpoints cluster cover all of these scripts.
   for (const [what, body, code] of isShort ? FAILING.slice(-1) : FAILING) {
     await withPlace(async (place) => {
       const script = await writeScript(place.path, 'cut.sh', body);
@@ -141,7 +141,7 @@ async function scriptsThatFail({ id, isShort, say }: ScenarioContext): Promise<v
   }
 }
 
-/** A run whose script is at work. */
+/** Starts a run, and waits until it has called its fault script. */
 async function begun(place: Place, url: string, id: string, script: string) {
   const args = ['--target', place.target, '--endpoints', url, '--nemesis', 'exec:./cut.sh'];
   const options = ['--duration', '20s', '--nemesis-interval', '8s'];

@@ -5,26 +5,26 @@ import { isPresent } from '../../testing/needs.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const PROJECT = path.join(ROOT, 'src/dev/acceptance/testdata/user-project');
-/** Who owns nothing: what root may write, this user may not. */
+/** The user id of `nobody`, who cannot write where root can. */
 const NOBODY = 65_534;
 const TSC = path.join(ROOT, 'node_modules/.bin/tsc');
-/** What runs TypeScript in projects whose Node cannot. */
+/** Runs TypeScript in projects whose Node cannot. */
 const TSX = path.join(ROOT, 'node_modules/.bin/tsx');
-/** What runs the library in a project of TypeScript; the oldest has no such loader of its own. */
+/** The Node versions that must run the library. The oldest cannot load TypeScript by itself. */
 const NODES = ['22.24.0', '24.23.0'];
 
-/** Installs Gong as users do, into projects that know nothing of its sources. */
 export const installedPackage: Scenario = {
   name: 'package',
   promise:
-    'packed and installed elsewhere, gong runs, its library and types work, and users write ordinary TypeScript',
+    'the packed and installed package runs, its library and types work, and target files may ' +
+    'use ordinary TypeScript',
   async run(context) {
     const { id, isShort, say } = context;
     await using place = await temporary();
     const packed = await shell(`npm pack --silent --pack-destination ${place.path}`, ROOT, id);
     const tarball = path.join(place.path, packed.stdout.trim().split('\n').at(-1) ?? '');
 
-    // With a space and a letter that is not ASCII.
+    // The path has a space and a non-ASCII letter.
     const home = await project(place.path, 'a project é');
     const install = await shell(`npm install --ignore-scripts ${tarball}`, home, id);
     const { stdout } = await shell(
@@ -57,11 +57,11 @@ export const installedPackage: Scenario = {
   },
 };
 
-/** An empty folder with what a user wrote in it. */
+/** Creates a user's project with a target file and a configuration. */
 async function project(parent: string, name: string): Promise<string> {
   const home = path.join(parent, name);
   await cp(PROJECT, home, { recursive: true });
-  // What `npm init -y` writes, but for the name, which it makes from the folder's.
+  // These are the fields that `npm init -y` writes.
   const packageJson = { name: 'user', version: '1.0.0', main: 'index.js', type: 'commonjs' };
   await writeFile(path.join(home, 'package.json'), JSON.stringify(packageJson));
   return home;
@@ -94,11 +94,11 @@ async function runsThere(home: string, { id, isShort, say }: ScenarioContext): P
 
 const LIBRARIES: readonly string[] = ['nodenext', 'bundler'];
 
-/** The library judges what a run has written; the compiler has nothing to say of the project. */
+/** Checks that the project compiles, and that the library accepts the history of a run. */
 async function judgesThere(home: string, { id, say }: ScenarioContext): Promise<void> {
   for (const moduleResolution of LIBRARIES) {
     const module = moduleResolution === 'nodenext' ? 'nodenext' : 'preserve';
-    // An import without ending is what bundlers read; the target file has one.
+    // The target file has an import without an extension, which only bundler resolution accepts.
     const files = ['judge.mts', 'gong.config.ts'].concat(
       moduleResolution === 'nodenext' ? [] : ['target.ts'],
     );
@@ -116,7 +116,7 @@ async function judgesThere(home: string, { id, say }: ScenarioContext): Promise<
   say(`the library, in ${oldNode() === undefined ? 'this' : 'an older'} Node: true`);
 }
 
-/** Where packages belong to somebody else, nothing may be written beside them. */
+/** Checks that Gong runs for a user who cannot write to `node_modules`. */
 async function withoutWriting(home: string, { id, say }: ScenarioContext): Promise<void> {
   const results = path.join(path.dirname(home), 'results of nobody');
   await mkdir(results, { mode: 0o777 });
@@ -133,7 +133,7 @@ async function withoutWriting(home: string, { id, say }: ScenarioContext): Promi
     TMPDIR: results,
   });
   await shell('chmod -R u+w node_modules', home, id);
-  say('packages that only others may write: the same');
+  say('read-only node_modules: passed');
 }
 
 async function withNode(home: string, version: string, context: ScenarioContext): Promise<void> {

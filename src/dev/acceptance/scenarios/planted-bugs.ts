@@ -9,15 +9,16 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 const SECONDS_MAX = 60;
 const ROUNDS = 5;
 const CONTROLS = 10;
-/** Fewer would show little of what the checker is for. */
+/** The minimum number of planted bugs that clients can observe. */
 const DEFECTS_MIN = 12;
-/** Of the short form: one that needs a fault, and one that needs none. */
+/** The short form runs one bug that needs a fault and one that needs none. */
 const QUICK = ['stale-leader-read', 'forwarded-twice'];
 
-/** Nodes with a bug, as processes: judged by what their clients saw, and by nothing else. */
 export const plantedBugs: Scenario = {
   name: 'planted-bugs',
-  promise: `gong run --defect finds planted bugs on real processes within ${SECONDS_MAX} s, every time; without one it passes`,
+  promise:
+    `gong run --defect finds each planted bug on real processes within ${SECONDS_MAX} s, every ` +
+    'time; the same runs pass without the bug',
   async run(context) {
     const { isShort, say } = context;
     const all = [...DEFECTS.values()].filter(({ seenWith }) => seenWith !== undefined);
@@ -43,7 +44,9 @@ export const plantedBugs: Scenario = {
   },
 };
 
-/** @returns how long it took, and the command line of the same run without the bug */
+/**
+ * Runs a planted bug, and returns the duration and the command for the same run without the bug.
+ */
 async function find(
   { name, breaks }: Defect,
   resultsDir: string,
@@ -53,34 +56,34 @@ async function find(
   const { code, seconds, stdout, stderr } = ended;
   const expected = breaks === 'safety' ? 1 : 3;
   must(code === expected, `${name}: exit ${code}, not ${expected}\n${stderr}${stdout}`);
-  // The short form has not the machine for itself.
+  // The short form shares the machine, so it does not check times.
   must(isShort || seconds <= SECONDS_MAX, `${name} took ${seconds} s`);
   mustNameIt(path.join(resultsDir, 'latest'), breaks, ended);
   const withoutIt = defined(/^ {2}without +npx gong (.*)$/m.exec(stderr)?.[1], 'the other command');
   return { seconds, withoutIt };
 }
 
-/** What broke stands in the report: the key with what its clients saw, or the threshold. */
+/** Checks that the report names the violated key or the broken threshold. */
 function mustNameIt(directory: string, breaks: Defect['breaks'], { stdout }: Ended): void {
   const { summaryMarkdown, failureDir } = runPaths(directory);
   const summary = readFileSync(summaryMarkdown, 'utf8');
   must(/^\*\*PLANTED BUG /m.test(summary), 'the summary says that a bug was planted');
   if (breaks === 'safety') {
-    must(stdout.includes('NOT LINEARIZABLE'), `the verdict is told\n${stdout}`);
-    must(/^## What failed\n\n\*\*key /m.test(summary), `the summary names a key\n${summary}`);
+    must(stdout.includes('NOT LINEARIZABLE'), `the output has no verdict\n${stdout}`);
+    must(/^\*\*key /m.test(summary), `the summary names a key\n${summary}`);
     must(existsSync(path.join(failureDir, 'explain.md')), 'it is explained');
   } else {
     must(/^## Thresholds\n\n- .*broken/im.test(summary), `the summary names it\n${summary}`);
   }
 }
 
-/** So many of them, from the first to the last. */
+/** Picks `count` commands at even intervals. */
 function spread(commands: readonly string[], count: number): readonly string[] {
   const at = (i: number): number => Math.floor((i * commands.length) / count);
   return Array.from({ length: count }, (_, i) => commands[at(i)] ?? '');
 }
 
-/** As a shell reads what was printed to be copied. */
+/** Runs a printed command through a shell, as a user would after copying it. */
 async function asTyped(command: string, { id }: ScenarioContext): Promise<Ended> {
   const door = `'${process.execPath}' '${DOOR}'`;
   return start(['-c', `exec ${door} ${command}`], { id, command: '/bin/sh' }).ended;

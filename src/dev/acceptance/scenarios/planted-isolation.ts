@@ -9,10 +9,9 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const SECONDS_MAX = 60;
 const SEEDS = ['1', '2', '3', '4', '5'];
-/** The first can break its promise in one way only, so its run may last until that happens. */
+/** The first store has only one anomaly, so its run can stop at the first violation. */
 const QUICK = ['txn-g2-item', 'txn-none'];
 
-/** Stores that give less isolation than they promise, judged by what their clients saw. */
 export const plantedIsolation: Scenario = {
   name: 'planted-isolation',
   promise: `gong run --defect finds each store with weaker isolation within ${SECONDS_MAX} s and names the transactions; the correct store passes`,
@@ -31,7 +30,7 @@ export const plantedIsolation: Scenario = {
   },
 };
 
-/** @returns how many seconds it took */
+/** Runs a planted store, checks the result, and returns the duration in seconds. */
 async function runOne(
   { name, anomaly }: PlantedStore,
   words: readonly string[],
@@ -56,7 +55,10 @@ async function runOne(
   return seconds;
 }
 
-/** Each transaction of the evidence stands in the explanation, and at its line of the history. */
+/**
+ * Checks that each transaction of the evidence is in the explanation and at its line of the
+ * history.
+ */
 function mustNameTransactions(directory: string, { name, transactions }: ReportedAnomaly): void {
   const { history, failureDir } = runPaths(directory);
   const lines = readFileSync(history, 'utf8').split('\n');

@@ -2,18 +2,19 @@ import { isPresent } from '../../testing/needs.ts';
 import { gatesIn, gong, temporary } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-/** One set gets all that is written, and is read to the end: whatever was acknowledged must be in it. */
+/** All writes go to one set, whose final read must contain every acknowledged element. */
 const LOAD =
   '--workload set --rate 100/s --key-ops 100000 ' +
   '--set workload.keys=1 --set workload.elements=10000 --set workload.readShare=0.05';
 const FAULTS = '--nemesis power:all --nemesis-interval 4s';
 const RUN = `run --cluster docker --nodes 3 ${LOAD} ${FAULTS} --json`;
 
-/** What `kill -9` cannot show: it leaves the page cache, and with it all that was never synced. */
+/** `kill -9` cannot test fsync, because the page cache keeps unsynced data. */
 export const powerFailure: Scenario = {
   name: 'power-failure',
   promise:
-    'power failures of all nodes at once lose no acknowledged write; without fsync they do, and are caught',
+    'power failures of all nodes lose no acknowledged write; without fsync they lose writes, ' +
+    'and Gong detects the loss',
   async run({ isShort, id, say }) {
     if (!(await isPresent('docker', say))) return;
     await using results = await temporary();
@@ -36,7 +37,7 @@ export const powerFailure: Scenario = {
       };
     };
     const least = isShort ? 2 : 20;
-    // A busy machine has fewer of them in its time: there is another run then.
+    // A run on a busy machine has fewer power failures, so runs repeat until there are enough.
     for (let failures = 0, added = 0; failures < least;) {
       const kept = await run('always', isShort ? '11s' : '60s');
       failures += kept.failures;

@@ -1,28 +1,41 @@
 import { temporary } from '../gong.ts';
-import { until } from '../processes.ts';
-import { RaftNodes, type Write, write } from '../raft-nodes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+import { makeRaftTarget } from '../../../targets/raft/index.ts';
+import { Nodes } from '../../nodes.ts';
+import {
+  readBuckets,
+  readPeakMemory,
+  readStatus,
+  sumFileBytes,
+  type Write,
+  write,
+} from '../raft-nodes.ts';
+import type { NodeId } from '../../../contracts/names.ts';
 
 const MEMORY_BYTES_MAX = 300e6;
-/** Two segments that are still needed, the one that is written, the one that is prepared, and some room. */
+/** The bound allows two needed segments, the active one, a preallocated one, and some margin. */
 const WAL_BYTES_MAX = 350e6;
 const SLICE_CPU_MS_MAX = 10;
 const GAP_RATIO_MAX = 2;
 const CONNECTIONS = 32;
-/** Who leads must not change, nor a write be given up: other work on the machine may hold a node up for a while. */
-const PATIENT = [
-  'raft.heartbeatInterval=50ms',
-  'raft.electionTimeout=5000..10000ms',
-  'raft.requestTimeout=30s',
-];
-const SHORT = ['raft.snapshotThreshold=2000', 'raft.snapshotTrailing=2000', ...PATIENT];
+/** Long timeouts keep the leader stable and writes from failing on a busy machine. */
+const PATIENT = {
+  'raft.heartbeatInterval': '50ms',
+  'raft.electionTimeout': '5000..10000ms',
+  'raft.requestTimeout': '30s',
+};
+const SHORT = { 'raft.snapshotThreshold': '2000', 'raft.snapshotTrailing': '2000', ...PATIENT };
 
-/** What §7 of the Raft paper is for: logs stay short, and whoever is far behind catches up. */
+function startNodes(directory: string, settings: Readonly<Record<string, string>>): Promise<Nodes> {
+  return Nodes.start({ target: makeRaftTarget(), directory, settings });
+}
+
+/** Tests log compaction (Raft §7). */
 export const raftCompaction: Scenario = {
   name: 'raft-compaction',
   promise:
-    'a follower far behind catches up by snapshot under load within 300 MB; logs stay bounded; ' +
-    'a million keys are written in slices that nobody notices',
+    'a follower that is far behind catches up by snapshot under load within 300 MB; logs stay ' +
+    'bounded; a snapshot of a million keys does not delay heartbeats',
   isQuiet: true,
   async run(context) {
     await catchUp(context);
@@ -31,7 +44,7 @@ export const raftCompaction: Scenario = {
   },
 };
 
-/** `count` writes of distinct keys. */
+/** Returns a source of `count` writes to distinct keys. */
 function puts(count: number, value: string, from = 0): () => Write | undefined {
   let next = from;
   return () => {
@@ -41,36 +54,31 @@ function puts(count: number, value: string, from = 0): () => Write | undefined {
   };
 }
 
-async function catchUp({ isShort, id, say }: ScenarioContext): Promise<void> {
+async function catchUp({ isShort, say }: ScenarioContext): Promise<void> {
   const count = isShort ? 10_000 : 50_000;
-  const settings = isShort ? SHORT : [];
+  const settings = isShort ? SHORT : {};
   await using directory = await temporary();
-  await using nodes = new RaftNodes(directory.path, id);
-  await nodes.startAll(settings);
+  await using nodes = await startNodes(directory.path, settings);
   const leader = await nodes.leader();
-  const follower = nodes.ids.find((one) => one !== leader) ?? leader;
-  await nodes.kill(follower);
+  const follower = nodes.cluster.nodes.find((one) => one !== leader) ?? leader;
+  await nodes.cluster.processes.kill(follower);
   const value = 'v'.repeat(200);
-  const before = await write(nodes.url(leader), CONNECTIONS, puts(count, value));
+  const before = await write(nodes.cluster.url(leader), CONNECTIONS, puts(count, value));
   must(before.failed === 0, `${before.failed} of ${count} writes failed while a follower was down`);
-  const target = (await nodes.answer(leader)).lastApplied;
+  const target = (await readStatus(nodes, leader)).lastApplied;
 
   const began = performance.now();
-  nodes.start(follower, settings);
+  await nodes.cluster.processes.start(follower);
   const goesOn = new AbortController();
   const more = puts(Infinity, value, count);
-  const writing = write(nodes.url(leader), 4, () => (goesOn.signal.aborted ? undefined : more()));
-  try {
-    await until('the follower to catch up', 120_000, async () => {
-      return ((await nodes.status(follower))?.lastApplied ?? 0) >= target;
-    });
-  } finally {
-    goesOn.abort();
-  }
+  const writing = write(nodes.cluster.url(leader), 4, () =>
+    goesOn.signal.aborted ? undefined : more(),
+  );
+  await readStatus(nodes, follower, target).finally(() => goesOn.abort());
   const seconds = (performance.now() - began) / 1000;
   const during = await writing;
-  const { snapshot } = await nodes.answer(follower);
-  const megabytes = [leader, follower].map((node) => nodes.peakMemory(node) / 1e6);
+  const { snapshot } = await readStatus(nodes, follower);
+  const megabytes = [leader, follower].map((node) => readPeakMemory(nodes, node) / 1e6);
   say(
     `${count} writes behind, a follower caught up in ${seconds.toFixed(1)} s by ` +
       `${snapshot.installed} snapshot of ${(snapshot.bytes / 1e6).toFixed(1)} MB, ` +
@@ -85,35 +93,34 @@ async function catchUp({ isShort, id, say }: ScenarioContext): Promise<void> {
   );
 }
 
-async function boundedLog({ isShort, id, say }: ScenarioContext): Promise<void> {
+async function boundedLog({ isShort, say }: ScenarioContext): Promise<void> {
   const count = isShort ? 15_000 : 500_000;
-  const settings = isShort ? SHORT : [];
+  const settings = isShort ? SHORT : {};
   await using directory = await temporary();
-  await using nodes = new RaftNodes(directory.path, id);
-  await nodes.startAll(settings);
+  await using nodes = await startNodes(directory.path, settings);
   const leader = await nodes.leader();
   const value = 'v'.repeat(1000);
   let walBytesMax = 0;
   const watch = setInterval(() => {
-    for (const node of nodes.ids)
-      walBytesMax = Math.max(walBytesMax, nodes.diskBytes(node, 'wal-'));
+    for (const node of nodes.cluster.nodes)
+      walBytesMax = Math.max(walBytesMax, sumFileBytes(nodes, node, 'wal-'));
   }, 500);
-  // A thousand keys, again and again: the log grows, the state does not.
+  // The writes repeat a thousand keys, so the log grows and the state does not.
   const all = puts(count, value);
-  const written = await write(nodes.url(leader), 64, () => {
+  const written = await write(nodes.cluster.url(leader), 64, () => {
     const one = all();
     return one && { ...one, path: `/kv/key-${Math.floor(Math.random() * 1000)}` };
   }).finally(() => clearInterval(watch));
   must(written.failed === 0, `${written.failed} of ${count} writes failed`);
   const keptMax = isShort ? 8000 : 50_000;
-  // A disk that others keep busy may hold the last snapshot up: the next one is taken as writes go on.
+  // A busy disk may delay the last snapshot; further writes trigger the next one.
   const giveUpMs = performance.now() + (isShort ? 60_000 : 0);
   let kept = await entriesOf(nodes, leader);
   while (kept >= keptMax && performance.now() < giveUpMs) {
-    await write(nodes.url(leader), 1, puts(100, value));
+    await write(nodes.cluster.url(leader), 1, puts(100, value));
     kept = await entriesOf(nodes, leader);
   }
-  const snapshotBytes = nodes.diskBytes(leader, 'snapshot-');
+  const snapshotBytes = sumFileBytes(nodes, leader, 'snapshot-');
   say(
     `${count} writes of 1 kB: never more than ${(walBytesMax / 1e6).toFixed(0)} MB of log on a disk, ` +
       `${kept} entries at the end, snapshots of ${(snapshotBytes / 1e6).toFixed(1)} MB`,
@@ -122,27 +129,27 @@ async function boundedLog({ isShort, id, say }: ScenarioContext): Promise<void> 
   must(kept < keptMax, `${kept} entries were kept`);
 }
 
-/** How many there are in its log. */
-async function entriesOf(nodes: RaftNodes, id: string): Promise<number> {
-  const { log } = await nodes.answer(id);
+async function entriesOf(nodes: Nodes, id: NodeId): Promise<number> {
+  const { log } = await readStatus(nodes, id);
   return log.lastIndex - log.firstIndex + 1;
 }
 
-async function slices({ isShort, id, say }: ScenarioContext): Promise<void> {
+async function slices({ isShort, say }: ScenarioContext): Promise<void> {
   const keys = isShort ? 100_000 : 1_000_000;
-  const settings = [...PATIENT, 'raft.snapshotTrailing=100'];
+  const settings = { ...PATIENT, 'raft.snapshotTrailing': '100' };
   await using directory = await temporary();
-  await using nodes = new RaftNodes(directory.path, id);
-  await nodes.startAll([...settings, 'raft.snapshotThreshold=1000000000']);
-  await fill(nodes, keys);
-  const filled = (await nodes.answer(await nodes.leader())).lastApplied;
-  await applied(nodes, filled);
-  const without = await gapP99(nodes, isShort);
-  await nodes.killAll();
-  await nodes.startAll([...settings, 'raft.snapshotThreshold=100']);
+  const start = (threshold: string): Promise<Nodes> =>
+    startNodes(directory.path, { ...settings, 'raft.snapshotThreshold': threshold });
+  await using first = await start('1000000000');
+  await fill(first, keys);
+  const filled = (await readStatus(first, await first.leader())).lastApplied;
+  await applied(first, filled);
+  const without = await gapP99(first, isShort);
+  await first[Symbol.asyncDispose]();
+  await using nodes = await start('100');
   await applied(nodes, filled);
   const withSnapshots = await gapP99(nodes, isShort);
-  const statuses = await Promise.all(nodes.ids.map((node) => nodes.answer(node)));
+  const statuses = await Promise.all(nodes.cluster.nodes.map((node) => readStatus(nodes, node)));
   const taken = statuses.map(({ snapshot }) => snapshot.taken);
   const cpuMs = Math.max(...statuses.map(({ snapshot }) => snapshot.sliceCpuNsMax / 1e6));
   say(
@@ -153,9 +160,9 @@ async function slices({ isShort, id, say }: ScenarioContext): Promise<void> {
   );
   must(
     taken.every((count) => count > 0),
-    'somebody took no snapshot',
+    'a node took no snapshot',
   );
-  // Beside the short form the machine does other things.
+  // The short form shares the machine, so it does not check times.
   if (isShort) return;
   must(cpuMs <= SLICE_CPU_MS_MAX, `a slice took ${cpuMs} ms of CPU`);
   must(
@@ -164,17 +171,14 @@ async function slices({ isShort, id, say }: ScenarioContext): Promise<void> {
   );
 }
 
-/** Everybody has applied so much, and has nothing else to do. */
-async function applied(nodes: RaftNodes, index: number): Promise<void> {
-  await until('all nodes to apply what is in their logs', 120_000, async () => {
-    const statuses = await Promise.all(nodes.ids.map((node) => nodes.status(node)));
-    return statuses.every((status) => (status?.lastApplied ?? 0) >= index);
-  });
+/** Waits until every node has applied the entry at `index`. */
+async function applied(nodes: Nodes, index: number): Promise<void> {
+  await Promise.all(nodes.cluster.nodes.map((node) => readStatus(nodes, node, index)));
 }
 
 const KEYS_PER_TRANSACTION = 100;
 
-async function fill(nodes: RaftNodes, keys: number): Promise<void> {
+async function fill(nodes: Nodes, keys: number): Promise<void> {
   let next = 0;
   const transaction = (): Write | undefined => {
     if (next >= keys) return undefined;
@@ -184,24 +188,25 @@ async function fill(nodes: RaftNodes, keys: number): Promise<void> {
     });
     return { method: 'POST', path: '/txn', body: JSON.stringify({ success }) };
   };
-  const { failed } = await write(nodes.url(await nodes.leader()), 8, transaction);
+  const { failed } = await write(nodes.cluster.url(await nodes.leader()), 8, transaction);
   must(failed === 0, `${failed} transactions failed`);
 }
 
 /**
- * Idle but for bursts of writes, each enough for a snapshot: so it is heartbeats that keep followers
- * waiting, and a snapshot is under way for most of the time.
- *
- * @returns seconds, over both followers
+ * Measures the p99 gap between messages from the leader, in seconds, over both followers. The
+ * cluster is idle except for bursts that each trigger a snapshot, so the gaps are those between
+ * heartbeats during a snapshot.
  */
-async function gapP99(nodes: RaftNodes, isShort: boolean): Promise<number> {
+async function gapP99(nodes: Nodes, isShort: boolean): Promise<number> {
   const leader = await nodes.leader();
-  const followers = nodes.ids.filter((one) => one !== leader);
+  const followers = nodes.cluster.nodes.filter((one) => one !== leader);
   const read = (): Promise<readonly ReadonlyMap<number, number>[]> =>
-    Promise.all(followers.map((one) => nodes.buckets(one, 'gong_raft_leader_gap_seconds')));
+    Promise.all(
+      followers.map((one) => readBuckets(nodes.cluster.url(one), 'gong_raft_leader_gap_seconds')),
+    );
   const before = await read();
   for (let burst = 0; burst < (isShort ? 4 : 15); burst++) {
-    const { failed } = await write(nodes.url(leader), 32, puts(120, 'x'));
+    const { failed } = await write(nodes.cluster.url(leader), 32, puts(120, 'x'));
     must(failed === 0, `${failed} writes of a burst failed`);
     await new Promise((resolve) => setTimeout(resolve, 2000));
   }

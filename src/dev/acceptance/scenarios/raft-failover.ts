@@ -4,12 +4,11 @@ import { start, temporary } from '../gong.ts';
 import { nothingLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-/** The leader is killed, and hands over, again and again: how long nobody could write. */
 export const raftFailover: Scenario = {
   name: 'raft-failover',
   promise:
-    'after kill -9 of the leader no longer without one than etcd at equal settings; a transfer is ' +
-    'a gap of milliseconds',
+    'after kill -9 of the leader, the reference node recovers as fast as etcd with equal ' +
+    'settings; a leadership transfer takes milliseconds',
   isQuiet: true,
   async run({ isShort, id, say }) {
     await using results = await temporary();
@@ -25,7 +24,7 @@ export const raftFailover: Scenario = {
       readonly transfers: readonly number[];
       readonly refused: readonly string[];
     }>(milliseconds)) {
-      // A node that the machine holds up just then does not take over: the short form has another try of each.
+      // On a busy machine a transfer may time out, so the short form tolerates failed ones.
       must(isShort || refused.length === 0, `${name}: ${refused.join('; ')}`);
       must(kills.length >= (isShort ? 3 : 30), `${name}: ${kills.length} kills`);
       must(

@@ -1,7 +1,7 @@
 import { gong, temporary } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-/** What the whole of Raft must have been seen to do. */
+/** The coverage counters that each feature of Raft must reach. */
 const PARTS = {
   membership: ['joint-committed', 'learner-caught-up', 'leader-removed-itself'],
   snapshots: ['snapshot-taken', 'snapshot-installed', 'segment-removed'],
@@ -10,12 +10,11 @@ const PARTS = {
   sessions: ['session-opened', 'session-expired', 'session-retry-answered'],
 } as const;
 
-/** Every size of cluster, members that change, snapshots, transfers, leases, sessions; and clocks beyond their bound. */
 export const raftSimulator: Scenario = {
   name: 'raft-simulator',
   promise:
-    'a thousand seeds of the whole of Raft break nothing and meet all that they are for; leases ' +
-    'are caught where clocks drift beyond their bound',
+    'a thousand seeds with all features of Raft violate no invariant and reach every coverage ' +
+    'counter; leases fail if clocks drift beyond their bound',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const where = ['--json', '--results-dir', results.path];
@@ -25,7 +24,7 @@ export const raftSimulator: Scenario = {
     must(run.code === 0, `exit ${run.code}: ${run.stdout}${run.stderr}`);
     const found = JSON.parse(run.stdout);
     must(found.seeds === count, `${found.seeds} seeds came to their end`);
-    must(found.failure === null && found.undecided === 0, 'nothing broke, all was decided');
+    must(found.failure === null && found.undecided === 0, 'a seed failed or was undecided');
     const coverage: Readonly<Record<string, number>> = found.coverage;
     const zero: readonly string[] = found.neverMet;
     say(

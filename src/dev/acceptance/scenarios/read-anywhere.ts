@@ -6,7 +6,6 @@ import { must, type Scenario } from '../scenario.ts';
 
 const NODES = 5;
 
-/** A line of a history. */
 interface Line {
   readonly type: string;
   readonly f: string;
@@ -14,12 +13,11 @@ interface Line {
   readonly servedBy?: string;
 }
 
-/** Every node serves the newest value, whatever is cut, killed or stopped meanwhile. */
 export const readAnywhere: Scenario = {
   name: 'read-anywhere',
   promise:
-    'ten seeds of reads from every node, among partitions, kills and pauses, are linearizable; and ten ' +
-    'of reads by leases',
+    'reads from every node are linearizable for ten seeds of partitions, kills and pauses, ' +
+    'and so are lease reads',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const base = ['run', '--nodes', String(NODES), '--nemesis', 'partition,kill,pause'];
@@ -36,7 +34,7 @@ export const readAnywhere: Scenario = {
         await nothingLeft(id);
         const { directory, verdict } = JSON.parse(ended.stdout);
         const { asked, served } = await readsIn(directory);
-        must(asked.size === NODES, `reads were asked of ${[...asked.keys()].join(', ')} only`);
+        must(asked.size === NODES, `only ${[...asked.keys()].join(', ')} received reads`);
         if (mode === 'linearizable') {
           must(served.size === NODES, `reads were served by ${[...served.keys()].join(', ')} only`);
         }
@@ -49,7 +47,7 @@ export const readAnywhere: Scenario = {
   },
 };
 
-/** How many reads each node was asked for, and answered itself, with success. */
+/** Counts the successful reads that each node received, and those that it served itself. */
 async function readsIn(directory: string): Promise<{
   readonly asked: ReadonlyMap<string, number>;
   readonly served: ReadonlyMap<string, number>;

@@ -1,14 +1,15 @@
 import type { ReadModeResult } from '../../../experiments/stale/read-modes.ts';
 import { gong, temporary } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
+import { median } from '../../benchmarks/checker/measure.ts';
 
 const ROUNDS = 5;
 
-/** What old reads save, and what fresh ones cost. */
 export const readModes: Scenario = {
   name: 'read-modes',
   promise:
-    'one table compares all read modes: only the mode stale answers stale reads, and a leader with a lease is faster',
+    'one table compares all read modes: only the mode stale returns stale reads, and lease ' +
+    'reads at the leader are faster',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const args = 'stale --read-modes all --nodes 5 --nemesis partition:leader-minority --json';
@@ -30,7 +31,7 @@ export const readModes: Scenario = {
   },
 };
 
-/** Both modes in turns, so that what else the machine does hits them alike. */
+/** Alternates the two modes, so that background load affects both alike. */
 async function compareAtLeader(
   id: string,
   results: string,
@@ -54,8 +55,4 @@ async function compareAtLeader(
     `reads at the leader, medians of ${ROUNDS} rounds: linearizable ${linearizable} ns, lease ${lease} ns`,
   );
   must(lease < linearizable, 'reads by a lease were not faster');
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN;
 }

@@ -20,10 +20,9 @@ const LIVE_ATTEMPTS = 4;
 type Say = ScenarioContext['say'];
 type Outputs = Readonly<Record<string, Output>>;
 
-/** What a user of a released version has: programs, command lines, results, and data of a node. */
 export const released: Scenario = {
   name: 'released',
-  promise: 'what was written for a released version, or stored by it, works as it did',
+  promise: 'programs written for a release, and data stored by it, still work',
   async run({ id, say }) {
     for (const kit of kitDirectories()) {
       const trial = { kit, root: ROOT, id };
@@ -38,7 +37,7 @@ export const released: Scenario = {
 async function checkLibrary(trial: KitTrial, say: Say): Promise<void> {
   const printed = await runLibraryProgram(trial);
   const recorded = readKitJson(trial.kit, 'library.json') as typeof printed;
-  // The sentence may be reworded.
+  // The text of the explanation may change between versions.
   const [now, before] = [printed, recorded].map((one) => ({
     ...one,
     sentence: typeof one['sentence'],
@@ -96,7 +95,7 @@ function mustMatch(recorded: Outputs, now: Outputs): void {
   must(found.length === 0, found.join('\n'));
 }
 
-/** @throws the error of the last attempt */
+/** Throws the error of the last attempt if all attempts fail. */
 async function withAttempts(count: number, attempt: () => Promise<void>, say: Say): Promise<void> {
   for (let left = count - 1; left > 0; left--) {
     try {

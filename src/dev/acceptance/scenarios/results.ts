@@ -9,11 +9,11 @@ const SCHEMAS = ['jenkins-junit.xsd', 'junit-ant.xsd'];
 const DERIVED = ['junit.xml', 'summary.md', 'summary.csv', 'stale.csv', 'ops.csv', 'report.html'];
 const GITHUB_SUMMARY_BYTES_MAX = 1024 * 1024;
 
-/** What CI and people get of a run that passes and of one that fails, as one of GitHub's jobs. */
 export const results: Scenario = {
   name: 'results',
   promise:
-    'junit.xml is valid, the summary and the annotations tell the failure, gong report makes all of it again',
+    'junit.xml is valid, the summary and the GitHub annotations describe a failure, and gong ' +
+    'report regenerates all reports',
   async run(context) {
     await using place = await temporary();
     const run = new Runs(context, place.path);
@@ -44,7 +44,7 @@ export const results: Scenario = {
   },
 };
 
-/** Runs into one results directory, as GitHub's jobs. */
+/** Performs runs into one results directory, in the environment of a GitHub job. */
 class Runs {
   readonly #context: ScenarioContext;
   readonly #place: string;
@@ -77,7 +77,10 @@ class Runs {
     return readFileSync(path.join(this.latest, name), 'utf8');
   }
 
-  /** Valid by the schemas, and made again byte for byte: in place and elsewhere. */
+  /**
+   * Validates `junit.xml`, and checks that `gong report` regenerates every file byte for byte, also
+   * in a copy.
+   */
   async checkFiles(name: string): Promise<void> {
     await this.#checkSchema();
     const operations = this.read('history.jsonl').match(/"type":"invoke"/g)?.length ?? 0;
@@ -94,7 +97,7 @@ class Runs {
       const again = this.#derivedIn(directory);
       must(again.size === first.size, `gong report wrote ${[...again.keys()].join(', ')}`);
       for (const [file, bytes] of first) {
-        must(again.get(file) === bytes, `${file} is another one after gong report`);
+        must(again.get(file) === bytes, `${file} differs after gong report`);
       }
     }
     await rm(moved, { recursive: true });
@@ -121,7 +124,9 @@ class Runs {
     return new Map(files.map((file) => [file, readFileSync(path.join(directory, file), 'latin1')]));
   }
 
-  /** The failing run's violation, known, expired, and of another workload; by its history again. */
+  /**
+   * Checks the failing run against a known failure that is valid, expired, or for another workload.
+   */
   async checkKnown(failed: Ended): Promise<void> {
     const entry = {
       target: 'raft',
@@ -131,23 +136,26 @@ class Runs {
     };
     const file = path.join(this.#place, 'known.json');
     for (const [expires, workload, code, says] of [
-      ['2999-12-31', 'register', 0, /known until 2999-12-31: .*stale reads were asked for/],
-      ['2001-01-01', 'register', 1, /expired on 2001-01-01/],
-      ['2999-12-31', 'other', 1, /1 more in .* for other targets or workloads/],
+      ['2999-12-31', 'register', 0, /2999-12-31.*stale reads were asked for/],
+      ['2001-01-01', 'register', 1, /expired.*2001-01-01/],
+      ['2999-12-31', 'other', 1, /other targets or workloads/],
     ] as const) {
       await writeFile(file, JSON.stringify([{ ...entry, expires, workload }]));
       const args = ['check', this.latest, '--expect', file];
       const ended = await gong(args, { id: this.#context.id });
       must(ended.code === code, `exit ${ended.code} with ${expires} ${workload}\n${ended.stdout}`);
-      must(says.test(ended.stdout), `not said: ${says}\n${ended.stdout}`);
+      must(says.test(ended.stdout), `the output does not match ${says}\n${ended.stdout}`);
       must(ended.stdout.includes('NOT LINEARIZABLE'), 'the verdict was hidden');
     }
     must(failed.stdout.includes('NOT LINEARIZABLE'), 'the run itself did not say so');
     await writeFile(file, JSON.stringify([{ ...entry, expires: '2999-12-31' }]));
     const gone = await this.gong('gone', ['--duration', '5s', '--expect', file]);
     must(gone.code === 0, `a violation that was not seen: exit ${gone.code}\n${gone.stderr}`);
-    must(/was not seen: .*remove it from/.test(gone.stdout), `not said:\n${gone.stdout}`);
-    must(/^::warning .*was not seen/m.test(gone.stdout), 'no warning that it was not seen');
+    must(
+      /known\.json/.test(gone.stdout),
+      `the output does not name the unused entry:\n${gone.stdout}`,
+    );
+    must(/^::warning /m.test(gone.stdout), 'no warning that it was not seen');
     this.#context.say(
       'a known violation exits 0 and says so, an expired one 1, a vanished one warns',
     );

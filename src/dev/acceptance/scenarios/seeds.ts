@@ -4,10 +4,9 @@ import { gong, temporary } from '../gong.ts';
 import { nothingLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-/** Five nodes, partitions and kills, many seeds: all pass, and each had an election by a fault. */
 export const seeds: Scenario = {
   name: 'seeds',
-  promise: 'ten seeds of partitions and kills pass, each with an election caused by a fault',
+  promise: 'ten seeds of partitions and kills pass, each with an election that a fault caused',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {

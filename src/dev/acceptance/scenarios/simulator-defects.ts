@@ -4,16 +4,16 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const WALL_SECONDS_MAX = 60;
 const DEFECTS_MIN = 28;
-/** What is left of a failing schedule, at most. */
+/** The largest share of a failing schedule that may remain after shrinking. */
 const SHARE_MAX = 0.25;
-/** So few events, faults and operations are small: a seed that fails at once leaves nothing to take away. */
+/** A schedule of this size counts as small: a seed that fails at once cannot shrink further. */
 const SMALL = { events: 100, schedule: 5 };
-/** So many schedules are left with fewer faults than these. */
+/** At least `schedules` shrunk schedules must have fewer than `faults` faults. */
 const SHORT = { schedules: 10, faults: 15 };
-/** One in so many is asked for again, as its row says, and looked at by its trace. */
+/** Every eighth row is replayed from its seed, and its trace is checked. */
 const EVERY_REPLAYED = 8;
-/** In the short form only these are hunted; that each shows in the schedule of the corpus is a test's to say. */
-const SOME = ['stale-leader-read', 'sync-that-lies', 'lock-granted-while-held'];
+/** The short form searches only for this defect. A unit test replays the corpus for all defects. */
+const SOME = ['stale-leader-read'];
 
 interface Size {
   readonly faults: number;
@@ -32,11 +32,11 @@ interface Row {
   readonly after: Size;
 }
 
-/** The search proves its power, and that it does not cry wolf. */
 export const simulatorDefects: Scenario = {
   name: 'simulator-defects',
   promise:
-    'each planted bug is found within a minute and shrunk to a quarter; without one nothing is',
+    'the simulator finds each planted bug within a minute and shrinks its schedule to a ' +
+    'quarter; without a bug it finds nothing',
   async run(context) {
     const { isShort, id, say } = context;
     await using results = await temporary();
@@ -59,11 +59,11 @@ async function mustFindAll(where: readonly string[], context: ScenarioContext): 
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line));
-  must(rows.length >= DEFECTS_MIN, `${rows.length} defects were hunted`);
+  must(rows.length >= DEFECTS_MIN, `only ${rows.length} defects were searched`);
   for (const { defect, invariant, seed, wallNs, before, after } of rows) {
     must(invariant !== null, `${defect} was not found`);
     must(wallNs < WALL_SECONDS_MAX * 1e9, `${defect} took ${wallNs / 1e9} s`);
-    // What misses a bound of liveness has to wait for it, however little happens.
+    // A liveness violation must wait for its time bound, so its schedule cannot become small.
     if (!invariant.startsWith('liveness')) mustBeSmall(defect, before, after);
     say(
       `${defect}: ${invariant}, seed ${seed}, ${(wallNs / 1e9).toFixed(1)} s; ${sizes(before, after)}`,
@@ -79,7 +79,7 @@ async function mustFindAll(where: readonly string[], context: ScenarioContext): 
   }
 }
 
-/** By a seed or many: the shrunk schedule fails in the same way, and so does its trace. */
+/** Finds a defect, and checks that the shrunk schedule and its trace show the same violation. */
 async function mustFind(
   defect: string,
   seeds: string,
@@ -99,7 +99,10 @@ async function mustFind(
   const replayed = JSON.parse(replay.stdout).failure.violation.invariant;
   must(replayed === invariant, `shrunk, it broke ${replayed}, and not ${invariant}`);
   const trace = await readFile(failure.trace, 'utf8');
-  must(trace.trimEnd().includes(`VIOLATION of ${invariant}`), 'the trace ends with it');
+  must(
+    trace.trimEnd().includes(`VIOLATION of ${invariant}`),
+    'the trace does not show the violation',
+  );
   say(`${defect}: ${invariant} again, in a schedule of ${sizes(before, after)}`);
 }
 

@@ -6,10 +6,10 @@ import { must, type Scenario } from '../scenario.ts';
 
 const SIM_SECONDS = 20;
 
-/** What a seed gives must not depend on the day, the machine's load, or how many threads there are. */
 export const simulatorReplay: Scenario = {
   name: 'simulator-replay',
-  promise: 'the same seed gives the same run, byte for byte, alone or among others',
+  promise:
+    'a seed gives the same trace, byte for byte, in any process and with any number of threads',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const seeds = isShort ? ['3'] : Array.from({ length: 20 }, (_, i) => String(i + 1));
@@ -39,7 +39,10 @@ export const simulatorReplay: Scenario = {
       const constraints = { simTimeNs: SIM_SECONDS * 1e9 };
       const there = await Promise.all([1, 2].map(() => tracedOnThread(seed, constraints)));
       for (const trace of there) {
-        must(first.equals(Buffer.from(trace)), `seed ${seed} is another on a thread`);
+        must(
+          first.equals(Buffer.from(trace)),
+          `seed ${seed} gave a different trace on a worker thread`,
+        );
       }
     }
     say(`${seeds.length} seeds traced twice, and on two threads at once: the same ${bytes} bytes`);

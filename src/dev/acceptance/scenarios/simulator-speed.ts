@@ -1,18 +1,18 @@
 import { start } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-/** Simulated seconds per CPU second for five nodes. The aim is 300. */
+/** The minimum of simulated seconds per CPU second for five nodes. The goal is 300. */
 const RATE_MIN = 150;
-/** What a second core must bring. */
+/** The minimum speedup from a second core. */
 const GAIN_MIN = 1.6;
 
-/** How fast simulated time passes. */
 export const simulatorSpeed: Scenario = {
   name: 'simulator-speed',
   promise:
-    'five nodes with faults, invariants and judge: 150 simulated seconds per CPU second, 1.6 times that on two cores',
+    'five nodes with faults, invariants and checker simulate 150 seconds per CPU second, and ' +
+    'two cores are 1.6 times as fast',
   async run({ isShort, id, say }) {
-    // As `npm run bench:sim` does, and gong's own door.
+    // `npm run bench:sim` and `gong.mjs` use the same flag.
     const flags = ['--no-concurrent-recompilation'];
     const few = isShort ? ['--short', '--nodes', '5', '--seconds', '5'] : [];
     const args = [...flags, 'src/dev/benchmarks/sim/main.ts', '--json', ...few];
@@ -22,7 +22,7 @@ export const simulatorSpeed: Scenario = {
     for (const row of rows) say(JSON.stringify(row));
     say(JSON.stringify(threads));
     const five = rows.find(({ nodes }: { nodes: number }) => nodes === 5);
-    // A timing decides nothing where others share the machine.
+    // The short form shares the machine, so it does not check times.
     if (isShort) return;
     must(
       five.simulatedPerCpu >= RATE_MIN,

@@ -1,11 +1,9 @@
 import { gong, temporary } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-/** Many seeds of five nodes with everything on, and nothing breaks. */
 export const simulator: Scenario = {
   name: 'simulator',
-  promise:
-    'hundreds of seeds of simulated faults break no invariant and meet all that they are for',
+  promise: '500 seeds of simulated faults violate no invariant and reach every coverage counter',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const [seeds, simTime] = isShort ? ['1..12', '30s'] : ['1..500', '120s'];
@@ -19,7 +17,7 @@ export const simulator: Scenario = {
     must(run.code === 0, `exit ${run.code}: ${run.stdout}${run.stderr}`);
     const found = JSON.parse(run.stdout);
     must(found.seeds === (isShort ? 12 : 500), `${found.seeds} seeds came to their end`);
-    must(found.failure === null && found.undecided === 0, 'nothing broke, all was decided');
+    must(found.failure === null && found.undecided === 0, 'a seed failed or was undecided');
     const counters = Object.entries<number>(found.coverage);
     must(counters.length >= 40, `${counters.length} counters of coverage`);
     const zero: readonly string[] = found.neverMet;

@@ -1,7 +1,7 @@
 import { crossCheck } from '../../../analysis/staleness/testing/cross-check.ts';
 import type { Scenario } from '../scenario.ts';
 
-/** The figures of `gong stale` against brute force. The seeds are fixed, and so are the counts. */
+/** The seeds are fixed, so the counts are the same in every run. */
 export const staleOracle: Scenario = {
   name: 'stale-oracle',
   promise: 'session guarantees, Δ and k agree with a brute-force oracle and with the checker',

@@ -3,10 +3,10 @@ import { must, type Scenario } from '../scenario.ts';
 
 const HALF_A_SECOND_NS = 500_000_000;
 
-/** The textbook case: a leader cut off with a minority answers from what it has. */
 export const staleRead: Scenario = {
   name: 'stale-read',
-  promise: 'stale reads at a cut-off leader are found, named and explained, five of five',
+  promise:
+    'stale reads from a leader in a minority partition are found and explained, five times of five',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     for (let round = 1; round <= (isShort ? 1 : 5); round++) {
@@ -21,11 +21,10 @@ export const staleRead: Scenario = {
 };
 
 /**
- * What a run with `--nemesis partition:leader-minority --json` found.
+ * Checks that a node on the minority side served a read that missed a much older write of the
+ * majority side.
  *
- * @param isShort - the cut may have ended soon after the others had a new leader: any stale read will do
- * @throws when it is not a read that was served on the cut-off side, long after a write on the other was
- *   acknowledged that it missed
+ * @param isShort - accepts any staleness, because the partition may heal soon after the election
  */
 export function staleReadsAtTheCut(
   { code, stdout, stderr }: Ended,
@@ -41,7 +40,7 @@ export function staleReadsAtTheCut(
   must(fault.victims.includes(server), `${server} was not cut off`);
   must(
     !fault.victims.includes(worst.overwrittenBy.servedBy),
-    'the write that was missed was not made on the other side',
+    'the missed write was not made on the majority side',
   );
   must(isShort || (worst.staleByNs ?? 0) >= HALF_A_SECOND_NS, `only ${worst.staleByNs} ns stale`);
   return [

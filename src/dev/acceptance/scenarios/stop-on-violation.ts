@@ -9,7 +9,6 @@ import { must, type Scenario } from '../scenario.ts';
 
 const LIMIT_S = 15;
 
-/** A run of two minutes that is over as soon as it has shown what it is there to show. */
 export const stopOnViolation: Scenario = {
   name: 'stop-on-violation',
   promise: `with --stop-on-violation gong ends within ${LIMIT_S} s of the first violation, with 1`,
@@ -28,7 +27,7 @@ export const stopOnViolation: Scenario = {
       must(existsSync(paths.verdict), 'there is no verdict.json');
       must(existsSync(path.join(paths.failureDir, 'explain.md')), 'there is no explanation');
       const first = await firstViolationNs(paths.history);
-      // The manifest is written before the clock of the history begins: this is more than it took.
+      // The manifest is written before the history's clock starts, so this overestimates the delay.
       const { startedAt } = JSON.parse(readFileSync(paths.manifest, 'utf8'));
       const seconds = (endedMs - Date.parse(startedAt)) / 1e3 - first / 1e9;
       must(
@@ -47,9 +46,9 @@ export const stopOnViolation: Scenario = {
 };
 
 /**
- * When the first completion came after which no order explains the history, in nanoseconds since the run
- * began. That is not later than the first read that is stale by proof; one that returned what a write
- * under way had replaced, as another read had seen, is none.
+ * Finds the time of the first completion that makes the history non-linearizable. It can precede
+ * the first provably stale read: a read may miss a pending write that another read has already
+ * seen.
  */
 async function firstViolationNs(history: string): Promise<number> {
   const { columns } = await readHistory(history);
@@ -59,11 +58,11 @@ async function firstViolationNs(history: string): Promise<number> {
   return Math.min(...times);
 }
 
-/** @param part - one key's operations, not linearizable */
+/** @param part - the operations of one key, which are not linearizable */
 function firstBeyondNs(part: readonly Operation[]): number {
   const completed = part.filter(({ outcome }) => outcome === 'ok');
   const ends = completed.toSorted((a, b) => a.return - b.return);
-  // What no order explains stays so when more completes.
+  // Binary search is valid because further completions cannot repair a violation.
   let [first, last] = [0, ends.length - 1];
   while (first < last) {
     const middle = (first + last) >>> 1;
@@ -73,7 +72,7 @@ function firstBeyondNs(part: readonly Operation[]): number {
   return ends[first]?.returnTime ?? Infinity;
 }
 
-/** What was known when the event at this position had come. */
+/** Returns the history as it was known after the event at this position. */
 function until(part: readonly Operation[], position: number): readonly Operation[] {
   const unknown = { outcome: 'info', output: null, applied: true } as const;
   return part

@@ -6,10 +6,10 @@ import { must, type Scenario } from '../scenario.ts';
 
 const RUNS = ['--nodes', '3', '--duration', '2s', '--rate', '100/s', '--repeat', '1'];
 
-/** A matrix that is interrupted, killed, gone on with, and run in parts. */
 export const sweep: Scenario = {
   name: 'sweep',
-  promise: 'a sweep goes on after Ctrl-C and kill -9; merged shards hold the same cells as one run',
+  promise:
+    'a sweep resumes after Ctrl-C and kill -9; merged shards have the same combinations as one sweep',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const settings = isShort
@@ -28,7 +28,9 @@ export const sweep: Scenario = {
     await nothingLeft(id);
 
     const second = start([DOOR, ...args('whole')], { id });
-    await until('it to go on', 60_000, () => second.said().includes('1 of them done before'));
+    await until('the sweep to resume', 60_000, () =>
+      second.said().includes('1 of them done before'),
+    );
     second.child.kill('SIGKILL');
     await second.ended;
     await nothingLeft(id);
@@ -64,7 +66,7 @@ async function sweepIn(results: string): Promise<string> {
   return path.join(results, 'sweep', name);
 }
 
-/** What was run, without what was measured. */
+/** Reads the settings of each run from `runs.csv`, without the measurements. */
 async function cellsIn(results: string): Promise<readonly string[]> {
   const csv = await readFile(path.join(await sweepIn(results), 'runs.csv'), 'utf8');
   const [header = '', ...rows] = csv.trimEnd().split('\n');

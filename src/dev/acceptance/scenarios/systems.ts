@@ -4,15 +4,15 @@ import { must, type Scenario } from '../scenario.ts';
 import { CASES } from '../track-record/cases.ts';
 import { runTrials } from '../track-record/trials.ts';
 
-/** In these a replica is held back for seconds, so a stale read needs no luck. */
+/** These cases delay a replica for seconds, so a stale read does not depend on luck. */
 const SHORT = ['zookeeper', 'nats', 'postgres'] as const;
 
-/** The runs of `npm run track-record`, without its table. */
+/** Performs the runs of `npm run track-record`, without updating its table. */
 export const systems: Scenario = {
   name: 'systems',
   promise:
-    'what real systems are known to get wrong is found within a minute, five of five; what they promise ' +
-    'holds through ten seeds',
+    'known anomalies of real systems are found within a minute, five times of five; their ' +
+    'guarantees hold for ten seeds',
   isQuiet: true,
   async run({ isShort, id, say }) {
     for (const need of isShort ? SHORT : []) if (!(await isPresent(need, say))) return;
@@ -26,7 +26,7 @@ export const systems: Scenario = {
   },
 };
 
-/** Each run with its exit code. The short form takes the first. */
+/** The flags and expected exit code of each run. The short form performs only the first. */
 const IN_CONTAINERS = [
   ['--target redis --nodes 3 --nemesis partition:one --stop-on-violation', 1],
   ['--target redis --nodes 3 --read-mode primary --nemesis partition,kill,pause', 0],
@@ -37,7 +37,7 @@ const IN_CONTAINERS = [
   ['--target postgres --nemesis kill,pause', 0],
 ] as const;
 
-/** Where no registry answers, the images are made from Debian's packages. */
+/** Without a registry, the images are built from Debian packages. */
 export const systemsDocker: Scenario = {
   name: 'systems-docker',
   promise:

@@ -13,10 +13,9 @@ interface Shown {
 const KEPT = ['p99(*) < 10s', 'ok > 50%', 'unavailable(write) < 5s', 'rate(read, steady) > 1/s'];
 const BROKEN = 'p50(read) < 1us';
 
-/** A real cluster without faults, once held to what it keeps and once to what nothing can keep. */
 export const thresholds: Scenario = {
   name: 'thresholds',
-  promise: 'kept thresholds pass, a broken one ends with 3; each is shown with its value',
+  promise: 'satisfied thresholds pass and a broken one exits 3; each is shown with its value',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const began = (...asked: readonly string[]) => {
@@ -59,8 +58,7 @@ export const thresholds: Scenario = {
     must(refused.code === 64, `an unknown operation ended with ${refused.code}`);
     must(refused.stderr.includes('GONG-E172'), refused.stderr);
     const runs = await readdir(path.join(results.path, 'run'));
-    must(runs.length === 2, `it was refused when something had started: ${runs.join(', ')}`);
-    // Beside the short form the machine does other things.
+    must(runs.length === 2, `a run started despite the invalid threshold: ${runs.join(', ')}`);
     must(isShort || refused.seconds < 10, `it was refused after ${refused.seconds} s`);
     say(refused.stderr.split('\n')[0] ?? '');
   },

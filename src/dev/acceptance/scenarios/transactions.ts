@@ -20,7 +20,7 @@ import { DOOR, gong, temporary } from '../gong.ts';
 import { marked } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-/** Times are shown but decide nothing here. The scenario `checker-ladder` judges them. */
+/** This scenario only reports times. The scenario `checker-matrix` checks them. */
 export const transactions: Scenario = {
   name: 'transactions',
   promise: 'isolation verdicts agree with Elle and with brute force, on lists and on registers',
@@ -33,7 +33,7 @@ export const transactions: Scenario = {
   },
 };
 
-/** Elle's history files: a level that each keeps, and an anomaly that it has. */
+/** Elle's history files, each with a level that it satisfies and an anomaly that it has. */
 const ELLE_FILES = [
   ['paper-example.edn', 'read-committed', 'G-single'],
   ['si-without-g-single.edn', 'strong-session-snapshot-isolation', 'G2-item'],

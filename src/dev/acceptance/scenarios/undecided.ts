@@ -3,13 +3,13 @@ import path from 'node:path';
 import { gong, temporary } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-/** Time and memory for one history. The process itself and reading come on top. */
+/** The budget for one history. Process startup and reading are not part of it. */
 const BUDGET = '3s,256MiB';
 const SECONDS_MAX = 20;
 
 /**
- * A counter to which sixty even numbers may have been added, and a read of an odd sum: to refute it one
- * would have to try the sums of all subsets.
+ * Builds a counter with sixty pending adds of even numbers and a read of an odd sum. A search must
+ * try every subset to refute it.
  */
 function subsetSums(key: string): readonly object[] {
   const adds = Array.from({ length: 60 }, (_, i) => ({
@@ -29,7 +29,7 @@ function subsetSums(key: string): readonly object[] {
   ];
 }
 
-/** What was acknowledged is gone. */
+/** Builds a counter that loses an acknowledged add. */
 function lost(key: string): readonly object[] {
   const add = { process: 2000, f: 'add', key, value: 5 };
   const read = { process: 2000, f: 'read', key };
@@ -41,10 +41,10 @@ function lost(key: string): readonly object[] {
   ];
 }
 
-/** A budget ends, and the verdict says what is known. */
 export const undecided: Scenario = {
   name: 'undecided',
-  promise: 'what nobody can decide ends within its budget as unknown, and masks no violation',
+  promise:
+    'an intractable history ends as unknown within its budget, and does not mask a violation on another key',
   async run({ id, say }) {
     await using directory = await temporary();
     const check = async (name: string, events: readonly object[], flags: readonly string[]) => {
@@ -55,7 +55,7 @@ export const undecided: Scenario = {
       return gong([...args, ...flags], { id });
     };
     const hard = await check('hard.jsonl', subsetSums('a'), ['--json']);
-    must(hard.code === 2, `exit ${hard.code} of what nobody can decide: ${hard.stderr}`);
+    must(hard.code === 2, `exit ${hard.code} for the intractable history: ${hard.stderr}`);
     must(hard.seconds < SECONDS_MAX, `${hard.seconds} s for a budget of ${BUDGET}`);
     const verdict = JSON.parse(hard.stdout);
     must(verdict.valid === 'unknown', `it is ${verdict.valid}`);
@@ -75,7 +75,10 @@ export const undecided: Scenario = {
     must(both.code === 1, `exit ${both.code} with a violation beside it`);
     const mixed = JSON.parse(both.stdout);
     must(mixed.valid === false && mixed.keys.unknown === 1, `it is ${mixed.valid}`);
-    must(mixed.failures[0]?.key === 'b' && mixed.unknown[0]?.key === 'a', 'both are told');
+    must(
+      mixed.failures[0]?.key === 'b' && mixed.unknown[0]?.key === 'a',
+      'the result does not list both keys',
+    );
     say(`with a violation beside it: exit 1, ${mixed.failures[0].sentence}`);
   },
 };

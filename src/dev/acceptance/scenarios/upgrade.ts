@@ -7,12 +7,12 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const RELEASED = 'c8fea27';
 
-/** Versions change under load and partitions. */
 export const upgrade: Scenario = {
   name: 'upgrade',
   promise:
-    'etcd goes from 3.4 to 3.5 under load and partitions, five seeds clean; a raft cluster goes from ' +
-    `${RELEASED} to the present commit and keeps every value; a violation names its versions`,
+    'a rolling upgrade under load and partitions is linearizable: etcd from 3.4 to 3.5 for ' +
+    `five seeds, and the reference node from ${RELEASED} to HEAD; a violation names its ` +
+    'versions',
   isQuiet: true,
   async run(context) {
     const { isShort, say } = context;
@@ -28,7 +28,8 @@ export const upgrade: Scenario = {
       return say(`SKIPPED raft, since this clone does not have the commit ${RELEASED}`);
     }
     const raft = `--from ${RELEASED} --to HEAD ${faults}`;
-    // The keys of churn live as long as the run, and every node is asked for all of them at the end.
+    // The keys of `churn` last for the whole run, and the final reads query every node for all of
+    // them.
     await staysClean(`${raft} --workload churn`, context);
     if (isShort) return;
     const { verdict } = await run(`${raft} --read-mode stale --duration 25s`, 1, context);
@@ -57,7 +58,7 @@ async function staysClean(words: string, context: ScenarioContext): Promise<void
   const [change] = changes;
   must(change !== undefined && changes.length === nodes, `${changes.length} nodes were upgraded`);
   const gapNs = statistics?.unavailabilityWindows.all.longest.durationNs;
-  must(gapNs !== undefined, 'the run does not tell its longest gap');
+  must(gapNs !== undefined, 'the result lacks the longest unavailability');
   context.say(
     `${target}, seed ${seed}: ${nodes} nodes from ${change.reportedBefore ?? change.before} to ` +
       `${change.reportedAfter ?? change.after}, ${verdict?.completed} operations linearizable, ` +

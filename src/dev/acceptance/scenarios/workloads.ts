@@ -7,11 +7,10 @@ import { sideBySide } from '../side-by-side.ts';
 
 const CLUSTERS = ['local', 'docker'];
 const NEMESES = ['none', 'partition', 'kill', 'pause'];
-/** Two faults fit in, of which one hits the leader. */
+/** The duration allows two faults, of which one hits the leader. */
 const LOAD = ['--nodes', '3', '--duration', '9s', '--nemesis-interval', '3s'];
 const AT_ONCE = 2;
 
-/** What is read of `gong workloads --json`. */
 interface Listed {
   readonly name: string;
   readonly targets: readonly string[];
@@ -23,11 +22,10 @@ interface Combination {
   readonly nemesis: string;
 }
 
-/** Whatever clients do, the reference store keeps its promise. */
 export const workloads: Scenario = {
   name: 'workloads',
   promise: `every workload passes with ${NEMESES.join(', ')}, in processes and in containers`,
-  // A gate fails where the machine has no time for the few seconds of load.
+  // The load lasts only seconds, so a gate may fail on a busy machine.
   isQuiet: true,
   async run(context) {
     const { isShort, id, say } = context;
@@ -57,7 +55,7 @@ function everything(
   );
 }
 
-/** One run for each nemesis, the clusters by turns, each with another workload. */
+/** Selects one run for each nemesis, with alternating clusters and different workloads. */
 function slice(
   workloadNames: readonly string[],
   clusters: readonly string[],
@@ -70,7 +68,7 @@ function slice(
   }));
 }
 
-/** @returns what went wrong; then the run's directory is kept among the results */
+/** Returns the failure, if any, and then copies the run directory to `results/`. */
 async function runOne(
   { cluster, workload, nemesis }: Combination,
   seed: number,
@@ -83,7 +81,7 @@ async function runOne(
     [...args, '--seed', String(seed), '--results-dir', resultsDir, '--json'],
     { id },
   );
-  // Ctrl-C ends them all: no other one is to begin.
+  // After Ctrl-C no further run may start.
   must(code !== null && code < 128, `${name} was ended from outside`);
   if (code === 0) {
     const { statistics, verdict } = JSON.parse(stdout);
@@ -94,7 +92,7 @@ async function runOne(
   say(`${name}: ended with ${code}`);
   const command = `gong ${args.join(' ')} --seed ${seed}`;
   const said = `${gatesIn(stdout)}\n${stderr.slice(-2_000)}`;
-  // Before a run has a directory it has no result either.
+  // A run without output has no directory.
   if (stdout === '') return `${command} ended with ${code}\n${said}`;
   const { directory } = JSON.parse(stdout);
   const kept = path.join('results/workloads', path.basename(directory));

@@ -1,10 +1,10 @@
-// Loaded before Gong, it makes every verdict a pass: a test build that sees nothing.
+// Preloaded into Gong, this module turns every violation into a pass.
 import { registerHooks } from 'node:module';
 
 registerHooks({
   load(url, context, next) {
     const loaded = next(url, context);
-    if (!url.endsWith('/src/cli/verdict-exit.ts')) return loaded;
+    if (!url.endsWith('/src/results/verdict-exit.ts')) return loaded;
     return { ...loaded, source: String(loaded.source).replaceAll('EXIT.violation', 'EXIT.pass') };
   },
 });

@@ -3,7 +3,7 @@ import { makeRaftTarget } from '../../../targets/raft/index.ts';
 
 const raft = makeRaftTarget();
 
-/** The reference node; `--set slowed.by=0.1` makes it use 10 % more CPU than it needs. */
+/** The reference node as a target; `--set slowed.by=0.1` makes it use 10 % more CPU. */
 export const target: TargetDefinition = {
   name: 'slowed-raft',
   functions: ['read', 'write'],

@@ -4,25 +4,25 @@ import type { JudgeVerdict } from '../../../results/verdict.ts';
 export interface Case {
   readonly name: string;
   readonly target: string;
-  /** What the system's documentation promises with this setting. */
+  /** The guarantee that the system's documentation gives for this setting. */
   readonly promise: string;
-  /** More words for `gong run`. */
+  /** Additional flags for `gong run`. */
   readonly flags: string;
   /** Operations per second; by default 300. */
   readonly rate?: number;
-  /** What every run must find. Absent: every run must pass. */
+  /** The anomaly that every run must find. Without it, every run must pass. */
   readonly finding?: Finding;
 }
 
 interface Finding {
   readonly name: string;
-  /** Whether the run found this, and not just anything. */
+  /** Returns whether the verdict has this particular anomaly. */
   readonly isIn: (verdict: JudgeVerdict) => boolean;
-  /** True for an anomaly that the run reports and its level allows, so that it ends with 0. */
+  /** True if the isolation level allows the anomaly, so that the run exits 0. */
   readonly isAllowed?: boolean;
 }
 
-/** Where writes overlap, it may take two reads to prove that one of them is old. */
+/** If writes overlap, the proof of a stale read may need two reads. */
 const STALE: Finding = {
   name: 'stale reads',
   isIn: ({ stale, failures }) =>
@@ -30,7 +30,7 @@ const STALE: Finding = {
     failures.some(({ counterexample }) => counterexample?.operations.some(({ f }) => f === 'read')),
 };
 
-/** The old primary acknowledged a write, and the new one answers without it. */
+/** The old primary acknowledged a write that the new primary does not have. */
 const LOST: Finding = {
   name: 'lost writes',
   isIn: ({ failures }) =>
@@ -143,7 +143,7 @@ export const CASES: readonly Case[] = [
     name: '`redlock`, no persistence',
     target: 'redlock',
     promise: 'one holder, unless restarted',
-    // A lock must be held through a restart, so it neither expires nor makes room for a new key.
+    // A lock must be held through a restart, so locks do not expire and the key is not replaced.
     flags:
       '--set redlock.fsync=never --set workload.expiringShare=0 --key-ops 2000 --nemesis kill:majority',
     finding: TWO_HOLDERS,
@@ -183,7 +183,7 @@ export const CASES: readonly Case[] = [
   },
 ];
 
-/** The words after `gong` that run a case. */
+/** Builds the arguments of `gong` for a case. */
 export function argsOf({ target, flags, rate = 300, finding }: Case): readonly string[] {
   const end = finding === undefined ? '--duration 20s' : '--stop-on-violation';
   return `run --target ${target} ${flags} --rate ${rate}/s ${end}`.split(' ');

@@ -1,4 +1,4 @@
-// What Gong finds in real systems, tried again: npm run track-record -- [TARGET…] [--short]
+// Repeats the findings in real systems: npm run track-record -- [TARGET…] [--short]
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { format, resolveConfig } from 'prettier';
@@ -10,6 +10,7 @@ import { endAll } from '../processes.ts';
 import { CASES } from './cases.ts';
 import { rowsOf, withKeptRows, withTable } from './table.ts';
 import { runTrials } from './trials.ts';
+import { errorMessage } from '../../../lib/text.ts';
 
 const PAGE = path.join(ROOT, 'docs/systems.md');
 
@@ -25,7 +26,7 @@ async function main(words: readonly string[]): Promise<number> {
   }
   const cases = CASES.filter(({ target }) => names.length === 0 || names.includes(target));
   const id = `track-record-${process.pid}`;
-  using signals = onSignals('stopping the runs that are under way');
+  using signals = onSignals('stopping the current runs');
   const { signal } = signals;
   signal.addEventListener('abort', () => void endAll(id));
   const resultsDir = path.join(ROOT, 'results');
@@ -39,12 +40,12 @@ async function main(words: readonly string[]): Promise<number> {
     const before = await readFile(PAGE, 'utf8');
     const page = withTable(before, withKeptRows(before, CASES, rows));
     await writeFile(PAGE, await format(page, { ...(await resolveConfig(PAGE)), filepath: PAGE }));
-    say('docs/systems.md has these rows now, with the commands');
+    say(`the table in ${path.relative(ROOT, PAGE)} is updated`);
   }
   return trials.every(({ surprise }) => surprise === undefined) ? 0 : 1;
 }
 
 process.exitCode = await main(process.argv.slice(2)).catch((error: unknown) => {
-  say(error instanceof Error ? error.message : String(error));
+  say(errorMessage(error));
   return EXIT.infrastructure;
 });

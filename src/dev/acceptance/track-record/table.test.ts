@@ -6,7 +6,7 @@ import { rowsOf, withKeptRows, withTable } from './table.ts';
 
 const page = readFileSync(`${ROOT}/docs/systems.md`, 'utf8');
 
-test('a run that ends differently than expected shows in its row, and its operations do not count', () => {
+test('a track-record row marks an unexpected result and excludes the operations of that run', () => {
   const of = { name: 'store', target: 'store', promise: 'linearizable', flags: '' };
   const trials = [
     { of, seed: 1, seconds: 10.2, operations: 1_200, surprise: undefined },
@@ -18,21 +18,21 @@ test('a run that ends differently than expected shows in its row, and its operat
   ]);
 });
 
-test('a new table replaces the old one, and keeps the text around it', () => {
+test('a new track-record table replaces the old one and preserves the text around it', () => {
   const written = withTable(withTable(page, [['old'], ['1']]), [['new'], ['2']]);
   expect(written).toContain('| new |\n| --- |\n| 2 |');
   expect(written).not.toContain('| old |');
   expect(written.match(/^#.*/gm)).toEqual(page.match(/^#.*/gm));
 });
 
-test('a run of some cases keeps the rows of the others', () => {
+test('updating some cases of the track record preserves the rows of the other cases', () => {
   const cases = ['a', 'b'].map((name) => ({ name, target: name, promise: '', flags: '' }));
   const before = withTable(page, [['name'], ['a', 'old'], ['b', 'old'], ['gone', 'old']]);
   const rows = withKeptRows(before, cases, [['name'], ['b', 'new']]);
   expect(rows.map(String)).toEqual(['name', 'a,old', 'b,new']);
 });
 
-test('the manual has the command of every case', () => {
+test('the manual lists the command of every track-record case', () => {
   const commands = CASES.map((one) => `gong ${argsOf(one).join(' ')}`);
   expect(commands.filter((command) => !page.includes(command))).toEqual([]);
 });

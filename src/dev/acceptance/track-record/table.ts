@@ -4,7 +4,7 @@ import type { Trial } from './trials.ts';
 const BEGIN = '<!-- npm run track-record writes this table. -->';
 const END = '<!-- End of the track record. -->';
 
-/** A header, and a row for each case. The last column is the command. */
+/** Builds a header and one row for each case. The last column is the command. */
 export function rowsOf(
   cases: readonly Case[],
   trials: readonly Trial[],
@@ -30,7 +30,7 @@ function timeOf(trials: readonly Trial[]): string {
   return `${[...new Set([Math.min(...times), Math.max(...times)])].join(' to ')} s`;
 }
 
-/** The page with these rows in place of its table. @throws when the page has lost the marks around it */
+/** Replaces the table in the page, and throws if the markers around it are missing. */
 export function withTable(page: string, rows: readonly (readonly string[])[]): string {
   const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
   if (begin < 0 || end < begin) throw new Error(`the page needs the lines ${BEGIN} and ${END}`);
@@ -39,7 +39,7 @@ export function withTable(page: string, rows: readonly (readonly string[])[]): s
   return `${page.slice(0, begin)}${BEGIN}\n\n${lines.join('\n')}\n\n${page.slice(end)}`;
 }
 
-/** The rows of all cases: these new ones, and for the others those that the page has. */
+/** Completes the new rows with the page's rows for the cases that did not run. */
 export function withKeptRows(
   page: string,
   cases: readonly Case[],

@@ -8,42 +8,42 @@ import { must } from '../scenario.ts';
 import { sideBySide } from '../side-by-side.ts';
 import { argsOf, type Case } from './cases.ts';
 
-/** One run of a case. */
+/** One run of a track-record case. */
 export interface Trial {
   readonly of: Case;
   readonly seed: number;
-  /** Of the whole command, start of the nodes included. */
+  /** The duration of the whole command, including the start of the nodes. */
   readonly seconds: number;
   readonly operations: number;
-  /** How it differs from what was expected; undefined when it does not. */
+  /** How the result differs from the expected one, if it does. */
   readonly surprise: string | undefined;
 }
 
 export interface TrialOptions {
-  /** Marks every process. */
+  /** The tag of every process. */
   readonly id: string;
-  /** One seed for each case, and no limit on the time to a finding. */
+  /** Whether to run one seed for each case, with no time limit for a finding. */
   readonly isShort: boolean;
-  /** Keeps the runs that ended differently than expected. */
+  /** The directory that retains runs with an unexpected result. */
   readonly resultsDir: string;
   readonly say: (line: string) => void;
-  /** No further run starts after it. */
+  /** No further run starts after the signal aborts. */
   readonly signal?: AbortSignal;
 }
 
 const SEEDS = { finding: 5, clean: 10 };
 const FOUND_SECONDS_MAX = 60;
-/** Runs mostly wait, since their load is limited. */
+/** The load is rate-limited, so two runs can share the machine. */
 const AT_ONCE = 2;
 
-/** Fetches the programs, and runs every case with its seeds. @throws when a program cannot be fetched */
+/** Fetches the programs, and runs every case with its seeds. */
 export async function runTrials(
   cases: readonly Case[],
   options: TrialOptions,
 ): Promise<readonly Trial[]> {
   const { id, isShort, say, signal } = options;
   const programs = [...new Set(cases.map(({ target }) => target))];
-  say(`fetching what is missing of ${programs.join(', ')}`);
+  say(`fetching the missing programs of ${programs.join(', ')}`);
   const fetched = await gong(['target', 'fetch', ...programs], { id });
   must(fetched.code === 0 || signal?.aborted === true, fetched.stderr);
   const runs = cases.flatMap((of) => {
@@ -55,7 +55,7 @@ export async function runTrials(
   await sideBySide(runs, AT_ONCE, async ({ of, seed }) => {
     if (isStopped()) return;
     const trial = await runTrial(of, seed, options);
-    // An interruption ends the nodes too, so such a run says nothing about its system.
+    // An interruption also stops the nodes, so the run says nothing about the system.
     if (isStopped()) return;
     trials.push(trial);
     const result = trial.surprise ?? of.finding?.name ?? 'clean';
@@ -89,10 +89,10 @@ async function runTrial(of: Case, seed: number, options: TrialOptions): Promise<
   return { of, seed, seconds, operations: run?.verdict?.completed ?? 0, surprise };
 }
 
-/** What a run has left in its temporary folder: files, and processes that work there. */
+/** Lists the files and processes that a run has left in its temporary folder. */
 async function leftIn(scratch: string): Promise<readonly string[]> {
   await until('nodes to end', 10_000, () => processesIn(scratch).length === 0).catch(() => {});
-  // Node keeps compiled modules there for its next start.
+  // Node stores its compile cache there.
   const files = (await readdir(scratch)).filter((name) => name !== 'node-compile-cache');
   return [
     ...processesIn(scratch).map(({ command }) => `left running: ${command}`),

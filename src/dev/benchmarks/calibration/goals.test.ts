@@ -5,7 +5,7 @@ import type { Condition, RecordedRun } from './recorded-run.ts';
 
 const random = makeRandom(1);
 
-/** Runs that differ by up to 5 %, but for what was planted. */
+/** Generates runs with 5 % of noise, plus the planted slowdown. */
 function record(condition: Condition, pairs: number): RecordedRun[] {
   return Array.from({ length: 2 * pairs }, (_, i) => {
     const variant = i % 2 === 0 ? 'base' : 'other';
@@ -24,10 +24,10 @@ function goals(condition: Condition, runs: readonly RecordedRun[]): readonly boo
 const identical = { planted: 'identical', machine: 'calm' } as const;
 const slower = { planted: 'slower', machine: 'calm' } as const;
 
-test('a slow-down must be found, and nothing where there is none', () => {
+test('the calibration goals require that a slowdown is detected and that identical variants are not', () => {
   expect(goals(identical, record(identical, 25))).toEqual([true]);
   expect(goals(slower, record(slower, 25))).toEqual([true]);
-  // A slow-down that is none cannot be found.
+  // These runs are labelled as slower but are identical, so the goal must be missed.
   expect(
     goals(
       slower,
@@ -36,7 +36,7 @@ test('a slow-down must be found, and nothing where there is none', () => {
   ).toEqual([false]);
 });
 
-test('a recording of few pairs shows nothing, and none has no goals', () => {
+test('a recording with too few pairs misses its goal, and a condition without pairs has no goal', () => {
   expect(goals(identical, record(identical, 19))).toEqual([false]);
   expect(goals(identical, record(slower, 25))).toEqual([]);
 });

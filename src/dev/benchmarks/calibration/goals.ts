@@ -1,24 +1,26 @@
 import type { Random } from '../../../lib/prng.ts';
 import type { Condition, Metric, RecordedRun } from './recorded-run.ts';
 import { type Endings, resample, type TimedPair } from './resample.ts';
+import { formatPercent } from '../../../lib/text.ts';
+import { median } from '../checker/measure.ts';
 
 const BUDGET_SECONDS = 600;
 const PRECISION = 0.05;
-/** Of identical variants, so many may be called different. */
+/** The largest allowed share of identical variants that are reported as different. */
 const WRONG_MAX = 0.06;
-/** Of slow-downs, so many must be found. */
+/** The smallest allowed share of slowdowns that are detected. */
 const FOUND_MIN = 0.8;
-/** Series that are drawn from fewer pairs resemble each other too much to show anything. */
+/** With fewer recorded pairs, the resampled series are too similar to be informative. */
 const PAIRS_MIN = 20;
 
-/** How comparisons in one metric under one condition ended. */
+/** The results of simulated comparisons for one metric under one condition. */
 export interface Judged {
   readonly condition: Condition;
   readonly metric: Metric;
   readonly pairs: number;
-  /** Of other / base, the median. */
+  /** The median of other / base. */
   readonly ratio: number;
-  /** Half of the pairs have a ratio that is no farther from the median, as a share. */
+  /** The median relative distance of a pair's ratio from the median ratio. */
   readonly scatter: number;
   readonly endings: Endings;
 }
@@ -30,13 +32,13 @@ export interface JudgeOptions {
   readonly random: Random;
 }
 
-/** Undefined where nothing was recorded. */
+/** Simulates comparisons on the recorded runs. Returns undefined if the condition has none. */
 export function judge(runs: readonly RecordedRun[], options: JudgeOptions): Judged | undefined {
   const { condition, metric, series, random } = options;
   const pairs = pairsOf(runs, condition, metric);
   if (pairs.length === 0) return undefined;
   const logs = pairs.map(({ base, other }) => Math.log(other / base));
-  const middle = medianOf(logs);
+  const middle = median(logs);
   const endings = resample(pairs, {
     series,
     random,
@@ -49,7 +51,7 @@ export function judge(runs: readonly RecordedRun[], options: JudgeOptions): Judg
     metric,
     pairs: pairs.length,
     ratio: Math.exp(middle),
-    scatter: Math.expm1(medianOf(logs.map((log) => Math.abs(log - middle)))),
+    scatter: Math.expm1(median(logs.map((log) => Math.abs(log - middle)))),
     endings,
   };
 }
@@ -60,29 +62,25 @@ export interface Goal {
 }
 
 /**
- * No metric may see what is not there. The slow-down is one of CPU, and must be found there; how far it
- * reaches latencies is for the table to show.
+ * Checks the false-positive rate of every metric, and the detection rate of the CPU metric. The
+ * planted slowdown affects latency only indirectly, so latency has no detection goal.
  */
 export function goalsOf(judged: readonly Judged[]): Goal[] {
   return judged.flatMap(({ condition: { planted, machine }, metric, pairs, endings }) => {
     const wrong = endings.greater + endings.less;
     const where = `${metric}, ${machine}`;
     if (pairs < PAIRS_MIN) {
-      const says = `only ${pairs} ${planted} pairs, which show nothing: record ${PAIRS_MIN} or more`;
+      const says = `only ${pairs} ${planted} pairs: record at least ${PAIRS_MIN}`;
       return { says: `${where}: ${says}`, isMet: false };
     }
     if (planted === 'identical') {
-      const says = `${percent(wrong)} of identical variants called different, at most ${percent(WRONG_MAX)}`;
+      const says = `${formatPercent(wrong, 1)} of identical variants reported as different, at most ${formatPercent(WRONG_MAX, 1)}`;
       return { says: `${where}: ${says}`, isMet: wrong <= WRONG_MAX };
     }
     if (metric !== 'cpuMicroseconds') return [];
-    const says = `${percent(endings.greater)} of slow-downs called worse, at least ${percent(FOUND_MIN)}`;
+    const says = `${formatPercent(endings.greater, 1)} of slowdowns reported as worse, at least ${formatPercent(FOUND_MIN, 1)}`;
     return { says: `${where}: ${says}`, isMet: endings.greater >= FOUND_MIN };
   });
-}
-
-function percent(share: number): string {
-  return `${(100 * share).toFixed(1)} %`;
 }
 
 function pairsOf(
@@ -96,8 +94,4 @@ function pairsOf(
     if (base.variant !== 'base' || other === undefined) return [];
     return { base: base[metric], other: other[metric], seconds: base.seconds + other.seconds };
   });
-}
-
-function medianOf(numbers: readonly number[]): number {
-  return numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? NaN;
 }

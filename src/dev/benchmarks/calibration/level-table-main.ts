@@ -1,4 +1,4 @@
-// Writes the levels at which pairs are tested again and again: npm run statistics:levels
+// Generates the significance levels for the sequential test of pairs: npm run statistics:levels
 import { writeFileSync } from 'node:fs';
 import { makeRandom } from '../../../lib/prng.ts';
 import { LOOKS_MAX } from '../../../analysis/statistics/repeated-looks.ts';

@@ -4,7 +4,7 @@ import { chanceOfAnyLook, strictnessFor } from '../../../analysis/statistics/rep
 import { signedRankPValue } from '../../../analysis/statistics/signed-ranks.ts';
 import { simulateLevels } from './level-table.ts';
 
-test('a shorter simulation finds what the table has, a little milder since it looks less often', () => {
+test('a shorter simulation reproduces the table of significance levels, slightly looser because it has fewer interim tests', () => {
   const rows = simulateLevels({ looks: 300, series: 20_000, random: makeRandom(1) });
   for (const { chance, level } of rows.filter((row) => row.chance >= 0.01)) {
     expect(level / strictnessFor(chance), `${chance}`).toBeGreaterThan(0.9);
@@ -12,7 +12,7 @@ test('a shorter simulation finds what the table has, a little milder since it lo
   }
 });
 
-test('tests of series without a difference, one after each value, pass the table as often as it says', () => {
+test('the sequential test rejects series without a difference at about its nominal error rate', () => {
   const random = makeRandom(2);
   const series = 1500;
   const least = Array.from({ length: series }, () => {
@@ -24,7 +24,7 @@ test('tests of series without a difference, one after each value, pass the table
   });
   for (const chance of [0.05, 0.2]) {
     const share = least.filter((one) => one <= chance).length / series;
-    // Those that would pass later are missing.
+    // The series are short, so rejections at later tests are missing.
     expect(share).toBeLessThan(chance * 1.1);
     expect(share).toBeGreaterThan(chance / 2);
   }

@@ -3,25 +3,25 @@ import type { Random } from '../../../lib/prng.ts';
 import { levelAt } from '../../../analysis/statistics/repeated-looks.ts';
 import { rejectedSum } from '../../../analysis/statistics/signed-ranks.ts';
 
-/** Chances to be wrong that the table has a row for. */
+/** The overall error rates that have a row in the table. */
 export const CHANCES: readonly number[] = [
   0.3, 0.2, 0.15, 0.1, 0.07, 0.05, 0.035, 0.025, 0.0175, 0.0125, 0.01, 0.007, 0.005, 0.0035, 0.0025,
   0.0018, 0.0013, 0.001,
 ];
 
-/** Levels that are tried: each is 1 % stricter than the one before. */
+/** The candidate levels, each 1 % stricter than the previous one. */
 const TRIED: readonly number[] = Array.from({ length: 800 }, (_, i) => 0.1 * 0.99 ** i);
 
 export interface Simulation {
-  /** Looks at each series: one after every value. */
+  /** The number of interim tests in a series: one after every value. */
   readonly looks: number;
   readonly series: number;
   readonly random: Random;
 }
 
 /**
- * For each chance the mildest level of the first look that keeps it, found from series in which nothing
- * differs: all orders of size are equally probable, and all signs.
+ * Finds, for each error rate, the loosest level of the first interim test that maintains it. It
+ * simulates series under the null hypothesis, where all rank orders and signs are equally likely.
  */
 export function simulateLevels(
   simulation: Simulation,
@@ -32,7 +32,7 @@ export function simulateLevels(
       look === 0 ? -1 : (rejectedSum(look, levelAt(look, strictness)) ?? -1),
     ),
   );
-  /** How many series reached each of the levels, and no stricter one; the first: none. */
+  /** Counts the series by the strictest level that they reached. Index 0 means none. */
   const reached = new Uint32Array(TRIED.length + 1);
   for (let i = 0; i < series; i++) {
     const strictest = strictestReached(simulation, bounds);
@@ -40,16 +40,16 @@ export function simulateLevels(
   }
   let wrong = 0;
   const chances = reached.toReversed().map((count) => (wrong += count));
-  // From the strictest level to none at all.
+  // `chances` is ordered from the strictest level to none.
   return CHANCES.map((chance) => {
     const strictest = chances.findLastIndex((count) => count <= chance * series);
     return { chance, level: defined(TRIED[TRIED.length - 1 - strictest], 'levels reach so far') };
   });
 }
 
-/** Draws a series. @returns how many of the levels it passes at some look */
+/** Draws a series, and returns how many levels it reaches at any interim test. */
 function strictestReached({ looks, random }: Simulation, bounds: readonly Int32Array[]): number {
-  // Ranks among all values of the series; a tree of counts tells those among the values so far.
+  // These ranks are among all values; Fenwick trees give the ranks among the values so far.
   const ranks = random.shuffle(RANKS.slice(0, looks));
   const all = new Uint16Array(looks + 1);
   const positive = new Uint16Array(looks + 1);
@@ -58,7 +58,7 @@ function strictestReached({ looks, random }: Simulation, bounds: readonly Int32A
   let strictest = 0;
   ranks.forEach((rank, i) => {
     const isPositive = random.float() < 0.5;
-    // The ranks of greater positive values rise by one, and the value brings its own.
+    // Each greater positive value gains one rank, and a positive value adds its own rank.
     sum += positives - countUpTo(positive, rank);
     if (isPositive) {
       sum += countUpTo(all, rank) + 1;
@@ -75,7 +75,7 @@ function strictestReached({ looks, random }: Simulation, bounds: readonly Int32A
 
 const RANKS: readonly number[] = Array.from({ length: 2 ** 15 }, (_, i) => i + 1);
 
-/** @param tree - sums as in Fenwick 1994, A new data structure for cumulative frequency tables */
+/** Returns a prefix sum of a Fenwick tree (Fenwick 1994). */
 function countUpTo(tree: Uint16Array, rank: number): number {
   let count = 0;
   for (let i = rank; i > 0; i &= i - 1) count += tree[i] ?? 0;

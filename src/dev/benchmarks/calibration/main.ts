@@ -1,11 +1,10 @@
-// Whether `comparePairs` errs as seldom as it says, and finds what is there: npm run bench:honesty
-import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+// Measures the false-positive and detection rates of `comparePairs`: npm run bench:calibration
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { claimPorts } from '../../../clusters/local/ports.ts';
 import { makeRandom } from '../../../lib/prng.ts';
-import { endOnSignals, removeOnExit, RESULTS } from '../raft/bring-up.ts';
+import { endOnSignals, createDataDirectory, RESULTS } from '../raft/bring-up.ts';
 import { startProcess } from '../../../experiments/bench/load/server-process.ts';
 import { goalsOf, judge, type Judged } from './goals.ts';
 import { measureRun } from './measured-run.ts';
@@ -18,16 +17,18 @@ import {
   type RecordedRun,
   toCsv,
 } from './recorded-run.ts';
+import { formatPercent } from '../../../lib/text.ts';
+import { formatTable } from '../../../report/text/table.ts';
 
-const HELP = `npm run bench:honesty -- [options]
+const HELP = `npm run bench:calibration -- [options]
 
-  --minutes N    of recording (default 60)
-  --csv FILE     where the runs are stored (default results/bench-honesty.csv)
-  --replay       records nothing, and judges that file
-  --series N     drawn from the runs for each judgement (default 2000)
+  --minutes N    the duration of the recording (default 60)
+  --csv FILE     the file for the recorded runs (default results/bench-calibration.csv)
+  --replay       evaluate that file without recording
+  --series N     the number of resampled series for each result (default 2000)
 `;
 const SLOW_DOWN = 0.1;
-/** All conditions take turns, so that each has the same share of what befalls the machine. */
+/** The conditions alternate, so that machine noise affects all of them equally. */
 const CONDITIONS: readonly Condition[] = PLANTED.flatMap((planted) =>
   MACHINES.map((machine) => ({ planted, machine })),
 );
@@ -35,7 +36,7 @@ const CONDITIONS: readonly Condition[] = PLANTED.flatMap((planted) =>
 const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '60' },
-    csv: { type: 'string', default: path.join(RESULTS, 'bench-honesty.csv') },
+    csv: { type: 'string', default: path.join(RESULTS, 'bench-calibration.csv') },
     replay: { type: 'boolean', default: false },
     series: { type: 'string', default: '2000' },
     help: { type: 'boolean', default: false },
@@ -50,16 +51,15 @@ if (values.help || !(minutes > 0 && series > 0)) {
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 async function record(): Promise<void> {
-  const directory = mkdtempSync(path.join(RESULTS, 'bench-honesty-'));
-  using cleanup = new DisposableStack();
-  cleanup.defer(removeOnExit(directory));
-  // Nodes of the first run compile, those of all others read what it stored.
+  using data = createDataDirectory('bench-calibration-');
+  const directory = data.path;
+  // The nodes of the first run fill the compile cache for all later runs.
   process.env['NODE_COMPILE_CACHE'] = path.join(directory, 'compiled');
-  await using claimed = await claimPorts(6);
+
   const runs: RecordedRun[] = [];
   const deadlineMs = performance.now() + 60_000 * minutes;
   const measure = (slowDown: number): ReturnType<typeof measureRun> =>
-    measureRun({ directory: path.join(directory, 'nodes'), ports: claimed.ports, slowDown });
+    measureRun({ directory: path.join(directory, 'nodes'), slowDown });
   await measure(0);
   for (let pair = 0; performance.now() < deadlineMs; pair++) {
     const condition = CONDITIONS[pair % CONDITIONS.length];
@@ -73,7 +73,7 @@ async function record(): Promise<void> {
         runs.push({ ...condition, pair, variant, ...(await measure(isSlower ? SLOW_DOWN : 0)) });
       }
     } catch (error) {
-      // A machine may be too busy for three nodes to keep their leader.
+      // On an overloaded machine the cluster may lose its leader.
       process.stderr.write(`pair ${pair} does not count: ${String(error)}\n`);
     }
     writeFileSync(values.csv, toCsv(runs));
@@ -85,34 +85,33 @@ function startNeighbour(directory: string): Promise<AsyncDisposable> {
   return startProcess(process.execPath, [program], path.join(directory, 'neighbour.log'));
 }
 
-function row({ condition, metric, pairs, ratio, scatter, endings }: Judged): string {
-  const percent = (share: number): string => `${(100 * share).toFixed(1)} %`.padStart(8);
+function formatRow({ condition, metric, pairs, ratio, scatter, endings }: Judged): string[] {
+  const shares = [scatter, endings.greater, endings.less, endings.same, endings.unknown];
   return [
-    condition.planted.padEnd(9),
-    condition.machine.padEnd(9),
-    metric.padEnd(15),
-    String(pairs).padStart(5),
-    ratio.toFixed(3).padStart(7),
-    ...[scatter, endings.greater, endings.less, endings.same, endings.unknown].map(percent),
-    `${endings.medianSeconds.toFixed(0)} s`.padStart(7),
-  ].join(' ');
+    condition.planted,
+    condition.machine,
+    metric,
+    String(pairs),
+    ratio.toFixed(3),
+    ...shares.map((share) => formatPercent(share, 1)),
+    `${endings.medianSeconds.toFixed(0)} s`,
+  ];
 }
 
 endOnSignals();
 if (!values.replay) await record();
 if (!existsSync(values.csv)) {
-  process.stderr.write(`${values.csv} is not there: record without --replay first\n`);
+  process.stderr.write(`${values.csv} does not exist: record without --replay first\n`);
   process.exit(64);
 }
 const runs = fromCsv(readFileSync(values.csv, 'utf8'));
-const random = makeRandom('honesty');
-say(
-  'planted   machine   metric          pairs   ratio  scatter    worse   better     same  unknown    took',
-);
+const random = makeRandom('calibration');
 const judged = CONDITIONS.flatMap((condition) =>
   METRICS.flatMap((metric) => judge(runs, { condition, metric, series, random }) ?? []),
 );
-for (const one of judged) say(row(one));
+const header = 'planted machine metric pairs ratio scatter worse better same unknown time';
+const rows = [header.split(' '), ...judged.map(formatRow)];
+say(formatTable(rows, { alignRight: (column) => column > 2 }).join('\n'));
 const goals = goalsOf(judged);
 for (const { says, isMet } of goals) say(`${isMet ? 'met   ' : 'MISSED'} ${says}`);
 process.exit(goals.every(({ isMet }) => isMet) ? 0 : 1);

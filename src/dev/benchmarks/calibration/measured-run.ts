@@ -1,33 +1,27 @@
 import { rmSync } from 'node:fs';
 import { defined } from '../../../lib/assert.ts';
 import { cpuNsOf } from '../../../lib/processes/group-cpu.ts';
-import { GongNodes } from '../raft/gong-nodes.ts';
 import { sendPaced } from './paced-load.ts';
 import type { Metric } from './recorded-run.ts';
+import { startRaftSystem } from '../raft/system.ts';
 
-/** Of writes. */
+/** The numbers of writes, and their rate. */
 const LOAD = { leadIn: 1000, counted: 300, perSecond: 150 };
-/** As usual, but for shorter elections: a run begins with one. */
-const SETTINGS = [
-  'raft.fsync=always',
-  'raft.heartbeatInterval=100ms',
-  'raft.electionTimeout=600..1200ms',
-];
+/** Elections are short, because every run starts with one. */
+const SETTINGS = { 'raft.electionTimeout': '600..1200ms' };
 
 export interface RunOptions {
-  /** For the data of the nodes; gone at the end. */
+  /** The data directory, which is removed after the run. */
   readonly directory: string;
-  /** Two for each of three nodes. */
-  readonly ports: readonly number[];
-  /** So much more CPU the nodes use than they need: 0.1. */
+  /** The extra share of CPU time that the nodes use, such as 0.1. */
   readonly slowDown: number;
 }
 
-/** Three new nodes under a fixed load of writes. */
+/** Starts three nodes, and measures a fixed load of writes. */
 export async function measureRun(
   options: RunOptions,
 ): Promise<Readonly<Record<Metric, number>> & { readonly seconds: number }> {
-  const { directory, ports, slowDown } = options;
+  const { directory, slowDown } = options;
   const beganMs = performance.now();
   const slower = new URL('./slower.ts', import.meta.url);
   slower.searchParams.set('share', String(slowDown));
@@ -35,7 +29,7 @@ export async function measureRun(
   const cpu: number[] = [];
   let latencies: readonly number[];
   try {
-    await using nodes = await GongNodes.start({ directory, ports, execArgv, settings: SETTINGS });
+    await using nodes = await startRaftSystem({ directory, execArgv, settings: SETTINGS });
     latencies = await sendPaced({
       url: await nodes.leaderUrl(),
       requests: nodes.requestsFor('write'),

@@ -1,4 +1,4 @@
-// Somebody else on the machine: uses a core half of the time, for up to a second at once.
+// Simulates a noisy neighbour: uses one core half of the time, in bursts of up to a second.
 const STRETCH_MS = 1000;
 
 function work(): void {

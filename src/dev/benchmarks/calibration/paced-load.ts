@@ -1,27 +1,26 @@
 import http from 'node:http';
 import { defined } from '../../../lib/assert.ts';
-import type { PreparedRequest } from '../raft/system.ts';
+import type { HttpRequest } from '../../../contracts/target.ts';
 
-/** On the way at once in the lead-in. */
 const LEAD_IN_CONNECTIONS = 16;
 
 export interface PacedLoad {
   readonly url: string;
-  readonly requests: readonly PreparedRequest[];
-  /** Sent as fast as they are answered, so that compilers have seen them before it counts. */
+  readonly requests: readonly HttpRequest[];
+  /** The number of requests that are sent in a closed loop to warm up the JIT compiler. */
   readonly leadIn: number;
   readonly counted: number;
   readonly perSecond: number;
-  /** Called when it begins to count, and at the end. */
+  /** Called at the start and at the end of the measured interval. */
   readonly onMeasuring: () => void;
 }
 
 /**
- * Sends requests at a fixed rate, one at a time: of those that wait together a leader makes one write, and
- * then each costs less. (autocannon sends those of a second all at once.)
+ * Sends requests one at a time at a fixed rate. autocannon sends each second's requests in a burst,
+ * which the leader would batch, lowering the cost of each.
  *
- * @returns latencies in ms from the moment at which each request was due
- * @throws Error when an answer is not 200
+ * @returns the latencies in ms, from each request's due time
+ * @throws if a response is not 200
  */
 export async function sendPaced(load: PacedLoad): Promise<readonly number[]> {
   const { url, requests, leadIn, counted, perSecond, onMeasuring } = load;
@@ -50,7 +49,7 @@ export async function sendPaced(load: PacedLoad): Promise<readonly number[]> {
   }
 }
 
-function send(url: string, request: PreparedRequest, agent: http.Agent): Promise<void> {
+function send(url: string, request: HttpRequest, agent: http.Agent): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const headers = {
     'content-type': 'application/json',
@@ -59,7 +58,8 @@ function send(url: string, request: PreparedRequest, agent: http.Agent): Promise
   http
     .request(url + request.path, { method: request.method, agent, headers }, (response) => {
       response.on('error', reject).on('end', resolve).resume();
-      if (response.statusCode !== 200) reject(new Error(`${url} answers ${response.statusCode}`));
+      if (response.statusCode !== 200)
+        reject(new Error(`${url} responded with ${response.statusCode}`));
     })
     .on('error', reject)
     .end(request.body);

@@ -1,12 +1,12 @@
 import { stringify } from 'csv-stringify/sync';
 
-/** What is measured of a run. All grow when nodes become slower. */
+/** The metrics of a run. Each increases when the nodes become slower. */
 export const METRICS = ['cpuMicroseconds', 'p50Ms', 'p10Ms'] as const;
 export type Metric = (typeof METRICS)[number];
 
-/** What was done to the variant that is called `other`. */
+/** The change that is planted in the variant `other`. */
 export const PLANTED = ['identical', 'slower'] as const;
-/** Who else was on the machine. */
+/** The background load of the machine. */
 export const MACHINES = ['calm', 'neighbour'] as const;
 
 export interface Condition {
@@ -15,10 +15,10 @@ export interface Condition {
 }
 
 export interface RecordedRun extends Condition, Readonly<Record<Metric, number>> {
-  /** Its number; two runs have the same. */
+  /** The number of the pair, which two runs share. */
   readonly pair: number;
   readonly variant: 'base' | 'other';
-  /** From the start of the first node to the end of the last. */
+  /** The time from the start of the first node to the exit of the last. */
   readonly seconds: number;
 }
 
@@ -28,16 +28,17 @@ export function toCsv(runs: readonly RecordedRun[]): string {
   return stringify([...runs], { header: true, columns: [...COLUMNS] });
 }
 
-/** @throws Error for anything but what `toCsv` writes */
+/** Parses the output of `toCsv`, and throws for any other text. */
 export function fromCsv(text: string): RecordedRun[] {
   const [header, ...lines] = text.trimEnd().split('\n');
-  if (header !== COLUMNS.join(',')) throw new Error(`no recording of pairs begins with ${header}`);
+  if (header !== COLUMNS.join(',')) throw new Error(`unexpected CSV header ${header}`);
   return lines.map((line) => {
     const cells = line.split(',');
     const cell = (column: (typeof COLUMNS)[number]): string => cells[COLUMNS.indexOf(column)] ?? '';
     const word = <T extends string>(column: (typeof COLUMNS)[number], known: readonly T[]): T => {
       const found = known.find((one) => one === cell(column));
-      if (found === undefined) throw new Error(`${column} is none of ${known.join(', ')}: ${line}`);
+      if (found === undefined)
+        throw new Error(`${column} must be one of ${known.join(', ')}: ${line}`);
       return found;
     };
     return {

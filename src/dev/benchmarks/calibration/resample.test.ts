@@ -3,7 +3,9 @@ import { makeRandom, type Random } from '../../../lib/prng.ts';
 import { fromCsv, type RecordedRun, toCsv } from './recorded-run.ts';
 import { resample, type TimedPair } from './resample.ts';
 
-/** Log-normal runs of a machine that becomes slower by half, and noisier, while they are recorded. */
+/**
+ * Generates log-normal runs on a machine that gets 50 % slower, and noisier, during the recording.
+ */
 function record(random: Random, ratio: number): TimedPair[] {
   const normal = (): number =>
     Math.sqrt(-2 * Math.log(1 - random.float())) * Math.cos(2 * Math.PI * random.float());
@@ -13,7 +15,7 @@ function record(random: Random, ratio: number): TimedPair[] {
   });
 }
 
-test('identical variants are seldom called different, slow-downs of 10 % nearly always worse', () => {
+test('resampled comparisons rarely call identical variants different, and nearly always detect a 10 % slowdown', () => {
   const random = makeRandom(1);
   const options = { series: 300, budgetSeconds: 600, precision: 0.05, random };
   const identical = resample(record(random, 1), { ...options, isIdentical: true });
@@ -23,7 +25,7 @@ test('identical variants are seldom called different, slow-downs of 10 % nearly 
   expect(slower.medianSeconds).toBeLessThan(600);
 });
 
-test('a series ends before the time is over that it may take', () => {
+test('a resampled series ends before it exceeds its time budget', () => {
   const options = { series: 20, precision: 0.05, isIdentical: false, random: makeRandom(2) };
   const recorded = [{ base: 1, other: 3, seconds: 10 }];
   expect(resample(recorded, { ...options, budgetSeconds: 79 })).toMatchObject({ unknown: 1 });
@@ -33,7 +35,7 @@ test('a series ends before the time is over that it may take', () => {
   });
 });
 
-test('a recording is read as it was written, and nothing else is', () => {
+test('a recording survives a CSV round trip, and other CSV files are rejected', () => {
   const run: RecordedRun = {
     pair: 3,
     planted: 'slower',
@@ -48,6 +50,6 @@ test('a recording is read as it was written, and nothing else is', () => {
     run,
     { ...run, variant: 'base' },
   ]);
-  expect(() => fromCsv('a,b\n1,2\n')).toThrow(/begins with a,b/);
-  expect(() => fromCsv(toCsv([run]).replace('calm', 'loud'))).toThrow(/machine is none of/);
+  expect(() => fromCsv('a,b\n1,2\n')).toThrow(/header a,b/);
+  expect(() => fromCsv(toCsv([run]).replace('calm', 'loud'))).toThrow(/^machine /);
 });

@@ -5,30 +5,29 @@ import {
   type Pair,
 } from '../../../analysis/statistics/comparison.ts';
 
-/** A pair, and how long both runs took. */
+/** A pair with the total duration of its two runs. */
 export interface TimedPair extends Pair {
   readonly seconds: number;
 }
 
 export interface ResampleOptions {
   readonly series: number;
-  /** A series ends when so much time would have passed. */
+  /** The simulated time after which a series ends. */
   readonly budgetSeconds: number;
-  /** Whether both variants are the same, so that any may be called `base`. */
+  /** Whether the variants are identical, so that their roles may be swapped. */
   readonly isIdentical: boolean;
   readonly precision: number;
   readonly random: Random;
 }
 
-/** How the measurements ended, as shares of all series. */
+/** The share of the series that ended with each result. */
 export type Endings = Readonly<Record<Comparison['answer'], number>> & {
-  /** Half of them took no longer. */
   readonly medianSeconds: number;
 };
 
 /**
- * What `comparePairs` would have said of many measurements like the recorded one: pairs are drawn from it
- * with replacement (Efron 1979, Bootstrap methods), and it is asked after each whether to go on.
+ * Estimates the results of `comparePairs` by bootstrap (Efron 1979): pairs are drawn from the
+ * recording with replacement until the comparison is done.
  *
  * @param recorded - at least one pair
  */

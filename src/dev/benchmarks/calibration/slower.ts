@@ -1,12 +1,12 @@
-// Loaded into a node before its program (--import), which it makes slower by the share in its address:
-// `slower.ts?share=0.1` uses 10 % more CPU, and uses it where the node handles requests and messages.
+// Preload this module (--import) to slow a node down: `slower.ts?share=0.1` uses 10 % more CPU
+// while the node handles requests and peer messages.
 import diagnostics from 'node:diagnostics_channel';
 import http from 'node:http';
 import type { Socket } from 'node:net';
 
 const share = Number(new URL(import.meta.url).searchParams.get('share'));
 
-/** Of all threads, since the node began. */
+/** Returns the CPU time of all threads since the process started. */
 function cpuMicroseconds(): number {
   const { user, system } = process.cpuUsage();
   return user + system;
@@ -14,7 +14,7 @@ function cpuMicroseconds(): number {
 
 let seen = cpuMicroseconds();
 
-/** Uses that share of what was used since the last time. */
+/** Spins for the configured share of the CPU time used since the previous call. */
 function burn(): void {
   const until = cpuMicroseconds();
   const end = until + share * (until - seen);
@@ -24,7 +24,7 @@ function burn(): void {
 }
 
 diagnostics.subscribe('http.server.request.start', burn);
-// What other nodes send. (Those who listen to the data of a client's connection slow it down.)
+// Only peer sockets get a listener, because a `data` listener slows an HTTP connection down.
 diagnostics.subscribe('net.server.socket', (message) => {
   const { socket } = message as { readonly socket: Socket & { readonly server?: unknown } };
   if (!(socket.server instanceof http.Server)) socket.on('data', burn);

@@ -1,11 +1,11 @@
 import type { Random } from '../../../lib/prng.ts';
 import type { PendingCall, Invocation, Simulated } from './history.ts';
 
-/** A FIFO queue of unique values; what is planted is an element that is lost. */
+/** A FIFO queue of unique values. Its planted violation is a lost element. */
 export class SimulatedQueue implements Simulated {
   readonly #random: Random;
   readonly #elements: { readonly value: number; readonly call: PendingCall }[] = [];
-  /** Enqueues that were acknowledged. */
+  /** The completion position of each acknowledged enqueue. */
   readonly #returned = new Map<PendingCall, number>();
   #head = 0;
   #next = 1;
@@ -18,7 +18,7 @@ export class SimulatedQueue implements Simulated {
 
   invoke({ position, isCrashed, isPlanting }: Invocation): PendingCall {
     this.#isPlanting ||= isPlanting;
-    // A backlog of some dozens, most of the time.
+    // The probabilities hold the backlog at about 50 elements.
     const isEnqueue = this.#random.float() < (this.#elements.length - this.#head < 50 ? 0.6 : 0.4);
     const f = isEnqueue ? 'enqueue' : 'dequeue';
     const input = isEnqueue ? String(this.#next++) : 'null';
@@ -43,7 +43,7 @@ export class SimulatedQueue implements Simulated {
     if (call.f === 'enqueue' && !call.isCrashed) this.#returned.set(call, position);
   }
 
-  /** Takes out the oldest element when the next one was certainly enqueued after it. */
+  /** Drops the oldest element, if the next one was certainly enqueued after it. */
   #lose(): void {
     const [first, second] = [this.#elements[this.#head], this.#elements[this.#head + 1]];
     if (this.#hasLost || first === undefined || second === undefined) return;
@@ -54,13 +54,12 @@ export class SimulatedQueue implements Simulated {
   }
 }
 
-/** A set that only grows, read as a whole; what is planted is an add that a later read misses. */
+/** A grow-only set. Its planted violation is an add that a later read misses. */
 export class SimulatedSet implements Simulated {
   readonly #random: Random;
   readonly #readShare: number;
   readonly #elements: number[] = [];
   #next = 1;
-  /** The last add that was acknowledged. */
   #acknowledged: { readonly value: number; readonly returnedAt: number } | undefined;
   #isPlanting = false;
   #isPlanted = false;
@@ -108,12 +107,11 @@ export class SimulatedSet implements Simulated {
   }
 }
 
-/** A mutex; what is planted is a lock that two hold. */
+/** A mutex. Its planted violation is two holders at the same time. */
 export class SimulatedLock implements Simulated {
-  /** The client that holds it. */
   #holder: number | undefined;
   readonly #clientOf = new Map<PendingCall, number>();
-  /** Its `acquire` was answered, and it has not asked to release. */
+  /** Whether the holder's `acquire` has completed and its `release` is not yet invoked. */
   #isHeldForCertain = false;
   #isPlanting = false;
   #planted: PendingCall | undefined;
@@ -124,7 +122,7 @@ export class SimulatedLock implements Simulated {
     this.#isPlanting ||= isPlanting;
     const isHolding = this.#holding.has(client);
     const waitsForPlant = this.#isPlanting && !this.#isPlanted;
-    // Whoever holds it while the violation is made keeps it until then.
+    // The holder does not release the lock until the violation is planted.
     if (isHolding && waitsForPlant) return undefined;
     if (isHolding) this.#isHeldForCertain = false;
     const call = { ...fresh(isHolding ? 'release' : 'acquire', 'null', position), isCrashed };

@@ -49,7 +49,7 @@ describe.each([
 ] as const)('a generated history with %s', (_, model, shape) => {
   const common = { ...shape, operations: 150, clients: 4 };
 
-  test('is linearizable, and with a violation planted it is not', () => {
+  test('it is linearizable unless a violation is planted', () => {
     for (const seed of SEEDS) {
       expect({ seed, valid: isLinearizable({ ...common, seed }, model) }).toEqual({
         seed,
@@ -60,28 +60,31 @@ describe.each([
     }
   });
 
-  test('is the same for the same seed', () => {
+  test('it is the same for the same seed', () => {
     const text = (seed: number): string => [...generateHistory({ ...common, seed })].join('');
     expect(text(7)).toBe(text(7));
     expect(text(7)).not.toBe(text(8));
   });
 });
 
-test.each(['table', 'table of events'] as const)('a %s says what lines say', (layout) => {
-  const options = { object: 'register', seed: 1, operations: 500, clients: 3, keys: 2 } as const;
-  const reader = openColumns('csv', {});
-  const text = [...generateHistory({ ...options, crashRate: 0.05, layout })].join('');
-  expect(reader.push(new TextEncoder().encode(text))).toBeUndefined();
-  const read = reader.finish();
-  if (!read.ok) throw new Error(read.error.message);
-  const what = ({ f, key, input, output, outcome }: Operation): string =>
-    JSON.stringify([f, key, input, output, outcome]);
-  expect(new Table(read.history.columns).operations().map(what)).toEqual(
-    operationsOf({ ...options, crashRate: 0.05 }).map(what),
-  );
-});
+test.each(['table', 'table of events'] as const)(
+  'a history generated as a CSV %s has the same operations as in JSON Lines',
+  (layout) => {
+    const options = { object: 'register', seed: 1, operations: 500, clients: 3, keys: 2 } as const;
+    const reader = openColumns('csv', {});
+    const text = [...generateHistory({ ...options, crashRate: 0.05, layout })].join('');
+    expect(reader.push(new TextEncoder().encode(text))).toBeUndefined();
+    const read = reader.finish();
+    if (!read.ok) throw new Error(read.error.message);
+    const what = ({ f, key, input, output, outcome }: Operation): string =>
+      JSON.stringify([f, key, input, output, outcome]);
+    expect(new Table(read.history.columns).operations().map(what)).toEqual(
+      operationsOf({ ...options, crashRate: 0.05 }).map(what),
+    );
+  },
+);
 
-test('of several keys one is violated', () => {
+test('a planted violation affects exactly one key of a generated history', () => {
   const options = { object: 'register', seed: 3, operations: 2000, clients: 3, keys: 5 } as const;
   const operations = operationsOf({ ...options, violationAt: 0.5 });
   const { keys } = checkHistory(operations, defined(MODELS.get('register'), 'it'), UNLIMITED);
@@ -94,7 +97,7 @@ test('of several keys one is violated', () => {
   ]);
 });
 
-test('crashes happen, and their operations take effect at times', () => {
+test('a generated history has crashed operations, some of which take effect', () => {
   const operations = operationsOf({
     object: 'register',
     seed: 1,
@@ -125,12 +128,12 @@ test('generated transactions are strictly serializable, unless a violation is pl
   expect(keeps(0.5)).toBe(false);
 });
 
-test('rows of the ladder have names of their own', () => {
+test('the rows of the checker benchmark have unique names', () => {
   const names = [...ladder(1), ...layouts(1)].map(({ name }) => name);
   expect(new Set(names).size).toBe(names.length);
 });
 
-test('a history in another layout has the same events, and fields that nobody knows', () => {
+test('a history generated in a foreign JSON layout has the same events, plus unknown fields', () => {
   const [row] = layouts(1);
   const { layout, ...own } = { ...defined(row, 'a row').options, operations: 50, keys: 2 };
   const eventsOf = (options: HistoryOptions): readonly Record<string, unknown>[] =>

@@ -4,41 +4,41 @@ import { SimulatedLock, SimulatedQueue, SimulatedSet } from './collections.ts';
 import { SimulatedRegister } from './register.ts';
 import { generateTransactions } from './transactions.ts';
 
-/** What is generated. The same options give the same history. */
+/** The options of a generated history. Equal options give equal histories. */
 export interface HistoryOptions {
   readonly object: 'register' | 'queue' | 'set' | 'lock' | 'transactions';
   readonly seed: number;
-  /** How many operations are invoked, of all keys together. */
+  /** The number of invocations, over all keys. */
   readonly operations: number;
-  /** Clients of each key. Every one is busy all the time. */
+  /** The number of clients for each key. Every client is always busy. */
   readonly clients: number;
-  /** Independent objects; 0 for one without a key. Default 0. */
+  /** The number of independent objects. The default, 0, means one object without a key. */
   readonly keys?: number;
-  /** register: values are drawn from 1 … n; every write has its own value when absent. */
+  /** Register values are drawn from 1 to this number. By default every write has a unique value. */
   readonly values?: number;
-  /** register: share of CAS. Default 0; reads and writes share the rest evenly. */
+  /** The share of CAS on a register (default 0). Reads and writes share the rest evenly. */
   readonly casShare?: number;
-  /** register: a CAS that finds another value says so (`applied: false`); else it is `fail`. */
+  /** Whether a CAS that finds another value completes with `applied: false` instead of `fail`. */
   readonly isCasObserved?: boolean;
-  /** set: share of reads of the whole. Default 0.0001. */
+  /** The share of reads on a set (default 0.0001). */
   readonly readShare?: number;
-  /** Share of operations that end `info`: half of them take effect, some much later. Default 0. */
+  /** The share of operations that end `info` (default 0). Some take effect, possibly much later. */
   readonly crashRate?: number;
   /**
-   * Plants a violation that no order explains at this share of the history, in one key: a stale read,
-   * a lost element, an add that a read misses, a lock held by two.
+   * Plants one violation at this share of the history: a stale read, a lost element, a missed add,
+   * or two lock holders.
    */
   readonly violationAt?: number;
   /**
-   * How it is written: as Gong's own lines, as JSON lines of others, or as a table of the same events, or one with a row
-   * for each operation, as it ended. Tables cannot say `applied: false`. Default: Gong's own lines.
+   * The file format: foreign JSON Lines, a CSV row for each event, or a CSV row for each operation.
+   * CSV cannot express `applied: false`. The default is Gong's own format.
    */
   readonly layout?: Layout | 'table of events' | 'table';
 }
 
-/** Lines of JSON as others write them: with spaces, and two fields that Gong does not know. */
+/** JSON Lines as other tools write them: with spaces, and with two unknown fields. */
 export interface Layout {
-  /** Of the fields; those that are left out are missing. */
+  /** The order of the fields. Fields that are not listed are omitted. */
   readonly order: readonly (keyof typeof OTHERS | Field)[];
 }
 
@@ -57,30 +57,29 @@ export const LAYOUT_FIELDS: Layout['order'] = [
   'request',
 ];
 
-/** One operation under way. */
 export interface PendingCall {
   readonly f: string;
-  /** JSON text of what is asked. */
+  /** The argument, as JSON text. */
   readonly input: string;
-  /** Position of its invocation. */
+  /** The position of the invocation in the history. */
   readonly invokedAt: number;
-  /** JSON text of the answer, once it took effect. */
+  /** The result as JSON text, once the operation has taken effect. */
   output: string | undefined;
-  /** Certainly did not happen. */
+  /** Whether the operation ends `fail`. */
   isFailed: boolean;
-  /** `applied: false` at its end. */
+  /** Whether the operation completes with `applied: false`. */
   isObservation: boolean;
-  /** Ends `info`. */
+  /** Whether the operation ends `info`. */
   readonly isCrashed: boolean;
 }
 
-/** An object that clients call. */
+/** A simulated object that clients operate on. */
 export interface Simulated {
-  /** Begins an operation; undefined: the client has nothing to ask now. */
+  /** Starts an operation. Returns undefined if the client has none to start now. */
   invoke(call: Invocation): PendingCall | undefined;
-  /** Takes effect; false: not yet. */
+  /** Lets the operation take effect. Returns false if it must wait. */
   apply(call: PendingCall): boolean;
-  /** It was answered, or is given up. */
+  /** Records that the operation has completed or timed out. */
   end(call: PendingCall, position: number): void;
 }
 
@@ -88,18 +87,18 @@ export interface Invocation {
   readonly client: number;
   readonly position: number;
   readonly isCrashed: boolean;
-  /** True from where the violation is to stand. */
+  /** Whether the history has reached the position of the planted violation. */
   readonly isPlanting: boolean;
 }
 
-/** Lines of a history, many in each text. Clients on a correct object, but for what is planted. */
+/** Yields chunks of a history that is linearizable except for a planted violation. */
 export function* generateHistory(options: HistoryOptions): Generator<string, void> {
   const { object } = options;
   if (object === 'transactions') yield* generateTransactions(options);
   else yield* new Generation({ ...options, object }).run();
 }
 
-/** Of histories in which each operation is on one object. */
+/** The options of a history in which each operation accesses one object. */
 interface ObjectOptions extends HistoryOptions {
   readonly object: Exclude<HistoryOptions['object'], 'transactions'>;
 }
@@ -107,14 +106,13 @@ interface ObjectOptions extends HistoryOptions {
 interface Keyed {
   readonly key: string;
   readonly simulated: Simulated;
-  /** The violation is to stand here. */
+  /** Whether this key gets the violation. */
   readonly isChosen: boolean;
 }
 
 interface Client {
   process: number;
   call: PendingCall | undefined;
-  /** When the call began. */
   startedAt: number;
 }
 
@@ -125,7 +123,10 @@ class Generation {
   readonly #random: Random;
   readonly #objects: readonly Keyed[];
   readonly #clients: Client[];
-  /** Crashed ones that do not take effect while their client waits, and those that may do so later. */
+  /**
+   * Crashed operations that take no effect before their timeout, and those of them that may do so
+   * later.
+   */
   readonly #lost = new Set<PendingCall>();
   readonly #ghosts: { readonly call: PendingCall; readonly simulated: Simulated }[] = [];
   #processes: number;
@@ -159,7 +160,7 @@ class Generation {
     let underWay = 0;
     let idle = 0;
     while (this.#invoked < operations || underWay > 0) {
-      // A client that waits for a lock whose holder has nothing to do any more waits for ever.
+      // A client would wait forever for a lock whose holder has no operations left.
       if (idle > 1000 * this.#clients.length) break;
       const at = this.#random.integer(0, this.#clients.length - 1);
       const client = this.#clients[at] as Client;
@@ -178,7 +179,7 @@ class Generation {
         simulated.end(call, this.#position - 1);
         client.call = undefined;
         underWay--;
-        // Saturated: the next operation begins at once.
+        // Clients are saturated: the next operation starts at once.
         if (this.#invoked < operations && this.#invoke(client, object, at % clients)) underWay++;
       }
       idle = 0;
@@ -200,7 +201,7 @@ class Generation {
     this.#invoked++;
     client.call = call;
     this.#line('invoke', client, key, call.f, call.input, false);
-    // Half of the crashed ones take effect as others do, a quarter later, a quarter never.
+    // Half of the crashed operations take effect normally, a quarter later, and a quarter never.
     if (!call.isCrashed) return true;
     const fate = this.#random.float();
     if (fate < 0.5) return true;
@@ -225,7 +226,7 @@ class Generation {
     }
   }
 
-  /** Now and then a crashed operation takes effect after all. */
+  /** Occasionally lets a crashed operation take effect late. */
   #haunt(): void {
     if (this.#ghosts.length === 0 || this.#random.float() > 0.01) return;
     const [ghost] = this.#ghosts.splice(this.#random.integer(0, this.#ghosts.length - 1), 1);

@@ -4,40 +4,40 @@ import path from 'node:path';
 import { measure, median, type Run, writeHistory } from './measure.ts';
 import type { Row } from './rows.ts';
 
-/** What one row took: medians of several fresh processes. */
+/** The measurements of one benchmark row: medians over several fresh processes. */
 export interface Measured {
   readonly row: string;
-  /** As `gong check --json` says it; `died` when there was no verdict. */
+  /** The verdict of `gong check --json`, or `died` if there was none. */
   readonly verdict: 'true' | 'false' | 'unknown' | 'died';
-  /** Those that decided, by how many keys. */
+  /** The engines that decided the keys. */
   readonly engine: string;
-  /** From start to end of the process, and how much of it is what. */
+  /** The duration of the whole process. The next fields are its parts. */
   readonly seconds: number;
   readonly startSeconds: number;
   readonly readSeconds: number;
-  /** By the clock, in its own process: the search, and replaying witnesses. */
+  /** The wall time of the search and of witness replay. */
   readonly decideSeconds: number;
-  /** Showing why a history is not linearizable, which nobody else does. */
+  /** The time to build the counterexample, which other checkers do not produce. */
   readonly evidenceSeconds: number;
-  /** Of that: replaying witnesses, summed over threads. */
+  /** The time of witness replay, summed over threads. */
   readonly verifySeconds: number;
   readonly mebibytes: number;
   /**
-   * How many times as long it took as the same history in Gong's own lines: the shortest run of each, as what
-   * others do on the machine makes a run longer and never shorter.
+   * The duration relative to the same history in Gong's own format. It compares the shortest runs,
+   * because noise only adds time.
    */
   readonly ratio?: number | undefined;
-  /** Whole-process seconds of the other checker, and its exit code. */
+  /** The duration of the other checker's process, and its exit code. */
   readonly other?: { readonly seconds: number; readonly code: number | null } | undefined;
 }
 
 export interface MeasureOptions {
-  /** Of `gong`: the program and its first arguments. */
+  /** The program and first arguments that start `gong`. */
   readonly command: readonly [string, ...string[]];
-  /** Where the history is written; it is removed again. */
+  /** The directory for the temporary history file. */
   readonly directory: string;
   readonly rounds: number;
-  /** For the verdict of one process. */
+  /** The value of `--budget` for each check. */
   readonly budget: string;
   /** Another checker: `{file}` stands for the history, and `{flags}` for the flags of `gong check`. */
   readonly against?: string | undefined;
@@ -46,13 +46,13 @@ export interface MeasureOptions {
 
 const LIMIT_MS = 120_000;
 
-/** Generates the row's history and has it checked by fresh processes. */
+/** Generates the row's history, and checks it in fresh processes. */
 export async function measureRow(row: Row, options: MeasureOptions): Promise<Measured> {
   const file = path.join(options.directory, 'history');
   writeHistory(row.options, file);
   const { layout, ...own } = row.options;
   const ownFile = path.join(options.directory, 'own.jsonl');
-  // One history in many layouts is written once in Gong's own.
+  // All layout rows share one history, so the reference file is written once.
   if (layout !== undefined && !existsSync(ownFile)) writeHistory(own, ownFile);
   try {
     const [command, ...first] = options.command;
@@ -69,7 +69,7 @@ export async function measureRow(row: Row, options: MeasureOptions): Promise<Mea
     const others: Run[] = [];
     const references: Run[] = [];
     for (let round = 0; round < options.rounds; round++) {
-      // In turn, so that both meet the same machine.
+      // The runs alternate, so that noise affects both alike.
       const reference = layout === undefined ? undefined : await check(ownFile);
       const run = await check(file);
       runs.push(run);
@@ -95,7 +95,7 @@ const MODEL_OF = {
   queue: 'queue',
   set: 'set',
   lock: 'mutex',
-  // Isolation is judged without a model.
+  // Isolation checks need no model.
   transactions: '',
 } as const satisfies Record<Row['options']['object'], string>;
 

@@ -1,4 +1,4 @@
-// The checker's performance suite: npm run bench:checker [-- --rows TEXT] [--rounds N] …
+// Benchmarks the checker: npm run bench:checker [-- --rows TEXT] [--rounds N] …
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -8,15 +8,15 @@ import { ladder, layouts, type Row } from './rows.ts';
 
 const HELP = `npm run bench:checker -- [options]
 
-  --rows TEXT           only rows whose name has this text; "layouts" are those of lines as others
-                        write them, each in turn with Gong's own: exit code 1 when one takes too long
-  --rounds N            fresh processes per row, of which the medians count (default 5)
-  --seed N              of the histories (default 1)
-  --budget TIME,SIZE    of each check (default 60s,2GiB)
-  --against 'CMD {file}'  another checker, in turn with this one; {file} stands for the history.
+  --rows TEXT           run only the rows whose name contains TEXT; "layouts" compares foreign JSON
+                        layouts with Gong's own, and exits 1 if one is too slow
+  --rounds N            fresh processes per row; the median is reported (default 5)
+  --seed N              the seed of the histories (default 1)
+  --budget TIME,SIZE    the budget of each check (default 60s,2GiB)
+  --against 'CMD {file}'  alternate with another checker; {file} stands for the history.
                         For another version of Gong: 'node DIR/src/cli/gong.mjs check {file} {flags}'
-  --save                keep the figures as this machine's baseline
-  --list                print the rows and stop
+  --save                store the results as this machine's baseline
+  --list                print the rows and exit
 `;
 const ROOT = path.resolve(import.meta.dirname, '../../../..');
 const BASELINE = path.join(ROOT, 'results/bench-checker.json');
@@ -71,13 +71,13 @@ function cells(row: Row, measured: Measured, before: Measured | undefined): read
     fixed(measured.evidenceSeconds),
     fixed(measured.verifySeconds),
     measured.mebibytes.toFixed(0),
-    hasLimit ? (isKept(row, measured) ? 'kept' : 'BROKEN') : '',
+    hasLimit ? (isKept(row, measured) ? 'met' : 'MISSED') : '',
     measured.ratio === undefined ? '' : ratio(measured.ratio),
     before === undefined ? '' : ratio(measured.seconds / before.seconds),
     porcupineSeconds === undefined
       ? ''
       : porcupineSeconds === Infinity
-        ? 'it gives up'
+        ? 'timeout'
         : ratio(porcupineSeconds / measured.decideSeconds),
     measured.other === undefined ? '' : ratio(measured.other.seconds / measured.seconds),
   ];
@@ -106,7 +106,7 @@ if (values.help || !Number.isInteger(rounds) || rounds < 1 || !Number.isSafeInte
   say(HELP);
   process.exit(values.help ? 0 : 64);
 }
-// These take long, and say nothing of deciding: they are measured when they are asked for.
+// The layout rows are slow and measure only reading, so they run only on request.
 const all = values.rows === '' ? ladder(seed) : [...ladder(seed), ...layouts(seed)];
 const rows = all.filter(({ name }) => name.includes(values.rows));
 if (rows.length === 0) {
@@ -123,9 +123,11 @@ const remove = (): Promise<void> => rm(directory, { recursive: true, force: true
 process.once('SIGINT', () => void remove().then(() => process.exit(130)));
 const measured: Measured[] = [];
 try {
-  say(`medians of ${rounds} fresh processes; "vs" columns: how many times the other takes longer,`);
   say(
-    'but for "vs base", which is this run over the stored one, and "vs own", over Gong\'s own lines (shortest runs)',
+    `Medians of ${rounds} fresh processes. "vs Porcupine" and "vs other" are their time over Gong's;`,
+  );
+  say(
+    '"vs base" is this run over the baseline, and "vs own" this layout over Gong\'s own (shortest runs).',
   );
   say(line(columns.map(([name]) => name)));
   for (const row of rows) {
@@ -147,5 +149,5 @@ if (values.save) {
   const kept = new Map([...before, ...measured.map((one) => [one.row, one] as const)]);
   await mkdir(path.dirname(BASELINE), { recursive: true });
   await writeFile(BASELINE, `${JSON.stringify([...kept.values()], undefined, 2)}\n`);
-  say(`kept as this machine's baseline: ${path.relative(ROOT, BASELINE)}`);
+  say(`saved as this machine's baseline: ${path.relative(ROOT, BASELINE)}`);
 }

@@ -3,16 +3,14 @@ import { once } from 'node:events';
 import { closeSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs';
 import { generateHistory, type HistoryOptions } from './history.ts';
 
-/** One run of a program. */
 export interface Run {
   readonly code: number | null;
   readonly stdout: string;
   readonly seconds: number;
-  /** The most memory that its processes held, together; sampled every 10 ms from /proc. */
+  /** The peak memory of the process and its children, sampled every 10 ms from /proc. */
   readonly mebibytes: number;
 }
 
-/** Writes a generated history. */
 export function writeHistory(options: HistoryOptions, file: string): void {
   const descriptor = openSync(file, 'w');
   try {
@@ -25,9 +23,9 @@ export function writeHistory(options: HistoryOptions, file: string): void {
 const SAMPLE_MS = 10;
 
 /**
- * Runs a program to its end, in a process group of its own.
+ * Runs a program in its own process group, and measures its time and memory.
  *
- * @param limitMs - it is killed when it takes longer; the exit code is null then
+ * @param limitMs - the program is killed after this time, and its exit code is null
  */
 export async function measure(
   command: string,
@@ -59,7 +57,7 @@ export async function measure(
   return { code: child.exitCode, stdout, seconds, mebibytes };
 }
 
-/** Most memory that the processes of a group held, in KiB: the sum of their high-water marks. */
+/** Sums the peak resident memory of a process and its descendants, in KiB. */
 function residentOf(group: number): number {
   let sum = 0;
   for (const pid of [group, ...childrenOf(group)]) {
@@ -67,7 +65,7 @@ function residentOf(group: number): number {
       const status = readFileSync(`/proc/${pid}/status`, 'utf8');
       sum += Number(/^VmHWM:\s+(\d+)/m.exec(status)?.[1] ?? 0);
     } catch {
-      // It ended while we looked, or there is no /proc.
+      // The process has exited, or there is no /proc.
     }
   }
   return sum;

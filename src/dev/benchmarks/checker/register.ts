@@ -2,15 +2,14 @@ import type { Random } from '../../../lib/prng.ts';
 import type { PendingCall, HistoryOptions, Invocation, Simulated } from './history.ts';
 
 interface RegisterCall extends PendingCall {
-  /** What it makes of the register; 0 for a read. */
+  /** The value that the operation writes; 0 for a read. */
   readonly produces: number;
-  /** What a CAS expects. */
+  /** The value that a CAS expects. */
   readonly expects: number;
-  /** The value that this read returns whatever the register holds. */
+  /** The stale value that this read returns, regardless of the register. */
   readonly planted: number | undefined;
 }
 
-/** A write that was acknowledged. */
 interface Acknowledged {
   readonly value: number;
   readonly invokedAt: number;
@@ -19,14 +18,14 @@ interface Acknowledged {
 
 const REMEMBERED = 512;
 
-/** A register with CAS. 0 stands for absent. */
+/** A register with CAS. The value 0 means absent. */
 export class SimulatedRegister implements Simulated {
   readonly #options: HistoryOptions;
   readonly #random: Random;
   #state = 0;
   #written = 0;
   #acknowledged: Acknowledged[] = [];
-  // What planting among few values needs: who may still make each value.
+  // Counts, for each value, the pending operations that may still write it.
   readonly #pending: Int32Array;
   readonly #crashed: Int32Array;
   readonly #lastReturn: Int32Array;
@@ -126,9 +125,9 @@ export class SimulatedRegister implements Simulated {
   }
 
   /**
-   * Among few values a read is certainly stale only when nobody can have made its value again: from now
-   * on nobody writes the one that the fewest crashed operations may still write, and it is read once
-   * more than those can explain.
+   * With few values, a read is provably stale only if no operation can have written its value
+   * again. So writes now avoid the value with the fewest crashed writers, and it is read once more
+   * often than they can explain.
    */
   #beginPlanting(): void {
     const { values } = this.#options;
@@ -142,7 +141,7 @@ export class SimulatedRegister implements Simulated {
     this.#plantsLeft = 1 + (this.#crashed[best] ?? 0);
   }
 
-  /** A value that a read invoked now cannot return; undefined when there is none for certain. */
+  /** Returns a value that a read invoked now cannot legally return, if there is one. */
   #stale(position: number): number | undefined {
     if (this.#isPlantPending) return undefined;
     if (this.#options.values === undefined) {

@@ -1,31 +1,34 @@
 import { makeRandom } from '../../../lib/prng.ts';
 import { LAYOUT_FIELDS, type HistoryOptions } from './history.ts';
 
-/** One history of the ladder. */
+/** One history of the checker benchmark. */
 export interface Row {
   readonly name: string;
   readonly options: HistoryOptions;
   readonly valid: boolean;
-  /** What a fresh `gong check` may take on two cores, start-up and reading included. */
+  /** The limits for a fresh `gong check` on two cores, including startup and reading. */
   readonly limit?: { readonly seconds: number; readonly mebibytes: number } | undefined;
   /**
-   * Seconds that Porcupine 1.3 took for such a history on a machine of this kind, in its own process and
-   * without reading; Infinity where 60 s or 9 GB were not enough.
+   * Porcupine 1.3's search time for such a history on this type of machine; Infinity if 60 s or 9
+   * GB were not enough.
    */
   readonly porcupineSeconds?: number | undefined;
-  /** No checker is known to decide it: `unknown` is an honest answer. */
+  /** Whether `unknown` is acceptable, because no checker is known to decide the history. */
   readonly isOpen: boolean;
-  /** How many times as long it may take as the same history with lines as Gong writes them. */
+  /** The largest allowed duration, relative to the same history in Gong's own format. */
   readonly ratioMax?: number;
 }
 
 interface Draft {
   readonly name: string;
   readonly options: Omit<HistoryOptions, 'seed' | 'violationAt'>;
-  /** Where a violation stands; undefined: valid. Default: valid, and at half. */
+  /**
+   * The positions of the violation, one for each row; undefined means valid. The default is valid
+   * and 0.5.
+   */
   readonly violations?: readonly (number | undefined)[];
   readonly limit?: { readonly seconds: number; readonly mebibytes: number };
-  /** One for each of `violations`; NaN where none is known. */
+  /** Porcupine's time for each of `violations`; NaN if it is not known. */
   readonly porcupine?: readonly number[];
   readonly isOpen?: boolean;
 }
@@ -179,7 +182,7 @@ const DRAFTS: readonly Draft[] = [
   })),
 ];
 
-/** The whole ladder, in order. @param seed - of all histories */
+/** Builds all rows of the benchmark, with histories from this seed. */
 export function ladder(seed: number): readonly Row[] {
   return DRAFTS.flatMap(({ name, options, limit, porcupine, isOpen = false, violations }) =>
     (violations ?? [undefined, 0.5]).map((violationAt, i): Row => {
@@ -198,7 +201,10 @@ export function ladder(seed: number): readonly Row[] {
 
 const ORDERS = 20;
 
-/** One history in lines as others write them: fields in random orders, each with and without an index. */
+/**
+ * Builds rows for one history in foreign JSON layouts: random field orders, with and without an
+ * index.
+ */
 export function layouts(seed: number): readonly Row[] {
   const random = makeRandom(seed).fork('layouts');
   return Array.from({ length: ORDERS }, () => random.shuffle(LAYOUT_FIELDS)).flatMap((order, i) =>

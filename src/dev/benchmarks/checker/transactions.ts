@@ -2,7 +2,7 @@ import { defined } from '../../../lib/assert.ts';
 import { makeRandom } from '../../../lib/prng.ts';
 import type { HistoryOptions } from './history.ts';
 
-/** So many keys are in use at a time; each is replaced by a new one after so many appends. */
+/** The number of keys in use. A key is replaced after `APPENDS_MAX` appends. */
 const KEYS = 100;
 const APPENDS_MAX = 32;
 const STEPS = 4;
@@ -11,19 +11,19 @@ const CHUNK = 1 << 16;
 interface List {
   readonly key: number;
   readonly values: number[];
-  /** How many appends have begun. */
+  /** The number of appends that have been invoked. */
   begun: number;
 }
 
 interface Step {
   readonly list: List;
-  /** What is appended; undefined for a read. */
+  /** The appended value; undefined for a read. */
   readonly value: number | undefined;
 }
 
 /**
- * Lines of a strictly serializable history of list transactions: each takes effect at the moment
- * when its answer is written. A violation is a read that misses what was committed before.
+ * Yields a strictly serializable list-append history: each transaction takes effect at its
+ * completion. The planted violation is a read that misses committed appends.
  */
 export function* generateTransactions(options: HistoryOptions): Generator<string, void> {
   const { operations: transactions, clients, violationAt } = options;

@@ -9,10 +9,10 @@ import type { Answer, Request } from '../../../raft/driver/requests.ts';
 import { Timeline } from './timeline.ts';
 
 const MS = 1_000_000;
-/** Turns of the microtask queue between the end of a disk's work and what the driver makes of it. */
+/** The microtask turns between a disk completion and the driver's reaction to it. */
 const MICROTASKS = 8;
 
-/** What the ports were handed, in order: the stages are measured over it afterwards. */
+/** The messages and WAL batches of a run, for measuring each stage afterwards. */
 export interface Traffic {
   readonly messages: Uint8Array[];
   readonly batches: Uint8Array[];
@@ -22,14 +22,14 @@ export interface DriversOptions {
   readonly nodes: number;
   readonly seed: number;
   readonly operationsPerSecond: number;
-  /** Kept when given: costs memory, so not while the whole is measured. */
+  /** Records the traffic if given. Recording costs memory, so the total is measured without it. */
   readonly traffic?: Traffic;
 }
 
 /**
- * Drivers on one simulated clock, with a network and disks in memory that never fail and clients that
- * send put, cas and linearizable reads to any node. As little as possible around the drivers: what is
- * measured is them.
+ * Raft drivers on one simulated clock, with a fault-free in-memory network and disks. Clients send
+ * puts, CAS and linearizable reads to any node. The setup is minimal, so the measurement is that of
+ * the drivers.
  */
 export class BenchDrivers {
   readonly timeline: Timeline = new Timeline();
@@ -37,7 +37,10 @@ export class BenchDrivers {
   readonly #random: Random;
   readonly #ids: readonly NodeId[];
   readonly #drivers = new Map<NodeId, Driver>();
-  /** A disk is done: its promise's followers have to run before the next event. */
+  /**
+   * Whether a disk operation has completed, so that its continuations must run before the next
+   * event.
+   */
   #hasMicrotasks = false;
   turns = 0;
   messages = 0;
@@ -54,7 +57,7 @@ export class BenchDrivers {
   async start(): Promise<void> {
     for (const id of this.#ids) {
       const starting = this.#start(id);
-      // Recovery asks its disk a few things in turn; each takes an event and some microtasks.
+      // Recovery makes several sequential disk calls; each needs an event and some microtasks.
       for (let i = 0; i < 20; i++) {
         await drainMicrotasks();
         await this.run(5 * MS);
@@ -64,7 +67,7 @@ export class BenchDrivers {
     await this.run(2000 * MS);
   }
 
-  /** Operations begin, evenly spaced, until `seconds` of simulated time have passed. */
+  /** Starts evenly spaced operations for `seconds` of simulated time. */
   async work(seconds: number): Promise<void> {
     const random = this.#random.fork('clients');
     const interval = 1e9 / this.#options.operationsPerSecond;
@@ -156,7 +159,7 @@ export class BenchDrivers {
     };
   }
 
-  /** Begins empty and never crashes: what is written is counted, and kept only for the stages. */
+  /** Creates an empty disk that never fails and stores nothing. */
   #disk(id: NodeId): Disk {
     const random = this.#random.fork(`disk/${id}`);
     const later = (): Promise<void> => {

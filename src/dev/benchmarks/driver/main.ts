@@ -1,4 +1,5 @@
-// What one turn of a node costs: npm run bench:driver [-- --seconds N] [--nodes N] [--rounds N]
+// Measures the CPU cost of a Raft driver: npm run bench:driver [-- --seconds N] [--nodes N]
+// [--rounds N]
 import { parseArgs } from 'node:util';
 import { median } from '../checker/measure.ts';
 import { BenchDrivers, type Traffic } from './drivers.ts';
@@ -38,17 +39,17 @@ function say(name: string, value: number, unit: string): void {
   process.stdout.write(`${name.padEnd(34)} ${String(Math.round(value)).padStart(9)} ${unit}\n`);
 }
 
-// The first round warms the compiler up.
+// The first round warms up the JIT compiler.
 await measureWhole();
 const measured = [];
 for (let round = 0; round < given.rounds; round++) measured.push(await measureWhole());
 const ns = median(measured.map((run) => run.ns));
 const last = measured.at(-1)?.drivers;
-if (last === undefined) throw new Error('--rounds takes a number from 1');
+if (last === undefined) throw new Error('--rounds must be at least 1');
 const operations = last.answers.ok + last.answers.refused + last.answers.unknown;
 say('operations', operations, '');
-say('  of them answered ok', last.answers.ok, '');
-say('turns of drivers', last.turns, '');
+say('  successful', last.answers.ok, '');
+say('driver turns', last.turns, '');
 say('messages', last.messages, '');
 say('syncs', last.syncs, '');
 say('simulated seconds per CPU second', (given.seconds * 1e9) / ns, '');

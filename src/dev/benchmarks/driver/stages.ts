@@ -9,15 +9,14 @@ import {
 import { encodeBatch } from '../../../raft/driver/wal-segments.ts';
 import type { Traffic } from './drivers.ts';
 
-/** One stage of a turn, run over everything of its kind that a run had. */
+/** One processing stage of the driver, run over all of its inputs from a recorded run. */
 export interface TimedStage {
   readonly name: string;
-  /** How many things there were. */
+  /** The number of inputs. */
   readonly count: number;
   readonly run: () => void;
 }
 
-/** Bytes before a batch's payload. */
 const BATCH_HEADER_BYTES = 26;
 
 export function stagesOf(traffic: Traffic): readonly TimedStage[] {

@@ -1,14 +1,13 @@
 interface Event {
   readonly atNs: number;
-  /** Of two events at one instant the one that was set first happens first. */
+  /** Breaks ties: events with equal timestamps run in the order of their scheduling. */
   readonly order: number;
   readonly run: () => void;
 }
 
-/** A simulated clock and what happens on it: a binary heap, the earliest event on top. */
+/** A simulated clock with a binary min-heap of events. */
 export class Timeline {
   nowNs = 0;
-  /** Events that happened so far. */
   events = 0;
   #order = 0;
   readonly #heap: Event[] = [];
@@ -28,7 +27,7 @@ export class Timeline {
     heap[at] = event;
   }
 
-  /** Lets the next event happen. @returns false when nothing is to come until `untilNs` */
+  /** Runs the next event. Returns false if none is due by `untilNs`. */
   step(untilNs: number): boolean {
     const first = this.#heap[0];
     if (first === undefined || first.atNs > untilNs) return false;

@@ -1,12 +1,16 @@
 import { startCeiling } from '../../../experiments/bench/load/ceiling.ts';
-import type { Operation, PreparedRequest, System } from './system.ts';
+import type { Operation, System } from './system.ts';
+import type { HttpRequest } from '../../../contracts/target.ts';
 
-/** What the machine and node:http allow at most: our requests, and our answers as they were. */
+/**
+ * Starts a bare node:http server that returns a node's responses, as the upper bound for this
+ * machine.
+ */
 export async function startBareSystem(options: {
   readonly directory: string;
   readonly port: number;
-  readonly requestsFor: (operation: Operation) => readonly PreparedRequest[];
-  /** A node's own answers. */
+  readonly requestsFor: (operation: Operation) => readonly HttpRequest[];
+  /** The response bodies of a real node. */
   readonly answers: { readonly write: string; readonly read: string };
 }): Promise<System> {
   const { directory, port, answers, requestsFor } = options;

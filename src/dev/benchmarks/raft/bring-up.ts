@@ -1,96 +1,59 @@
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { claimPorts } from '../../../clusters/local/ports.ts';
-import { defined } from '../../../lib/assert.ts';
-import { isRequired } from '../../testing/needs.ts';
-import { EtcdNodes, etcdVersion } from './etcd-nodes.ts';
-import { GongNodes } from './gong-nodes.ts';
+import { isPresent } from '../../testing/needs.ts';
+import { type ClusterSystem, startEtcdSystem, startRaftSystem } from './system.ts';
 
-const ROOT = path.resolve(import.meta.dirname, '../../../..');
-export const RESULTS: string = path.join(ROOT, 'results');
-/** Two for each of three nodes, three times, and the bare server's. */
-const PORTS = 19;
+export const RESULTS: string = path.resolve(import.meta.dirname, '../../../../results');
 
-/** All clusters on one disk, on ports below the ephemeral ones; gone with their data on disposal. */
+/** The clusters of one benchmark, on one disk. Disposal removes their data. */
 export interface Clusters extends AsyncDisposable {
-  readonly gong: GongNodes;
-  /** Undefined where it is not installed. */
-  readonly etcd: EtcdNodes | undefined;
-  /** Those of another checkout; undefined where none is asked for. */
-  readonly other: GongNodes | undefined;
+  readonly gong: ClusterSystem;
+  /** Undefined if etcd is not installed. */
+  readonly etcd: ClusterSystem | undefined;
+  /** The nodes of the checkout given by `--against`. */
+  readonly other: ClusterSystem | undefined;
   readonly directory: string;
-  readonly sparePort: number;
 }
 
-/** A program that was told to stop leaves no directory; its processes end by themselves. */
-export function removeOnExit(directory: string): () => void {
+export function etcdVersion(): string | undefined {
+  const { stdout } = spawnSync('etcd', ['--version'], { encoding: 'utf8' });
+  return /etcd Version: (\S+)/.exec(stdout)?.[1];
+}
+
+/** Creates a directory in `results/`, which is removed on disposal or when the process exits. */
+export function createDataDirectory(prefix: string): { readonly path: string } & Disposable {
+  mkdirSync(RESULTS, { recursive: true });
+  const directory = mkdtempSync(path.join(RESULTS, prefix));
   const remove = (): void => rmSync(directory, { recursive: true, force: true });
   process.on('exit', remove);
-  return () => {
-    process.off('exit', remove);
-    remove();
-  };
+  return { path: directory, [Symbol.dispose]: remove };
 }
 
-/** Ctrl-C ends the program as an error does: with its processes and its data. */
+/** Exits on Ctrl-C. The supervisor of each cluster then stops its nodes. */
 export function endOnSignals(): void {
   process.on('SIGINT', () => process.exit(130));
   process.on('SIGTERM', () => process.exit(143));
 }
 
-/**
- * @param require - that etcd is there (`GONG_REQUIRE=etcd`)
- * @throws Error when it is required and is not there, or a cluster does not come up
- */
+/** Starts the clusters, and throws if etcd is missing although `GONG_REQUIRE` names it. */
 export async function bringUp(options: {
   /** Another checkout of Gong. */
   readonly against?: string | undefined;
   readonly execArgv?: readonly string[];
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
 }): Promise<Clusters> {
-  const version = etcdVersion();
-  if (version === undefined) {
-    if (isRequired('etcd')) throw new Error('etcd is not installed, and GONG_REQUIRE names it');
-    options.say('SKIPPED: etcd is not installed (Debian: etcd-server), so nothing is compared');
-  }
-  await using cleanup = new AsyncDisposableStack();
-  const { ports } = cleanup.use(await claimPorts(PORTS));
-  mkdirSync(RESULTS, { recursive: true });
-  const directory = mkdtempSync(path.join(RESULTS, 'bench-raft-'));
-  cleanup.defer(removeOnExit(directory));
-  const gong = cleanup.use(
-    await GongNodes.start({
-      directory: path.join(directory, 'gong'),
-      ports: ports.slice(0, 6),
-      ...(options.execArgv === undefined ? {} : { execArgv: options.execArgv }),
-    }),
-  );
-  const etcd =
-    version === undefined
-      ? undefined
-      : cleanup.use(
-          await EtcdNodes.start({
-            directory: path.join(directory, 'etcd'),
-            ports: ports.slice(6, 12),
-          }),
-        );
+  const { against, execArgv, log } = options;
+  await using stack = new AsyncDisposableStack();
+  const directory = stack.use(createDataDirectory('bench-raft-')).path;
+  const gong = stack.use(await startRaftSystem({ directory: `${directory}/gong`, execArgv }));
+  const etcd = (await isPresent('etcd', log))
+    ? stack.use(await startEtcdSystem(`${directory}/etcd`))
+    : undefined;
   const other =
-    options.against === undefined
+    against === undefined
       ? undefined
-      : cleanup.use(
-          await GongNodes.start({
-            root: options.against,
-            directory: path.join(directory, 'other'),
-            ports: ports.slice(12, 18),
-          }),
-        );
-  const owned = cleanup.move();
-  return {
-    gong,
-    etcd,
-    other,
-    directory,
-    sparePort: defined(ports[18], 'claimed'),
-    [Symbol.asyncDispose]: () => owned.disposeAsync(),
-  };
+      : stack.use(await startRaftSystem({ root: against, directory: `${directory}/other` }));
+  const owned = stack.move();
+  return { gong, etcd, other, directory, [Symbol.asyncDispose]: () => owned.disposeAsync() };
 }

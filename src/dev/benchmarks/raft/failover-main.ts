@@ -1,19 +1,20 @@
-// Time without a leader, ours and etcd's: npm run bench:failover [-- --short …]
+// Measures the failover time of the reference node and etcd: npm run bench:failover [-- --short …]
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { testGreater } from '../rank-test.ts';
 import { bringUp, endOnSignals, RESULTS } from './bring-up.ts';
-import { killLeader, type Nodes, transferLeader } from './failover.ts';
+import { killLeader, transferLeader } from './failover.ts';
+import type { ClusterSystem } from './system.ts';
 
 const HELP = `npm run bench:failover -- [options]
 
   --short            five kills and two transfers
-  --kills N          of the leader, of each system (default 30)
-  --transfers N      of the leadership, of each system (default 10)
-  --minutes N        nothing more is begun after so long (default 11)
-  --json FILE        default results/bench-failover.json
-  GONG_REQUIRE=etcd  etcd that is not installed is a failure
+  --kills N          leader kills for each system (default 30)
+  --transfers N      leadership transfers for each system (default 10)
+  --minutes N        start no measurement after this time (default 11)
+  --json FILE        the result file (default results/bench-failover.json)
+  GONG_REQUIRE=etcd  fail if etcd is not installed
 `;
 const { values } = parseArgs({
   options: {
@@ -40,26 +41,27 @@ function countOf(name: string, text: string): number {
 const kills = countOf('kills', values.kills ?? (values.short ? '5' : '30'));
 const transfers = countOf('transfers', values.transfers ?? (values.short ? '2' : '10'));
 const deadlineMs = performance.now() + 60_000 * countOf('minutes', values.minutes);
-/** So unlikely a difference is called one. */
 const SIGNIFICANT = 0.05;
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
-/** What each system took, in milliseconds, in the order in which it was measured. */
+/** The measurements of one system in milliseconds, in chronological order. */
 interface Taken {
   readonly kills: number[];
   readonly transfers: number[];
   readonly calm: number[];
-  /** Transfers that did not happen, and why. */
+  /** The errors of failed transfers. */
   readonly refused: string[];
 }
 
-/** In turns, so that a busy machine is busy for all. */
-async function measure(systems: readonly Nodes[]): Promise<ReadonlyMap<Nodes, Taken>> {
-  const taken = new Map<Nodes, Taken>();
+/** Alternates between the systems, so that noise affects all alike. */
+async function measure(
+  systems: readonly ClusterSystem[],
+): Promise<ReadonlyMap<ClusterSystem, Taken>> {
+  const taken = new Map<ClusterSystem, Taken>();
   for (const nodes of systems)
     taken.set(nodes, { kills: [], transfers: [], calm: [], refused: [] });
-  const inTurn = async (count: number, act: (nodes: Nodes, to: Taken) => Promise<void>) => {
+  const inTurn = async (count: number, act: (nodes: ClusterSystem, to: Taken) => Promise<void>) => {
     for (let i = 0; i < count && performance.now() < deadlineMs; i++) {
       for (const [nodes, to] of taken) await act(nodes, to);
     }
@@ -74,10 +76,10 @@ async function measure(systems: readonly Nodes[]): Promise<ReadonlyMap<Nodes, Ta
       const { gapMs, calmGapMs } = await transferLeader(nodes);
       to.transfers.push(gapMs);
       to.calm.push(calmGapMs);
-      process.stderr.write(`${nodes.name} handed over in ${gapMs.toFixed(1)} ms\n`);
+      process.stderr.write(`${nodes.name} transferred leadership in ${gapMs.toFixed(1)} ms\n`);
     } catch (error) {
       to.refused.push(String(error));
-      process.stderr.write(`${nodes.name} did not hand over: ${String(error)}\n`);
+      process.stderr.write(`${nodes.name} failed to transfer leadership: ${String(error)}\n`);
     }
   });
   return taken;
@@ -92,7 +94,7 @@ function row(name: string, measured: readonly number[]): string {
 }
 
 endOnSignals();
-await using clusters = await bringUp({ say });
+await using clusters = await bringUp({ log: say });
 const { gong, etcd } = clusters;
 const taken = await measure(etcd === undefined ? [gong] : [gong, etcd]);
 const [ours, theirs] = [...taken.values()];
@@ -102,7 +104,7 @@ say('heartbeat 100 ms; election timeout 1000..2000 ms, as etcd draws it from 100
 say(' '.repeat(44) + ['n', 'min', 'median', 'p90', 'max'].map((h) => h.padStart(9)).join(''));
 for (const [nodes, { kills: killed, transfers: handed, calm, refused }] of taken) {
   say(row(`${nodes.name}: without a leader after kill -9, ms`, killed));
-  if (refused.length > 0) say(`${nodes.name}: ${refused.length} transfers did not happen`);
+  if (refused.length > 0) say(`${nodes.name}: ${refused.length} transfers failed`);
   if (handed.length === 0) continue;
   say(row(`${nodes.name}: gap in writes in a transfer, ms`, handed));
   say(row(`${nodes.name}: longest gap before it, ms`, calm));

@@ -1,56 +1,56 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EtcdNodes } from './etcd-nodes.ts';
-import type { GongNodes } from './gong-nodes.ts';
-import { eventually, type PreparedRequest } from './system.ts';
 import { longestGapMs, SteadyWriter } from './writer.ts';
+import type { NodeId } from '../../../contracts/names.ts';
+import { defined } from '../../../lib/assert.ts';
+import { SECOND } from '../../../lib/duration.ts';
+import type { ClusterSystem } from './system.ts';
 
-export type Nodes = GongNodes | EtcdNodes;
-
-/** Nobody is without a leader for so long: then something else is wrong. */
+/** An outage this long is an error, not a failover. */
 const LIMIT_MS = 20_000;
 const KILL_WRITES_EVERY_MS = 10;
 const TRANSFER_WRITES_EVERY_MS = 2;
 
 /**
- * SIGKILL to the leader while a client writes: milliseconds until a write that was sent after it, to one of
- * the others, is acknowledged. The killed node runs again, and serves, when this resolves.
- *
- * @throws Error when no write succeeds any more
+ * Kills the leader during writes, and returns the milliseconds until another node acknowledges a
+ * write sent after the kill. The killed node is restarted before this resolves.
  */
-export async function killLeader(nodes: Nodes): Promise<number> {
-  const requests = nodes.requestsFor('write');
-  const urls = await nodes.urls();
-  const [, ...others] = urls;
+export async function killLeader(system: ClusterSystem): Promise<number> {
+  const { nodes } = system;
+  const { leader, followers, urls } = await findRoles(system);
+  const requests = system.requestsFor('write');
   using writer = new SteadyWriter({ urls, requests, everyMs: KILL_WRITES_EVERY_MS });
   await inTime(writer.nextAcknowledged(performance.now()));
-  // At any moment between two heartbeats.
+  // The random delay places the kill anywhere between two heartbeats.
   await sleep(200 + Math.random() * 200);
-  writer.turnTo(others);
-  const { killedMs, restart } = await nodes.killLeader();
+  writer.turnTo(followers.map((node) => nodes.cluster.url(node)));
+  // The signal is sent directly, because a request to the supervisor would delay it.
+  process.kill(defined(nodes.cluster.processes.pid(leader), 'the leader runs'), 'SIGKILL');
+  const killedMs = performance.now();
   const { acknowledgedMs } = await inTime(writer.nextAcknowledged(killedMs));
-  await restart();
-  await allServe(urls, requests);
+  await nodes.cluster.processes.start(leader);
+  await nodes.leader();
   return acknowledgedMs - killedMs;
 }
 
 /**
- * Another node is made the leader while a client writes: the longest time in milliseconds in which no write
- * was acknowledged, and the same just before, with nothing going on.
- *
- * @throws Error when the transfer is refused
+ * Transfers leadership during writes, and returns the longest gap between acknowledgements, with
+ * the same figure from just before the transfer.
  */
 export async function transferLeader(
-  nodes: Nodes,
+  system: ClusterSystem,
 ): Promise<{ readonly gapMs: number; readonly calmGapMs: number }> {
-  const requests = nodes.requestsFor('write');
-  const urls = await nodes.urls();
+  const { target, cluster } = system.nodes;
+  const { leader, followers, urls } = await findRoles(system);
+  const requests = system.requestsFor('write');
   using writer = new SteadyWriter({ urls, requests, everyMs: TRANSFER_WRITES_EVERY_MS });
   await inTime(writer.nextAcknowledged(performance.now()));
   await sleep(500);
   const fromMs = performance.now();
   await sleep(500);
   const beforeMs = performance.now();
-  await nodes.transferLeadership();
+  const to = defined(followers[0], 'the cluster has a follower');
+  const outcome = await target.admin?.transferLeadership?.(cluster.url(leader), to, 5 * SECOND);
+  if (outcome?.type !== 'done') throw new Error(JSON.stringify(outcome));
   await sleep(500);
   await inTime(writer.nextAcknowledged(performance.now()));
   const times = writer.acknowledged.map(({ acknowledgedMs }) => acknowledgedMs);
@@ -60,19 +60,14 @@ export async function transferLeader(
   };
 }
 
-/** Each node takes a write, and so knows its leader. */
-async function allServe(
-  urls: readonly string[],
-  [request]: readonly PreparedRequest[],
-): Promise<void> {
-  for (const url of urls) {
-    await eventually(`a write through ${url}`, async () => {
-      if (request === undefined) return true;
-      const { method, path, body = '' } = request;
-      const signal = AbortSignal.timeout(1000);
-      return (await fetch(url + path, { method, body, signal })).ok || undefined;
-    });
-  }
+async function findRoles({ nodes }: ClusterSystem): Promise<{
+  readonly leader: NodeId;
+  readonly followers: readonly NodeId[];
+  readonly urls: readonly string[];
+}> {
+  const leader = await nodes.leader();
+  const followers = nodes.cluster.nodes.filter((node) => node !== leader);
+  return { leader, followers, urls: [leader, ...followers].map((node) => nodes.cluster.url(node)) };
 }
 
 async function inTime<T>(promise: Promise<T>): Promise<T> {

@@ -25,8 +25,8 @@ function repetition(gong: number, etcd: number, rest: Partial<Measurement> = {})
 
 const CELL = { operation: 'write', connections: 64 } as const;
 
-test('a ratio is taken within each repetition, and then the median of them', () => {
-  // A machine that slows down for both moves the rates and not the ratio.
+test('the Raft benchmark takes a ratio within each repetition, and then the median of the ratios', () => {
+  // A slowdown of the machine changes both rates but not their ratio.
   const figures = figuresOf(CELL, [
     repetition(4000, 1000),
     repetition(400, 100),
@@ -36,7 +36,7 @@ test('a ratio is taken within each repetition, and then the median of them', () 
   expect(figures.gong.requestsPerSecond).toBe(3000);
 });
 
-test('what others on the machine disturbed counts only where nothing else is there', () => {
+test('the Raft benchmark uses disturbed repetitions only if no undisturbed one exists', () => {
   const noisy = repetition(9000, 1000, { othersCores: 0.5 });
   const quiet = repetition(4000, 1000);
   expect([noisy, quiet].map(isQuiet)).toEqual([false, true]);
@@ -48,7 +48,7 @@ test('what others on the machine disturbed counts only where nothing else is the
   expect(tableRows(figuresOf(CELL, [quiet]))).not.toContain('*');
 });
 
-test('failed requests add up and never vanish in a median', () => {
+test('the Raft benchmark sums failed requests instead of taking their median', () => {
   const figures = figuresOf(CELL, [
     repetition(4000, 1000),
     repetition(4000, 1000, { failures: 3 }),
@@ -57,7 +57,7 @@ test('failed requests add up and never vanish in a median', () => {
   expect(figures.gong.failures).toBe(3);
 });
 
-test('goals are met or missed by the medians; three figures at 64 connections are musts', () => {
+test('the goals of the Raft benchmark use medians, and writes per fsync at 64 connections are required', () => {
   const of = (rest: Partial<Measurement>): unknown =>
     goalsOf(figuresOf(CELL, [repetition(4000, 1000, rest)])).map(({ isMust, isMet }) => [
       isMust ? 'must' : 'target',
@@ -67,28 +67,24 @@ test('goals are met or missed by the medians; three figures at 64 connections ar
     ['target', true],
     ['target', true],
     ['must', true],
-    ['must', true],
-    ['must', false],
   ]);
-  expect(of({ p99Ms: 4, requestsPerSync: 24.9, serverMicroseconds: 45.1 })).toEqual([
+  expect(of({ p99Ms: 4, requestsPerSync: 24.9 })).toEqual([
     ['target', true],
     ['target', false],
-    ['must', false],
-    ['must', false],
     ['must', false],
   ]);
 });
 
-test('at 64 connections writes must reach half of the bare server, and linearizable reads three quarters', () => {
+test('at 64 connections, linearizable reads must reach three quarters of a bare server', () => {
   const isMet = (operation: Operation, gong: number): boolean | undefined => {
     const figures = figuresOf({ operation, connections: 64 }, [repetition(gong, 1000)]);
     return goalsOf(figures).find(({ says }) => says.includes('ceiling'))?.isMet;
   };
-  expect([9999, 10_000].map((rate) => isMet('write', rate))).toEqual([false, true]);
+  expect(isMet('write', 9999)).toBeUndefined();
   expect([14_999, 15_000].map((rate) => isMet('linearizable read', rate))).toEqual([false, true]);
 });
 
-test('nodes of another checkout are compared within each repetition, and ours must not be slower', () => {
+test('the reference node must not be slower than the nodes of another checkout', () => {
   const against = (other: number): readonly Repetition[] => [
     { ...repetition(4000, 1000), other: measured(other) },
     { ...repetition(400, 1000), other: measured(other / 10) },
@@ -102,24 +98,7 @@ test('nodes of another checkout are compared within each repetition, and ours mu
   expect(tableRows(figuresOf(CELL, against(4000)))).toContain('other gong');
 });
 
-test('server CPU is held to its goal where the machine disturbed it least; the median is told, and etcd', () => {
-  const goal = (...pairs: (readonly [number, number])[]): readonly unknown[] | undefined => {
-    const repetitions = pairs.map(([ours, theirs]) => ({
-      ...repetition(4000, 1000, { serverMicroseconds: ours }),
-      etcd: measured(1000, { serverMicroseconds: theirs }),
-    }));
-    const found = goalsOf(figuresOf(CELL, repetitions)).find(({ says }) => says.includes('CPU'));
-    return found && [found.says, found.isMet];
-  };
-  expect(goal([55, 250], [46, 200], [60, 210])).toEqual([
-    'writes at 64: 46.0 (median 55.0) µs of server CPU for a write, the least of 3, ' +
-      'etcd 200.0 (median 210.0); at most 45',
-    false,
-  ]);
-  expect(goal([55, 50], [45, 50], [60, 50])?.[1]).toBe(true);
-});
-
-test('without etcd there are no ratios to it, and what is left is still held to its goals', () => {
+test('without etcd, the Raft benchmark has no ratios to etcd and still evaluates its other goals', () => {
   const alone = figuresOf(CELL, [{ ...repetition(4000, 1000), etcd: undefined }]);
   expect(alone.etcd).toBeUndefined();
   expect(alone.throughputToEtcd).toBeUndefined();
@@ -129,7 +108,7 @@ test('without etcd there are no ratios to it, and what is left is still held to 
   expect(goal).toMatchObject({ isMet: true });
 });
 
-test('the median of an even number lies between the two in the middle; of none there is none', () => {
+test('the median of an even count is the mean of the middle two, and an empty list has no median', () => {
   expect(spreadOf([1, 4, 2, 3])).toEqual({ median: 2.5, min: 1, max: 4 });
   expect(spreadOf([])).toBeUndefined();
 });

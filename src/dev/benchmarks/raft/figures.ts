@@ -1,25 +1,24 @@
-import { defined } from '../../../lib/assert.ts';
 import { median } from '../checker/measure.ts';
 import type { Measurement } from './load.ts';
 import type { Operation } from './system.ts';
 
-/** What is measured side by side: one operation at one number of connections. */
+/** One operation at one number of connections. */
 export interface Cell {
   readonly operation: Operation;
   readonly connections: number;
 }
 
-/** The systems one right after the other, so that the machine was the same for all. */
+/** One measurement of each system, taken back to back so that the noise is similar. */
 export interface Repetition {
   readonly gong: Measurement;
-  /** Undefined where etcd is not installed. */
+  /** Undefined if etcd is not installed. */
   readonly etcd: Measurement | undefined;
-  /** Of another checkout, where one is asked for. */
+  /** The nodes of the checkout given by `--against`. */
   readonly other?: Measurement | undefined;
   readonly bare: Measurement;
 }
 
-/** Others on the machine may use so many cores before a repetition is marked. */
+/** A repetition counts as disturbed if other programs used more cores than this. */
 export const OTHERS_CORES_MAX = 0.35;
 
 export function isQuiet({ gong, etcd, other, bare }: Repetition): boolean {
@@ -28,40 +27,36 @@ export function isQuiet({ gong, etcd, other, bare }: Repetition): boolean {
   );
 }
 
-/** A median with the extremes. */
 export interface Spread {
   readonly median: number;
   readonly min: number;
   readonly max: number;
 }
 
-/** Undefined for no numbers. */
+/** Returns the median and the extremes, or undefined for an empty list. */
 export function spreadOf(numbers: readonly number[]): Spread | undefined {
   if (numbers.length === 0) return undefined;
   return { median: median(numbers), min: Math.min(...numbers), max: Math.max(...numbers) };
 }
 
-/** What the repetitions of a cell say together. */
+/** The aggregated repetitions of one combination. */
 export interface CellFigures {
   readonly cell: Cell;
-  /** All of them that count: the quiet ones, or all when none was quiet. */
+  /** The number of repetitions used: the undisturbed ones, or all if there are none. */
   readonly counted: number;
   readonly quiet: number;
   readonly gong: Measurement;
   readonly etcd: Measurement | undefined;
   readonly other: Measurement | undefined;
   readonly bare: Measurement;
-  /** Ours to etcd's, within each repetition. */
+  /** The ratio of the reference node to etcd, taken within each repetition. */
   readonly throughputToEtcd: Spread | undefined;
   readonly p99ToEtcd: Spread | undefined;
-  /** Of server CPU for a request: who shares the host's cores only ever adds to it. */
-  readonly gongMicroseconds: Spread;
-  readonly etcdMicroseconds: Spread | undefined;
   readonly throughputToOther: Spread | undefined;
   readonly throughputToBare: Spread | undefined;
 }
 
-/** @param repetitions - at least one */
+/** Aggregates at least one repetition. */
 export function figuresOf(cell: Cell, repetitions: readonly Repetition[]): CellFigures {
   const quiet = repetitions.filter(isQuiet);
   const counted = quiet.length > 0 ? quiet : repetitions;
@@ -81,11 +76,6 @@ export function figuresOf(cell: Cell, repetitions: readonly Repetition[]): CellF
     bare: medianOf(counted.map(({ bare }) => bare)),
     throughputToEtcd: toEtcd('requestsPerSecond'),
     p99ToEtcd: toEtcd('p99Ms'),
-    gongMicroseconds: defined(
-      spreadOf(counted.map(({ gong }) => gong.serverMicroseconds)),
-      'at least one repetition',
-    ),
-    etcdMicroseconds: spreadOf(etcds.map((etcd) => etcd.serverMicroseconds)),
     throughputToOther: spreadOf(
       counted.flatMap(({ gong, other }) =>
         other === undefined ? [] : gong.requestsPerSecond / other.requestsPerSecond,
@@ -97,7 +87,7 @@ export function figuresOf(cell: Cell, repetitions: readonly Repetition[]): CellF
   };
 }
 
-/** Field by field: each figure is the median of its own. */
+/** Takes the median of each field separately. */
 function medianOf(measurements: readonly Measurement[]): Measurement {
   const of = (read: (one: Measurement) => number): number => median(measurements.map(read));
   const synced = measurements.flatMap(({ requestsPerSync }) => requestsPerSync ?? []);

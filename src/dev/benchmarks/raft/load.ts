@@ -5,34 +5,33 @@ import type { Operation, System } from './system.ts';
 export interface LoadOptions {
   readonly operation: Operation;
   readonly connections: number;
-  /** Under load before it counts. */
+  /** The duration of load before the measured interval. */
   readonly leadInMs: number;
   readonly measuredMs: number;
   /**
-   * Whether the requests are dealt out to the connections, like those of clients that were recorded. By
-   * default each connection sends all of them.
+   * Whether the requests are divided among the connections. By default each connection sends all of
+   * them.
    */
   readonly isDealt?: boolean;
 }
 
-/** One measurement of one system. Times are in the units that their names say. */
 export interface Measurement {
   readonly requestsPerSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** CPU of all processes of the system, for one request. */
+  /** The CPU time of all the system's processes, per request. */
   readonly serverMicroseconds: number;
-  /** CPU of the load generator, for one request. */
+  /** The CPU time of the load generator, per request. */
   readonly generatorMicroseconds: number;
-  /** Cores that neither the system nor the generator used. */
+  /** The cores that other programs used. */
   readonly othersCores: number;
-  /** Requests for each sync of the leader's log; undefined where it did not sync. */
+  /** The requests per fsync of the leader's log; undefined if it did not sync. */
   readonly requestsPerSync: number | undefined;
-  /** Answers other than 200, time-outs, and connections that broke. */
+  /** The number of non-200 responses, timeouts and broken connections. */
   readonly failures: number;
 }
 
-/** Closed-loop load on one system from this process. */
+/** Measures one system under a closed-loop load from this process. */
 export async function measureLoad(system: System, options: LoadOptions): Promise<Measurement> {
   const { operation, connections, leadInMs, measuredMs, isDealt = false } = options;
   const requests = system.requestsFor(operation);
@@ -76,7 +75,8 @@ export async function measureLoad(system: System, options: LoadOptions): Promise
     serverMicroseconds: (serverSeconds / count) * 1e6,
     generatorMicroseconds: (generatorSeconds / count) * 1e6,
     othersCores: Math.max(0, others / seconds),
-    // The second count comes a little later than the last request that counts.
+    // The second fsync count is read slightly after the interval, so the requests are scaled to
+    // match.
     requestsPerSync:
       synced === undefined ? undefined : (count * (syncedMs / 1000 / seconds)) / synced,
     failures: counts.failed + counts.unanswered + leadIn.failed + leadIn.unanswered,

@@ -1,32 +1,31 @@
-// Three of our nodes and three etcd nodes under the same load: npm run bench:raft [-- --short …]
+// Compares three reference nodes with three etcd nodes: npm run bench:raft [-- --short …]
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { bringUp, endOnSignals, RESULTS } from './bring-up.ts';
 import { startBareSystem } from './bare-system.ts';
-import { etcdVersion } from './etcd-nodes.ts';
+import { bringUp, endOnSignals, etcdVersion, RESULTS } from './bring-up.ts';
 import { type Cell, type CellFigures, figuresOf, isQuiet, OTHERS_CORES_MAX } from './figures.ts';
 import { goalsOf, hasMust } from './goals.ts';
-import type { GongNodes } from './gong-nodes.ts';
 import { measureLoad } from './load.ts';
 import { measureRounds, type Systems } from './rounds.ts';
-import { KEYS, type Operation, OPERATIONS } from './system.ts';
 import { GATEWAY_NOTE, tableHead, tableRows } from './table.ts';
+import { type Operation, OPERATIONS, type System } from './system.ts';
+import { claimPorts } from '../../../clusters/local/ports.ts';
+import { defined } from '../../../lib/assert.ts';
 
 const HELP = `npm run bench:raft -- [options]
 
-  --short               one repetition of a second each, at 1 and 64 connections
-  --repetitions N       of which the medians count (default 5); twice as many of what must be reached
+  --short               one repetition of one second, at 1 and 64 connections
+  --repetitions N       the median is reported (default 5); required goals get twice as many
   --connections N,…     default 1,16,64,256
   --operations TEXT,…   default write,linearizable read,stale read
-  --seconds N           measured, of each system in each repetition (default 2)
-  --minutes N           nothing more is begun after so long (default 11)
-  --json FILE           default results/bench-raft.json
-  --against DIRECTORY   another checkout of Gong, with its dependencies: its nodes take turns with ours,
-                        which must not be slower
-  --profile             our nodes write CPU profiles into results/bench-raft-profiles
-  GONG_REQUIRE=etcd     etcd that is not installed is a failure
+  --seconds N           the duration of each measurement (default 2)
+  --minutes N           start no measurement after this time (default 11)
+  --json FILE           the result file (default results/bench-raft.json)
+  --against DIRECTORY   also measure another installed checkout of Gong; this one must not be slower
+  --profile             write CPU profiles of the nodes to results/bench-raft-profiles
+  GONG_REQUIRE=etcd     fail if etcd is not installed
 `;
 
 const { values } = parseArgs({
@@ -73,7 +72,7 @@ const operations = values.operations
 const chosen: readonly Cell[] = operations.flatMap((operation) =>
   connections.map((count) => ({ operation, connections: count })),
 );
-/** What must be reached is measured twice in every turn, at its beginning and at its end. */
+/** Combinations with a required goal are measured twice in each round. */
 const cells: readonly Cell[] = [...chosen, ...chosen.filter(hasMust)];
 const deadlineMs = performance.now() + 60_000 * numberOf('minutes', values.minutes);
 const PROFILES = path.join(RESULTS, 'bench-raft-profiles');
@@ -81,11 +80,11 @@ const PROFILES = path.join(RESULTS, 'bench-raft-profiles');
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 if (values.against !== undefined && !existsSync(path.join(values.against, 'node_modules'))) {
-  usage(`${values.against} is no checkout of Gong with its dependencies: run npm ci there`);
+  usage(`${values.against} is not an installed checkout of Gong: run npm ci there`);
 }
 
-/** Every key has its value, and a node's own answers are what the bare server gives. */
-async function fill(gong: GongNodes): Promise<{ readonly write: string; readonly read: string }> {
+/** Writes every key, and returns a node's responses for the bare server to repeat. */
+async function fill(gong: System): Promise<{ readonly write: string; readonly read: string }> {
   const url = await gong.leaderUrl();
   let write = '';
   for (const { method, path: at, body } of gong.requestsFor('write')) {
@@ -93,10 +92,11 @@ async function fill(gong: GongNodes): Promise<{ readonly write: string; readonly
       await fetch(url + at, { method, ...(body === undefined ? {} : { body }) })
     ).text();
   }
-  return { write, read: await (await fetch(`${url}/kv/${KEYS[0] ?? ''}`)).text() };
+  const [read] = gong.requestsFor('linearizable read');
+  return { write, read: await (await fetch(`${url}${read?.path}`)).text() };
 }
 
-/** Compilers have seen everything, and etcd's keys are there, before it counts. */
+/** Warms up the JIT compilers, and writes etcd's keys. */
 async function warmUp({ gong, etcd, other, bare }: Systems): Promise<void> {
   for (const operation of OPERATIONS) {
     for (const system of [gong, etcd, other, bare]) {
@@ -109,14 +109,15 @@ async function warmUp({ gong, etcd, other, bare }: Systems): Promise<void> {
 
 async function measure(): Promise<readonly CellFigures[]> {
   await using clusters = await bringUp({
-    say,
+    log: say,
     against: values.against,
     ...(values.profile ? { execArgv: ['--cpu-prof', `--cpu-prof-dir=${PROFILES}`] } : {}),
   });
   const { gong, etcd, other } = clusters;
+  await using claimed = await claimPorts(1);
   await using bare = await startBareSystem({
     directory: clusters.directory,
-    port: clusters.sparePort,
+    port: defined(claimed.ports[0], 'one port was claimed'),
     requestsFor: (operation) => gong.requestsFor(operation),
     answers: await fill(gong),
   });
@@ -125,7 +126,7 @@ async function measure(): Promise<readonly CellFigures[]> {
   const found = await measureRounds(systems, {
     cells,
     repetitions,
-    // A measurement begins and ends with connections, for which the servers' code is compiled anew.
+    // New connections deoptimize the servers' code, so each measurement needs a lead-in.
     leadInMs: values.short ? 200 : 1000,
     measuredMs: 1000 * seconds,
     deadlineMs,
@@ -166,9 +167,9 @@ const all = await measure();
 say(tableHead());
 for (const figures of all) say(tableRows(figures));
 say(`\n${GATEWAY_NOTE}`);
-say('The ceiling is a bare node:http server that answers our bodies to the same load.');
+say('The ceiling is a bare node:http server that returns the same bodies under the same load.');
 if (all.some(({ quiet }) => quiet === 0)) {
-  say(`*  others used more than ${OTHERS_CORES_MAX} core in every repetition`);
+  say(`*  other programs used more than ${OTHERS_CORES_MAX} cores in every repetition`);
 }
 const goals = all.flatMap(goalsOf);
 for (const { says, isMust, isMet } of goals) {
@@ -178,6 +179,6 @@ const failures = all.reduce(
   (sum, { gong, etcd, bare }) => sum + gong.failures + (etcd?.failures ?? 0) + bare.failures,
   0,
 );
-if (failures > 0) say(`${failures} requests failed: the figures are not to be trusted`);
+if (failures > 0) say(`${failures} requests failed: the figures are not reliable`);
 say(values.json);
 process.exit(failures > 0 || goals.some(({ isMust, isMet }) => isMust && !isMet) ? 1 : 0);

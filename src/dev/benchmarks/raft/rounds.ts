@@ -11,20 +11,19 @@ export interface Systems {
 }
 
 export interface RoundsOptions {
-  /** In the order of a turn; one may come several times. */
+  /** The combinations of one round, in order. A combination may occur several times. */
   readonly cells: readonly Cell[];
   readonly repetitions: number;
   readonly leadInMs: number;
   readonly measuredMs: number;
-  /** When `performance.now()` shows it, nothing more is begun. */
+  /** No measurement starts after this value of `performance.now()`. */
   readonly deadlineMs: number;
   readonly told: (cell: Cell, repetition: Repetition) => void;
 }
 
 /**
- * Measures every cell so many times. Within a repetition the systems take turns right after each
- * other, another one first each time; repetitions of a cell lie far apart. When all are done, those
- * that others on the machine disturbed are repeated while there is time.
+ * Measures every combination `repetitions` times. Within a repetition the systems run back to back,
+ * in rotating order. Disturbed repetitions are repeated afterwards, while time remains.
  */
 export async function measureRounds(
   systems: Systems,
@@ -40,7 +39,7 @@ export async function measureRounds(
   };
   for (let turn = 0; turn < repetitions; turn++) {
     for (const cell of cells) {
-      // Each cell once, whatever the time.
+      // Every combination is measured at least once, regardless of the deadline.
       if (turn > 0 && performance.now() > deadlineMs) return found;
       await repeat(cell, turn);
     }

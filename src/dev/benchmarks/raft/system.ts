@@ -1,76 +1,99 @@
-import type { ServerProcess } from '../../../experiments/bench/load/server-process.ts';
+import path from 'node:path';
+import type { HttpRequest } from '../../../contracts/target.ts';
+import { defined } from '../../../lib/assert.ts';
+import { SECOND } from '../../../lib/duration.ts';
+import { makeEtcdTarget } from '../../../targets/etcd/index.ts';
+import { makeRaftTarget } from '../../../targets/raft/index.ts';
+import { Nodes, type NodesOptions } from '../../nodes.ts';
 
-/** What clients do. `stale` is what etcd calls serializable: answered by the node that is asked. */
+/** A stale read, which etcd calls serializable, is served by the node that receives it. */
 export const OPERATIONS = ['write', 'linearizable read', 'stale read'] as const;
 export type Operation = (typeof OPERATIONS)[number];
 
-/** One HTTP request, as often as it is sent. */
-export interface PreparedRequest {
-  readonly method: 'GET' | 'PUT' | 'POST';
-  readonly path: string;
-  readonly body?: string;
-}
-
-/** A store that runs and is measured. */
+/** A running store under measurement. */
 export interface System extends AsyncDisposable {
   readonly name: string;
-  /** Where load goes: the leader's address, looked up before each measurement. */
-  leaderUrl(): Promise<string>;
-  /** Over all keys, in turn. */
-  requestsFor(operation: Operation): readonly PreparedRequest[];
   readonly pids: readonly number[];
-  /** Syncs of the leader's log since it began; undefined where nothing is stored. */
+  /** Looks up the current leader, which receives the load. */
+  leaderUrl(): Promise<string>;
+  /** Returns one request for each key. */
+  requestsFor(operation: Operation): readonly HttpRequest[];
+  /** Returns the fsync count of the leader's log, or undefined if the system stores nothing. */
   syncs(): Promise<number | undefined>;
 }
 
-/** A leader that got SIGKILL. */
-export interface Killed {
-  readonly killedMs: number;
-  /** Starts that node again. */
-  readonly restart: () => Promise<void>;
+export interface ClusterSystem extends System {
+  readonly nodes: Nodes;
 }
 
-/** Keys and the value that every write has: the same for all systems. */
-export const KEYS: readonly string[] = Array.from({ length: 32 }, (_, i) => `bench-${100 + i}`);
-export const VALUE: string = 'v'.repeat(64);
+/** All systems use the same keys and value. */
+const KEYS = Array.from({ length: 32 }, (_, i) => `bench-${100 + i}`);
+const VALUE = 'v'.repeat(62);
+/** The settings are explicit, so that a comparison does not change with the defaults. */
+const RAFT_SETTINGS = {
+  'raft.fsync': 'always',
+  'raft.heartbeatInterval': '100ms',
+  'raft.electionTimeout': '1000..2000ms',
+};
+const ETCD_SETTINGS = { 'etcd.heartbeatInterval': '100ms', 'etcd.electionTimeout': '1000ms' };
 
-/** @throws Error when the answer is not 200 */
-export async function fetchJson(
-  url: string,
-  init?: { readonly method: string; readonly body: string },
-): Promise<Readonly<Record<string, unknown>>> {
-  const response = await fetch(url, { ...init, signal: AbortSignal.timeout(2000) });
-  if (!response.ok) throw new Error(`${url}: ${response.status} ${await response.text()}`);
-  return (await response.json()) as Readonly<Record<string, unknown>>;
+export interface RaftSystemOptions extends Pick<NodesOptions, 'directory' | 'settings'> {
+  /** The checkout whose nodes are started. The default is this one. */
+  readonly root?: string;
+  /** Flags for Node, such as `--cpu-prof`. */
+  readonly execArgv?: readonly string[] | undefined;
 }
 
-/** Asks until the answer is no error and not undefined. @throws Error after `limitMs` */
-export async function eventually<T>(
-  what: string,
-  ask: () => Promise<T | undefined>,
-  limitMs = 20_000,
-): Promise<T> {
-  const deadline = performance.now() + limitMs;
-  for (let cause: unknown; ;) {
-    try {
-      const found = await ask();
-      if (found !== undefined) return found;
-    } catch (error) {
-      cause = error;
-    }
-    if (performance.now() > deadline) throw new Error(`${what}: not in ${limitMs} ms`, { cause });
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+export function startRaftSystem(options: RaftSystemOptions): Promise<ClusterSystem> {
+  const { root, directory, settings, execArgv = [] } = options;
+  const raft = makeRaftTarget(root && path.join(root, 'src/raft/node/main.ts'));
+  const launch: typeof raft.launch = (request) => {
+    const spec = raft.launch(request);
+    return { ...spec, args: [...execArgv, ...spec.args] };
+  };
+  return startSystem(root === undefined ? 'gong' : 'other gong', 'stale', {
+    target: { ...raft, launch },
+    directory,
+    settings: { ...RAFT_SETTINGS, ...settings },
+  });
 }
 
-/** Ends all, even when one of them cannot be ended. */
-export async function endAll(processes: Iterable<ServerProcess>): Promise<void> {
-  await Promise.allSettled([...processes].map((one) => one[Symbol.asyncDispose]()));
+export function startEtcdSystem(directory: string, count = 3): Promise<ClusterSystem> {
+  const options = { target: makeEtcdTarget(), directory, count, settings: ETCD_SETTINGS };
+  return startSystem('etcd', 'serializable', options);
 }
 
-/** `--name value` for each; a list repeats its flag. */
-export function flagsOf(values: Readonly<Record<string, string | readonly string[]>>): string[] {
-  return Object.entries(values).flatMap(([name, value]) =>
-    (typeof value === 'string' ? [value] : value).flatMap((one) => [`--${name}`, one]),
-  );
+async function startSystem(
+  name: string,
+  staleReadMode: string,
+  options: NodesOptions,
+): Promise<ClusterSystem> {
+  const nodes = await Nodes.start(options);
+  const { target, cluster } = nodes;
+  return {
+    name,
+    nodes,
+    get pids() {
+      return nodes.pids;
+    },
+    leaderUrl: () => nodes.leaderUrl(),
+    requestsFor(operation) {
+      const readMode = operation === 'stale read' ? staleReadMode : 'linearizable';
+      const call =
+        operation === 'write' ? { f: 'write', value: VALUE } : { f: 'read', value: null };
+      return KEYS.map((key) => {
+        const request = target.requests?.requestOf(
+          { ...call, key },
+          { readMode, model: 'register' },
+        );
+        return defined(request, `${name} has prepared requests`);
+      });
+    },
+    syncs: async () => target.logSyncs?.(await nodes.leaderUrl(), 2 * SECOND),
+    async [Symbol.asyncDispose]() {
+      await using _nodes = nodes;
+      // A node writes its CPU profile only when it exits normally.
+      await Promise.all(cluster.nodes.map((node) => cluster.processes.stop?.(node, 2 * SECOND)));
+    },
+  };
 }

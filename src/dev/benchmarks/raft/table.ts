@@ -1,7 +1,7 @@
 import type { CellFigures, Spread } from './figures.ts';
 import type { Measurement } from './load.ts';
 
-/** Said wherever a ratio to etcd is. */
+/** This note accompanies every ratio to etcd. */
 export const GATEWAY_NOTE =
   "Ratios are to etcd's JSON gateway: etcd's own gRPC clients are up to 2.2 × faster than it.";
 
@@ -29,7 +29,6 @@ function line(cells: readonly string[]): string {
     .trimEnd();
 }
 
-/** Two lines of headings. */
 export function tableHead(): string {
   const above = COLUMNS.map(([name]) =>
     name === 'throughput' || name === 'p99' ? "of etcd's" : '',
@@ -37,7 +36,7 @@ export function tableHead(): string {
   return `${line(above)}\n${line(COLUMNS.map(([name]) => name))}`;
 }
 
-/** A line for each system; the ratios stand in ours. A cell that others disturbed is marked. */
+/** Formats one line for each system, and marks a disturbed combination with `*`. */
 export function tableRows(figures: CellFigures): string {
   const { cell, gong, etcd, other, bare, throughputToEtcd, p99ToEtcd } = figures;
   const { throughputToBare, throughputToOther } = figures;

@@ -1,22 +1,24 @@
 import http from 'node:http';
-import type { PreparedRequest } from './system.ts';
+import type { HttpRequest } from '../../../contracts/target.ts';
 
-/** One write that was acknowledged. */
 export interface Acknowledged {
   readonly sentMs: number;
   readonly acknowledgedMs: number;
 }
 
-/** Shorter than a request waits at a node that knows no leader: the next one finds the new leader. */
+/**
+ * The timeout is shorter than a request's wait at a leaderless node, so a later request finds the
+ * new leader first.
+ */
 const TIMEOUT_MS = 1000;
 
 /**
- * Writes without waiting for answers, one every so often, to the nodes in turn. What is not acknowledged
- * is forgotten: a store without a leader answers late, or never.
+ * Sends writes at a fixed interval to the nodes in rotation, without waiting for responses.
+ * Unacknowledged writes are ignored.
  */
 export class SteadyWriter implements Disposable {
   readonly acknowledged: Acknowledged[] = [];
-  readonly #requests: readonly PreparedRequest[];
+  readonly #requests: readonly HttpRequest[];
   readonly #agent = new http.Agent({ keepAlive: true });
   readonly #timer: NodeJS.Timeout;
   #urls: readonly string[];
@@ -25,7 +27,7 @@ export class SteadyWriter implements Disposable {
 
   constructor(options: {
     readonly urls: readonly string[];
-    readonly requests: readonly PreparedRequest[];
+    readonly requests: readonly HttpRequest[];
     readonly everyMs: number;
   }) {
     this.#urls = options.urls;
@@ -33,12 +35,12 @@ export class SteadyWriter implements Disposable {
     this.#timer = setInterval(() => this.#write(), options.everyMs);
   }
 
-  /** From now on only these are written to. */
+  /** Restricts later writes to these nodes. */
   turnTo(urls: readonly string[]): void {
     this.#urls = urls;
   }
 
-  /** The first write that was sent at `sinceMs` or later and is acknowledged. */
+  /** Waits for the acknowledgement of a write that was sent at `sinceMs` or later. */
   nextAcknowledged(sinceMs: number): Promise<Acknowledged> {
     const found = this.acknowledged.find(({ sentMs }) => sentMs >= sinceMs);
     if (found !== undefined) return Promise.resolve(found);
@@ -82,7 +84,7 @@ export class SteadyWriter implements Disposable {
   }
 }
 
-/** The longest time between two acknowledgements that follow each other, the instants in any order. */
+/** Returns the longest gap between consecutive timestamps, which may be given in any order. */
 export function longestGapMs(acknowledgedMs: readonly number[]): number {
   const sorted = acknowledgedMs.toSorted((a, b) => a - b);
   let longest = 0;

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 
-/** The cores that this process may use, as `taskset` tells; undefined where there is no such program. */
+/** Lists the cores that this process may use. Returns undefined if `taskset` is missing. */
 function cores(): readonly number[] | undefined {
   const { status, stdout } = spawnSync('taskset', ['-cp', String(process.pid)], {
     encoding: 'utf8',
@@ -19,10 +19,10 @@ function restrictTo(list: readonly number[]): boolean {
 }
 
 /**
- * Does something on so many cores: all threads of the process, those included that compile and collect
- * garbage, and those that are started meanwhile.
+ * Runs `work` with all threads of the process restricted to `count` cores, including compiler and
+ * GC threads.
  *
- * @returns what it gave, and whether the process could be restricted
+ * @returns the result, and whether the restriction was possible
  */
 export async function onCores<T>(
   count: number,

@@ -1,4 +1,5 @@
-// How fast simulated time passes: npm run bench:sim [-- --nodes N,… --seeds N --seconds N --short --json]
+// Measures the simulator's speed: npm run bench:sim [-- --nodes N,… --seeds N --seconds N --short
+// --json]
 import { parseArgs } from 'node:util';
 import { SECOND } from '../../../lib/duration.ts';
 import { measureSize, measureThreads, type Row, type Threads } from './measure.ts';
@@ -16,7 +17,7 @@ const sizes = values.nodes.split(',').map(Number);
 const seedCount = Number(values.seeds ?? (values.short ? 2 : 20));
 const simTimeNs = Number(values.seconds ?? (values.short ? 20 : 120)) * SECOND;
 const seeds = Array.from({ length: seedCount }, (_, i) => String(i + 1));
-/** The whole runs of threads take long enough that loading them matters little. */
+/** With five nodes, a run is long enough that thread startup is negligible. */
 const THREADS_NODES = 5;
 
 const say = (text: string): void => {
@@ -34,7 +35,7 @@ say(
     'faults, invariants, coverage and judge included; one thread',
 );
 line(['nodes', 'sim s / CPU s', 'events / CPU s', 'events / sim s', 'ops / sim s', 'ns / event']);
-// The compiler has seen everything once before it counts.
+// This run warms up the JIT compiler.
 await measureSize(5, { seeds: ['warm', 'up'], simTimeNs });
 const rows: Row[] = [];
 for (const nodes of sizes) {
@@ -51,7 +52,7 @@ for (const nodes of sizes) {
 }
 const threads: Threads = await measureThreads({
   nodes: THREADS_NODES,
-  // Twice as many: where one thread runs out of seeds, the other has a few left.
+  // Twice as many seeds keep both threads busy until near the end.
   seeds: Array.from({ length: 2 * seedCount }, (_, i) => String(i + 1)),
   simTimeNs,
   rounds: values.short ? 1 : 3,
@@ -60,5 +61,6 @@ say(
   `${THREADS_NODES} nodes, as seeds draw their rates: ${Math.round(threads.one)} simulated seconds per ` +
     `second of wall time on one core, ${Math.round(threads.two)} on two: ${threads.gain.toFixed(2)} times`,
 );
-if (!threads.isRestricted) say('without taskset: the one thread used part of the second core, too');
+if (!threads.isRestricted)
+  say('taskset is missing: the single-thread run also used part of the second core');
 if (values.json) process.stdout.write(`${JSON.stringify({ rows, threads })}\n`);

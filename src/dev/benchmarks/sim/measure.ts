@@ -4,10 +4,10 @@ import { onCores } from './cores.ts';
 import { drawScenario, hunt, runScenario, type Scenario } from '../../../sim/search/index.ts';
 
 const OPERATIONS_PER_SECOND = 50;
-/** Enough that slow machines do not hold the rate back. */
+/** The number of clients must be high enough that slow simulated machines do not limit the rate. */
 const CLIENTS_MIN = 10;
 
-/** What seeds of one cluster size cost, all of them together. */
+/** The cost of all seeds for one cluster size. */
 export interface Row {
   readonly nodes: number;
   readonly simulatedSeconds: number;
@@ -18,17 +18,17 @@ export interface Row {
   readonly operationsPerSimulated: number;
 }
 
-/** What a second core brings; medians. */
+/** The speedup from a second core, as medians. */
 export interface Threads {
-  /** Simulated seconds per second of wall time: one thread on one core, two on two. */
+  /** Simulated seconds per second of wall time, with one thread and with two. */
   readonly one: number;
   readonly two: number;
   readonly gain: number;
-  /** Whether the process could be held to one core; otherwise the first used part of the other one, too. */
+  /** Whether the single-thread run was restricted to one core. */
   readonly isRestricted: boolean;
 }
 
-/** As the seed draws it, faults and machines and all; but the rate is the same for all seeds. */
+/** Draws a scenario from the seed, but with the same operation rate for all seeds. */
 function scenarioOf(seed: string, nodes: number, simTimeNs: number): Scenario {
   const scenario = drawScenario(seed, { nodes, simTimeNs });
   const { load } = scenario;
@@ -43,9 +43,8 @@ function scenarioOf(seed: string, nodes: number, simTimeNs: number): Scenario {
 }
 
 /**
- * Runs seeds one after the other in this thread: simulation, invariants, coverage and judge.
- *
- * @throws when a seed breaks something: what it costs means nothing then
+ * Runs the seeds sequentially in this thread, with invariants, coverage and checker. Throws on a
+ * violation, which would make the cost meaningless.
  */
 export async function measureSize(
   nodes: number,
@@ -64,7 +63,7 @@ export async function measureSize(
     events += result.events;
     for (const { type } of result.history) if (type === 'invoke') operations += 1;
   }
-  // All threads of the process: the runtime compiles and collects garbage on others.
+  // The CPU time includes the compiler and GC threads.
   const { user, system } = process.cpuUsage(before);
   const cpuSeconds = (user + system) / 1e6;
   const simulatedSeconds = simulatedNs / SECOND;
@@ -80,8 +79,8 @@ export async function measureSize(
 }
 
 /**
- * The same seeds by one thread on one core and by two on two, as `gong sim` runs them, loading included.
- * The runtime compiles and collects garbage on threads of its own: they must fit on that core, too.
+ * Runs the same seeds with one thread on one core and with two on two, as `gong sim` does,
+ * including thread startup.
  */
 export async function measureThreads(given: {
   readonly nodes: number;

@@ -8,7 +8,7 @@ import { readHistory } from '../../../analysis/histories/read.ts';
 
 const PIECE_BYTES = 16 * 1024 * 1024;
 const PIECES = 128;
-/** Texts that are repeated to 2 GiB, which compress to some kilobytes. */
+/** Each text is repeated to 2 GiB, which compresses to a few kilobytes. */
 const FILLINGS = [
   ' ',
   '\n',
@@ -28,7 +28,7 @@ export interface Bomb {
   readonly message: string;
 }
 
-/** Reads small files that decompress to 2 GiB. Each must be refused quickly. */
+/** Reads small files that decompress to 2 GiB. The reader must reject each quickly. */
 export async function* tryBombs(): AsyncGenerator<Bomb, void, void> {
   for (const filling of FILLINGS) {
     const text = Buffer.from(filling.repeat(Math.ceil(PIECE_BYTES / filling.length)));

@@ -1,4 +1,4 @@
-// Gives the readers of histories damaged files, and says what became of them: npm run fuzz:histories -- --inputs 200000
+// Fuzzes the history readers with damaged files: npm run fuzz:histories -- --inputs 200000
 import { parseArgs } from 'node:util';
 import { tryBombs } from './bombs.ts';
 import { mutated, samples } from './samples.ts';
@@ -28,7 +28,7 @@ for (let input = 0; input < inputs; input++) {
     fates[tryInput(bytes, sample.hasLines)]++;
   } catch (error) {
     const text = new TextDecoder().decode(bytes.subarray(0, 3000));
-    say(`input ${input} of --seed ${seed} (${sample.format}) did harm: ${String(error)}\n${text}`);
+    say(`input ${input} of --seed ${seed} (${sample.format}) failed: ${String(error)}\n${text}`);
     throw error;
   }
   const ms = performance.now() - begin;
@@ -45,8 +45,9 @@ if (!values['no-bombs']) {
     if (bomb.ms > slowestBomb.ms) slowestBomb = bomb;
   }
   say(
-    `${count} bombs refused, the slowest after ${slowestBomb.ms.toFixed(0)} ms (${slowestBomb.what})`,
+    `${count} compression bombs rejected, the slowest after ${slowestBomb.ms.toFixed(0)} ms ` +
+      `(${slowestBomb.what})`,
   );
 }
-say(`memory at most: ${(process.resourceUsage().maxRSS / 1024).toFixed(0)} MiB`);
-say(`no harm by ${inputs} inputs`);
+say(`peak memory: ${(process.resourceUsage().maxRSS / 1024).toFixed(0)} MiB`);
+say(`passed ${inputs} inputs`);

@@ -7,7 +7,7 @@ import {
 import { mulberry32 } from '../../../../checker/testing/generate.ts';
 import { simulateEvents } from '../../../../checker/testing/simulate.ts';
 
-/** A history as a file of some format. */
+/** A history file in one of the supported formats. */
 export interface Sample {
   readonly format: FormatName;
   readonly text: string;
@@ -17,12 +17,12 @@ export interface Sample {
 
 const MODELS = ['register', 'cas-register', 'kv', 'queue', 'set', 'mutex', 'txn-kv'];
 
-/** One small history of each model, in every format. */
+/** Generates one small history of each model, in every format. */
 export function samples(seed: number): readonly Sample[] {
   return [{ format: 'etcd', text: etcdReport(), hasLines: false }, ...ofModels(seed)];
 }
 
-/** The operations of a client that writes and reads one key, in the format of etcd's robustness tests. */
+/** Generates writes and reads of one key, in the format of etcd's robustness tests. */
 function etcdReport(): string {
   const operations = Array.from({ length: 6 }, (_, i) => {
     const isRead = i % 2 === 1;
@@ -69,7 +69,7 @@ function ofModels(seed: number): readonly Sample[] {
   });
 }
 
-/** A table with one line for each operation, not for each event. */
+/** Formats the events as a CSV table with one row for each operation. */
 function intervals(events: readonly HistoryEvent[]): string {
   const begins = new Map<HistoryEvent['process'], HistoryEvent>();
   const rows: string[] = [];
@@ -85,7 +85,6 @@ function intervals(events: readonly HistoryEvent[]): string {
   return `process,type,f,input,output,start,end\n${rows.join('\n')}\n`;
 }
 
-/** Damages a file as a broken disk, an editor or an attacker might. */
 type Mutation = (bytes: Uint8Array, random: () => number) => Uint8Array;
 
 const TOKENS = '{ } [ ] ( ) " \\ : ; , # #_ ## nil null true :ok :invoke "type":"ok" NaN - 1e999'
@@ -99,7 +98,7 @@ const MUTATIONS: readonly Mutation[] = [
     flipped[at] = (flipped[at] as number) ^ (1 << Math.floor(8 * random()));
     return flipped;
   },
-  // Cut off the end, repeat a part, take a part out.
+  // The next mutations truncate the file, repeat a range, and remove a range.
   (bytes, random) => bytes.subarray(0, placeIn(bytes, random)),
   (bytes, random) => {
     const [from, to] = rangeIn(bytes, random);
@@ -111,7 +110,7 @@ const MUTATIONS: readonly Mutation[] = [
     const at = placeIn(bytes, random);
     return spliced(bytes, at, at, bytesOf(token));
   },
-  // Insert deep nesting (closed or not), a huge number, or bytes that are not text.
+  // The next mutations insert deep nesting, a huge number, and invalid UTF-8.
   (bytes, random) => {
     const [open, close] = random() < 0.5 ? ['[', ']'] : ['{"a":', '}'];
     const at = placeIn(bytes, random);

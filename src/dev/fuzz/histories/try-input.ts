@@ -9,7 +9,7 @@ import {
   type FormatName,
 } from '../../../../checker/index.ts';
 
-/** What became of an input: refused with a reason, or judged. */
+/** The outcome of reading and checking one fuzzed input. */
 export type Fate = 'refused' | 'no model' | 'judged';
 
 const HEAD = 1 << 16;
@@ -17,10 +17,11 @@ const HEAD = 1 << 16;
 const EVENT = /(?:^|[\s,:"])(?:invoke|ok|fail|info)(?:[\s,"]|$)/;
 
 /**
- * Reads bytes as `gong check` does, and judges what they hold.
+ * Reads and checks bytes as `gong check` does.
  *
- * @param hasLines - whether each event stands on a line of its own
- * @throws when the reader or the checker throws, or when events were left out without a remark: all are bugs
+ * @param hasLines - whether each event is on its own line
+ * @throws on a bug: an exception in the reader or checker, or events that are dropped without a
+ *   warning
  */
 export function tryInput(bytes: Uint8Array, hasLines: boolean): Fate {
   const format: FormatName | undefined = detectFormat(
@@ -39,7 +40,8 @@ export function tryInput(bytes: Uint8Array, hasLines: boolean): Fate {
     // Skip the column names of CSV files: damage may make them look like an event.
     const told = lines.slice(format === 'csv' ? 1 : 0).filter((line) => EVENT.test(line)).length;
     const read = events + (torn ? 1 : 0);
-    if (told > read) throw new Error(`${told} lines tell an event, and ${events} were read`);
+    if (told > read)
+      throw new Error(`${told} lines contain an event, but only ${events} were read`);
   }
   const model = inferModel(new Set(columns.functions), unlikeOperations(columns));
   if (model === undefined || findMalformed(columns, model) !== undefined) return 'no model';
@@ -50,6 +52,7 @@ export function tryInput(bytes: Uint8Array, hasLines: boolean): Fate {
 }
 
 function mustTell(message: string): Fate {
-  if (message === '' || message.includes('\n    at ')) throw new Error(`an empty word: ${message}`);
+  if (message === '' || message.includes('\n    at '))
+    throw new Error(`the error message is empty or has a stack: ${message}`);
   return 'refused';
 }

@@ -1,14 +1,13 @@
 import net from 'node:net';
 
-/** A connection that neither side ends: the node waits for something that nobody sends, for ever. */
+/** A connection that stays open this long counts as a hang of the node. */
 const HANG_MS = 20_000;
 
 /**
- * Sends that on a connection of its own, and waits for its end.
+ * Sends the bytes on a new connection, and returns the response once the connection closes.
  *
- * @param quietMs - how long to wait for more of an answer before this side ends it; 0 when none is expected
- * @returns what came back
- * @throws when the node does not let go of the connection
+ * @param quietMs - the idle time before this side closes; 0 if no response is expected
+ * @throws if the node does not close the connection
  */
 export async function sendAlone(port: number, bytes: Uint8Array, quietMs: number): Promise<string> {
   const socket = net.connect({ port, host: '127.0.0.1', noDelay: true });
@@ -16,7 +15,7 @@ export async function sendAlone(port: number, bytes: Uint8Array, quietMs: number
   const hang = setTimeout(() => reject(new Error('the node keeps a connection open')), HANG_MS);
   let answer = '';
   socket.on('data', (chunk: Buffer) => (answer += chunk.toString('latin1')));
-  // Closed while it was still being sent: that is an end as well.
+  // The node may close the connection while bytes are still being sent.
   socket.on('error', () => socket.destroy());
   socket.on('close', () => resolve());
   socket.write(bytes);

@@ -12,21 +12,20 @@ import { fuzzSnapshots } from './snapshots-target.ts';
 import type { FuzzTarget } from './target.ts';
 import { fuzzWal } from './wal-target.ts';
 
-// Short forms of `npm run fuzz`; each has its own findings printed with the seed that shows them again.
+// These are the short forms of `npm run fuzz`. A failure prints the seed that reproduces it.
 test.each<[string, FuzzTarget, number, RegExp]>([
-  ['a log on disk that is damaged', fuzzWal, 3000, /refused by name/],
-  ['snapshots on disk that are damaged', fuzzSnapshots, 500, /the damage named/],
-  ['peers that lie', fuzzLiars, 3000, /rejected: its entry/],
-  ['streams to the ports for peers', fuzzPeers, 1500, /acknowledged meanwhile/],
-  ['requests to the ports for clients', fuzzHttp, 1500, /acknowledged meanwhile/],
-])('%s does no harm', async (_name, fuzz, inputs, happened) => {
+  ['a damaged WAL', fuzzWal, 3000, /refused to start/],
+  ['damaged snapshots', fuzzSnapshots, 500, /the damage reported/],
+  ['Byzantine peer messages', fuzzLiars, 3000, /^rejected: /m],
+  ['malformed streams on the peer port', fuzzPeers, 1500, /writes acknowledged/],
+  ['malformed requests on the client port', fuzzHttp, 1500, /writes acknowledged/],
+])('the node survives fuzzing with %s', async (_name, fuzz, inputs, happened) => {
   const report = await fuzz({ inputs, seed: 7, log: () => {} });
   expect(report.inputs).toBeGreaterThanOrEqual(inputs);
   expect(Object.keys(report.counts).join('\n')).toMatch(happened);
 });
 
-// The tests of the test: harm is seen.
-test('a node that ends is seen, and a write that is not there', async () => {
+test("the fuzzer's health check detects a node that has exited", async () => {
   await using cluster = await LiveCluster.start({ hasToken: false });
   const { clientPort, child } = cluster.node(0);
   await cluster.look();
@@ -35,10 +34,10 @@ test('a node that ends is seen, and a write that is not there', async () => {
   const ended = new Promise((resolve) => child.on('exit', resolve));
   child.kill('SIGKILL');
   await ended;
-  await expect(cluster.look()).rejects.toThrow(/n1 ended with SIGKILL/);
+  await expect(cluster.look()).rejects.toThrow(/n1 exited with SIGKILL/);
 });
 
-test('a batch in the middle that is damaged is not passed over', async () => {
+test('WAL recovery rejects a damaged batch that valid batches follow', async () => {
   const disk = new MemoryDisk();
   const open = (on: MemoryDisk) =>
     Wal.open(on, {
@@ -57,5 +56,5 @@ test('a batch in the middle that is damaged is not passed over', async () => {
   expect(touched).toEqual({ start: 30, end: 31 });
   const damaged = new MemoryDisk();
   damaged.append(name, bytes);
-  await expect(open(damaged)).rejects.toThrow(/batch 1 is damaged or missing.*at byte \d+/);
+  await expect(open(damaged)).rejects.toThrow(/batch 1\b.*\bbyte \d+/);
 });

@@ -5,10 +5,9 @@ import { LiveCluster } from './live-cluster.ts';
 import { joined, mutate, mutations } from './mutation.ts';
 import { type FuzzTarget, Tally } from './target.ts';
 
-/** Connections at a time. */
 const AT_A_TIME = 64;
 const LOOK_EVERY = 25;
-/** Who waits for a body that never comes is not waited for. */
+/** The fuzzer closes a connection on which the node waits for a body that never arrives. */
 const QUIET_MS = 50;
 
 const key = fc.oneof(
@@ -49,7 +48,7 @@ const method = fc.oneof(
   fc.constantFrom('HEAD', 'OPTIONS', 'PATCH', 'CONNECT', 'TRACE', 'get', 'PRI', 'NONSENSE', ''),
 );
 
-/** Nearly what the API takes, and any JSON. */
+/** Generates bodies that the API almost accepts, and arbitrary JSON. */
 const json = fc.oneof(
   { weight: 4, arbitrary: fc.constantFrom('{"value":"v"}', '{"from":null,"to":"v"}', '{"by":1}') },
   fc.constantFrom(
@@ -78,7 +77,7 @@ const body = fc.oneof(
   fc.uint8Array({ maxLength: 60 }),
   fc.constant(new Uint8Array(0)),
 );
-/** How long the body is said to be. */
+/** Selects how the length of the body is declared. */
 const framing = fc.oneof(
   { weight: 20, arbitrary: fc.constant('right') },
   fc.constantFrom(
@@ -112,7 +111,7 @@ const header = fc.oneof(
   ),
 );
 
-/** What the API takes as it stands: damage to it gets further than damage to nonsense. */
+/** Mutations of valid requests reach deeper code than random requests do. */
 const wellFormed = fc.constantFrom<readonly [method: string, path: string, body: string]>(
   ['GET', '/kv/a', ''],
   ['GET', '/kv/a?consistency=stale', ''],
@@ -188,8 +187,8 @@ const stream = fc.record({
 });
 
 /**
- * Requests that are wrong somewhere, several on one connection, to all nodes: each is answered or its
- * connection ends; none is answered by a failure of the node.
+ * Sends pipelined, malformed requests to all nodes. Each must get a response other than 500, or its
+ * connection must close.
  */
 export const fuzzHttp: FuzzTarget = async ({ inputs, seed, path: replay }) => {
   const tally = new Tally();
@@ -219,11 +218,13 @@ export const fuzzHttp: FuzzTarget = async ({ inputs, seed, path: replay }) => {
   return { inputs: batches * AT_A_TIME, counts: { ...tally.counts, ...(await cluster.finish()) } };
 };
 
-/** @throws when the node says that it failed itself */
+/** Lists the status of each response, and throws on a 500. */
 function outcomes(answer: string): readonly string[] {
   const statuses = [...answer.matchAll(/^HTTP\/1\.1 (\d{3}) /gm)].map(([, status]) => status ?? '');
   assert.ok(!statuses.includes('500'), `the node failed: ${answer.slice(0, 2000)}`);
-  return statuses.length === 0 ? ['ended without an answer'] : statuses.map((s) => `answered ${s}`);
+  return statuses.length === 0
+    ? ['closed without a response']
+    : statuses.map((s) => `responded with ${s}`);
 }
 
 interface Parts {

@@ -28,30 +28,29 @@ const input = fc.record({
 });
 
 /**
- * Peers that have shown who they are and lie in every way that can be decoded, to nodes of a cluster
- * that elects and writes. Raft does not promise such a cluster anything (§5); a node of it never stops
- * over what a peer says, and starts again on what it has on its disk.
+ * Sends arbitrary decodable messages from authenticated peers to a working cluster. Raft guarantees
+ * nothing under Byzantine faults (§5), but a node must not crash, and must restart from its disk.
  */
 export const fuzzLiars: FuzzTarget = async ({ inputs, seed, path }): Promise<FuzzReport> => {
   const tally = new Tally();
   await fc.assert(
     fc.asyncProperty(input, async ({ lies, writes }) => {
-      tally.add('lies told', lies.length);
+      tally.add('messages sent', lies.length);
       const said: string[] = [];
       try {
         await lieTo(await cluster(writes, tally), lies, { said, tally });
       } catch (cause) {
-        throw new Error(`a cluster was told\n${said.join('\n')}`, { cause });
+        throw new Error(`the cluster received\n${said.join('\n')}`, { cause });
       }
     }),
     {
-      // Half of the most on average, and a little more clusters than that asks for.
+      // A cluster gets half of the maximum on average; the rest is a margin.
       numRuns: Math.ceil((2.3 * inputs) / LIES_PER_CLUSTER_MAX) + 5,
       seed,
       ...(path === undefined ? {} : { path }),
     },
   );
-  return { inputs: tally.counts['lies told'] ?? 0, counts: tally.counts };
+  return { inputs: tally.counts['messages sent'] ?? 0, counts: tally.counts };
 };
 
 type Told = typeof one extends fc.Arbitrary<infer T> ? T : never;
@@ -95,9 +94,9 @@ async function cluster(writes: number, tally: Tally): Promise<TestDrivers> {
       onRejected: ({ reason }) => tally.add(`rejected: ${reason.replaceAll(/\d+/g, 'N')}`),
     },
   });
-  // What they believed makes the others say things that are refused as well.
+  // Nodes that accepted a forged message may send messages that others reject.
   drivers.route = (_from, _to, _bytes, arrive) =>
-    drivers.after(0, () => tally.add(`among themselves ${attempt(arrive)}`));
+    drivers.after(0, () => tally.add(`between nodes: ${attempt(arrive)}`));
   await drivers.startAll();
   const leader = await drivers.elect();
   for (let i = 0; i < writes; i++) {
@@ -114,7 +113,7 @@ function known(drivers: TestDrivers, at: number): Known {
   return { term, commitIndex, ...log };
 }
 
-/** As the transport does: what cannot be read ends that connection. */
+/** Delivers bytes as the transport does: an undecodable message closes the connection. */
 function tell(
   drivers: TestDrivers,
   to: (typeof IDS)[number],
@@ -139,7 +138,8 @@ async function startAgain(drivers: TestDrivers, id: (typeof IDS)[number]): Promi
   try {
     await drivers.start(id);
   } catch (error) {
-    if (error instanceof WalDamage) assert.fail(`a lie made the disk unreadable: ${error.message}`);
+    if (error instanceof WalDamage)
+      assert.fail(`a forged message made the disk unreadable: ${error.message}`);
     throw error;
   }
 }

@@ -5,17 +5,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../../lib/assert.ts';
 import { type NodeProcess, NodeProcesses } from '../../../raft/node/testing/node-processes.ts';
 
-/** Far above what a node of a few thousand keys needs, far below what a leak comes to. */
+/** The limit is far above the need of a few thousand keys, and far below the size of a leak. */
 const MEMORY_BYTES_MAX = 600 * 1024 * 1024;
-/** A node that does not say for so long that it lives does not. */
+/** A node that does not respond in this time counts as hung. */
 const HANG_MS = 20_000;
 const IDS = ['n1', 'n2', 'n3'];
 const TOKEN = 'the-token-of-a-cluster-that-is-fuzzed';
 const PAUSE_BETWEEN_WRITES_MS = 20;
 
 /**
- * Three nodes in processes of their own, and a client that writes to them all the while: whatever else
- * they are sent, they go on, and lose nothing of what they acknowledged.
+ * Three node processes with a client that writes continuously. Whatever the fuzzer sends, the nodes
+ * must keep running and lose no acknowledged write.
  */
 export class LiveCluster implements AsyncDisposable {
   readonly #processes: NodeProcesses;
@@ -48,12 +48,12 @@ export class LiveCluster implements AsyncDisposable {
     return defined(this.#processes.nodes.get(IDS[place % IDS.length] ?? ''), 'of three');
   }
 
-  /** @throws when a node ended, hangs, or has grown beyond measure */
+  /** Throws if a node has exited, hangs, or uses too much memory. */
   async look(): Promise<void> {
     for (const id of IDS) {
       const { child, output } = defined(this.#processes.nodes.get(id), 'of three');
       const ended = child.exitCode ?? child.signalCode;
-      assert.equal(ended, null, `${id} ended with ${ended}: ${output().slice(-2000)}`);
+      assert.equal(ended, null, `${id} exited with ${ended}: ${output().slice(-2000)}`);
       const metrics = await (await this.#ask(id, '/metrics')).text();
       const bytes = Number(/^process_resident_memory_bytes (\d+)/m.exec(metrics)?.[1] ?? NaN);
       this.#memoryBytesMax = Math.max(this.#memoryBytesMax, bytes);
@@ -61,11 +61,7 @@ export class LiveCluster implements AsyncDisposable {
     }
   }
 
-  /**
-   * Ends the writing, and reads everything that was acknowledged from every node.
-   *
-   * @throws when something is not there
-   */
+  /** Stops the writer, and checks that every node has every acknowledged write. */
   async finish(): Promise<Readonly<Record<string, number>>> {
     this.#end.abort();
     await this.#writer;
@@ -82,8 +78,8 @@ export class LiveCluster implements AsyncDisposable {
     }
     return {
       ...closed,
-      'writes acknowledged meanwhile, and there on all nodes': this.#acknowledged.size,
-      'MiB of memory at most': Math.round(this.#memoryBytesMax / 1024 ** 2),
+      'writes acknowledged during the fuzzing, and present on all nodes': this.#acknowledged.size,
+      'MiB of peak memory': Math.round(this.#memoryBytesMax / 1024 ** 2),
     };
   }
 
@@ -103,7 +99,7 @@ export class LiveCluster implements AsyncDisposable {
         await response.text();
         if (response.status === 200) this.#acknowledged.set(key, String(i));
       } catch {
-        // Not acknowledged: nothing is promised. Whether the node lives is `look`'s to see.
+        // An unacknowledged write has no guarantee. `checkHealth` detects a dead node.
       }
       await sleep(PAUSE_BETWEEN_WRITES_MS);
     }
@@ -116,7 +112,7 @@ export class LiveCluster implements AsyncDisposable {
     return fetch(`http://127.0.0.1:${clientPort}${target}`, { ...init, headers, signal });
   }
 
-  /** What the nodes have counted of what they were sent. */
+  /** Reads the nodes' counters of closed connections and refused clients. */
   async #counts(): Promise<Record<string, number>> {
     const counts: Record<string, number> = {};
     for (const id of IDS) {
@@ -131,7 +127,7 @@ export class LiveCluster implements AsyncDisposable {
     return counts;
   }
 
-  /** Until all nodes have applied the same. */
+  /** Waits until all nodes have applied their whole, equal logs. */
   async #settled(): Promise<void> {
     for (let round = 0; round < 500; round++) {
       const applied = new Set<string>();
@@ -145,6 +141,6 @@ export class LiveCluster implements AsyncDisposable {
       if (applied.size === 1 && new Set(one.split('/')).size === 1) return;
       await sleep(20);
     }
-    assert.fail('the nodes do not come to the same state');
+    assert.fail('the nodes did not converge');
   }
 }

@@ -19,7 +19,7 @@ import { StateMachine } from '../../../raft/kv/state-machine.ts';
 import { encodeStamped } from '../../../raft/kv/stamped-command.ts';
 import { joined } from './mutation.ts';
 
-/** What the node that is lied to knows. */
+/** The log state of the node that receives a forged message. */
 export interface Known {
   readonly term: number;
   readonly firstIndex: number;
@@ -27,7 +27,7 @@ export interface Known {
   readonly commitIndex: number;
 }
 
-/** A number near one that the node knows, or far from all. */
+/** Generates a number close to one of the node's log state, or an extreme one. */
 type Near = (known: Known) => number;
 
 const offset = fc.oneof(
@@ -233,7 +233,10 @@ const EMPTY_STATE = defined(
   'it says at least its log time',
 );
 
-/** A snapshot that is whole, of a state that nobody had; all of it, or a piece that is not the first. */
+/**
+ * Generates a valid snapshot of a state that never existed: either all of it, or only its second
+ * half.
+ */
 const wholeSnapshots: fc.Arbitrary<Lie> = fc
   .tuple(
     nearTerm,
@@ -309,7 +312,7 @@ const memberships: fc.Arbitrary<Lie> = fc.oneof(
   })),
 );
 
-/** What a peer may say that lies: each can be encoded, and most make a little sense. */
+/** Generates Byzantine peer messages. Each can be encoded, and most are plausible. */
 export const lie: fc.Arbitrary<Lie> = fc.oneof(
   { weight: 4, arbitrary: appendEntries },
   { weight: 2, arbitrary: answers },

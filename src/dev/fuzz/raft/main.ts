@@ -1,4 +1,4 @@
-// Gives a node's parts bad inputs, and says what became of them: npm run fuzz -- --inputs 100000
+// Fuzzes the inputs of the reference node: npm run fuzz -- --inputs 100000
 import { parseArgs } from 'node:util';
 import { fuzzSnapshots } from './snapshots-target.ts';
 import type { FuzzTarget } from './target.ts';
@@ -16,7 +16,7 @@ const TARGETS: Readonly<Record<string, FuzzTarget>> = {
 };
 
 const USAGE = `npm run fuzz -- [--target ${Object.keys(TARGETS).join('|')}] [--inputs 100000] [--seed N] [--path P]
-  all targets without --target; a failure prints the seed and the path that show it again`;
+  Without --target all targets run. A failure prints the seed and path that reproduce it.`;
 
 const { values } = parseArgs({
   options: {
@@ -33,7 +33,7 @@ function quit(code: number, message: string): never {
   process.exit(code);
 }
 
-/** The input, how to see it again, and what it did. */
+/** Formats an error with its stack and its causes. */
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const cause = error.cause === undefined ? '' : `\ncaused by ${describe(error.cause)}`;
@@ -47,17 +47,15 @@ if (!Number.isSafeInteger(inputs) || inputs < 1 || !Number.isSafeInteger(seed)) 
 
 for (const name of values.target) {
   const fuzz = TARGETS[name];
-  if (fuzz === undefined) quit(64, `there is no target ${name}\n${USAGE}`);
+  if (fuzz === undefined) quit(64, `unknown target ${name}\n${USAGE}`);
   const log = (line: string): void => void process.stdout.write(`${name}: ${line}\n`);
   log(`${inputs} inputs, --seed ${seed}`);
   const began = performance.now();
   try {
     const report = await fuzz({ inputs, seed, path: values.path, log });
     for (const [what, count] of Object.entries(report.counts)) log(`${count} ${what}`);
-    log(
-      `no harm by ${report.inputs} inputs in ${((performance.now() - began) / 1000).toFixed(0)} s`,
-    );
+    log(`passed ${report.inputs} inputs in ${((performance.now() - began) / 1000).toFixed(0)} s`);
   } catch (error) {
-    quit(1, `${name}: harm, --seed ${seed}\n${describe(error)}`);
+    quit(1, `${name}: failed, --seed ${seed}\n${describe(error)}`);
   }
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { assertNever } from '../../../lib/assert.ts';
 
-/** One damage to a run of bytes. Places are taken modulo the length of what is damaged. */
+/** One change to a byte array. Offsets are taken modulo its length. */
 export type Mutation =
   | { readonly type: 'flip'; readonly at: number; readonly bit: number }
   | { readonly type: 'zero'; readonly at: number; readonly length: number }
@@ -11,7 +11,7 @@ export type Mutation =
   | { readonly type: 'remove'; readonly at: number; readonly length: number }
   | { readonly type: 'insert'; readonly at: number; readonly bytes: Uint8Array };
 
-/** From the first byte to behind the last that may be another one now. */
+/** The half-open range of bytes that may have changed. */
 export interface Touched {
   readonly start: number;
   readonly end: number;
@@ -19,7 +19,7 @@ export interface Touched {
 
 const at = fc.nat({ max: 0xff_ffff });
 const length = fc.oneof(fc.integer({ min: 1, max: 16 }), fc.integer({ min: 1, max: 4096 }));
-/** What lengths, counts, versions and kinds are wrong with. */
+/** Boundary values for length, count, version and type fields. */
 const number = fc.constantFrom(0, 1, 2, 0xff, 0x7fff_ffff, 0x8000_0000, 0xffff_fffe, 0xffff_ffff);
 
 export const mutation: fc.Arbitrary<Mutation> = fc.oneof(
@@ -36,13 +36,15 @@ export const mutation: fc.Arbitrary<Mutation> = fc.oneof(
   }),
 );
 
-/** At least one. */
 export const mutations: fc.Arbitrary<Mutation[]> = fc.array(mutation, {
   minLength: 1,
   maxLength: 4,
 });
 
-/** A damaged copy, and where it may differ; places of the original, to its end where they moved. */
+/**
+ * Returns a damaged copy, and the changed range in the original's offsets. If bytes moved, the
+ * range has no end.
+ */
 export function mutate(
   original: Uint8Array,
   list: readonly Mutation[],

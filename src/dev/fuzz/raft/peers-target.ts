@@ -10,12 +10,14 @@ import { lie } from './lying-messages.ts';
 import { joined, mutate, type Mutation, mutations } from './mutation.ts';
 import { type FuzzTarget, Tally } from './target.ts';
 
-/** Connections at a time: fewer than a node keeps of one peer, so that true peers are not displaced. */
+/** A node accepts more connections than this from one peer, so the real peers are not displaced. */
 const AT_A_TIME = 3;
-/** How often the nodes are looked at, in batches. */
 const LOOK_EVERY = 200;
 
-/** One piece of a stream: a frame whose checksum is right, whatever is in it, or bytes as they come. */
+/**
+ * One chunk of a stream: a frame with a valid checksum and any payload, a damaged frame, or raw
+ * bytes.
+ */
 type Piece =
   | {
       readonly type: 'frame';
@@ -56,7 +58,7 @@ const piece: fc.Arbitrary<Piece> = fc.oneof(
 const stream = fc.record({
   to: fc.nat({ max: 2 }),
   from: fc.nat({ max: 1 }),
-  /** Damage to the handshake, and whether its checksum is right all the same. */
+  /** The damage to the handshake, and whether its checksum is still valid. */
   handshake: fc.oneof(
     { weight: 4, arbitrary: fc.constant(undefined) },
     fc.record({ mutations, isFrame: fc.boolean() }),
@@ -67,8 +69,8 @@ const stream = fc.record({
 type Stream = typeof stream extends fc.Arbitrary<infer T> ? T : never;
 
 /**
- * Streams of bytes to the ports for peers: no frames, damaged frames, frames whose checksums are right
- * and whose messages cannot be read, handshakes of all kinds. (What can be read is for the liars.)
+ * Sends raw bytes, damaged frames, undecodable messages and bad handshakes to the peer ports.
+ * `fuzzLiars` covers decodable messages.
  */
 export const fuzzPeers: FuzzTarget = async ({ inputs, seed, path }) => {
   const tally = new Tally();
@@ -122,7 +124,7 @@ function assemble(
     ? 'streams without a handshake'
     : handshake !== undefined
       ? 'streams with a damaged handshake'
-      : 'streams of a peer';
+      : 'streams with a valid handshake';
   return { bytes: joined(...parts), what };
 }
 
@@ -141,7 +143,7 @@ function bytesOf(one: Piece, handshake: Uint8Array): Uint8Array {
   }
 }
 
-/** True when a node would take something of it for a message: a lie, which is another matter. */
+/** Returns whether the bytes contain a decodable message, which this fuzzer must not send. */
 function isReadable(bytes: Uint8Array): boolean {
   try {
     for (const { kind, payload: read } of new FrameReader().push(bytes)) {

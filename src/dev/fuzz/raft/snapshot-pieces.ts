@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter } from '../../../lib/bytes.ts';
 import { crc32c } from '../../../lib/crc32c.ts';
 
-/** A piece of a snapshot file; see `snapshot-format.ts`. */
+/** A chunk of a snapshot file; see `snapshot-format.ts`. */
 export interface Piece {
   readonly kind: number;
   readonly number: number;
@@ -10,7 +10,7 @@ export interface Piece {
 
 const MAGIC = 0x47534e50;
 
-/** The pieces of a file that is whole. */
+/** Splits an undamaged snapshot file into its chunks. */
 export function piecesOf(bytes: Uint8Array): readonly Piece[] {
   const pieces: Piece[] = [];
   const reader = new ByteReader(bytes);
@@ -28,7 +28,7 @@ export function piecesOf(bytes: Uint8Array): readonly Piece[] {
   return pieces;
 }
 
-/** A file of these pieces, whose checksums and chain are right whatever is in them. */
+/** Builds a snapshot file with valid checksums from arbitrary chunks. */
 export function fileOf(pieces: readonly Piece[]): Uint8Array {
   const file = new ByteWriter();
   let chain = 0;

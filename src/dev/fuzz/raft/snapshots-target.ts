@@ -12,7 +12,9 @@ import { type FuzzTarget, Tally } from './target.ts';
 
 const ID = nodeId('n1');
 const KEYS = 10;
-/** What each of the nodes has written whose directories are damaged, and how much of its log it keeps. */
+/**
+ * For each data directory: the number of writes, and the log entries retained behind a snapshot.
+ */
 const NODES = [
   { writes: 25, trailing: 7 },
   { writes: 41, trailing: 1000 },
@@ -21,10 +23,9 @@ const NODES = [
   { writes: 120, trailing: 7 },
 ];
 
-/** What happens to a snapshot of the directory. */
 type Damage =
   | { readonly type: 'bytes'; readonly file: number; readonly mutations: readonly Mutation[] }
-  /** A piece says something else, and every checksum is right. */
+  /** The content of a chunk changes, but every checksum is valid. */
   | {
       readonly type: 'forge';
       readonly file: number;
@@ -55,7 +56,7 @@ const input = fc.record({
   damage: fc.array(damage, { minLength: 1, maxLength: 3 }),
 });
 
-/** A directory as a node left it, and what it had acknowledged. */
+/** The files of a stopped node, and the writes that it had acknowledged. */
 interface Stored {
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly values: ReadonlyMap<string, string>;
@@ -113,7 +114,9 @@ async function store({ writes, trailing }: (typeof NODES)[number]): Promise<Stor
 
 interface Harmed {
   readonly files: ReadonlyMap<string, Uint8Array>;
-  /** A snapshot says something else, and its checksums are right: it cannot be told from a true one. */
+  /**
+   * Whether a snapshot was changed with valid checksums, so that the node cannot detect the damage.
+   */
   readonly isForged: boolean;
 }
 
@@ -133,7 +136,7 @@ function harm(original: ReadonlyMap<string, Uint8Array>, list: readonly Damage[]
   return { files, isForged };
 }
 
-/** @returns true when the file was forged */
+/** Damages one file, and returns whether it was forged with valid checksums. */
 function harmFile(
   files: Map<string, Uint8Array>,
   [name, bytes]: readonly [string, Uint8Array],
@@ -171,7 +174,7 @@ function forge(
   const pieces = wholePieces(bytes);
   const at = one.piece % Math.max(1, pieces.length);
   const piece = pieces[at];
-  // Damaged before: there is nothing whole to forge.
+  // Earlier damage left no valid chunk to forge.
   if (piece === undefined) return false;
   if (one.type === 'forge') {
     pieces[at] = { ...piece, payload: mutate(piece.payload, one.mutations).bytes };
@@ -193,7 +196,7 @@ function nameOf(index: number, at = 1): string {
   return snapshotName({ index: logIndex(Math.max(0, index)), term: term(at) });
 }
 
-/** @returns what became of the node, in a word */
+/** Restarts the node on the damaged files, checks its data, and returns the kind of outcome. */
 async function restart({ files, values }: Stored, harmed: Harmed): Promise<string> {
   let damages: readonly string[] = [];
   const nodes = drivers(1000, (found) => {
@@ -207,18 +210,20 @@ async function restart({ files, values }: Stored, harmed: Harmed): Promise<strin
   } catch (error) {
     if (!(error instanceof WalDamage)) throw error;
     assert.match(error.message, /snapshot|entry \d+|the term \d+/);
-    return 'refused by name';
+    return 'refused to start and named the damage';
   }
   await nodes.elect();
-  assert.deepEqual(nodes.fatal, [], 'a node that started stops over what it read');
-  if (harmed.isForged) return 'believed, with checksums that are right';
+  assert.deepEqual(nodes.fatal, [], 'the node stopped after it had started');
+  if (harmed.isForged) return 'accepted a forged file with valid checksums';
   for (const [key, value] of values) {
     const answer = await nodes.ask(ID, { type: 'read', key, consistency: 'linearizable' });
     assert.equal(answer?.type === 'ok' && answer.value, value, `${key} was acknowledged`);
   }
   const isSame = [...files].every(([name, bytes]) => same(bytes, harmed.files.get(name)));
-  if (isSame) return damages.length > 0 ? 'served beside damage that is named' : 'not concerned';
-  return damages.length > 0 ? 'another one served, the damage named' : 'the log alone served';
+  if (isSame) return damages.length > 0 ? 'served, and reported other damage' : 'not affected';
+  return damages.length > 0
+    ? 'served from another snapshot, the damage reported'
+    : 'served from the log alone';
 }
 
 function same(a: Uint8Array, b: Uint8Array | undefined): boolean {

@@ -1,28 +1,21 @@
-/** How much, and from where. */
 export interface FuzzOptions {
-  /** Bad inputs to make. */
+  /** The number of inputs to generate. */
   readonly inputs: number;
   readonly seed: number;
-  /** Of a failure that is to be seen again. */
+  /** The fast-check path of a failure to reproduce. */
   readonly path?: string | undefined;
   readonly log: (line: string) => void;
 }
 
-/** What became of the inputs, in words and numbers for people. */
 export interface FuzzReport {
   readonly inputs: number;
-  /** How often each thing happened. */
+  /** The number of inputs with each outcome. */
   readonly counts: Readonly<Record<string, number>>;
 }
 
-/**
- * Makes bad inputs and gives them to one part of the node.
- *
- * @throws when one of them does harm, with the smallest such input that was found and how to see it again
- */
+/** Fuzzes one input of the node, and throws with the smallest failing case and its seed. */
 export type FuzzTarget = (options: FuzzOptions) => Promise<FuzzReport>;
 
-/** Counts by name. */
 export class Tally {
   readonly counts: Record<string, number> = {};
 

@@ -13,11 +13,11 @@ import { type FuzzTarget, Tally } from './target.ts';
 
 const ID = nodeId('n1');
 
-/** One write that was acknowledged. */
+/** One acknowledged write to the WAL. */
 interface Step {
-  /** Of the entries that it appends: how far the term goes on, and how much they hold. */
+  /** The term increase and the size of each appended entry. */
   readonly entries: readonly { readonly termDelta: number; readonly size: number }[];
-  /** How many entries at the end it replaces. */
+  /** The number of entries at the end of the log that the write replaces. */
   readonly replaces: number;
   readonly vote: boolean;
 }
@@ -30,7 +30,7 @@ const step: fc.Arbitrary<Step> = fc.record({
   vote: fc.boolean(),
 });
 
-/** What happens to one file, or to a batch of it whose checksums are right afterwards. */
+/** Damage to one file, or a change to one batch that leaves its checksums valid. */
 type Damage =
   | { readonly type: 'bytes'; readonly file: number; readonly mutations: readonly Mutation[] }
   | { readonly type: 'payload'; readonly batch: number; readonly mutations: readonly Mutation[] }
@@ -71,7 +71,7 @@ export const fuzzWal: FuzzTarget = async ({ inputs, seed, path }) => {
   return { inputs, counts: tally.counts };
 };
 
-/** Everything that was acknowledged, after each batch of the log. */
+/** The acknowledged state after each batch of the log. */
 type States = readonly Restored[];
 
 async function store(
@@ -103,7 +103,7 @@ async function store(
 function recordsOf(one: Step, last: Restored): WalRecords {
   const kept = last.entries.slice(0, Math.max(0, last.entries.length - one.replaces));
   const entries: Entry[] = [];
-  // Who replaces entries is of a later term than they (§5.4.3).
+  // A leader that replaces entries has a later term than they do (Raft §5.4.3).
   let at = (last.entries.at(-1)?.term ?? 1) + (kept.length < last.entries.length ? 1 : 0);
   for (const { termDelta, size } of one.entries) {
     at += termDelta;
@@ -127,9 +127,11 @@ function after(last: Restored, { hardState, entries = [] }: WalRecords): Restore
 
 interface Harmed {
   readonly disk: MemoryDisk;
-  /** Numbers of the batches of which a byte may be another one. */
+  /** The numbers of the batches whose bytes may have changed. */
   readonly touched: ReadonlySet<number>;
-  /** A batch says something else, and its checksums are right: it cannot be told from a true one. */
+  /**
+   * Whether a batch was changed with valid checksums, so that the node cannot detect the damage.
+   */
   readonly isForged: boolean;
 }
 
@@ -190,7 +192,7 @@ function harmName(
   const other = segmentNameOf(
     (batches.find(({ file }) => file.name === name)?.number ?? 1) + one.delta,
   );
-  // What had that name is gone, too.
+  // The rename also destroys any file that had the new name.
   for (const batch of batches) if (batch.file.name === other) touched.add(batch.number);
   files.set(other, bytes);
 }
@@ -202,7 +204,7 @@ function forge(
 ): void {
   const batch = defined(batches[one.batch % batches.length], 'a log has a batch');
   const bytes = files.get(batch.file.name);
-  // Damaged before: what stands there is no batch any more.
+  // Earlier damage has removed the batch.
   if (bytes === undefined || bytes.length < batch.end) return;
   const payload =
     one.type === 'payload' ? mutate(batch.payload, one.mutations).bytes : batch.payload;
@@ -214,7 +216,7 @@ function forge(
   );
 }
 
-/** @returns what became of the node, in a word */
+/** Restarts the node on the damaged WAL, checks its state, and returns the kind of outcome. */
 async function restart(states: States, { disk, touched, isForged }: Harmed): Promise<string> {
   const restoredStates: Restored[] = [];
   const drivers = new TestDrivers(1, 'always', {
@@ -235,19 +237,19 @@ async function restart(states: States, { disk, touched, isForged }: Harmed): Pro
       error.message,
       /wal-\d{16}\.log|batch \d+|entry \d+|the term \d+|first segment|belongs to/,
     );
-    return 'refused by name';
+    return 'refused to start and named the damage';
   }
-  const restored = defined(restoredStates[0], 'told before the first step');
-  // It leads itself: all that it has is committed and applied.
+  const restored = defined(restoredStates[0], 'the state is restored before the first step');
+  // As the leader of a one-node cluster, the node commits and applies its whole log.
   await drivers.elect();
-  assert.deepEqual(drivers.fatal, [], 'a node that started stops over what it read');
-  if (isForged) return 'believed, with checksums that are right';
+  assert.deepEqual(drivers.fatal, [], 'the node stopped after it had started');
+  if (isForged) return 'accepted a forged batch with valid checksums';
   return nothingLost(states, restored, touched);
 }
 
 /**
- * What is there is what was acknowledged, up to some batch; and of those behind it each was damaged
- * itself. (Damage to the end of a log cannot be told from a write that was interrupted.)
+ * Checks that the restored state is an acknowledged one, and that every later batch was damaged.
+ * Damage at the end of a log is indistinguishable from a torn write.
  */
 function nothingLost(
   states: States,
@@ -259,12 +261,12 @@ function nothingLost(
       JSON.stringify(state.hardState) === JSON.stringify(hardState) &&
       sameEntries(state.entries, entries),
   );
-  // Batch 1 says whose log it is; a directory without it is empty, and so is a log of nothing.
-  assert.ok(found >= 0, 'what was read was never written');
+  // Batch 1 holds only the log's identity, so `states[n]` is the state after batch n + 1.
+  assert.ok(found >= 0, 'the restored state was never written');
   for (let number = found + 2; number <= states.length; number++) {
-    assert.ok(touched.has(number), `batch ${number} was not damaged and is not there`);
+    assert.ok(touched.has(number), `the undamaged batch ${number} is missing`);
   }
-  return found === states.length - 1 ? 'nothing lost' : 'a damaged end left behind';
+  return found === states.length - 1 ? 'nothing lost' : 'dropped a damaged tail';
 }
 
 function sameEntries(a: readonly Entry[], b: readonly Entry[]): boolean {
