@@ -61,25 +61,24 @@ test.each(pages)('the links of %s lead to existing files and headings', (page) =
   expect(brokenLinks(page, readFileSync(path.join(ROOT, page), 'utf8'))).toEqual([]);
 });
 
-test.each(manualPages())('the files of the project that %s names exist', (page) => {
-  const names = textOf(page).matchAll(/`((?:src|docs|checker|workloads|nemesis)\/[\w./-]+)`/g);
-  const missing = Array.from(names, ([, name = '']) => name).filter(
-    (name) => !existsSync(path.join(ROOT, name)),
-  );
-  expect(missing).toEqual([]);
+test('the index of the manual links to every page', () => {
+  const index = textOf('docs/index.md');
+  const unlisted = manualPages()
+    .filter((page) => page.startsWith('docs/') && page !== 'docs/index.md')
+    .filter((page) => !index.includes(`(${path.relative('docs', page)})`));
+  expect(unlisted).toEqual([]);
+  expect(textOf('README.md')).toContain('(docs/index.md');
 });
 
-test('the README leads to every page of the manual', () => {
-  const readme = textOf('README.md');
-  expect(
-    manualPages().filter((page) => page !== 'README.md' && !readme.includes(`(${page})`)),
-  ).toEqual([]);
-});
+const GENERATED = ['docs/reference/commands.md', 'docs/reference/errors.md'];
 
-test.each(manualPages())('%s stays within its size limit', (page) => {
-  const { size } = statSync(path.join(ROOT, page));
-  expect(size).toBeLessThanOrEqual((page === 'README.md' ? 6 : 12) * KIB);
-});
+test.each(manualPages().filter((page) => !GENERATED.includes(page)))(
+  '%s stays within its size limit',
+  (page) => {
+    const { size } = statSync(path.join(ROOT, page));
+    expect(size).toBeLessThanOrEqual((page === 'README.md' ? 6 : 18) * KIB);
+  },
+);
 
 describe('the link check', () => {
   const anchors = () => anchorsOf('# One `two`, three\n## Same\n## Same\n');

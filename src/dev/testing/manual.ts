@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
@@ -20,8 +20,8 @@ export interface Block {
 
 /** Lists the README, the manual and the checker's README, by path from the repository root. */
 export function manualPages(root: string = ROOT): readonly string[] {
-  const docs = readdirSync(path.join(root, 'docs')).filter((name) => name.endsWith('.md'));
-  return ['README.md', ...docs.toSorted().map((name) => `docs/${name}`), 'checker/README.md'];
+  const docs = globSync('docs/**/*.md', { cwd: root });
+  return ['README.md', ...docs.toSorted(), 'checker/README.md'];
 }
 
 export function blocksOf(page: string, root: string = ROOT): readonly Block[] {
