@@ -10,7 +10,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 150
     strategy:
-      # Each part of the night tells something of its own.
+      # One failed shard must not cancel the others.
       fail-fast: false
       matrix:
         shard: [1, 2, 3, 4]
@@ -20,7 +20,7 @@ jobs:
       - uses: actions/setup-node@v6
         with: { node-version: 24, cache: npm }
       - run: npm ci
-      # What earlier nights did: this one goes on from there.
+      # The log of earlier nightly runs, from which this one is planned.
       - uses: actions/cache/restore@v5
         with:
           path: results/nights/log.jsonl
@@ -35,7 +35,21 @@ jobs:
             results
             !results/latest
           retention-days: 30
-  # Stored data of the released node must open in today's.
+  # The long forms of the scenarios that the per-commit run omits.
+  acceptance:
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v6
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@v6
+        with: { node-version: 24, cache: npm }
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends etcd-server
+      - run: npm ci
+      - run: npm run acceptance -- nightly-only
+        env:
+          GONG_REQUIRE: etcd
+  # The current node must open the data of the released one.
   upgrade:
     runs-on: ubuntu-latest
     timeout-minutes: 30
@@ -54,7 +68,7 @@ jobs:
             results
             !results/latest
           retention-days: 30
-  # One summary, and one log from which all machines plan the next night.
+  # Merges the shards into one summary, and one log for planning the next run.
   summary:
     needs: night
     if: always()
@@ -69,7 +83,7 @@ jobs:
       - uses: actions/download-artifact@v7
         with: { pattern: night-*, path: parts }
       - run: node src/cli/gong.mjs merge parts
-      # Above all after a night that failed.
+      # The log matters most after a failure.
       - uses: actions/cache/save@v5
         if: always()
         with:

@@ -29,7 +29,8 @@ jobs:
         with: { node-version: 24, cache: npm }
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends etcd-server
       - run: npm ci
-      # Tests that need collections of histories are skipped: those are not part of the repository.
+      # Tests that need the history collections are skipped, because those are not in the repository.
       - run: npm test
+      - run: npm run test:system
         env:
           GONG_REQUIRE: etcd,docker

@@ -75,6 +75,14 @@ test('no core uses a clock, a timer or global randomness, and no file silences t
   expect(found).toEqual([]);
 });
 
+test('only system tests depend on Docker, a real system or a browser', () => {
+  const dependency = /\bpresent\((?!'corpus'|'cases')|\bhasEngine\b/;
+  const found = files.filter(
+    (file) => /(?<!\.system)\.test\.ts$/.test(file) && dependency.test(text.get(file) ?? ''),
+  );
+  expect(found.filter((file) => !SELF.includes(file))).toEqual([]);
+});
+
 test('file names are specific and in kebab-case', () => {
   expect(files.flatMap((file) => checkFileName(file) ?? [])).toEqual([]);
 });

@@ -1,4 +1,4 @@
-// Runs end-to-end scenarios as a user would: npm run acceptance -- NAME… [--short]
+// Runs end-to-end scenarios as a user would: npm run acceptance -- NAME…|all|nightly-only [--short]
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { endAll, nothingLeft, signalAll } from './processes.ts';
@@ -69,7 +69,7 @@ import { thresholds } from './scenarios/thresholds.ts';
 import { workloads } from './scenarios/workloads.ts';
 import { InOrder, sideBySide } from './side-by-side.ts';
 
-/** Of those that are kept apart, a light one stands beside a heavy one. */
+/** Quiet scenarios run in pairs, so light and heavy ones alternate. */
 const SCENARIOS: readonly Scenario[] = [
   mainJob,
   seeds,
@@ -144,20 +144,23 @@ const { values, positionals } = parseArgs({
 });
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 const isAll = positionals.length === 0 || positionals.includes('all');
-const chosen = SCENARIOS.filter(({ name }) => isAll || positionals.includes(name));
-const unknown = positionals.filter(
-  (name) => name !== 'all' && !SCENARIOS.some((scenario) => scenario.name === name),
+const chosen = SCENARIOS.filter(
+  ({ name, nightlyOnly }) =>
+    positionals.includes(name) ||
+    (nightlyOnly === undefined
+      ? isAll
+      : positionals.includes('nightly-only') || (isAll && !values.short)),
 );
+const names = ['all', 'nightly-only', ...SCENARIOS.map(({ name }) => name)];
+const unknown = positionals.filter((name) => !names.includes(name));
 if (unknown.length > 0) {
-  say(
-    `unknown scenario ${unknown.join(', ')}; available: ${SCENARIOS.map((s) => s.name).join(', ')}`,
-  );
+  say(`unknown scenario ${unknown.join(', ')}; available: ${names.join(', ')}`);
   process.exit(64);
 }
 
 /**
- * The long form runs one after the other. A short one waits more than it works, so several run at once,
- * and those that judge times have the machine for themselves afterwards, or nearly so.
+ * Long forms run one at a time. Short forms mostly wait, so several run at once; the quiet ones
+ * follow in pairs.
  */
 const groups: readonly (readonly [atOnce: number, scenarios: readonly Scenario[]])[] = values.short
   ? [
@@ -211,5 +214,8 @@ async function keep(scenario: Scenario): Promise<void> {
 }
 
 for (const [atOnce, scenarios] of groups) await sideBySide(scenarios, atOnce, keep);
+for (const { name, nightlyOnly } of isAll ? SCENARIOS : []) {
+  if (values.short && nightlyOnly !== undefined) say(`${name} runs only nightly: ${nightlyOnly}`);
+}
 say(`\nacceptance: ${order.length - failed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);

@@ -11,11 +11,10 @@ export interface Scenario {
   readonly name: string;
   /** The guarantee that the scenario tests, in one line. */
   readonly promise: string;
-  /**
-   * What it proves depends on times, or it works so little that such a one may run beside it: the short
-   * form keeps these apart from the others.
-   */
+  /** Whether the short form needs a nearly idle machine, and so runs apart from the others. */
   readonly isQuiet?: boolean;
+  /** The reason why `all --short` omits the scenario. `npm run acceptance -- nightly-only` runs it. */
+  readonly nightlyOnly?: string;
   /** Throws if the guarantee does not hold. */
   readonly run: (context: ScenarioContext) => Promise<void>;
 }

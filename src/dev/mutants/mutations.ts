@@ -1,4 +1,5 @@
 import { parseAst } from 'vitest/node';
+import { isNode, type SyntaxNode } from '../syntax.ts';
 
 export type Operator =
   | 'comparison turned'
@@ -14,14 +15,6 @@ export interface Mutation {
   readonly end: number;
   /** The replacement code; undefined if a statement is removed. */
   readonly text: string | undefined;
-}
-
-/** The fields of an ESTree or TypeScript syntax node that mutations need. */
-interface SyntaxNode {
-  readonly type: string;
-  readonly start: number;
-  readonly end: number;
-  readonly [key: string]: unknown;
 }
 
 const TURNED: Readonly<Record<string, string>> = {
@@ -85,10 +78,6 @@ export function findMutations(source: string): readonly Mutation[] {
     if (isNode(statement)) visit(statement, false);
   }
   return found.toSorted((a, b) => a.start - b.start || b.end - a.end);
-}
-
-function isNode(value: unknown): value is SyntaxNode {
-  return typeof value === 'object' && value !== null && 'type' in value && 'start' in value;
 }
 
 function child(node: SyntaxNode, key: string): SyntaxNode {

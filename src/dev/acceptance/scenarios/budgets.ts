@@ -42,6 +42,7 @@ const GENERATED: Readonly<Record<string, HistoryOptions>> = {
 export const budgets: Scenario = {
   name: 'budgets',
   promise: 'a check of any size stops when its budget ends, and on Ctrl-C',
+  nightlyOnly: 'it measures time; brought-histories checks the same inputs',
   async run(context) {
     const { id, isShort, say } = context;
     await using directory = await temporary();

@@ -20,6 +20,7 @@ const MEBIBYTES_MAX = 1024;
 export const corpus: Scenario = {
   name: 'corpus',
   promise: 'every JSONL history of the corpus gets its known verdict, with verified evidence',
+  nightlyOnly: 'the corpus tests check the same verdicts and counterexamples',
   async run({ id, say }) {
     if (!(await isPresent('corpus', say))) return;
     const index: readonly Indexed[] = JSON.parse(

@@ -27,7 +27,7 @@ export const etcdRate: Scenario = {
   promise:
     "with one etcd node and no faults, Gong records at least 80 % of autocannon's throughput " +
     'with the same connections and bodies',
-  isQuiet: true,
+  nightlyOnly: 'it measures speed, which a shared machine cannot check',
   async run({ isShort, id, say }) {
     if (!(await isPresent('etcd', say))) return;
     await using results = await temporary();

@@ -5,6 +5,7 @@ export const mutants: Scenario = {
   name: 'mutants',
   promise:
     'tests or simulated runs detect at least 90 % of the mutants of the Raft core and driver',
+  nightlyOnly: 'it measures the test suite, and a small sample says little',
   async run({ isShort, id, say }) {
     const sample = isShort ? ['--sample', '20', '--seed', '1'] : [];
     const { code, stdout, stderr } = await start(['src/dev/mutants/main.ts', ...sample], { id })

@@ -9,7 +9,7 @@ export const raftFailover: Scenario = {
   promise:
     'after kill -9 of the leader, the reference node recovers as fast as etcd with equal ' +
     'settings; a leadership transfer takes milliseconds',
-  isQuiet: true,
+  nightlyOnly: 'it measures speed, which a shared machine cannot check',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const json = path.join(results.path, 'figures.json');

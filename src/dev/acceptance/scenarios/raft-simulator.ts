@@ -18,7 +18,7 @@ export const raftSimulator: Scenario = {
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const where = ['--json', '--results-dir', results.path];
-    const [count, simTime] = isShort ? [20, '30s'] : [1000, '120s'];
+    const [count, simTime] = isShort ? [8, '30s'] : [1000, '120s'];
     const range = ['sim', '--seeds', `1..${count}`, '--sim-time', simTime];
     const run = await gong([...range, ...where], { id });
     must(run.code === 0, `exit ${run.code}: ${run.stdout}${run.stderr}`);
@@ -26,6 +26,7 @@ export const raftSimulator: Scenario = {
     must(found.seeds === count, `${found.seeds} seeds came to their end`);
     must(found.failure === null && found.undecided === 0, 'a seed failed or was undecided');
     const coverage: Readonly<Record<string, number>> = found.coverage;
+    must(Object.keys(coverage).length >= 40, 'coverage counters are missing');
     const zero: readonly string[] = found.neverMet;
     say(
       `${count} seeds, ${Math.round(found.simulatedNs / 1e9)} s simulated in ` +

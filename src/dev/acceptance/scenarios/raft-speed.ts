@@ -9,7 +9,7 @@ export const raftSpeed: Scenario = {
   promise:
     'at 64 connections the reference node batches at least 25 writes per fsync, and its ' +
     'linearizable reads reach three quarters of a bare server; it is also compared with etcd',
-  isQuiet: true,
+  nightlyOnly: 'it measures speed, which a shared machine cannot check',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const json = path.join(results.path, 'figures.json');

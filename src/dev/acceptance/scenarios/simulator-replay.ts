@@ -10,6 +10,7 @@ export const simulatorReplay: Scenario = {
   name: 'simulator-replay',
   promise:
     'a seed gives the same trace, byte for byte, in any process and with any number of threads',
+  nightlyOnly: 'the determinism tests of the simulator make the same checks',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const seeds = isShort ? ['3'] : Array.from({ length: 20 }, (_, i) => String(i + 1));

@@ -11,6 +11,7 @@ export const simulatorSpeed: Scenario = {
   promise:
     'five nodes with faults, invariants and checker simulate 150 seconds per CPU second, and ' +
     'two cores are 1.6 times as fast',
+  nightlyOnly: 'it measures speed, which a shared machine cannot check',
   async run({ isShort, id, say }) {
     // `npm run bench:sim` and `gong.mjs` use the same flag.
     const flags = ['--no-concurrent-recompilation'];

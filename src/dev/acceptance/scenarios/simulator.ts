@@ -4,6 +4,7 @@ import { must, type Scenario } from '../scenario.ts';
 export const simulator: Scenario = {
   name: 'simulator',
   promise: '500 seeds of simulated faults violate no invariant and reach every coverage counter',
+  nightlyOnly: 'raft-simulator makes the same checks',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     const [seeds, simTime] = isShort ? ['1..12', '30s'] : ['1..500', '120s'];

@@ -7,6 +7,7 @@ export const staleRead: Scenario = {
   name: 'stale-read',
   promise:
     'stale reads from a leader in a minority partition are found and explained, five times of five',
+  nightlyOnly: 'results and stop-on-violation perform the same run',
   async run({ isShort, id, say }) {
     await using results = await temporary();
     for (let round = 1; round <= (isShort ? 1 : 5); round++) {

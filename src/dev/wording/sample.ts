@@ -1,0 +1,61 @@
+// Draws comments, test names, identifiers and messages for a readability review:
+// npm run wording-sample -- SEED
+import { makeRandom } from '../../lib/prng.ts';
+import { childrenIn, readSources, readString, type SyntaxNode, walkSource } from '../syntax.ts';
+
+const SAMPLE_SIZE = 60;
+const COMMENT = /^ *\/\*\*[\s\S]*?\*\/|(?:^ *\/\/ (?!oxlint|prettier).*\n)+/gm;
+const DECLARATIONS =
+  /^(Function|Class|TSInterface|TSTypeAlias)Declaration$|^MethodDefinition$|^TSMethodSignature$/;
+/** A message is a product string with at least four words in a row. */
+const PROSE = /(?:[a-z][a-z',:;]* [A-Z_ …]*){3}[a-z]/;
+
+const items = { comments: [], 'test names': [], identifiers: [], messages: [] } as Record<
+  'comments' | 'test names' | 'identifiers' | 'messages',
+  string[]
+>;
+
+for (const { file, text, isProduct } of readSources()) {
+  const add = (list: string[], item: string): void =>
+    void list.push(`${file}: ${item.replaceAll(/\s+/g, ' ').trim()}`);
+  for (const [comment] of text.matchAll(COMMENT)) {
+    add(items.comments, comment.replaceAll(/^ *(\/\*\*|\*(?!\/)|\/\/)|\*\/$/gm, ''));
+  }
+  const suites: SyntaxNode[] = [];
+  walkSource(text, (node) => {
+    const source = text.slice(node.start, node.start + 20);
+    if (node.type === 'CallExpression' && readTitle(node) !== undefined) {
+      if (/^describe\b/.test(source)) suites.push(node);
+      const titles = [...suites.filter(({ end }) => end >= node.end), node].map(readTitle);
+      if (/^test\b/.test(source)) add(items['test names'], titles.join(' > '));
+    }
+    if (!file.endsWith('.test.ts')) {
+      const name = readDeclaredName(node);
+      if (name !== undefined) add(items.identifiers, name);
+    }
+    const string = readString(node);
+    if (isProduct && string !== undefined && PROSE.test(string)) add(items.messages, string);
+    return string === undefined;
+  });
+}
+
+const random = makeRandom(process.argv[2] ?? '1');
+for (const [kind, all] of Object.entries(items)) {
+  const sample = random.fork(kind).shuffle(all).slice(0, SAMPLE_SIZE);
+  const lines = sample.map((item, i) => `${i + 1}. ${item}`);
+  process.stdout.write(`## ${SAMPLE_SIZE} of ${all.length} ${kind}\n\n${lines.join('\n')}\n\n`);
+}
+
+function readTitle(call: SyntaxNode): string | undefined {
+  const [title, body] = childrenIn(call, 'arguments');
+  return body === undefined ? undefined : readString(title);
+}
+
+/** Returns the name of a function, type, class, method or constant in capitals. */
+function readDeclaredName(node: SyntaxNode): string | undefined {
+  const [id] = [...childrenIn(node, 'id'), ...childrenIn(node, 'key')];
+  const name = id?.['name'];
+  if (typeof name !== 'string' || name === 'constructor') return undefined;
+  const isConstant = node.type === 'VariableDeclarator' && /^[A-Z][A-Z_\d]+$/.test(name);
+  return isConstant || DECLARATIONS.test(node.type) ? name : undefined;
+}
