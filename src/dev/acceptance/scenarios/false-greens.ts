@@ -9,6 +9,7 @@ const SCRIPTS = path.join(CASES, '../measuring');
 interface Expected {
   /** The exit codes that the script prints, in order. */
   readonly exits: readonly number[];
+  readonly orExits?: readonly number[];
   readonly shows?: readonly RegExp[];
   readonly lacks?: RegExp;
 }
@@ -17,7 +18,8 @@ interface Expected {
 const EXPECTED: Readonly<Record<string, Expected>> = {
   'bench-errors': { exits: [5, 5], shows: [/error rate [45]\d/, /has errors/] },
   'bench-hang': { exits: [0], shows: [/\b8\d{3}\b|\b8\.\d+ s/] },
-  'bench-paused': { exits: [0], shows: [/\b7\d{3}\b|\b7\.\d+ s/] },
+  // The resumed node may fail the writes that it held; errors after a long wait give exit 5.
+  'bench-paused': { exits: [0], orExits: [5], shows: [/\b7\d{3}\b|\b7\.\d+ s/] },
   'compare-baseline': {
     exits: [0, 5, 5],
     shows: [/warning: a comparison needs 8/, /--update-baseline adds/],
@@ -92,13 +94,13 @@ export const falseGreens: Scenario = {
 };
 
 function findProblems(
-  { exits, shows = [], lacks }: Expected,
+  { exits, orExits = exits, shows = [], lacks }: Expected,
   stdout: string,
   stderr: string,
 ): string[] {
   const printed = Array.from(stdout.matchAll(/(?:^|: )exit (\d+)$/gm), ([, code]) => Number(code));
   return [
-    ...(printed.join() === exits.join()
+    ...([exits, orExits].some((codes) => codes.join() === printed.join())
       ? []
       : [`exit ${printed.join(', ')}, not ${exits.join(', ')}`]),
     ...shows.filter((pattern) => !pattern.test(stdout + stderr)).map((pattern) => `no ${pattern}`),
