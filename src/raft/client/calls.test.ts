@@ -4,7 +4,7 @@ import { encodeStamped } from '../kv/stamped-command.ts';
 import { StateMachine } from '../kv/state-machine.ts';
 import { FUNCTIONS_KNOWN, callOf, completionOf, MODELS_KNOWN } from './calls.ts';
 
-/** A store of one machine, at log time 0: what a client is told there. */
+/** A store that consists of one state machine, with the log clock fixed at 0. */
 class LoneStore {
   readonly #machine = new StateMachine();
   #index = 0;
@@ -12,7 +12,7 @@ class LoneStore {
   ask(model: string, f: string, value: Json = null, key = 'k') {
     const invocation = { f, key, value };
     const call = callOf(model, invocation);
-    if (call === undefined) throw new Error(`${model} cannot ${f}`);
+    if (call === undefined) throw new Error(`model ${model} does not support ${f}`);
     const served = { servedBy: 'n1' };
     if (call.type === 'read') {
       const read = this.#machine.read(call.key, call.of);
@@ -32,12 +32,12 @@ const ok = (value: Json, applied?: boolean): object => ({
   servedBy: 'n1',
 });
 
-test('every function of a model that it knows is one of the model, and the other way round but for what no store can do', () => {
+test('the client supports every function of each supported model except watch, and rejects others', () => {
   for (const name of MODELS_KNOWN) {
     const isOfIsolation = ['list-append', 'rw-transactions'].includes(name);
     const functions = isOfIsolation ? ['txn'] : (MODELS.get(name)?.functions ?? []);
     expect(functions.length, name).toBeGreaterThan(0);
-    // Nobody can watch the reference node.
+    // The reference node has no watch API.
     const asked = functions.filter((f) => f !== 'watch');
     for (const f of asked) expect(FUNCTIONS_KNOWN).toContain(f);
   }
@@ -45,8 +45,8 @@ test('every function of a model that it knows is one of the model, and the other
   expect(callOf('set', { f: 'write', key: 'k', value: 1 })).toBeUndefined();
 });
 
-describe('what the state machine answers, as the model wants it', () => {
-  test('registers: any JSON, null is absent, a CAS that found another value is an observation', () => {
+describe('the client translates state machine results into the results that each model expects', () => {
+  test('a register holds any JSON value, null means absent, and a failed CAS completes as not applied', () => {
     const store = new LoneStore();
     expect(store.ask('register', 'read')).toEqual(ok(null));
     expect(store.ask('register', 'write', { a: [1, 'x'] })).toEqual(ok({ a: [1, 'x'] }));
@@ -57,7 +57,7 @@ describe('what the state machine answers, as the model wants it', () => {
     expect(store.ask('cas-register', 'read')).toEqual(ok(4));
   });
 
-  test('texts: stored as they are, appended to, deleted', () => {
+  test('kv strings are stored unencoded and support append, CAS and delete', () => {
     const store = new LoneStore();
     expect(store.ask('kv', 'append', 'a1 ')).toEqual(ok('a1 '));
     store.ask('kv', 'append', 'a2 ');
@@ -69,7 +69,7 @@ describe('what the state machine answers, as the model wants it', () => {
     expect(callOf('kv', { f: 'put', key: 'k', value: 7 })).toBeUndefined();
   });
 
-  test('counters tell sums, and begin at 0', () => {
+  test('a counter starts at 0 and returns the sum of its increments', () => {
     const store = new LoneStore();
     expect(store.ask('counter', 'read')).toEqual(ok(0));
     expect(store.ask('counter', 'incr', -3)).toEqual(ok(-3));
@@ -77,7 +77,7 @@ describe('what the state machine answers, as the model wants it', () => {
     expect(store.ask('counter', 'read')).toEqual(ok(2));
   });
 
-  test('lists come back in order, sets in any, whatever the elements are', () => {
+  test('a list keeps the order of its elements and a set removes duplicates, for any JSON elements', () => {
     const store = new LoneStore();
     const elements: readonly Json[] = ['a,b', 2, [3, '4'], { x: null }];
     expect(store.ask('append-list', 'read')).toEqual(ok(null));
@@ -91,7 +91,7 @@ describe('what the state machine answers, as the model wants it', () => {
     expect(read.type === 'ok' && new Set(read.value as readonly Json[])).toEqual(new Set(elements));
   });
 
-  test('queues give the oldest, and null where they are empty: no observation, but a result', () => {
+  test('dequeue returns the oldest element, or an ordinary null result if the queue is empty', () => {
     const store = new LoneStore();
     store.ask('queue', 'enqueue', 1);
     store.ask('queue', 'enqueue', 'two');
@@ -100,7 +100,7 @@ describe('what the state machine answers, as the model wants it', () => {
     expect(store.ask('queue', 'dequeue')).toEqual(ok(null));
   });
 
-  test('locks give tokens; who is refused observed it', () => {
+  test('acquiring a lock returns an increasing token, and a denied lock operation is not applied', () => {
     const store = new LoneStore();
     const first = store.ask('lease-lock', 'acquire', 500);
     const token = first.type === 'ok' ? first.value : null;
@@ -114,12 +114,12 @@ describe('what the state machine answers, as the model wants it', () => {
     expect(second.type === 'ok' && Number(second.value)).toBeGreaterThan(Number(token));
   });
 
-  test('a lock that does not expire is held for longer than any run', () => {
+  test('a lock without expiry gets a TTL of 24 hours', () => {
     const call = callOf('lease-lock', { f: 'acquire', key: 'k', value: null });
     expect(call).toMatchObject({ command: { ttlMs: 24 * 3600 * 1000 } });
   });
 
-  test('transactions: what was read at its place, all or nothing, a group apart from another', () => {
+  test('a transaction is atomic, reads its own writes, and does not affect other key groups', () => {
     const store = new LoneStore();
     const change: Json = [
       ['if', 'a', null],

@@ -7,32 +7,32 @@ import type { ReadOf } from '../kv/state-machine.ts';
 import type { Compare, Operation } from '../kv/transaction.ts';
 import type { Value } from '../kv/value.ts';
 
-/** What the store is asked. */
+/** A request to the key-value store. */
 export type Call =
   | { readonly type: 'command'; readonly command: Command }
   | { readonly type: 'read'; readonly of: ReadOf; readonly key: string };
 
-/** What it answered, when it did what it was asked or found that it could not. */
+/** The store's response to a call. `applied` is false when the command's condition did not hold. */
 export interface Told {
   readonly value: Datum;
   readonly applied: boolean;
 }
 
-/** How operations of one model are asked of the store, and what its answers say. */
+/** Translates the operations of one checker model into store calls, and responses into results. */
 interface Dialect {
-  /** Every `f` that it knows. */
+  /** The operation names (`f`) that the model supports. */
   readonly functions: readonly string[];
-  /** Undefined when the value does not fit the function. */
+  /** Returns undefined when `value` is not a valid argument for `f`. */
   call(f: string, key: string, value: Json): Call | undefined;
   result(f: string, value: Json, told: Told): Json;
 }
 
-/** Values are kept in the store as JSON text; null stands for an absent key. */
+/** Values are stored as JSON strings; null means that the key is absent. */
 function encode(value: Json): Value {
   return value === null ? null : JSON.stringify(value);
 }
 
-/** What Gong did not write itself is taken as it is: the checker will object. */
+/** A value that is not JSON was not written by Gong. It is passed on for the checker to reject. */
 function decode(value: Datum): Json {
   if (typeof value !== 'string') return value;
   try {
@@ -62,13 +62,13 @@ const REGISTER: Dialect = {
       return command({ type: 'cas', key, from: encode(pair[0]), to: encode(pair[1]) });
     }
     const text = encode(value);
-    // Absent is null in a history: writing it is deleting the key.
+    // A history uses null for an absent key, so writing null deletes the key.
     return command(text === null ? { type: 'delete', key } : { type: 'put', key, value: text });
   },
   result: (f, value, told) => (f === 'read' ? decode(told.value) : value),
 };
 
-/** Values are texts and stored as they are, so that they can be appended to. */
+/** The `kv` model stores strings without JSON encoding, so that they can be appended to. */
 const KV: Dialect = {
   functions: ['get', 'put', 'delete', 'cas', 'append'],
   call(f, key, value) {
@@ -99,7 +99,7 @@ const COUNTER: Dialect = {
     f === 'read' ? (decode(told.value) ?? 0) : f === 'incr' ? told.value : value,
 };
 
-/** A list is a text of its elements' JSON, a comma after each. */
+/** A list is stored as one string: the JSON of each element, followed by a comma. */
 const LIST: Dialect = {
   functions: ['read', 'append'],
   call(f, key, value) {
@@ -138,7 +138,7 @@ const QUEUE: Dialect = {
   result: (f, value, told) => (f === 'enqueue' ? value : decode(told.value)),
 };
 
-/** The longest that the store allows stands for a lock that does not expire: no run is that long. */
+/** A lock without expiry gets the store's maximum TTL, which is longer than any run. */
 function ttlOf(time: Json): number | undefined {
   if (time === null) return EXPIRY_MS_MAX;
   return typeof time === 'number' ? time : undefined;
@@ -163,7 +163,7 @@ const LOCK: Dialect = {
   result: (f, value, told) => (f === 'acquire' ? told.value : value),
 };
 
-/** A group's keys are those of the store that begin with its name. */
+/** The keys of a transaction group are stored with the prefix `GROUP/`. */
 const TXN: Dialect = {
   functions: ['txn'],
   call(_, group, value) {
@@ -191,9 +191,9 @@ const TXN: Dialect = {
 };
 
 /**
- * Transactions without conditions, whose parts name whole keys: `r`, and `append` or `w`.
+ * Translates unconditional transactions of `r`, `append` and `w` micro-operations.
  *
- * @param decodeRead - turns what the store holds into the result of a read
+ * @param decodeRead - converts a stored value into the result of a read
  */
 function transactionsOver(decodeRead: (held: Datum) => Json): Dialect {
   return {
@@ -228,7 +228,7 @@ function partsOf(value: Json): readonly (readonly [Json, Json, Json])[] {
   });
 }
 
-/** By the names of the checker's models. */
+/** The translator for each checker model, by model name. */
 const DIALECTS: ReadonlyMap<string, Dialect> = new Map([
   ['register', REGISTER],
   ['cas-register', REGISTER],
@@ -246,34 +246,28 @@ const DIALECTS: ReadonlyMap<string, Dialect> = new Map([
   ['rw-transactions', transactionsOver(decode)],
 ]);
 
-/** Models whose operations the store can do. */
 export const MODELS_KNOWN: readonly string[] = [...DIALECTS.keys()];
 
-/** Whether a read mode applies to the model. Queues, locks and transactions consist of commands only. */
+/** Whether read modes apply to the model. Queues, locks and transactions use only commands. */
 export function hasReads(model: string): boolean {
   return DIALECTS.get(model)?.functions.some((f) => f === 'read' || f === 'get') ?? true;
 }
 
-/** Every `f` of theirs. */
+/** The operation names (`f`) of all supported models. */
 export const FUNCTIONS_KNOWN: readonly string[] = [
   ...new Set([...DIALECTS.values()].flatMap(({ functions }) => functions)),
 ];
 
-/** Functions that may be told that their condition did not hold: an observation of the history. */
+/** Operations whose condition can fail; the history then records `applied: false`. */
 const CONDITIONAL = ['cas', 'acquire', 'renew', 'release', 'txn'];
 
-/**
- * What an operation asks of the store.
- *
- * @param model - of the checker, whose operation it is
- * @returns undefined when the model has no such operation
- */
+/** Returns the store call for an operation, or undefined if the model has no such operation. */
 export function callOf(model: string, { f, key = 'gong', value }: Invocation): Call | undefined {
   const dialect = DIALECTS.get(model);
   return dialect?.functions.includes(f) === true ? dialect.call(f, key, value) : undefined;
 }
 
-/** What an answer means for an operation that `callOf` knows. */
+/** Converts the store's response into the completion that the history records. */
 export function completionOf(
   model: string,
   { f, value }: Invocation,

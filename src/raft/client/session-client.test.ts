@@ -16,7 +16,7 @@ const LOST: Attempted = { type: 'unknown', error: 'lost' };
 const NO_LEADER: Attempted = { type: 'refused', error: 'no leader' };
 const OVER: Attempted = { type: 'refused', error: 'the session is over', reason: 'session' };
 
-/** A client whose attempts end as told, one after the other; a fifth of a second each. */
+/** Returns a client whose attempts have the given outcomes in order and take 200 ms each. */
 function clientOf(...ends: readonly Attempted[]) {
   let nowNs = 0;
   const left = [...ends];
@@ -42,14 +42,14 @@ function clientOf(...ends: readonly Attempted[]) {
   return { client, sent, stamps };
 }
 
-test('a session is opened once; every write has the next number', async () => {
+test('the client opens one session and gives each write the next sequence number', async () => {
   const { client, stamps } = clientOf(done(7), done(), done(), done());
   for (let i = 0; i < 3; i++)
     expect(await client.invoke(WRITE, SECOND)).toMatchObject({ type: 'ok' });
   expect(stamps()).toEqual([undefined, [7, 0], [7, 1], [7, 2]]);
 });
 
-test('a write without an answer is asked for again with its number, and what it is told then counts', async () => {
+test('an unanswered write is retried with the same sequence number until a response arrives', async () => {
   const { client, stamps } = clientOf(done(7), LOST, NO_LEADER, LOST, done(null, false), done());
   const cas: Invocation = { f: 'cas', key: 'k', value: [1, 2] };
   expect(await client.invoke(cas, 5 * SECOND)).toMatchObject({ type: 'ok', applied: false });
@@ -57,7 +57,7 @@ test('a write without an answer is asked for again with its number, and what it 
   expect(stamps()).toEqual([undefined, [7, 0], [7, 0], [7, 0], [7, 0], [7, 1]]);
 });
 
-test('a refusal is certain for a first attempt, and proves nothing after one that was lost', async () => {
+test('a rejected write is fail on the first attempt, but info after a lost attempt', async () => {
   expect(await clientOf(done(7), NO_LEADER).client.invoke(WRITE, SECOND)).toEqual({
     type: 'fail',
     error: 'no leader',
@@ -66,7 +66,7 @@ test('a refusal is certain for a first attempt, and proves nothing after one tha
   expect(await late.client.invoke(WRITE, SECOND)).toEqual({ type: 'info', error: 'lost' });
 });
 
-test('a session that is over: certain at first, unknown after a loss; then another one is opened', async () => {
+test('an expired session makes a write fail, or info after a lost attempt, and a new session is opened', async () => {
   const first = clientOf(done(7), OVER, done(8), done());
   expect(await first.client.invoke(WRITE, SECOND)).toMatchObject({ type: 'fail' });
   expect(await first.client.invoke(WRITE, SECOND)).toMatchObject({ type: 'ok' });
@@ -75,19 +75,19 @@ test('a session that is over: certain at first, unknown after a loss; then anoth
   expect(await second.client.invoke(WRITE, 5 * SECOND)).toMatchObject({ type: 'info' });
 });
 
-test('without a session nothing was sent: it certainly did not happen', async () => {
+test('a write fails without being sent if no session can be opened', async () => {
   const { client, stamps } = clientOf(LOST, LOST, LOST, LOST, LOST, LOST);
   expect(await client.invoke(WRITE, SECOND)).toMatchObject({ type: 'fail' });
   expect(new Set(stamps() as unknown[])).toEqual(new Set([undefined]));
 });
 
-test('reads are asked once, outside of sessions, with all the time there is', async () => {
+test('a read is sent once, without a session, with the full deadline', async () => {
   const { client, sent } = clientOf(LOST);
   expect(await client.invoke(READ, SECOND)).toMatchObject({ type: 'info' });
   expect(sent).toMatchObject([{ stamp: undefined, deadlineNs: SECOND }]);
 });
 
-test('no attempt outlives the operation', async () => {
+test('no attempt runs past the deadline of its operation', async () => {
   const { client, sent } = clientOf(done(7));
   await client.invoke(WRITE, SECOND);
   let beganNs = 0;

@@ -7,23 +7,22 @@ import type { Datum } from '../kv/datum.ts';
 import type { RefusalReason } from '../kv/result.ts';
 import { type Call, completionOf } from './calls.ts';
 
-/** A session that nobody uses for so long is over, where nobody says otherwise. */
+/** The default idle time after which a session expires. */
 export const EXPIRY_MS = 60_000;
-/** Before the same is asked again. */
+/** The delay before a retry. */
 const PAUSE_NS = 20 * MILLISECOND;
-/** One attempt of several has this part of the time that is left, and at least so much. */
+/** Each attempt gets this fraction of the operation's remaining time, within the bounds below. */
 const ATTEMPT_SHARE = 1 / 3;
 const ATTEMPT_NS_MIN = 100 * MILLISECOND;
-/** A request that nobody answers is asked for again by then, however long the operation may take. */
+/** An unanswered request is retried after this time at the latest. */
 const ATTEMPT_NS_MAX = SECOND;
 
-/** Which write of which session. */
+/** Identifies a write by its session id and its sequence number in that session. */
 export interface SessionStamp {
   readonly id: number;
   readonly sequence: number;
 }
 
-/** How one request ended. */
 export type Attempted =
   | {
       readonly type: 'ok';
@@ -31,7 +30,9 @@ export type Attempted =
       readonly applied: boolean;
       readonly served: Served;
     }
-  /** This request certainly did not happen; of an earlier one with its number it says nothing. */
+  /**
+   * This attempt had no effect. An earlier attempt with the same sequence number may have had one.
+   */
   | {
       readonly type: 'refused';
       readonly error: string;
@@ -39,14 +40,14 @@ export type Attempted =
     }
   | { readonly type: 'unknown'; readonly error: string };
 
-/** Sends one request, once. Whatever it finds, a later attempt may follow. */
+/** Sends one request without retrying. */
 export type Attempt = (
   call: Call,
   stamp: SessionStamp | undefined,
   deadlineNs: number,
 ) => Promise<Attempted>;
 
-/** What a history says of an operation that ended so. */
+/** Converts the outcome of a request into the completion that the history records. */
 export function completionAs(model: string, invocation: Invocation, ended: Attempted): Completion {
   switch (ended.type) {
     case 'ok':
@@ -62,19 +63,18 @@ export function completionAs(model: string, invocation: Invocation, ended: Attem
 
 export interface SessionClientParts {
   readonly model: string;
-  /** What an operation asks of the store. */
+  /** Translates an operation into a store call. */
   readonly callOf: (invocation: Invocation) => Call;
   readonly attempt: Attempt;
   readonly clock: Clock;
-  /** How long a session outlives the last write with it; by default `EXPIRY_MS`. */
+  /** The idle time after the last write at which the session expires. Defaults to `EXPIRY_MS`. */
   readonly expiryMs?: number | undefined;
   readonly close: () => Promise<void>;
 }
 
 /**
- * One client that holds a session of the store (thesis §6.3). Writes that were not answered it asks for
- * again, with the same number, until it is told what came of them or the time is over. Reads it asks
- * for once.
+ * A client that holds a session (thesis §6.3). It retries an unanswered write with the same
+ * sequence number until it learns the outcome or the deadline passes. Reads are not retried.
  */
 export class SessionClient implements Client {
   readonly #parts: SessionClientParts;
@@ -103,14 +103,14 @@ export class SessionClient implements Client {
   async #writeOnce(call: Call, endNs: number): Promise<Attempted> {
     this.#session ??= await this.#open(endNs);
     const id = this.#session;
-    // The write itself was never sent.
-    if (id === undefined) return { type: 'refused', error: 'no session could be opened in time' };
+    // The write was never sent, so it definitely failed.
+    if (id === undefined) return { type: 'refused', error: 'timed out opening a session' };
     const ended = await this.#repeat(call, { id, sequence: this.#sequence++ }, endNs);
     if (ended.type === 'refused' && ended.reason === 'session') this.#session = undefined;
     return ended;
   }
 
-  /** Opened twice where an answer is lost: the other one ends by itself. */
+  /** If a response is lost, the retry opens a second session and the first one expires unused. */
   async #open(endNs: number): Promise<number | undefined> {
     const { expiryMs = EXPIRY_MS } = this.#parts;
     const command: Command = { type: 'open-session', expiryMs };
@@ -127,8 +127,8 @@ export class SessionClient implements Client {
       const ended = await this.#attempt(call, stamp, endNs);
       if (ended.type === 'ok') return ended;
       if (ended.type === 'unknown') unknown = ended.error;
-      // SAFETY (thesis §6.3): a refusal is certain of its own request alone. After one of which nobody
-      // knows what came of it, it proves nothing: that may have taken effect, or still do.
+      // SAFETY (thesis §6.3): a rejection applies only to its own attempt. An earlier attempt with
+      // an unknown outcome may have taken effect, or may still do so.
       else if (unknown === undefined) return ended;
       else if (ended.reason !== undefined) return { type: 'unknown', error: ended.error };
       if (!(await this.#pause(endNs))) return { type: 'unknown', error: unknown };
@@ -142,7 +142,7 @@ export class SessionClient implements Client {
     return attempt(call, stamp, Math.min(leftNs, shareNs, ATTEMPT_NS_MAX));
   }
 
-  /** @returns false when there is no time left for another attempt */
+  /** Waits before a retry. Returns false if no time is left for another attempt. */
   async #pause(endNs: number): Promise<boolean> {
     const { clock } = this.#parts;
     if (endNs - clock.now() <= PAUSE_NS) return false;

@@ -2,18 +2,21 @@ import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { type Configuration, isVoter } from './configuration.ts';
 import { nodeId, type NodeId } from './types.ts';
 
-/** Version of the encoding; in every one, since entries and snapshots live long. */
+/**
+ * The format version. Every encoded configuration carries it, since entries and snapshots outlive
+ * releases.
+ */
 const VERSION = 1;
 
 const writer = ByteWriter.shared();
 
-/** The data of a configuration entry; the bytes are the caller's for good. */
+/** Encodes the data of a configuration entry. The caller owns the returned bytes. */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
   writeConfiguration(writer.begin(), configuration);
   return writer.take();
 }
 
-/** @throws DecodeError for anything that `encodeConfiguration` cannot have written */
+/** @throws DecodeError if the bytes are not a valid encoded configuration */
 export function decodeConfiguration(bytes: Uint8Array): Configuration {
   const reader = new ByteReader(bytes);
   const configuration = readConfiguration(reader);
@@ -32,22 +35,21 @@ export function writeConfiguration(to: ByteWriter, configuration: Configuration)
   for (const [node, address] of addresses) to.text(node).text(address);
 }
 
-/** @throws DecodeError */
 export function readConfiguration(reader: ByteReader): Configuration {
   const version = reader.u8();
-  if (version !== VERSION) throw new DecodeError(`configuration version ${version} is not known`);
+  if (version !== VERSION) throw new DecodeError(`unknown configuration format version ${version}`);
   const voters = readNodes(reader);
   const outgoing = readNodes(reader);
   const learners = readNodes(reader);
   const addresses = new Map<NodeId, string>();
-  // The count is a claim of the sender's: entries are read one by one, and missing bytes throw.
+  // The count is untrusted, so nothing is preallocated; reading past the end throws.
   for (let count = reader.u32(); count > 0; count--) {
     addresses.set(nodeId(reader.text()), reader.text());
   }
   const configuration = { voters, outgoing, learners, addresses };
-  if (voters.length === 0 && outgoing.length > 0) throw new DecodeError('C_new has no voter');
+  if (voters.length === 0 && outgoing.length > 0) throw new DecodeError('the new half of a joint configuration has no voter');
   if (learners.some((learner) => isVoter(configuration, learner))) {
-    throw new DecodeError('a learner votes');
+    throw new DecodeError('a node is both a learner and a voter');
   }
   return configuration;
 }
@@ -55,6 +57,6 @@ export function readConfiguration(reader: ByteReader): Configuration {
 function readNodes(reader: ByteReader): readonly NodeId[] {
   const nodes: NodeId[] = [];
   for (let count = reader.u32(); count > 0; count--) nodes.push(nodeId(reader.text()));
-  if (new Set(nodes).size !== nodes.length) throw new DecodeError('a member is named twice');
+  if (new Set(nodes).size !== nodes.length) throw new DecodeError('the configuration lists a member twice');
   return nodes;
 }

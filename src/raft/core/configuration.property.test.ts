@@ -26,7 +26,7 @@ const configuration: fc.Arbitrary<Configuration> = fc
     }),
   );
 
-test('a joint quorum is a majority of both halves, each by itself (§6)', () => {
+test('a joint quorum requires separate majorities of the old and the new voters (§6)', () => {
   fc.assert(
     fc.property(configuration, someNodes(0), (joint, agreeing) => {
       const agrees = (node: string): boolean => agreeing.some((other) => other === node);
@@ -37,7 +37,7 @@ test('a joint quorum is a majority of both halves, each by itself (§6)', () => 
   );
 });
 
-test('what a quorum has reached is the greatest value for which a quorum agrees (§5.3, §6)', () => {
+test('quorumValue returns the greatest value that a quorum has reached (§5.3, §6)', () => {
   const values = fc.array(fc.nat({ max: 9 }), { minLength: NAMES.length, maxLength: NAMES.length });
   fc.assert(
     fc.property(configuration, values, (joint, reached) => {
@@ -49,7 +49,7 @@ test('what a quorum has reached is the greatest value for which a quorum agrees 
   );
 });
 
-test('two quorums of a joint configuration and of either half share a server (§6)', () => {
+test('a joint quorum intersects every quorum of the old or the new configuration (§6)', () => {
   fc.assert(
     fc.property(configuration, someNodes(0), someNodes(0), (joint, one, other) => {
       fc.pre(joint.outgoing.length > 0 && hasQuorum(joint, (node) => one.includes(node)));
@@ -61,7 +61,7 @@ test('two quorums of a joint configuration and of either half share a server (§
   );
 });
 
-test('a joint configuration of the same voters twice counts like the simple one', () => {
+test('a joint configuration with identical halves has the same quorums as the simple configuration', () => {
   fc.assert(
     fc.property(someNodes(1), someNodes(0), (voters, agreeing) => {
       const agrees = (node: string): boolean => agreeing.some((other) => other === node);
@@ -71,7 +71,7 @@ test('a joint configuration of the same voters twice counts like the simple one'
   );
 });
 
-test('members are named once: voters of both halves, then learners', () => {
+test('members lists the voters of both halves and then the learners, without duplicates', () => {
   fc.assert(
     fc.property(configuration, (joint) => {
       const all = members(joint);
@@ -82,13 +82,13 @@ test('members are named once: voters of both halves, then learners', () => {
   );
 });
 
-test('nobody is no quorum: a node that waits to join elects nobody', () => {
+test('an empty configuration never has a quorum', () => {
   const none: Configuration = { voters: [], outgoing: [], learners: [], addresses: new Map() };
   expect(hasQuorum(none, () => true)).toBe(false);
   expect(quorumValue(none, () => 1)).toBe(-Infinity);
 });
 
-test('a configuration survives its encoding; damaged bytes are refused', () => {
+test('a configuration round-trips through its encoding, and truncated bytes are rejected', () => {
   fc.assert(
     fc.property(configuration, fc.nat(), (what, cut) => {
       const bytes = encodeConfiguration(what);
@@ -98,7 +98,7 @@ test('a configuration survives its encoding; damaged bytes are refused', () => {
   );
 });
 
-test('a configuration counts when it is appended, and no longer when it is truncated (§6)', () => {
+test('a configuration takes effect when its entry is appended, and is undone by truncation (§6)', () => {
   const simple = (...voters: string[]): Configuration => makeConfiguration(voters.map(nodeId));
   const entry = (index: number, what: Configuration): Entry => ({
     index: logIndex(index),
@@ -114,6 +114,6 @@ test('a configuration counts when it is appended, and no longer when it is trunc
   expect(along.current).toEqual(simple('a', 'b'));
   along.compacted({ index: logIndex(4), term: term(1) });
   along.truncated(logIndex(5));
-  expect(along.current, 'a snapshot holds it').toEqual(simple('a', 'b'));
+  expect(along.current, 'the configuration is now part of the snapshot').toEqual(simple('a', 'b'));
   expect(along.at(logIndex(4))).toEqual(simple('a', 'b'));
 });

@@ -9,14 +9,15 @@ interface Since {
 }
 
 /**
- * Which configuration is in force, along the log. SAFETY (Raft §6): a configuration counts from the
- * moment its entry is appended, committed or not, and no longer once that entry is truncated.
+ * Tracks which configuration is in effect at each log index. SAFETY (Raft §6): a configuration
+ * takes effect when its entry is appended, committed or not, and is undone if that entry is
+ * truncated.
  */
 export class Configurations {
-  /** Ascending; the first one is in force at the log's base. */
+  /** Ordered by index. The first configuration is the one in effect at the log's base. */
   #since: Since[];
 
-  /** @param first - in force at `base` */
+  /** @param first - the configuration in effect at `base` */
   constructor(base: LogPosition, first: Configuration) {
     this.#since = [{ index: base.index, configuration: first }];
   }
@@ -25,20 +26,25 @@ export class Configurations {
     return this.#last.configuration;
   }
 
-  /** The one before the current one, as far as it is known; else the current one. */
+  /** The configuration before the current one, or the current one if no earlier one is known. */
   get previous(): Configuration {
     return (this.#since.at(-2) ?? this.#last).configuration;
   }
 
-  /** Where the current one stands in the log; the base when it is older. */
+  /**
+   * The index of the current configuration's entry, or the log's base if that entry was compacted.
+   */
   get currentIndex(): LogIndex {
     return this.#last.index;
   }
 
-  /** In force right behind the entry at `index`, which is not before the base. */
+  /**
+   * Returns the configuration in effect after the entry at `index`, which must not precede the
+   * base.
+   */
   at(index: LogIndex): Configuration {
     const found = this.#since.findLast((since) => since.index <= index);
-    return defined(found, () => `no configuration is known at ${index}`).configuration;
+    return defined(found, () => `no configuration is known at index ${index}`).configuration;
   }
 
   appended(entries: readonly Entry[]): void {
@@ -48,24 +54,23 @@ export class Configurations {
     }
   }
 
-  /** The log was truncated: `from` and all behind it is gone. */
+  /** Drops the configurations at index `from` and later. */
   truncated(from: LogIndex): void {
     while (this.#since.length > 1 && this.#last.index >= from) this.#since.pop();
   }
 
-  /** The log begins behind `base` now. */
   compacted(base: LogPosition): void {
     const configuration = this.at(base.index);
     const later = this.#since.filter((since) => since.index > base.index);
     this.#since = [{ index: logIndex(base.index), configuration }, ...later];
   }
 
-  /** A snapshot took the place of the whole log. */
+  /** Resets the history after a snapshot has replaced the whole log. */
   reset(base: LogPosition, configuration: Configuration): void {
     this.#since = [{ index: base.index, configuration }];
   }
 
   get #last(): Since {
-    return defined(this.#since.at(-1), 'there is always one');
+    return defined(this.#since.at(-1), 'the configuration history must not be empty');
   }
 }

@@ -1,28 +1,35 @@
 import type { Configuration } from './configuration.ts';
 import type { NodeId } from './types.ts';
 
-/** What a core is told at its start, and never changes. */
+/** The immutable settings of a Raft core. */
 export interface CoreConfig {
   readonly id: NodeId;
-  /** What the cluster begins with: counts while neither log nor snapshot holds a configuration. */
+  /** The initial membership, used until the log or a snapshot contains a configuration. */
   readonly configuration: Configuration;
-  /** A follower waits a random time from this range, and so does a candidate (§5.2). */
+  /** The range from which followers and candidates draw their random election timeout (§5.2). */
   readonly electionTimeout: { readonly minNs: number; readonly maxNs: number };
   readonly heartbeatIntervalNs: number;
   readonly maxEntriesPerAppend: number;
-  /** Bytes of entry data per append; at least one entry goes whatever its size. */
+  /** The limit on entry data per AppendEntries. One entry is always sent, even if it is larger. */
   readonly maxBytesPerAppend: number;
-  /** AppendEntries with entries on the way to one follower at a time. */
+  /** The limit on unacknowledged, non-empty AppendEntries messages per follower. */
   readonly maxInflightAppends: number;
-  /** Asks whether an election could be won before it begins one, and with it a term. Thesis §9.6. */
+  /**
+   * Enables PreVote: a node increments its term only if it could win the election (thesis §9.6).
+   */
   readonly preVote: boolean;
   /**
-   * A leader that hears no quorum steps down, and a voter that hears a leader refuses to depose it
-   * (§6, thesis §6.2). Without it there are no leases. The same on all nodes.
+   * Enables CheckQuorum: a leader steps down when it loses contact with a quorum, and a voter in
+   * contact with a leader rejects vote requests (§6, thesis §6.2). Leases require it. It must be
+   * the same on all nodes.
    */
   readonly checkQuorum: boolean;
-  /** Bound of every clock's error of rate, parts per million: leases are shorter by it. Thesis §6.4.1. */
+  /**
+   * The maximum clock drift in parts per million, by which leases are shortened (thesis §6.4.1).
+   */
   readonly leaseDriftPpm: number;
-  /** New members that have not caught up after it are given up, and the change with them. Thesis §4.2.1. */
+  /**
+   * A membership change is aborted if new members do not catch up within this time (thesis §4.2.1).
+   */
   readonly catchUpTimeoutNs: number;
 }

@@ -58,38 +58,44 @@ import {
   type Ready,
 } from './types.ts';
 
-/** What a node finds on its disk when it starts: all of it is durable. */
+/** The durable state that a node recovers from disk at startup. */
 export interface Restored {
   readonly hardState: HardState;
-  /** What lies before the first entry; `LOG_START` when nothing was compacted. */
+  /** The position before the first entry; `LOG_START` if the log was never compacted. */
   readonly base: LogPosition;
-  /** In force at the base; undefined when none was ever stored: it is what the cluster began with. */
+  /** The configuration at the base. If undefined, the initial configuration applies. */
   readonly configuration?: Configuration | undefined;
   readonly entries: readonly Entry[];
   /**
-   * The state machine begins with the state of a snapshot up to here, which the log holds; the base
-   * when it is absent. Raft §7.
+   * The last entry of the snapshot that initializes the state machine (§7). The log must contain
+   * this position. Defaults to the base.
    */
   readonly snapshot?: LogPosition | undefined;
-  /** It may have told a leader that it refuses votes for so long; undefined when that is not known. */
+  /**
+   * The vote refusal period that the node may have promised a leader before the restart, if known.
+   */
   readonly patienceNs?: number | undefined;
 }
 
-/** Consensus without I/O. Raft, extended version; thesis §6.4 (reads), §9.6 (PreVote). */
+/** The Raft state machine, without I/O. See the extended Raft paper, and thesis §6.4 and §9.6. */
 export interface RaftCore {
   /**
-   * Takes everything that arrived in one turn and says what to do about it; appends and rounds for
-   * all of it go out together. Deterministic: the same config, seed and inputs give the same Ready.
+   * Processes a batch of inputs and returns the resulting work. Appends and heartbeat rounds are
+   * batched across the inputs. The same config, seed and inputs always give the same Ready.
    *
-   * @param nowNs - monotonic, any origin
+   * @param nowNs - a monotonic time with any origin
    */
   step(inputs: readonly Input[], nowNs: number): Ready;
 
-  /** In force right behind the entry at `index`, which is neither compacted away nor to come. Raft §6. */
+  /**
+   * Returns the configuration in effect after the entry at `index`, which must be in the log (§6).
+   */
   configurationAt(index: LogIndex): Configuration;
 }
 
-/** @param random - draws election timeouts; what it forks names the questions of this life */
+/**
+ * @param random - the source of election timeouts and of this incarnation's ReadIndex request ids
+ */
 export function makeRaftCore(parts: {
   readonly config: CoreConfig;
   readonly rules: Rules;
@@ -105,7 +111,7 @@ export function makeRaftCore(parts: {
   const stateIndex = (restored.snapshot ?? restored.base).index;
   const isHeld =
     restored.snapshot === undefined || log.termAt(stateIndex) === restored.snapshot.term;
-  assert(isHeld, 'the log holds what the state machine begins with');
+  assert(isHeld, 'the log must contain the last entry of the restored snapshot');
   const { minNs } = config.electionTimeout;
   const { patienceNs = minNs } = restored;
   const state: CoreState = {
@@ -127,8 +133,9 @@ export function makeRaftCore(parts: {
     owesAcknowledgement: false,
     answeredRound: 0,
     electionDeadlineNs: 0,
-    // SAFETY (thesis §6.4.1): it may have heard a leader right before it went down, which counts on that
-    // for its lease, and for longer than this node refuses votes by its present settings.
+    // SAFETY (thesis §6.4.1): just before the restart this node may have promised a leader to
+    // reject votes, possibly for longer than its current settings imply. The leader's lease relies
+    // on that promise.
     leaderHeardNs: parts.nowNs + Math.max(0, patienceNs - minNs),
     votes: new Set(),
     askedNs: -Infinity,
@@ -145,8 +152,8 @@ export function makeRaftCore(parts: {
     waitingReads: [],
     rounds: [],
     asks: [],
-    // Questions differ between the lives of a node, or the late answer to one of an earlier life would
-    // pass for the answer to a new one.
+    // Each incarnation uses different ReadIndex request ids. Otherwise a late response to an
+    // earlier incarnation could be mistaken for the response to a new request.
     lastAsk: firstAsk(parts.random.fork('read-index')),
     transfer: undefined,
     handedOverTerm: undefined,
@@ -156,10 +163,10 @@ export function makeRaftCore(parts: {
   resetElectionTimer(state);
   return {
     step(inputs, nowNs) {
-      assert(nowNs >= state.nowNs, 'the clock is monotonic');
+      assert(nowNs >= state.nowNs, 'the clock must not go backwards');
       state.nowNs = nowNs;
       renewOutbox(state.out);
-      // Before anything else: what would be appended now could only be lost.
+      // A removed leader steps down first, because any entry that it appended now would be lost.
       if (state.role === 'leader' && mustLeave(state)) {
         becomeFollower(state, state.hard.term, undefined);
       }
@@ -187,7 +194,8 @@ function take(state: CoreState, input: Input): void {
     case 'message':
       return onMessage(state, input.from, input.message);
     case 'propose': {
-      // While it hands over nothing new comes between its successor and the end of the log (thesis §3.10).
+      // A leader rejects proposals during a leadership transfer, so that the target can catch up
+      // (thesis §3.10).
       if (state.role !== 'leader' || state.transfer !== undefined || !mayAppendCommands(state)) {
         state.out.refused.push(input.id);
         return;
@@ -203,7 +211,7 @@ function take(state: CoreState, input: Input): void {
     case 'change-configuration':
       return onChangeConfiguration(state, input);
     case 'compact':
-      assert(input.upTo <= state.handedOut, 'only what was applied is in a snapshot');
+      assert(input.upTo <= state.handedOut, 'only applied entries may be compacted');
       return compactLog(state, input.upTo);
     case 'snapshot-received':
       return onSnapshotReceived(state, input);
@@ -229,16 +237,16 @@ function onSynced(state: CoreState, upTo: number): void {
 }
 
 function onMessage(state: CoreState, from: NodeId, message: Message): void {
-  // Whoever asks is heard: a node need not know yet that another one belongs to its cluster (§6).
+  // Messages from non-members are accepted: this node's configuration may be out of date (§6).
   if (from === state.config.id) return;
   if (message.term < state.hard.term) return answerOlderTerm(state, from, message);
-  // Whoever hears a leader refuses votes first, whatever their term.
+  // RequestVote is exempt here: a node in contact with a leader must reject it, whatever its term.
   if (message.type !== 'request-vote' && isOutOfReach(state, message.term)) return;
   switch (message.type) {
     case 'request-vote':
       return onRequestVote(state, from, message);
     case 'vote-response':
-      // A granted pre-vote names the term that was asked about; nobody is in it yet.
+      // A granted pre-vote carries the proposed term, which no node has entered yet.
       if (message.term > state.hard.term && !(message.preVote && message.granted)) {
         return becomeFollower(state, message.term, undefined);
       }
@@ -268,8 +276,8 @@ function onMessage(state: CoreState, from: NodeId, message: Message): void {
 }
 
 /**
- * A request of an older term is answered with the current one, never dropped: with PreVote and
- * CheckQuorum on, a node with a higher term would otherwise be shut out for ever.
+ * Responds to a request from an older term with the current term. If such requests were dropped,
+ * PreVote and CheckQuorum would lock out a node with a higher term forever.
  */
 function answerOlderTerm(state: CoreState, from: NodeId, message: Message): void {
   switch (message.type) {
@@ -310,7 +318,7 @@ function takeReady(state: CoreState): Ready {
       ? log.slice(logIndex(state.handedOut + 1), state.commitIndex - state.handedOut)
       : NOTHING;
   state.handedOut = logIndex(state.handedOut + committed.length);
-  // What stands behind a snapshot is written again: then the disk has it whatever it had before.
+  // The entries after an installed snapshot are rewritten, so the old disk contents do not matter.
   if (out.logChange === 'replaced') out.entries = log.slice(log.firstIndex, Infinity).slice();
   const hasWrite = out.entries.length > 0 || out.logChange === 'replaced';
   if (hasWrite) {
@@ -366,7 +374,8 @@ function deadlineNs(state: CoreState): number {
   if (mustLeave(state)) return state.nowNs;
   const { checkQuorum, electionTimeout, heartbeatIntervalNs } = state.config;
   const stepDownNs = checkQuorum ? state.quorumHeardNs + electionTimeout.minNs : Infinity;
-  // Who leads on behind it does so by a planted defect: nothing more is due then.
+  // Only a planted defect keeps a leader past its step-down time, which must then not be a
+  // deadline.
   let deadline = Math.min(stepDownNs > state.nowNs ? stepDownNs : Infinity, transferNs);
   for (const { sentNs } of state.progress.values()) {
     deadline = Math.min(deadline, sentNs + heartbeatIntervalNs);

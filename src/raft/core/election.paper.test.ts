@@ -4,7 +4,7 @@ import { acknowledge, append, from, requestVote, vote } from './testing/messages
 import { ELECTION_NS, type Flight, HEARTBEAT_NS, logOf, TestNetwork } from './testing/network.ts';
 import { logIndex, type Message, nodeId, type Ready, term, type Term } from './types.ts';
 
-/** n1 asked for votes in term 1; nobody has answered it. */
+/** Returns a network in which n1 is a candidate in term 1 and has received no votes yet. */
 function candidate(size: number): TestNetwork {
   const network = new TestNetwork({ size, seed: 1 });
   network.nowNs += ELECTION_NS.maxNs;
@@ -16,21 +16,21 @@ function candidate(size: number): TestNetwork {
   return network;
 }
 
-test('term and vote are persisted whenever they change, the vote forgotten with its term (Figure 2)', () => {
+test('term and vote are persisted on every change, and a new term clears the vote (Figure 2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const voted = network.step('n1', from('n2', requestVote(1, 0, 0)));
   expect(voted.hardState).toEqual({ term: 1, votedFor: 'n2' });
   const same = network.step('n1', from('n2', requestVote(1, 0, 0)));
-  expect(same.hardState, 'nothing changed').toBeUndefined();
+  expect(same.hardState, 'an unchanged hard state is not persisted again').toBeUndefined();
   const newer = network.step('n1', from('n3', append(4, [0, 0], {})));
   expect(newer.hardState).toEqual({ term: 4, votedFor: undefined });
 });
 
-test('a message from a term out of reach takes a node nearer to it, and counts as lost (§5.1)', () => {
+test('a message with an implausibly high term is dropped and advances the term by a bounded step (§5.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const furthest = furthestTerm(term(0));
   const voted = network.step('n1', from('n2', requestVote(furthest, 0, 0)));
-  expect(voted.hardState, 'this one is in reach').toEqual({ term: furthest, votedFor: 'n2' });
+  expect(voted.hardState, 'the furthest allowed term is accepted').toEqual({ term: furthest, votedFor: 'n2' });
   const beyond = furthest + 1;
   expect(network.step('n2', from('n3', requestVote(beyond, 0, 0)))).toMatchObject({
     hardState: { term: furthest, votedFor: undefined },
@@ -44,14 +44,14 @@ test('a message from a term out of reach takes a node nearer to it, and counts a
   expect(network.step('n3', heard)).toMatchObject({ term: beyond, leader: 'n2' });
 });
 
-test('a candidate that finds a higher term in an answer becomes its follower (§5.1)', () => {
+test('a candidate becomes a follower when a response carries a higher term (§5.1)', () => {
   const network = candidate(3);
   const ready = network.step('n1', from('n2', vote(7, false)));
   expect(ready).toMatchObject({ role: 'follower', term: 7, leader: undefined });
   expect(ready.hardState).toEqual({ term: 7, votedFor: undefined });
 });
 
-/** Whatever it is, it is of term 7. */
+/** Messages of various types, all with term 7. */
 const OF_A_HIGHER_TERM: readonly Message[] = [
   acknowledge(7, 0),
   vote(7, false),
@@ -68,7 +68,7 @@ const OF_A_HIGHER_TERM: readonly Message[] = [
   },
 ];
 
-test('a leader that finds a higher term in a message becomes its follower (§5.1)', () => {
+test('a leader becomes a follower when any message carries a higher term (§5.1)', () => {
   for (const message of OF_A_HIGHER_TERM) {
     const network = new TestNetwork({ size: 3, seed: 1 });
     const leader = network.elect();
@@ -81,7 +81,7 @@ test('a leader that finds a higher term in a message becomes its follower (§5.1
   }
 });
 
-test('what comes back to its sender is from nobody', () => {
+test('a node ignores messages from itself', () => {
   for (const message of OF_A_HIGHER_TERM) {
     const network = new TestNetwork({ size: 3, seed: 1 });
     const { id, ready } = network.elect();
@@ -89,7 +89,7 @@ test('what comes back to its sender is from nobody', () => {
   }
 });
 
-test('votes of an older term elect nobody (§5.1)', () => {
+test('a candidate does not count votes from an older term (§5.1)', () => {
   const network = candidate(3);
   network.nowNs += ELECTION_NS.maxNs;
   network.step('n1', { type: 'tick' });
@@ -99,7 +99,7 @@ test('votes of an older term elect nobody (§5.1)', () => {
   expect(network.step('n1', from('n2', vote(2, true)))).toMatchObject({ role: 'leader' });
 });
 
-test('a candidate votes for itself on disk, then asks everybody at once (§5.2)', () => {
+test('a candidate persists its own vote before it sends RequestVote to all peers (§5.2)', () => {
   const network = new TestNetwork({ size: 5, seed: 1 });
   network.nowNs += ELECTION_NS.maxNs;
   network.step('n1', { type: 'tick' });
@@ -111,7 +111,7 @@ test('a candidate votes for itself on disk, then asks everybody at once (§5.2)'
   expect(asked).toEqual(['n2', 'n3', 'n4', 'n5'].map((id) => [id, 'request-vote']));
 });
 
-test('a majority of the full cluster elects, one less does not, a repeated vote is one (§5.2, §5.5)', () => {
+test('a candidate needs votes from a majority of the cluster, and duplicate votes count once (§5.2, §5.5)', () => {
   const network = candidate(5);
   for (const _twice of [1, 2]) {
     expect(network.step('n1', from('n2', vote(1, true)))).toMatchObject({ role: 'candidate' });
@@ -120,7 +120,7 @@ test('a majority of the full cluster elects, one less does not, a repeated vote 
   expect(network.step('n1', from('n3', vote(1, true)))).toMatchObject({ role: 'leader', term: 1 });
 });
 
-test('of two servers each needs the other to lead (§5.2)', () => {
+test('a two-node cluster needs both nodes to elect a leader (§5.2)', () => {
   const network = new TestNetwork({ size: 2, seed: 1 });
   network.crash('n2');
   for (let round = 0; round < 10; round++) network.advance(ELECTION_NS.maxNs);
@@ -129,17 +129,17 @@ test('of two servers each needs the other to lead (§5.2)', () => {
   expect(network.elect().ready.term).toBeGreaterThan(0);
 });
 
-test('a candidate follows the leader of its term, and ignores one of an older term (§5.2)', () => {
+test('a candidate follows a leader of its own term and rejects a leader of an older term (§5.2)', () => {
   const network = candidate(3);
   const older = network.step('n1', from('n2', append(0, [0, 0], {})));
   expect(older).toMatchObject({ role: 'candidate', term: 1, leader: undefined });
   expect(older.messages).toMatchObject([{ to: 'n2', message: { term: 1 } }]);
   const equal = network.step('n1', from('n2', append(1, [0, 0], {})));
   expect(equal).toMatchObject({ role: 'follower', term: 1, leader: 'n2' });
-  expect(equal.hardState, 'its vote in the term stays').toBeUndefined();
+  expect(equal.hardState, 'the vote for this term is unchanged').toBeUndefined();
 });
 
-test('a split vote ends by waiting a random time for a new term (§5.2)', () => {
+test('a split vote leads to a new election after the election timeout (§5.2)', () => {
   const network = candidate(3);
   network.step('n1', from('n2', vote(1, false)));
   network.step('n1', from('n3', vote(1, false)));
@@ -150,7 +150,7 @@ test('a split vote ends by waiting a random time for a new term (§5.2)', () => 
   expect(again.hardState).toEqual({ term: 2, votedFor: 'n1' });
 });
 
-test('who has not answered is asked again, for its pre-vote and for its vote (§5.1)', () => {
+test('a candidate retries unanswered pre-vote and vote requests (§5.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const asked = ({ messages, messagesAfterSync }: Ready): unknown[] =>
     [...messages, ...messagesAfterSync].map(({ to, message }) => [
@@ -159,7 +159,7 @@ test('who has not answered is asked again, for its pre-vote and for its vote (§
     ]);
   const wait = (): Ready => {
     network.nowNs += HEARTBEAT_NS;
-    expect(network.node('n1').ready.deadlineNs, 'it wakes for that').toBe(network.nowNs);
+    expect(network.node('n1').ready.deadlineNs, 'the next deadline is the time of the retry').toBe(network.nowNs);
     return network.step('n1', { type: 'tick' });
   };
   network.nowNs += ELECTION_NS.maxNs;
@@ -169,10 +169,10 @@ test('who has not answered is asked again, for its pre-vote and for its vote (§
     ['n3', [true, 1]],
   ];
   expect(asked(wait())).toEqual(preVotes);
-  expect(asked(wait()), 'and again').toEqual(preVotes);
+  expect(asked(wait()), 'the pre-vote requests are retried a second time').toEqual(preVotes);
   network.step('n1', from('n2', vote(1, true, true)));
   network.sync('n1');
-  expect(asked(wait()), 'nobody has voted yet').toEqual([
+  expect(asked(wait()), 'both vote requests are retried').toEqual([
     ['n2', [false, 1]],
     ['n3', [false, 1]],
   ]);
@@ -180,7 +180,7 @@ test('who has not answered is asked again, for its pre-vote and for its vote (§
   expect(network.node('n1').ready.role).toBe('leader');
 });
 
-test('a lost vote does not cost an election (§5.1)', () => {
+test('an election succeeds in the same term although vote responses are lost (§5.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   let lost = 0;
   const isOpen = ({ message }: Flight): boolean =>
@@ -190,7 +190,7 @@ test('a lost vote does not cost an election (§5.1)', () => {
   expect(lost).toBeGreaterThan(2);
 });
 
-test('a vote that is given resets the election timer, one that is refused does not (Figure 2)', () => {
+test('granting a vote resets the election timer, and rejecting a vote does not (Figure 2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1) } });
   const before = network.step('n1').deadlineNs;
   network.nowNs += ELECTION_NS.minNs / 2;
@@ -200,7 +200,7 @@ test('a vote that is given resets the election timer, one that is refused does n
   expect(given.deadlineNs).toBeGreaterThanOrEqual(network.nowNs + ELECTION_NS.minNs);
 });
 
-test('heartbeats keep elections away (§5.2)', () => {
+test('heartbeats prevent new elections (§5.2)', () => {
   const network = new TestNetwork({ size: 5, seed: 1 });
   const { id, ready } = network.elect();
   const until = network.nowNs + 20 * ELECTION_NS.maxNs;
@@ -210,7 +210,7 @@ test('heartbeats keep elections away (§5.2)', () => {
   }
 });
 
-test('a leader refuses votes while it hears a quorum, whatever their term (§6)', () => {
+test('a leader in contact with a quorum rejects vote requests of any term (§6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   const peer = leader.id === nodeId('n2') ? 'n3' : 'n2';
@@ -221,7 +221,7 @@ test('a leader refuses votes while it hears a quorum, whatever their term (§6)'
   }
 });
 
-test('pre-votes may go to several, but to no log that is behind (thesis §9.6, Raft §5.4.1)', () => {
+test('a node grants pre-votes to several candidates, but only if their logs are up to date (thesis §9.6, Raft §5.4.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 2) } });
   const granted = (sender: string, lastTerm: number, lastIndex: number): unknown => {
     const ready = network.step('n1', from(sender, requestVote(3, lastTerm, lastIndex, true)));
@@ -234,7 +234,7 @@ test('pre-votes may go to several, but to no log that is behind (thesis §9.6, R
   expect(granted('n2', 2, 1)).toBe(false);
 });
 
-test('without a majority of pre-votes no term begins, however long it lasts (thesis §9.6)', () => {
+test('a node never increments its term without a majority of pre-votes (thesis §9.6)', () => {
   const network = new TestNetwork({ size: 5, seed: 1 });
   const terms = new Set<Term>();
   for (let round = 0; round < 20; round++) {
@@ -245,7 +245,7 @@ test('without a majority of pre-votes no term begins, however long it lasts (the
   expect([...terms]).toEqual([0]);
 });
 
-test('pre-votes that come after their question was settled start no election (thesis §9.6)', () => {
+test('late pre-votes for an earlier term do not start an election (thesis §9.6)', () => {
   const network = new TestNetwork({
     size: 3,
     seed: 1,
@@ -258,5 +258,5 @@ test('pre-votes that come after their question was settled start no election (th
   network.nowNs += ELECTION_NS.maxNs;
   network.step('n1', { type: 'tick' });
   const late = network.step('n1', from('n2', vote(2, true, true)));
-  expect(late, 'it asked about term 4').toMatchObject({ role: 'pre-candidate', term: 3 });
+  expect(late, 'the current pre-vote is for term 4').toMatchObject({ role: 'pre-candidate', term: 3 });
 });

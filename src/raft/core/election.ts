@@ -15,10 +15,7 @@ import {
 } from './state.ts';
 import { type NodeId, type RequestVote, term, type VoteResponse } from './types.ts';
 
-/**
- * The election timer ran out. Who may not stand goes on waiting: a learner, and who has left and knows
- * it (§6).
- */
+/** Starts an election, unless the node is a learner or knows that it has been removed (§6). */
 export function onElectionTimeout(state: CoreState): void {
   if (!mayStand(state)) {
     becomeFollower(state, state.hard.term, undefined);
@@ -28,15 +25,18 @@ export function onElectionTimeout(state: CoreState): void {
   else startElection(state, { isTransfer: false });
 }
 
-/** The leader wants this node to lead. Thesis §3.10: it stands at once, and needs not ask first. */
+/**
+ * Handles a leadership transfer: the node starts an election at once, without PreVote (thesis
+ * §3.10).
+ */
 export function onTimeoutNow(state: CoreState, from: NodeId): void {
-  // Too late: it follows another leader, or none, or stands already.
+  // The message is stale if this node no longer follows the sender.
   if (state.role !== 'follower' || state.leader !== from) return;
   if (!isVoter(configurationOf(state), state.config.id)) return;
   startElection(state, { isTransfer: true });
 }
 
-/** Asks first whether an election could be won. Thesis §9.6. */
+/** Polls the voters on whether this node could win an election (thesis §9.6). */
 function startPreVote(state: CoreState): void {
   refuseReads(state);
   state.role = 'pre-candidate';
@@ -48,7 +48,7 @@ function startPreVote(state: CoreState): void {
   askForVotes(state);
 }
 
-/** Raft §5.2: a new term, a vote for itself, and RequestVote to all. */
+/** Increments the term, votes for this node and sends RequestVote to all voters (§5.2). */
 function startElection(state: CoreState, { isTransfer }: { readonly isTransfer: boolean }): void {
   refuseReads(state);
   setHardState(state, { term: term(state.hard.term + 1), votedFor: state.config.id });
@@ -62,7 +62,7 @@ function startElection(state: CoreState, { isTransfer }: { readonly isTransfer: 
   askForVotes(state);
 }
 
-/** Asks, in parallel, everybody who has not granted it; §5.2. */
+/** Sends RequestVote to every voter that has not yet granted its vote (§5.2). */
 export function askForVotes(state: CoreState): void {
   state.askedNs = state.nowNs;
   const preVote = state.role === 'pre-candidate';
@@ -77,22 +77,24 @@ export function askForVotes(state: CoreState): void {
       ...(!preVote && state.isTransferElection ? { transfer: true } : {}),
     };
     if (preVote) send(state, peer, message);
-    // SAFETY (Raft §5.2): the vote for itself is durable before anybody can answer this.
+    // SAFETY (Raft §5.2): the candidate's own vote must be durable before any peer can respond.
     else sendAfterSync(state, peer, message);
   }
 }
 
-/** When a candidate asks again: requests and votes may be lost, and are retried (§5.1). */
+/**
+ * Returns the time at which a candidate retries its vote requests, which may have been lost (§5.1).
+ */
 export function askAgainNs(state: CoreState): number {
   const isAsking = state.role === 'pre-candidate' || state.role === 'candidate';
   return isAsking ? state.askedNs + state.config.heartbeatIntervalNs : Infinity;
 }
 
-/** Not for messages of an older term. */
+/** The caller has already handled requests from older terms. */
 export function onRequestVote(state: CoreState, from: NodeId, message: RequestVote): void {
   if (isDisturbance(state, message)) return refuseVote(state, from, message);
   if (message.preVote) {
-    // Granting changes neither term nor vote nor the election timer: it is only an answer.
+    // Granting a pre-vote does not change the term, the vote or the election timer.
     const granted = state.rules.mayGrantPreVote({
       ownTerm: state.hard.term,
       ownLog: state.log.last,
@@ -119,7 +121,8 @@ export function onRequestVote(state: CoreState, from: NodeId, message: RequestVo
   if (!granted) return refuseVote(state, from, message);
   setHardState(state, { term: state.hard.term, votedFor: from });
   resetElectionTimer(state);
-  // SAFETY (Raft §5.2, Figure 2): the term and the vote are on disk before the answer leaves.
+  // SAFETY (Raft §5.2, Figure 2): the term and the vote must be durable before the response is
+  // sent.
   sendAfterSync(state, from, {
     type: 'vote-response',
     preVote: false,
@@ -128,7 +131,7 @@ export function onRequestVote(state: CoreState, from: NodeId, message: RequestVo
   });
 }
 
-/** Also the answer to a request of an older term, which must learn the current one. */
+/** Rejects a vote request. The response also informs a stale candidate of the current term. */
 export function refuseVote(state: CoreState, from: NodeId, message: RequestVote): void {
   sendAfterSync(state, from, {
     type: 'vote-response',
@@ -138,7 +141,7 @@ export function refuseVote(state: CoreState, from: NodeId, message: RequestVote)
   });
 }
 
-/** Not for answers of an older term, nor for refusals of a newer one. */
+/** The caller has already handled responses from older terms and rejections from newer terms. */
 export function onVoteResponse(state: CoreState, from: NodeId, message: VoteResponse): void {
   if (!message.granted) return;
   if (message.preVote) {
@@ -164,7 +167,8 @@ function isDisturbance(state: CoreState, message: RequestVote): boolean {
   return state.rules.refusesDisturbance({
     isTransfer: message.transfer === true && !message.preVote,
     nowNs: state.nowNs,
-    // A leader hears itself; when it has lost its quorum it steps down by CheckQuorum.
+    // A leader always counts as in contact with itself; CheckQuorum deposes it if it loses its
+    // quorum.
     leaderHeardNs: state.role === 'leader' ? state.nowNs : state.leaderHeardNs,
     electionTimeoutNsMin: state.config.electionTimeout.minNs,
   });

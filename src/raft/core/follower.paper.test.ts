@@ -5,12 +5,12 @@ import { append, from, requestVote, vote } from './testing/messages.ts';
 import { ELECTION_NS, HEARTBEAT_NS, logOf } from './testing/network.ts';
 import { logIndex, nodeId, term } from './types.ts';
 
-/** A leader is given up after the minimum election timeout, or one nanosecond more. */
+/** An election timeout that is fixed to within one nanosecond of the minimum. */
 const SOON = {
   electionTimeout: { minNs: ELECTION_NS.minNs, maxNs: ELECTION_NS.minNs + 1 },
 } as const;
 
-/** What it has acknowledged in the last step, and to which round. */
+/** Returns the match index and heartbeat round of each acknowledgement sent in the last step. */
 function acknowledged(one: LoneCore): readonly (readonly [matchIndex: number, round: number])[] {
   return one.to('n2').flatMap((message) => {
     if (message.type !== 'append-response' || !message.result.success) return [];
@@ -18,7 +18,7 @@ function acknowledged(one: LoneCore): readonly (readonly [matchIndex: number, ro
   });
 }
 
-test('a late append takes nothing back: neither what was acknowledged, nor the round (§5.3, §5.5)', () => {
+test('a delayed AppendEntries lowers neither the acknowledged index nor the round (§5.3, §5.5)', () => {
   const one = new LoneCore({ entries: logOf(1, 1, 1) });
   one.step(from('n2', append(1, [3, 1], { round: 5 })));
   expect(acknowledged(one)).toEqual([[3, 5]]);
@@ -26,7 +26,7 @@ test('a late append takes nothing back: neither what was acknowledged, nor the r
   expect(acknowledged(one)).toEqual([[3, 5]]);
 });
 
-test('heartbeats are answered while entries wait for a slow disk, each of them (thesis §6.2)', () => {
+test('a follower responds to every heartbeat while its entries wait for a slow disk (thesis §6.2)', () => {
   const one = new LoneCore();
   one.step(from('n2', append(1, [0, 0], { entries: logOf(1, 1) })));
   expect(acknowledged(one)).toEqual([]);
@@ -36,7 +36,7 @@ test('heartbeats are answered while entries wait for a slow disk, each of them (
   }
 });
 
-test('what stands in front of a conflict stays acknowledged, and is when it becomes durable (§5.3)', () => {
+test('a follower acknowledges the entries before a conflict once they are durable (§5.3)', () => {
   const stored = new LoneCore({ entries: logOf(1, 1, 1) });
   stored.step(from('n2', append(2, [2, 1], { entries: logOf(1, 1, 2).slice(2), round: 7 })));
   expect(acknowledged(stored)).toEqual([[2, 7]]);
@@ -52,7 +52,7 @@ test('what stands in front of a conflict stays acknowledged, and is when it beco
   expect(acknowledged(one)).toEqual([[3, 0]]);
 });
 
-test('what is acknowledged is not acknowledged again by a sync that has nothing to do with it (§5.3)', () => {
+test('an unrelated fsync does not make a follower repeat an acknowledgement (§5.3)', () => {
   const one = new LoneCore();
   one.step(from('n2', append(1, [0, 0], { entries: logOf(1) })));
   one.sync();
@@ -65,16 +65,16 @@ test('what is acknowledged is not acknowledged again by a sync that has nothing 
   expect(acknowledged(one)).toEqual([]);
 });
 
-test('a sync is one of all writes before it (§5.3)', () => {
+test('syncing a write makes all earlier writes durable (§5.3)', () => {
   const one = new LoneCore();
   one.step(from('n2', append(1, [0, 0], { entries: logOf(1) })));
   one.step(from('n2', append(1, [1, 1], { entries: logOf(1, 1).slice(1) })));
   one.step({ type: 'synced', write: one.ready.write ?? 0 });
   expect(acknowledged(one)).toEqual([[2, 0]]);
-  expect(one.step(from('n2', append(1, [2, 1], {}))).write, 'nothing to write').toBeUndefined();
+  expect(one.step(from('n2', append(1, [2, 1], {}))).write, 'a heartbeat causes no write').toBeUndefined();
 });
 
-test('a leader of an older term learns the newer one, and nothing else (§5.1)', () => {
+test('a follower rejects AppendEntries from an older term and returns its own term (§5.1)', () => {
   const one = new LoneCore({ hardState: { term: term(5), votedFor: undefined } });
   one.step(from('n2', append(3, [4, 3], { round: 9 })));
   expect(one.ready).toMatchObject({ term: 5, leader: undefined });
@@ -88,7 +88,7 @@ test('a leader of an older term learns the newer one, and nothing else (§5.1)',
   ]);
 });
 
-test('without PreVote an election begins at once, and lasts an election timeout (§5.2)', () => {
+test('without PreVote a node becomes a candidate at once and stays one for an election timeout (§5.2)', () => {
   const one = new LoneCore({}, { preVote: false });
   one.pass(ELECTION_NS.maxNs);
   expect(one.ready).toMatchObject({ role: 'candidate', term: 1 });
@@ -96,13 +96,13 @@ test('without PreVote an election begins at once, and lasts an election timeout 
     ['n2', 'n3'].map((to) => ({ to, message: requestVote(1, 0, 0) })),
   );
   expect(one.pass(ELECTION_NS.minNs - 1)).toMatchObject({ role: 'candidate', term: 1 });
-  expect(one.step(from('n2', requestVote(1, 0, 0))), 'its vote is given').toMatchObject({
+  expect(one.step(from('n2', requestVote(1, 0, 0))), 'the candidate has already voted for itself').toMatchObject({
     role: 'candidate',
     messagesAfterSync: [{ to: 'n2', message: vote(1, false) }],
   });
 });
 
-test('a leader that is heard keeps others from being elected by CheckQuorum, not without (§6)', () => {
+test('a follower in contact with a leader rejects vote requests only if CheckQuorum is on (§6)', () => {
   for (const checkQuorum of [true, false]) {
     const one = new LoneCore({}, { checkQuorum });
     one.pass(ELECTION_NS.minNs);
@@ -113,7 +113,7 @@ test('a leader that is heard keeps others from being elected by CheckQuorum, not
   }
 });
 
-test('reads that wait for a leader are refused as soon as this node stands itself (thesis §6.4)', () => {
+test('a follower rejects its pending reads when it starts an election (thesis §6.4)', () => {
   const following = (): LoneCore => {
     const one = new LoneCore({}, SOON);
     one.step(from('n2', append(1, [0, 0], {})));
@@ -129,7 +129,7 @@ test('reads that wait for a leader are refused as soon as this node stands itsel
   expect(following().step(asked)).toMatchObject({ role: 'candidate', refusedReads: [1] });
 });
 
-test('a learner never stands: it forgets a leader that is silent, and waits for another one (§6)', () => {
+test('a learner forgets a silent leader but never starts an election (§6)', () => {
   const configuration = makeConfiguration(['n2', 'n3'].map(nodeId), { learners: [nodeId('n1')] });
   const one = new LoneCore({ configuration }, SOON);
   one.step(from('n2', append(1, [0, 0], {})));
@@ -150,7 +150,7 @@ test('a learner never stands: it forgets a leader that is silent, and waits for 
   expect(one.ready.deadlineNs).toBeGreaterThanOrEqual(one.nowNs + ELECTION_NS.minNs);
 });
 
-test('a refusal of the leader refuses the reads it was asked for, and commits nothing (thesis §6.4)', () => {
+test('a rejected ReadIndex request fails its reads and does not advance the commit index (thesis §6.4)', () => {
   const one = new LoneCore({ entries: logOf(1, 1) });
   one.step(from('n2', append(1, [2, 1], {})), { type: 'read', id: 1 });
   const [question] = one.to('n2').filter((message) => message.type === 'read-index');
@@ -163,7 +163,7 @@ test('a refusal of the leader refuses the reads it was asked for, and commits no
   });
 });
 
-test('an answer is for the questions up to its own, and of its kind (thesis §6.4)', () => {
+test('a ReadIndex response resolves only requests of the same kind up to its own id (thesis §6.4)', () => {
   const one = new LoneCore({ entries: logOf(1, 1) });
   const lease = { type: 'read', id: 2, lease: true } as const;
   one.step(from('n2', append(1, [2, 1], {})), { type: 'read', id: 1 }, lease);
@@ -183,7 +183,7 @@ test('an answer is for the questions up to its own, and of its kind (thesis §6.
   }
 });
 
-test('a candidate asks again who has not answered, and nobody else (§5.1)', () => {
+test('a candidate retries vote requests only to voters that have not responded (§5.1)', () => {
   const configuration = makeConfiguration(['n1', 'n2', 'n3', 'n4', 'n5'].map(nodeId));
   const one = new LoneCore({ configuration });
   one.pass(ELECTION_NS.maxNs);
@@ -192,7 +192,7 @@ test('a candidate asks again who has not answered, and nobody else (§5.1)', () 
   expect(one.ready.messages.map(({ to }) => to)).toEqual(['n2', 'n4', 'n5']);
 });
 
-test('pre-votes that come when a leader is heard again elect nobody (thesis §9.6)', () => {
+test('pre-votes that arrive after a leader is back start no election (thesis §9.6)', () => {
   const one = new LoneCore();
   one.pass(ELECTION_NS.maxNs);
   one.step(from('n2', append(0, [0, 0], {})));
@@ -201,7 +201,7 @@ test('pre-votes that come when a leader is heard again elect nobody (thesis §9.
   expect(one.ready).toMatchObject({ role: 'follower', leader: 'n2', term: 0 });
 });
 
-test('a snapshot of what the log holds takes back no acknowledgement (§7)', () => {
+test('a snapshot of entries already in the log does not lower the acknowledged index (§7)', () => {
   const one = new LoneCore({ entries: logOf(1, 1, 1, 1, 1) });
   one.step(from('n2', append(1, [5, 1], { leaderCommit: logIndex(2) })));
   const { configuration } = one.ready;

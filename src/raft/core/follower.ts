@@ -17,21 +17,21 @@ import {
   type Term,
 } from './types.ts';
 
-/** AppendEntries of the current term or a newer one. Raft §5.3. */
+/** Handles AppendEntries of the current term or a newer one (§5.3). */
 export function onAppendEntries(state: CoreState, from: NodeId, message: AppendEntries): void {
-  // Two leaders in one term cannot be (§5.2). Where it happens all the same, by a planted defect,
-  // this node goes on so that the damage shows in what clients see.
+  // Two leaders in one term are impossible (§5.2) unless a defect is planted. In that case this
+  // node keeps running, so that clients can observe the damage.
   if (state.role === 'leader' && message.term === state.hard.term) return;
   hearLeader(state, message.term, from);
   const { log, rules } = state;
   const conflict = committedConflict(state, message);
   if (conflict !== undefined) {
-    const reason = `its entry ${conflict} is not the one that is committed here`;
+    const reason = `entry ${conflict} conflicts with the committed entry on this node`;
     state.out.rejected.push({ from, reason });
     return;
   }
   if (message.prev.index < log.base.index) {
-    // What lies before the base is committed, and so equal; nothing more is learnt from this one.
+    // Entries before the base are committed and therefore match, so the message adds nothing.
     return acknowledge(state, from, message.round);
   }
   if (!rules.logMatches(message.prev, log.termAt(message.prev.index))) {
@@ -57,8 +57,8 @@ export function onAppendEntries(state: CoreState, from: NodeId, message: AppendE
   });
   const isAcknowledged = ownAcknowledged(state) >= last;
   if (!isAcknowledged) state.owesAcknowledgement = true;
-  // A heartbeat or a round is answered at once: it says who leads, and a slow disk must not depose a
-  // leader. Entries wait for the disk.
+  // A heartbeat or a new round is acknowledged at once, so that a slow disk cannot depose the
+  // leader. Entries are acknowledged only after fsync.
   const isHeartbeat = message.entries.length === 0;
   if (isAcknowledged || isHeartbeat || message.round > state.answeredRound) {
     acknowledge(state, from, message.round);
@@ -66,9 +66,9 @@ export function onAppendEntries(state: CoreState, from: NodeId, message: AppendE
 }
 
 /**
- * SAFETY (Raft §5.4.3): a committed entry is in every later leader's log. Whoever has another one in
- * its place is wrong, or this node is: nothing of that is stored, acknowledged, or even answered (an
- * answer would be followed by the next attempt, at once and for ever).
+ * Returns the first index at which the message contradicts a committed entry. SAFETY (Raft §5.4.3):
+ * every later leader has all committed entries, so one of the two nodes is faulty. The message is
+ * neither stored nor answered, since a response would cause an endless retry loop.
  */
 function committedConflict(
   { log, commitIndex }: CoreState,
@@ -83,10 +83,10 @@ function committedConflict(
   return message.entries.find(differs)?.index;
 }
 
-/** Whoever sends this leads the term: no election is due. Raft §5.2. */
+/** Records contact with the leader of a term and resets the election timer (§5.2). */
 export function hearLeader(state: CoreState, at: Term, leader: NodeId): void {
   becomeFollower(state, at, leader);
-  // What another one was told before a restart still holds.
+  // A vote refusal period promised before a restart may still extend into the future.
   state.leaderHeardNs = Math.max(state.leaderHeardNs, state.nowNs);
   resetElectionTimer(state);
 }
@@ -94,7 +94,7 @@ export function hearLeader(state: CoreState, at: Term, leader: NodeId): void {
 function storeEntries(state: CoreState, message: AppendEntries): void {
   const { log } = state;
   for (const [offset, entry] of message.entries.entries()) {
-    assert(entry.index === message.prev.index + 1 + offset, 'appended entries are consecutive');
+    assert(entry.index === message.prev.index + 1 + offset, 'appended entries must have consecutive indexes');
     const own = log.termAt(entry.index);
     if (own !== undefined && !state.rules.mustTruncate(own, entry.term)) continue;
     if (own !== undefined) {
@@ -104,7 +104,7 @@ function storeEntries(state: CoreState, message: AppendEntries): void {
       for (const write of state.writes) {
         write.lastIndex = logIndex(Math.min(write.lastIndex, entry.index - 1));
       }
-      // What this very step was to persist from there on is replaced as well.
+      // Conflicting entries that this step has already queued for the disk are dropped too.
       state.out.entries = state.out.entries.filter((kept) => kept.index < entry.index);
     }
     appendEntries(state, message.entries.slice(offset));
@@ -112,7 +112,7 @@ function storeEntries(state: CoreState, message: AppendEntries): void {
   }
 }
 
-/** Everything up to `durable` is on disk: what was owed to the leader can be acknowledged. */
+/** Sends the acknowledgement that was waiting for entries to become durable. */
 export function acknowledgeDurable(state: CoreState): void {
   if (!state.owesAcknowledgement || state.leader === undefined) return;
   if (state.durable >= state.verified) state.owesAcknowledgement = false;
@@ -120,10 +120,11 @@ export function acknowledgeDurable(state: CoreState): void {
 }
 
 /**
- * May leave before the term is durable. SAFETY: after a crash this node may be in an older term again,
- * but its answer stays true. What it acknowledged is on its disk, and an entry of this term there only
- * after the term. A quorum of durable votes elected this leader (§5.2): whoever leads an older term
- * reaches a quorum no more, with this node or without.
+ * The acknowledgement may be sent before the term is durable. SAFETY: after a crash this node may
+ * return to an older term, but the response stays true. The acknowledged entries are on disk, and
+ * an entry of this term is written only after the term itself. A quorum of durable votes elected
+ * this leader (§5.2), so a leader of an older term cannot reach a quorum, with or without this
+ * node.
  */
 export function acknowledge(state: CoreState, leader: NodeId, round: number): void {
   if (round > state.answeredRound) state.answeredRound = round;
