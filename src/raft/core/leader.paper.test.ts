@@ -28,7 +28,7 @@ function appendsTo(one: LoneCore, name: string): readonly AppendEntries[] {
   return one.to(name).filter((message) => message.type === 'append-entries');
 }
 
-/** Where each append begins, and how many entries it has. */
+/** Returns the previous index and the entry count of each AppendEntries sent to the node. */
 function sentTo(one: LoneCore, name: string): readonly (readonly [prev: number, count: number])[] {
   return appendsTo(one, name).map(({ prev, entries }) => [prev.index, entries.length]);
 }
@@ -42,7 +42,7 @@ function commands(count: number): readonly Input[] {
   return Array.from({ length: count }, (_, i) => command(i + 1));
 }
 
-/** Leads term 1; n2 has the entry that opened it, and n3 is silent. */
+/** Returns the leader of term 1. n2 has acknowledged the no-op entry, and n3 has not responded. */
 function leading(): LoneCore {
   const one = new LoneCore();
   one.lead();
@@ -51,27 +51,27 @@ function leading(): LoneCore {
   return one;
 }
 
-test('a term is opened by an empty entry, and then by heartbeats when they are due (§5.2, §8)', () => {
+test('a new leader appends a no-op entry and then sends heartbeats at the heartbeat interval (§5.2, §8)', () => {
   const one = new LoneCore();
   one.pass(ELECTION_NS.maxNs);
   one.step(from('n2', vote(1, true, true)));
   const { entries } = one.step(from('n2', vote(1, true)));
   expect(entries).toEqual([{ ...at(1, 1), kind: 'noop', data: new Uint8Array(0) }]);
   expect([sentTo(one, 'n2'), sentTo(one, 'n3')]).toEqual([[[0, 1]], [[0, 1]]]);
-  expect(one.sync().messages, 'nothing is due').toEqual([]);
+  expect(one.sync().messages, 'no heartbeat is due yet').toEqual([]);
   const dueNs = one.nowNs + HEARTBEAT_NS;
   expect(one.ready.deadlineNs).toBe(dueNs);
   one.pass(HEARTBEAT_NS - 1);
   expect(one.ready.messages).toEqual([]);
   one.pass(1);
-  expect([sentTo(one, 'n2'), sentTo(one, 'n3')], 'entries went along once').toEqual([
+  expect([sentTo(one, 'n2'), sentTo(one, 'n3')], 'only the first probe carries entries').toEqual([
     [[0, 0]],
     [[0, 0]],
   ]);
   expect(one.ready.deadlineNs).toBe(dueNs + HEARTBEAT_NS);
 });
 
-test('so many appends are on the way as are allowed, each full; what is answered makes room (§5.3)', () => {
+test('a leader pipelines full appends up to the in-flight limit, and each response frees a slot (§5.3)', () => {
   const one = leading();
   one.step(...commands(25));
   expect(sentTo(one, 'n2')).toEqual([
@@ -80,15 +80,15 @@ test('so many appends are on the way as are allowed, each full; what is answered
     [9, 4],
   ]);
   one.step(from('n2', acknowledge(1, 5)));
-  expect(sentTo(one, 'n2'), 'one was answered').toEqual([[13, 4]]);
+  expect(sentTo(one, 'n2'), 'one append was acknowledged').toEqual([[13, 4]]);
   one.step(from('n2', acknowledge(1, 13)));
-  expect(sentTo(one, 'n2'), 'two were').toEqual([
+  expect(sentTo(one, 'n2'), 'two appends were acknowledged').toEqual([
     [17, 4],
     [21, 4],
   ]);
 });
 
-test('what waits behind an append leaves when it is as much as one may hold (RFC 896)', () => {
+test('a leader sends queued entries without waiting for a response once they fill a batch (RFC 896)', () => {
   const one = leading();
   one.step(command(1));
   expect(sentTo(one, 'n2')).toEqual([[1, 1]]);
@@ -98,37 +98,37 @@ test('what waits behind an append leaves when it is as much as one may hold (RFC
   expect(sentTo(one, 'n2')).toEqual([[2, 4]]);
 });
 
-test('a late acknowledgement takes back nothing (§5.3)', () => {
+test('a delayed acknowledgement does not lower the match index (§5.3)', () => {
   const one = leading();
   one.step(...commands(4));
   one.step(from('n2', acknowledge(1, 5)), from('n2', acknowledge(1, 3)));
-  expect(one.ready.commitIndex, 'its own disk is slow').toBe(1);
+  expect(one.ready.commitIndex, 'the leader has not synced its own log yet').toBe(1);
   expect(one.sync().commitIndex).toBe(5);
 });
 
-test('after a broken connection one append asks how far the follower is; late answers count for what they say', () => {
+test('after a disconnect the leader probes the follower, and a delayed response only raises the match index', () => {
   const one = leading();
   one.step(...commands(8));
   expect(sentTo(one, 'n2')).toHaveLength(2);
   one.step({ type: 'disconnected', peer: nodeId('n2') });
   expect(sentTo(one, 'n2')).toEqual([[1, 4]]);
   one.step(from('n2', acknowledge(1, 2)));
-  expect(sentTo(one, 'n2'), 'that was an answer to an earlier one').toEqual([]);
+  expect(sentTo(one, 'n2'), 'the response belongs to an append from before the probe').toEqual([]);
   one.pass(HEARTBEAT_NS);
-  expect(sentTo(one, 'n2'), 'it has one entry more').toEqual([[2, 0]]);
+  expect(sentTo(one, 'n2'), 'the match index has advanced by one').toEqual([[2, 0]]);
   const [probe] = appendsTo(one, 'n2');
   one.step(from('n2', acknowledge(1, 5, probe?.round)));
   expect(sentTo(one, 'n2')).toEqual([[5, 4]]);
 });
 
-test('a follower that lost what it had is sent all of it again, to the last entry', () => {
+test('a leader resends the whole log to a follower that lost its entries', () => {
   const one = new LoneCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1) });
   one.lead();
   one.step(from('n2', acknowledge(2, 9)));
   one.step(command(1));
   expect(sentTo(one, 'n2')).toEqual([[9, 1]]);
   const round = (): number => appendsTo(one, 'n2').at(-1)?.round ?? 0;
-  // First it may be late; the second refusal is of a probe.
+  // The first rejection might be stale; the second one rejects a probe.
   one.step(from('n2', refusal(2, 9, at(0, 0), round())));
   expect(sentTo(one, 'n2')).toEqual([[9, 1]]);
   one.step(from('n2', refusal(2, 9, at(0, 0), round())));
@@ -142,27 +142,27 @@ test('a follower that lost what it had is sent all of it again, to the last entr
   }
 });
 
-test('a refused append is followed by one at the last place where the logs may match (§5.3)', () => {
+test('after a rejection the leader retries from the last index at which the logs can match (§5.3)', () => {
   const one = new LoneCore({ entries: logOf(1, 1, 2, 2, 2, 4, 4) });
   one.lead();
   expect(one.step(from('n2', refusal(5, 7, at(6, 3)))).needSnapshot).toEqual([]);
   expect(sentTo(one, 'n2'), 'entries of term 4 cannot match').toEqual([[5, 3]]);
   const [probe] = appendsTo(one, 'n2');
   one.step(from('n2', refusal(5, 7, at(3, 2), probe?.round)));
-  expect(sentTo(one, 'n2'), 'that is no answer to this one').toEqual([]);
+  expect(sentTo(one, 'n2'), 'the rejection does not belong to the current probe').toEqual([]);
   one.step(from('n2', refusal(5, 5, at(3, 2), probe?.round)));
   expect(sentTo(one, 'n2')).toEqual([[3, 4]]);
 });
 
-test('a gap before what was sent ahead is closed from where the follower says it is (§5.3)', () => {
+test("a leader fills a gap in pipelined appends starting from the follower's hint (§5.3)", () => {
   const one = leading();
   one.step(...commands(8));
-  // The first append arrived in part of the second’s view: it has three more entries.
+  // The follower has only three entries of the first append when the second one arrives.
   one.step(from('n2', refusal(1, 5, at(4, 1))));
   expect(sentTo(one, 'n2')).toEqual([[4, 4]]);
 });
 
-test('answers of who is no member change nothing (§6)', () => {
+test('a leader ignores responses from non-members (§6)', () => {
   const one = leading();
   const response = {
     type: 'snapshot-response',
@@ -178,7 +178,7 @@ test('answers of who is no member change nothing (§6)', () => {
   });
 });
 
-test('a leader that is deposed waits for the next one like anybody else (§5.2)', () => {
+test('a deposed leader waits a full election timeout before it campaigns (§5.2)', () => {
   const one = leading();
   for (let waitedNs = 0; waitedNs < 2 * ELECTION_NS.maxNs; waitedNs += HEARTBEAT_NS) {
     one.pass(HEARTBEAT_NS);
@@ -188,18 +188,18 @@ test('a leader that is deposed waits for the next one like anybody else (§5.2)'
   expect(one.pass(1)).toMatchObject({ role: 'follower', term: 7 });
 });
 
-test('a leader that leaves tells everybody of the commit, and asks who heard it last to stand (§6, thesis §4.2.2)', () => {
+test('a removed leader broadcasts the commit index and sends TimeoutNow to the most recently seen voter (§6, thesis §4.2.2)', () => {
   const one = leading();
   one.step(from('n3', acknowledge(1, 1)));
   one.step(change(1, 'n2', 'n3'));
-  expect(one.ready.entries, 'nobody has to learn first').toEqual([]);
+  expect(one.ready.entries, 'no learners have to be added first').toEqual([]);
   one.step(...answersOf(one, 1, 'n2', 'n3'));
   expect(one.ready.changes).toMatchObject([{ type: 'appended', index: 2 }]);
   one.sync();
   one.step(from('n2', acknowledge(1, 2)), from('n3', acknowledge(1, 2)));
   expect(one.ready.configuration).toMatchObject({ voters: ['n2', 'n3'], outgoing: [] });
   one.step(from('n2', acknowledge(1, 3)));
-  expect(one.ready.commitIndex, 'it does not count itself').toBe(2);
+  expect(one.ready.commitIndex, 'the removed leader does not count itself').toBe(2);
   one.nowNs += 1;
   one.step(from('n3', acknowledge(1, 3)));
   expect(one.ready).toMatchObject({ role: 'leader', commitIndex: 3, deadlineNs: one.nowNs });
@@ -212,12 +212,12 @@ test('a leader that leaves tells everybody of the commit, and asks who heard it 
   expect(one.step()).toMatchObject({ role: 'follower', term: 1 });
 });
 
-test('a leader that leaves appends nothing behind C_new, so that its successor has it all (thesis §4.2.2)', () => {
+test('a removed leader appends nothing after C_new, so that its successor has the whole log (thesis §4.2.2)', () => {
   const one = leading();
   one.step(change(1, 'n2', 'n3'));
   one.step(...answersOf(one, 1, 'n2', 'n3'));
   one.step(command(1));
-  expect(one.ready.accepted, 'it is in C_old,new').toHaveLength(1);
+  expect(one.ready.accepted, 'the leader is still a voter in C_old,new').toHaveLength(1);
   one.sync();
   one.step(from('n2', acknowledge(1, 3)), from('n3', acknowledge(1, 3)));
   expect(one.ready.entries).toMatchObject([{ index: 4, kind: 'configuration' }]);
@@ -227,13 +227,13 @@ test('a leader that leaves appends nothing behind C_new, so that its successor h
   expect(one.ready.messages.map(({ message }) => message.type)).toContain('timeout-now');
 });
 
-test('a change begins when a majority of the new voters answers, and is refused when none does', () => {
+test('a membership change starts only if a majority of the new voters responds', () => {
   const one = leading();
   one.step(change(1, 'n1', 'n3'));
   one.step(...answersOf(one, 1, 'n2'));
-  expect(one.ready.changes, 'n2 is to leave').toEqual([]);
+  expect(one.ready.changes, 'n2 is not one of the new voters').toEqual([]);
   one.step(from('n3', acknowledge(1, 1)));
-  expect(one.ready.changes, 'that was sent before').toEqual([]);
+  expect(one.ready.changes, 'the response belongs to an earlier round').toEqual([]);
   one.nowNs += ELECTION_NS.minNs;
   one.step(from('n2', acknowledge(1, 1)));
   expect(one.ready).toMatchObject({
@@ -246,7 +246,7 @@ test('a change begins when a majority of the new voters answers, and is refused 
   expect(one.ready.changes).toMatchObject([{ id: 2, type: 'appended' }]);
 });
 
-test('a change that brings nobody new does not wait for whom the one before left learning (§6)', () => {
+test('a membership change without new members does not wait for leftover learners (§6)', () => {
   const configuration = makeConfiguration(['n1', 'n2', 'n3'].map(nodeId), {
     learners: [nodeId('n4')],
   });
@@ -261,7 +261,7 @@ test('a change that brings nobody new does not wait for whom the one before left
   });
 });
 
-test('a change goes on when it is committed who learns, however soon they have caught up (§6)', () => {
+test('a membership change waits for the learner entry to commit, even if the learners have caught up (§6)', () => {
   const one = leading();
   one.step(change(1, 'n1', 'n2', 'n3', 'n4'));
   one.sync();
@@ -274,7 +274,7 @@ test('a change goes on when it is committed who learns, however soon they have c
   expect(one.ready.changes).toMatchObject([{ id: 1, type: 'appended' }]);
 });
 
-test('what a step has said, the next one does not say again', () => {
+test('a Ready does not repeat the outputs of the previous step', () => {
   const leader = leading();
   expect(leader.step(command(1)).accepted).toHaveLength(1);
   expect(leader.step().accepted).toEqual([]);
@@ -284,7 +284,7 @@ test('what a step has said, the next one does not say again', () => {
   expect(said).toMatchObject({
     refused: [1],
     refusedReads: [2],
-    transfers: [{ id: 3, type: 'refused', why: 'this node does not lead' }],
+    transfers: [{ id: 3, type: 'refused' }],
     changes: [{ id: 4, type: 'refused', why: 'not-leader' }],
   });
   const silent = { refused: [], refusedReads: [], transfers: [], changes: [], chunks: [] };
@@ -293,25 +293,25 @@ test('what a step has said, the next one does not say again', () => {
   expect(one.step()).toMatchObject(silent);
 });
 
-test('a change of the membership is refused with its reason (§6)', () => {
+test('a rejected membership change reports the reason (§6)', () => {
   const why = (one: LoneCore, ...voters: readonly string[]): unknown =>
     one.step(change(1, ...voters)).changes.map((answer) => 'why' in answer && answer.why);
   expect(why(new LoneCore(), 'n1')).toEqual(['not-leader']);
   const one = new LoneCore();
   one.lead();
-  expect(why(one, 'n1'), 'nothing of its term is committed').toEqual(['too-early']);
+  expect(why(one, 'n1'), 'the leader has not committed an entry of its term').toEqual(['too-early']);
   one.step(from('n2', acknowledge(1, 1)));
   expect(why(one)).toEqual(['bad-voters']);
   expect(why(one, 'n1', 'n1')).toEqual(['bad-voters']);
   expect(why(one, 'n1', 'n4'), 'n4 learns').toEqual([]);
   expect(why(one, 'n1', 'n5')).toEqual(['change-under-way']);
   one.step(from('n3', vote(7, false)));
-  expect(one.ready.changes, 'nobody else has voted').toEqual([
+  expect(one.ready.changes, 'no new member has become a voter').toEqual([
     { id: 1, type: 'refused', why: 'leadership-lost' },
   ]);
 });
 
-test('of two leaders in one term none believes the other (§5.2)', () => {
+test('a leader ignores appends and snapshots from another leader of the same term (§5.2)', () => {
   const one = leading();
   const chunk = installSnapshot(1, at(9, 1));
   for (const message of [append(1, [1, 1], {}), chunk]) {
@@ -324,12 +324,12 @@ test('of two leaders in one term none believes the other (§5.2)', () => {
   });
 });
 
-/** The round that the last step sent to n2. */
+/** Returns the heartbeat round that the last step sent to n2. */
 function roundTo(one: LoneCore): number {
   return appendsTo(one, 'n2').at(-1)?.round ?? 0;
 }
 
-test('the first read of a leadership needs an answer like any other (thesis §6.4)', () => {
+test('the first read of a new leader also needs confirmation by a quorum (thesis §6.4)', () => {
   const one = leading();
   expect(one.step({ type: 'read', id: 1 }).reads).toEqual([]);
   expect(one.step(from('n2', acknowledge(1, 1, roundTo(one)))).reads).toEqual([
@@ -337,7 +337,7 @@ test('the first read of a leadership needs an answer like any other (thesis §6.
   ]);
 });
 
-test('a read waits for the first entry of the term, and opens its round then (§8)', () => {
+test('a read starts its heartbeat round only after the first entry of the term has committed (§8)', () => {
   const one = new LoneCore();
   one.lead();
   expect(one.step({ type: 'read', id: 1 }).messages).toEqual([]);
@@ -347,19 +347,19 @@ test('a read waits for the first entry of the term, and opens its round then (§
   expect(one.ready.reads).toEqual([{ id: 1, readIndex: 1 }]);
 });
 
-test('a lease serves who asks for it, and heartbeats keep it up as long as somebody does (thesis §6.4.1)', () => {
+test('a lease serves only lease reads, and heartbeats renew it while it is in use (thesis §6.4.1)', () => {
   const one = leading();
   const lease = (id: number): Input => ({ type: 'read', id, lease: true });
   one.step(lease(1));
   one.step(from('n2', acknowledge(1, 1, roundTo(one))));
-  expect(one.ready.reads, 'there was none yet').toEqual([{ id: 1, readIndex: 1 }]);
+  expect(one.ready.reads, 'the first lease read finds no lease').toEqual([{ id: 1, readIndex: 1 }]);
   const leaseEndNs = one.nowNs + ELECTION_NS.minNs;
   one.step(lease(2), { type: 'read', id: 3 });
   expect(one.ready.reads).toEqual([{ id: 2, readIndex: 1, leaseEndNs }]);
   let round = roundTo(one);
   one.step(from('n2', acknowledge(1, 1, round)));
   expect(one.ready.reads).toEqual([{ id: 3, readIndex: 1 }]);
-  /** One heartbeat later: whether it opened a round. */
+  /** Advances one heartbeat interval and returns whether the leader started a new round. */
   const opensRound = (): boolean => {
     one.pass(HEARTBEAT_NS);
     const before = round;
@@ -368,15 +368,15 @@ test('a lease serves who asks for it, and heartbeats keep it up as long as someb
     return round > before;
   };
   const beats = Array.from({ length: ELECTION_NS.minNs / HEARTBEAT_NS }, opensRound);
-  expect(beats.lastIndexOf(true), 'for an election timeout').toBe(beats.length - 2);
+  expect(beats.lastIndexOf(true), 'the lease is renewed for one election timeout').toBe(beats.length - 2);
   expect(beats.filter((isOpened) => !isOpened)).toHaveLength(1);
   one.step({ type: 'read', id: 4 });
   round = roundTo(one);
   one.step(from('n2', acknowledge(1, 1, round)));
-  expect(opensRound(), 'other reads want no lease').toBe(false);
+  expect(opensRound(), 'ordinary reads do not renew the lease').toBe(false);
 });
 
-test('a lease counts on what a follower said last, and on nothing where it did not say (thesis §6.4.1)', () => {
+test('a lease relies only on followers that reported a vote refusal period (thesis §6.4.1)', () => {
   const one = leading();
   const lease = (id: number): Input => ({ type: 'read', id, lease: true });
   one.step(lease(1));
@@ -384,14 +384,14 @@ test('a lease counts on what a follower said last, and on nothing where it did n
   one.step(from('n2', { ...answer, patienceNs: undefined }));
   expect(one.ready.reads).toEqual([{ id: 1, readIndex: 1 }]);
   expect(one.step(lease(2)).reads).toEqual([]);
-  // It runs a later version now, and answers a heartbeat of the same round.
+  // The follower has been upgraded and now responds to a heartbeat of the same round.
   one.step(from('n2', answer));
   expect(one.step(lease(3)).reads).toMatchObject([
     { id: 3, leaseEndNs: one.nowNs + ELECTION_NS.minNs },
   ]);
 });
 
-test('who has left hears of it for an election timeout, and nothing more (§6)', () => {
+test('a removed member receives heartbeats for one more election timeout (§6)', () => {
   const one = leading();
   one.step(change(1, 'n1', 'n2'));
   one.step(...answersOf(one, 1, 'n2'));
@@ -408,7 +408,7 @@ test('who has left hears of it for an election timeout, and nothing more (§6)',
   }
 });
 
-test('a new member that does not catch up in time is given up, and nobody else may come meanwhile (thesis §4.2.1)', () => {
+test('a membership change blocks other changes and is aborted if a new member does not catch up in time (thesis §4.2.1)', () => {
   const one = new LoneCore({}, { catchUpTimeoutNs: 3 * HEARTBEAT_NS });
   one.lead();
   one.step(from('n2', acknowledge(1, 1)));
@@ -426,7 +426,7 @@ test('a new member that does not catch up in time is given up, and nobody else m
   expect(one.ready.configuration).toMatchObject({ voters: ['n1', 'n2', 'n3'], learners: [] });
 });
 
-test('a late refusal changes nothing, though it is of the place that is asked about now (§5.5)', () => {
+test('a leader ignores a stale rejection even if it names the index being probed (§5.5)', () => {
   const one = leading();
   one.step(...commands(8));
   one.step(from('n2', refusal(1, 5, at(1, 1))));
@@ -435,7 +435,7 @@ test('a late refusal changes nothing, though it is of the place that is asked ab
   expect(sentTo(one, 'n2')).toEqual([]);
 });
 
-test('a follower is asked for the place behind which the log begins by now (§7)', () => {
+test('a leader probes at the new log base after compaction (§7)', () => {
   const one = new LoneCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1) });
   one.lead();
   one.step(from('n2', acknowledge(2, 9)));
@@ -443,10 +443,10 @@ test('a follower is asked for the place behind which the log begins by now (§7)
   expect(sentTo(one, 'n3')).toEqual([[4, 4]]);
   one.step({ type: 'compact', upTo: logIndex(5) });
   expect(sentTo(one, 'n3')).toEqual([[5, 4]]);
-  expect(one.step({ type: 'compact', upTo: logIndex(5) }).logChange, 'nothing new').toBeUndefined();
+  expect(one.step({ type: 'compact', upTo: logIndex(5) }).logChange, 'a repeated compaction changes nothing').toBeUndefined();
 });
 
-/** Leads term 2 with entries up to 10 of term 1, which are applied; the log begins behind `base`. */
+/** Returns the leader of term 2, with 10 applied entries of term 1, compacted up to `base`. */
 function compactedUpTo(base: number): LoneCore {
   const one = new LoneCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
   one.step(from('n2', append(1, [10, 1], { leaderCommit: logIndex(10) })));
@@ -455,13 +455,13 @@ function compactedUpTo(base: number): LoneCore {
   return one;
 }
 
-test('a snapshot is for who lacks the place where the log begins, and for nobody else (§7)', () => {
+test('a leader sends a snapshot only to a follower that lacks the entry at the log base (§7)', () => {
   const one = compactedUpTo(8);
   expect(one.step(from('n2', refusal(2, 10, at(9, 1)))).needSnapshot).toEqual([]);
   expect(sentTo(one, 'n2')).toEqual([[9, 2]]);
   expect(one.step(from('n2', refusal(2, 9, at(8, 1), roundTo(one)))).needSnapshot).toEqual([]);
   expect(sentTo(one, 'n2')).toEqual([[8, 3]]);
-  // It has another entry there.
+  // The follower has a conflicting entry at the base.
   one.step(from('n2', refusal(2, 8, at(8, 0), roundTo(one))));
   expect(one.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 0 }]);
 
@@ -470,12 +470,12 @@ test('a snapshot is for who lacks the place where the log begins, and for nobody
   expect(early.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 0 }]);
 });
 
-test('who is being sent a snapshot needs it until it has that place, whatever goes on meanwhile (§7)', () => {
+test('a follower needs a snapshot until it acknowledges the current log base (§7)', () => {
   const one = compactedUpTo(8);
   one.step(from('n2', refusal(2, 10, at(3, 1))));
   expect(one.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 0 }]);
   one.step(from('n2', acknowledge(2, 3, 9)));
-  expect(one.ready.needSnapshot, 'it has said what it has').toEqual([{ to: 'n2', matchIndex: 3 }]);
+  expect(one.ready.needSnapshot, 'the match index follows the acknowledgement').toEqual([{ to: 'n2', matchIndex: 3 }]);
   one.step({ type: 'compact', upTo: logIndex(10) });
   expect(one.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 3 }]);
   one.step(from('n2', acknowledge(2, 10, 9)));
@@ -483,7 +483,7 @@ test('who is being sent a snapshot needs it until it has that place, whatever go
   expect(sentTo(one, 'n2')).toEqual([[10, 1]]);
 });
 
-test('what is refused late does not keep a snapshot from who needs it (§7)', () => {
+test('a stale rejection does not cancel a snapshot that a follower needs (§7)', () => {
   const one = compactedUpTo(8);
   one.step(from('n2', refusal(2, 10, at(3, 1))));
   one.step(from('n2', refusal(2, 10, at(9, 1))));

@@ -13,7 +13,7 @@ import {
 } from './state.ts';
 import { type AppendResponse, type LogIndex, logIndex, type NodeId } from './types.ts';
 
-/** Raft §5.2, §5.3: nextIndex begins behind the leader's last entry; a no-op opens the term (§8). */
+/** Initializes the leader state (§5.2, §5.3) and appends the term's no-op entry (§8). */
 export function becomeLeader(state: CoreState): void {
   state.role = 'leader';
   state.leader = state.config.id;
@@ -23,8 +23,8 @@ export function becomeLeader(state: CoreState): void {
   state.roundTimes = [];
   followMembers(state);
   const { index } = appendOwn(state, { kind: 'noop', data: new Uint8Array(0) });
-  // SAFETY (Raft §5.2): a sole voter leads before its term is on its disk. Should it lose the term in a
-  // crash it would lead in it once more, so no learner may hear of it before.
+  // SAFETY (Raft §5.2): a sole voter becomes leader before its term is durable. After a crash it
+  // could lead the same term again, so it must send nothing to learners until the term is durable.
   const isAlone = hasQuorum(configurationOf(state), (voter) => voter === state.config.id);
   state.silentUntil = isAlone ? index : logIndex(0);
 }
@@ -48,8 +48,8 @@ function makeProgress(state: CoreState, peer: NodeId): Progress {
 }
 
 /**
- * Has a progress for everybody who is a member now. Who has left is sent the log a little longer: it
- * does not disturb once it has the entry by which it left (§6).
+ * Creates a `Progress` for each new member. A removed member keeps receiving the log for a while,
+ * because it stops campaigning once it has the entry that removed it (§6).
  */
 function followMembers(state: CoreState): void {
   const { progress, config } = state;
@@ -80,22 +80,23 @@ function forgetLeavers(state: CoreState): void {
 
 type Refusal = Extract<AppendResponse['result'], { readonly success: false }>;
 
-/** An answer in the current term. Raft §5.3. */
+/** Handles an AppendEntries response of the current term (§5.3). */
 export function onAppendResponse(state: CoreState, from: NodeId, message: AppendResponse): void {
   const progress = state.progress.get(from);
   if (state.role !== 'leader' || progress === undefined) return;
   progress.heardNs = state.nowNs;
-  // SAFETY: an answer from before a restart may come late, and its sender be less patient since.
+  // SAFETY: a response sent before a restart may arrive late, and the follower's vote refusal
+  // period may have become shorter since then.
   if (message.round >= progress.acknowledgedRound) {
     progress.acknowledgedRound = message.round;
     progress.patienceNs = message.patienceNs ?? 0;
   }
   const { result } = message;
-  // Of the appends that are sent ahead many may be refused, each for the same gap: it is closed once.
+  // Several pipelined appends may be rejected for the same gap. Only the first rejection counts.
   const isLate = message.round < progress.probeRound;
   if (result.success) {
-    // Nobody's log can equal this one beyond its end. It is claimed only by a follower of two
-    // leaders in one term (§5.2), which a planted defect makes: this node goes on.
+    // A match index beyond the leader's log is possible only with two leaders in one term (§5.2),
+    // which takes a planted defect. Clamping it keeps this node running.
     const match = logIndex(Math.min(result.matchIndex, state.log.lastIndex));
     if (match > progress.matchIndex) progress.matchIndex = match;
     forgetAcknowledged(progress);
@@ -111,7 +112,7 @@ export function onAppendResponse(state: CoreState, from: NodeId, message: Append
     progress.probeSent = false;
     return;
   }
-  // Heartbeats are refused while the snapshot is on its way.
+  // The follower rejects heartbeats until the snapshot is installed.
   if (progress.mode === 'snapshot') return;
   const needsSnapshot = state.rules.needsSnapshot({
     isLate,
@@ -123,13 +124,14 @@ export function onAppendResponse(state: CoreState, from: NodeId, message: Append
   if (needsSnapshot) return awaitSnapshot(state, progress, result);
   if (isLate) return;
   if (progress.mode === 'replicate' && result.prevIndex <= progress.matchIndex) {
-    // Late, or the follower has lost what it acknowledged (its disk does not sync): a probe tells.
+    // The rejection is stale, or the follower lost acknowledged entries (no fsync). A probe
+    // decides.
     progress.nextIndex = logIndex(progress.matchIndex + 1);
     return probe(state, progress);
   }
   if (progress.mode === 'probe' && result.prevIndex !== progress.nextIndex - 1) return;
   const match = state.log.lastPossibleMatch(result.hint);
-  // Below what was acknowledged only after such a loss; to believe less is always safe.
+  // The match index decreases only after such a loss. A lower value is always safe.
   progress.matchIndex = logIndex(Math.min(progress.matchIndex, match.index));
   progress.nextIndex = logIndex(match.index + 1);
   probe(state, progress);
@@ -138,7 +140,7 @@ export function onAppendResponse(state: CoreState, from: NodeId, message: Append
 function awaitSnapshot(state: CoreState, progress: Progress, { hint }: Refusal): void {
   progress.matchIndex = logIndex(Math.min(progress.matchIndex, hint.index));
   progress.mode = 'snapshot';
-  // Heartbeats ask for the base from now on: who has it has installed the snapshot.
+  // Heartbeats now probe the log base, so one succeeds as soon as the snapshot is installed.
   progress.nextIndex = state.log.firstIndex;
 }
 
@@ -149,10 +151,10 @@ function forgetAcknowledged({ inflight, matchIndex }: Progress): void {
   }
 }
 
-/** What was sent to this follower may be lost: find out again what it has. */
+/** Messages to this follower may have been lost, so the leader probes its log again. */
 export function onDisconnected(state: CoreState, peer: NodeId): void {
   const progress = state.progress.get(peer);
-  // Pieces of a snapshot that are lost are sent again by whoever sends them.
+  // The snapshot sender retransmits lost chunks itself.
   if (progress === undefined || progress.mode === 'snapshot') return;
   progress.nextIndex = logIndex(progress.matchIndex + 1);
   probe(state, progress);
@@ -166,7 +168,7 @@ function probe(state: CoreState, progress: Progress): void {
   progress.inflight.length = 0;
 }
 
-/** At the end of every step: commit, open a read round, send what there is to send. */
+/** Runs at the end of each leader step: advances the commit index, handles reads and replicates. */
 export function lead(state: CoreState): void {
   const { rules, config } = state;
   state.quorumHeardNs = quorumHeardNs(state);
@@ -188,7 +190,7 @@ export function lead(state: CoreState): void {
   manageConfiguration(state);
   followMembers(state);
   const isLeaving = mustLeave(state);
-  // They hear of the commit now or from another leader.
+  // A removed leader sends one last heartbeat, so that the followers learn the commit index.
   if (isLeaving) for (const one of state.progress.values()) one.sentNs = -Infinity;
   takeReads(state);
   if (state.durable >= state.silentUntil) {
@@ -215,17 +217,17 @@ function quorumHeardNs(state: CoreState): number {
   );
 }
 
-/** Sends what this follower lacks, or a heartbeat where a round or the time asks for one. */
+/** Sends the entries that the follower lacks, or a heartbeat if one is due or a round needs one. */
 function replicate(state: CoreState, progress: Progress): void {
   const { log, config } = state;
   if (progress.nextIndex <= log.base.index) {
-    // Compacted away meanwhile, or its log is not known: whether it has the base is asked first.
+    // The next entry was compacted. A probe at the base decides whether a snapshot is needed.
     progress.nextIndex = log.firstIndex;
     if (progress.mode !== 'snapshot') probe(state, progress);
   }
   const isDue = state.nowNs - progress.sentNs >= config.heartbeatIntervalNs;
   if (progress.mode === 'probe' && (!progress.probeSent || isDue)) {
-    // The first probe takes entries along, since logs mostly agree; a repeated one does not.
+    // The first probe carries entries, since the logs usually match. Retries carry none.
     const countMax = progress.probeSent ? 0 : config.maxEntriesPerAppend;
     progress.probeSent = true;
     return sendAppend(state, progress, countMax);
@@ -247,10 +249,7 @@ function replicate(state: CoreState, progress: Progress): void {
   }
 }
 
-/**
- * Nagle's rule (RFC 896): while an append is on the way to this follower, the next one waits until it
- * is full or that one is answered.
- */
+/** Nagle's algorithm (RFC 896): while an append is in flight, only a full batch is sent. */
 function isWorthAnAppend({ log, config }: CoreState, { inflight, nextIndex }: Progress): boolean {
   return inflight.length === 0 || log.lastIndex - nextIndex + 1 >= config.maxEntriesPerAppend;
 }
@@ -264,7 +263,7 @@ function sendAppend(state: CoreState, progress: Progress, countMax: number): voi
     term: state.hard.term,
     prev: {
       index: prevIndex,
-      term: defined(log.termAt(prevIndex), () => `entry ${prevIndex} is compacted away`),
+      term: defined(log.termAt(prevIndex), () => `entry ${prevIndex} has been compacted`),
     },
     entries,
     leaderCommit: state.commitIndex,

@@ -7,7 +7,7 @@ test.each([
   [true, ELECTION_NS.minNs],
   [false, 0],
 ])(
-  'a follower says how long it refuses to depose its leader; checkQuorum=%s: %i ns (thesis §6.4.1)',
+  'with checkQuorum=%s a follower reports a vote refusal period of %i ns (thesis §6.4.1)',
   (checkQuorum, patienceNs) => {
     const one = new LoneCore({}, { checkQuorum });
     one.step(from('n2', append(1, [0, 0], { round: 3 })));

@@ -3,15 +3,20 @@ import { quorumValue } from './configuration.ts';
 import type { CoreConfig } from './core-config.ts';
 import { configurationOf, type CoreState } from './state.ts';
 
-/** So many instants are remembered for each heartbeat interval: leases are shorter by what lies between. */
+/**
+ * Round start times are sampled this often per heartbeat interval. The rounding shortens leases.
+ */
 const TIMES_PER_HEARTBEAT = 16;
 
-/** What a leader that this node has heard may count on: for so long it helps nobody to depose that one. */
+/**
+ * Returns the vote refusal period: how long after contact with a leader this node promises to
+ * reject votes. Leader leases rely on it.
+ */
 export function patienceOf(config: Pick<CoreConfig, 'checkQuorum' | 'electionTimeout'>): number {
   return config.checkQuorum ? config.electionTimeout.minNs : 0;
 }
 
-/** A new round, which everybody is to answer soon. Its number was never used before. */
+/** Starts a heartbeat round with a fresh number, which is sent to every follower. */
 export function openRound(state: CoreState): void {
   state.round += 1;
   state.wantedRound = state.round;
@@ -24,11 +29,12 @@ export function openRound(state: CoreState): void {
 }
 
 /**
- * Until when this leader may answer reads without a round; in the past when it may not.
+ * Returns the time until which this leader may serve reads without a heartbeat round.
  *
- * SAFETY (thesis §6.4.1): an answer to a round says that its sender heard this leader after the round
- * was opened, and for how long it refuses to depose it from then on: its own minimum election timeout,
- * which may be shorter than this node's while the setting is changed node by node.
+ * SAFETY (thesis §6.4.1): a response to a round proves that the follower heard from this leader
+ * after the round started, and states how long it rejects votes from then on. That period is the
+ * follower's own minimum election timeout, which may be shorter than the leader's during a rolling
+ * change.
  */
 export function ownLeaseEndNs(state: CoreState): number {
   const { config, rules, nowNs } = state;
@@ -41,14 +47,14 @@ export function ownLeaseEndNs(state: CoreState): number {
     }
     const { acknowledgedRound, patienceNs } = defined(
       state.progress.get(voter),
-      'a leader follows every other voter',
+      'a leader must track the progress of every other voter',
     );
     const sentNs = openedNs(state, acknowledgedRound);
     return rules.leaseEndNs({ sentNs, patienceNs, electionTimeoutNsMin, clockDriftPpm });
   });
 }
 
-/** When this round was opened, or one before it: never too late. */
+/** Returns the start time of the round or of an earlier one, so the result is never too late. */
 function openedNs({ roundTimes }: CoreState, round: number): number {
   for (let at = roundTimes.length - 1; at >= 0; at--) {
     const time = roundTimes[at];
@@ -57,7 +63,7 @@ function openedNs({ roundTimes }: CoreState, round: number): number {
   return -Infinity;
 }
 
-/** Heartbeats extend the lease for as long as somebody lately asked for one. */
+/** Renews the lease with each heartbeat as long as there have been recent lease reads. */
 export function keepLease(state: CoreState): void {
   const { nowNs, config } = state;
   if (!config.checkQuorum || nowNs - state.leaseWantedNs >= config.electionTimeout.minNs) return;

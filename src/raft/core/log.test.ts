@@ -13,7 +13,7 @@ import { LOG_START, RaftLog } from './log.ts';
 import { logOf } from './testing/network.ts';
 import { type Entry, logIndex, nodeId, term } from './types.ts';
 
-/** Entries of these sizes, all of term 1. */
+/** Returns entries of term 1 with the given data sizes. */
 function sized(...sizes: readonly number[]): readonly Entry[] {
   return sizes.map((size, i) => ({
     index: logIndex(i + 1),
@@ -23,17 +23,17 @@ function sized(...sizes: readonly number[]): readonly Entry[] {
   }));
 }
 
-test('a piece of the log is bounded by entries and by bytes, but is never empty', () => {
+test('a log slice is limited by entry count and bytes, but has at least one entry', () => {
   const log = new RaftLog(LOG_START, sized(3, 3, 3, 100, 3));
   const taken = (from: number, countMax: number, bytesMax?: number): number =>
     log.slice(logIndex(from), countMax, bytesMax).length;
   expect(taken(1, 2)).toBe(2);
   expect(taken(1, 9)).toBe(5);
   expect([taken(1, 9, 5), taken(1, 9, 6), taken(1, 9, 8), taken(1, 9, 9)]).toEqual([1, 2, 2, 3]);
-  expect(taken(4, 9, 10), 'one that is too large goes alone').toBe(1);
+  expect(taken(4, 9, 10), 'an oversized entry is returned alone').toBe(1);
 });
 
-test('what is compacted away stays away, however often that is said (§7)', () => {
+test('compacting to the same or an earlier index has no effect (§7)', () => {
   const log = new RaftLog(LOG_START, logOf(1, 1, 2, 2));
   log.compact(logIndex(3));
   log.compact(logIndex(3));
@@ -41,7 +41,7 @@ test('what is compacted away stays away, however often that is said (§7)', () =
   expect(log).toMatchObject({ base: { index: 3, term: 2 }, firstIndex: 4, lastIndex: 4 });
 });
 
-test('the configuration before the current one is known as far as the log goes back (§6)', () => {
+test('the previous configuration follows appends and truncation (§6)', () => {
   const [one, two, three] = [['n1'], ['n1', 'n2'], ['n1', 'n2', 'n3']].map((names) =>
     makeConfiguration(names.map(nodeId)),
   ) as [Configuration, Configuration, Configuration];
@@ -59,13 +59,13 @@ test('the configuration before the current one is known as far as the log goes b
   expect(configurations).toMatchObject({ current: two, previous: one, currentIndex: 1 });
 });
 
-test('one server that leaves is enough for two majorities (§6)', () => {
+test('a configuration with a single outgoing voter is joint (§6)', () => {
   const configuration = makeConfiguration([nodeId('n1')], { outgoing: [nodeId('n2')] });
   expect(isJoint(configuration)).toBe(true);
   expect(members(configuration)).toEqual(['n1', 'n2']);
 });
 
-test('who waits to join knows nobody, and can say so; what stands behind a configuration is damage', () => {
+test('the empty configuration can be encoded, and trailing bytes are rejected', () => {
   const bytes = encodeConfiguration(NO_CONFIGURATION);
   expect(decodeConfiguration(bytes)).toEqual(NO_CONFIGURATION);
   expect(() => decodeConfiguration(Uint8Array.of(...bytes, 0))).toThrow(DecodeError);

@@ -21,13 +21,13 @@ import {
   term,
 } from './types.ts';
 
-/** Voters, and who votes beside them while joint, in words: `n1 n2 n3 -> n4 n5 n6`. */
+/** Formats the configuration as `OLD VOTERS -> NEW VOTERS + LEARNERS`. */
 function inForce({ configuration: { voters, outgoing, learners } }: Ready): string {
   const old = outgoing.length === 0 ? '' : `${outgoing.join(' ')} -> `;
   return old + voters.join(' ') + (learners.length === 0 ? '' : ` + ${learners.join(' ')}`);
 }
 
-/** Remembers what became of changes on every node. */
+/** Returns a network that records the outcome of every membership change. */
 function watched(size: number, spares: number, seed: number = 1) {
   const changes: ChangeProgress[] = [];
   const network = new TestNetwork({
@@ -44,23 +44,23 @@ const among =
   ({ from: sender, to }: Flight): boolean =>
     names.some((name) => name === sender) && names.some((name) => name === to);
 
-/** What the leader has behind this index arrives nowhere. */
+/** Drops appends that carry entries after the given index. */
 const isUpTo =
   (last: number) =>
   ({ message }: Flight): boolean =>
     message.type !== 'append-entries' || message.entries.every(({ index }) => index <= last);
 
-/** Of the three that the cluster begins with, those that follow. */
+/** Returns the initial three members except the leader. */
 function followersOf(leader: string): readonly string[] {
   return ['n1', 'n2', 'n3'].filter((name) => name !== leader);
 }
 
-/** n1, n2, n3 are to be replaced by n4, n5, n6; these have caught up, and C_old,new is in the leader's log only. */
+/** Starts replacing n1, n2, n3 with n4, n5, n6, and stops when only the leader has C_old,new. */
 function joint(seed: number = 1) {
   const { network, changes } = watched(3, 3, seed);
   const leader = network.elect();
   network.step(leader.id, change(1, 'n4', 'n5', 'n6'));
-  // Everything arrives but C_old,new itself: it stays with the leader.
+  // Every message is delivered except those that carry C_old,new.
   network.runUntil(
     () => changes.some(({ type }) => type === 'appended'),
     ({ message }) => message.type !== 'append-entries' || message.entries.every(isNotJoint),
@@ -81,17 +81,17 @@ function isRefusal(message: Message): boolean {
   return message.type === 'append-response' && !message.result.success;
 }
 
-test('before C_old,new is on a quorum C_old decides alone; the entry goes, and with it what it said (§6, Figure 11)', () => {
+test('C_old can elect a leader that truncates an unreplicated C_old,new entry (§6, Figure 11)', () => {
   const { network, leader } = joint();
   const rest = followersOf(leader.id);
   network.runUntil(() => network.leaders.some(({ id }) => id !== leader.id), among(...rest));
   const next = network.leaders.find(({ id }) => id !== leader.id);
-  if (next === undefined) throw new Error('two of three elect one of them');
+  if (next === undefined) throw new Error('the two remaining old voters did not elect a leader');
   network.step(next.id, command(7));
   network.settle(among(...rest));
   expect(next.applied.at(-1)).toMatchObject({ kind: 'command', data: Uint8Array.of(7) });
   network.runUntil(() => leader.ready.commitIndex === next.ready.commitIndex);
-  // It followed the later leader: its C_old,new is truncated, and what was before is in force.
+  // The new leader truncated the old leader's C_old,new, which restored the previous configuration.
   expect(leader.ready.role).toBe('follower');
   expect(inForce(leader.ready)).toBe('n1 n2 n3 + n4 n5 n6');
 });
@@ -99,7 +99,7 @@ test('before C_old,new is on a quorum C_old decides alone; the entry goes, and w
 test.each([
   ['old', ['n1', 'n2', 'n3']],
   ['new', ['n4', 'n5', 'n6']],
-])('while joint all of the %s servers together commit nothing (§6)', (_, half) => {
+])('during joint consensus the %s voters alone cannot commit (§6)', (_, half) => {
   const { network, leader } = joint();
   const { commitIndex } = leader.ready;
   network.step(leader.id, command(7));
@@ -114,10 +114,10 @@ test.each([
 test.each([
   ['old', ['n1', 'n2', 'n3']],
   ['new', ['n4', 'n5', 'n6']],
-])('once C_old,new is committed the %s servers alone elect nobody (§6, Figure 11)', (_, half) => {
+])('once C_old,new is committed the %s voters alone cannot elect a leader (§6, Figure 11)', (_, half) => {
   const { network, leader } = joint();
   const own = leader.ready.lastIndex;
-  // C_new stays with the leader: everybody else knows C_old,new, and that is committed.
+  // C_old,new is committed, but only the leader has C_new.
   network.runUntil(() => leader.ready.commitIndex >= own, isUpTo(own));
   expect(inForce(leader.ready)).toBe('n4 n5 n6');
   network.crash(leader.id);
@@ -127,20 +127,20 @@ test.each([
     network.settle(among(...half));
     expect(network.leaders).toEqual([]);
   }
-  // Both together do, and go on with the change.
+  // The two halves together elect a leader, which completes the change.
   network.runUntil(() => network.leaders.length === 1);
   const next = network.leaders[0];
   network.runUntil(() => next?.ready.configuration.outgoing.length === 0);
 });
 
-test('C_new decides alone as soon as it is in the log; the leader that is no part of it does not count itself (§6, Figure 11)', () => {
+test('C_new commits without the old voters, and a removed leader does not count itself (§6, Figure 11)', () => {
   const { network, leader, changes } = joint();
   const own = leader.ready.lastIndex;
   network.runUntil(() => leader.ready.commitIndex >= own, undefined);
   const cNew = leader.ready.configurationIndex;
   expect(cNew).toBeGreaterThan(own);
   expect(changes).toEqual([expect.objectContaining({ type: 'appended', id: 1, index: own })]);
-  // No other old server hears of anything any more.
+  // The other old voters receive no more messages.
   network.runUntil(
     () => (['n4', 'n5', 'n6'] as const).some((name) => network.node(name).ready.role === 'leader'),
     among(leader.id, 'n4', 'n5', 'n6'),
@@ -148,7 +148,7 @@ test('C_new decides alone as soon as it is in the log; the leader that is no par
   expect(leader.ready.commitIndex).toBeGreaterThanOrEqual(cNew);
 });
 
-test('a leader that is not in C_new leads until C_new is committed, and steps down then (§6)', () => {
+test('a leader that is not in C_new steps down once C_new is committed (§6)', () => {
   const { network, leader } = joint();
   const own = leader.ready.lastIndex;
   network.runUntil(() => leader.ready.commitIndex >= own, isUpTo(own));
@@ -156,7 +156,7 @@ test('a leader that is not in C_new leads until C_new is committed, and steps do
   const cNew = leader.ready.configurationIndex;
   expect(inForce(leader.ready)).toBe('n4 n5 n6');
   const { term: led } = leader.ready;
-  // By the acknowledgements of two new servers.
+  // Two new voters acknowledge C_new, which commits it.
   for (const name of ['n4', 'n5']) {
     expect(leader.ready.role).toBe('leader');
     network.step(leader.id, from(name, acknowledge(led, cNew)));
@@ -166,19 +166,19 @@ test('a leader that is not in C_new leads until C_new is committed, and steps do
   const told = committing.messages.filter(
     ({ message }) => message.type === 'append-entries' && message.leaderCommit === cNew,
   );
-  expect(new Set(told.map(({ to }) => to)), 'who leaves is told as well').toEqual(
+  expect(new Set(told.map(({ to }) => to)), 'removed members also learn the commit index').toEqual(
     new Set(['n1', 'n2', 'n3', 'n4', 'n5', 'n6'].filter((name) => name !== leader.id)),
   );
   const successors = committing.messages.filter(({ message }) => message.type === 'timeout-now');
   expect(
     successors.map(({ to }) => to),
-    'nobody need wait to notice (thesis §3.10)',
+    'the successor need not wait for an election timeout (thesis §3.10)',
   ).toEqual(['n4']);
-  expect(committing.deadlineNs, 'at once').toBe(network.nowNs);
+  expect(committing.deadlineNs, 'the next step is due immediately').toBe(network.nowNs);
   const asked = network.step(leader.id, change(2, 'n1', 'n2', 'n3'), command(8));
   expect(asked).toMatchObject({ role: 'follower', term: led, entries: [], refused: [8] });
   expect(asked.changes).toEqual([{ type: 'refused', id: 2, why: 'not-leader' }]);
-  // It knows of its removal, and never stands again.
+  // The old leader knows that it was removed and never campaigns again.
   for (let i = 0; i < 20; i++) {
     network.nowNs += ELECTION_NS.maxNs;
     expect(network.step(leader.id, { type: 'tick' })).toMatchObject({
@@ -188,9 +188,9 @@ test('a leader that is not in C_new leads until C_new is committed, and steps do
   }
 });
 
-test('a new leader goes on with the change that it finds in its log (§6)', () => {
+test('a new leader completes a membership change that it finds in its log (§6)', () => {
   const { network, leader } = joint();
-  // Two old and two new servers get C_old,new; then the leader is gone.
+  // Two old and two new voters have C_old,new when the leader crashes.
   const got = [followersOf(leader.id)[0] ?? '', 'n4', 'n5'];
   network.advance(HEARTBEAT_NS);
   network.settle(({ to, message }) => got.includes(to) || isRefusal(message));
@@ -205,7 +205,7 @@ test('a new leader goes on with the change that it finds in its log (§6)', () =
   expect(last?.ready.term).toBeGreaterThan(leader.ready.term);
 });
 
-test('who has left stands until it knows that this is committed: nobody else may be electable (thesis §4.2.2)', () => {
+test('a removed voter campaigns until it knows that its removal is committed (thesis §4.2.2)', () => {
   const network = new TestNetwork({ size: 2, seed: 1 });
   const leader = network.elect();
   network.settle();
@@ -214,7 +214,7 @@ test('who has left stands until it knows that this is committed: nobody else may
   const isHeartbeat = isUpTo(0);
   network.runUntil(() => leader.ready.configuration.outgoing.length > 0, isHeartbeat);
   const own = leader.ready.lastIndex;
-  // C_old,new is committed, and C_new stands in the leader's log only when it dies.
+  // The leader crashes when C_old,new is committed and only its own log has C_new.
   network.runUntil(() => leader.ready.commitIndex >= own, isUpTo(own));
   network.sync(leader.id);
   network.crash(leader.id);
@@ -222,17 +222,17 @@ test('who has left stands until it knows that this is committed: nobody else may
   network.restart(leader.id);
   expect(inForce(leader.ready)).toBe(stays);
   expect(inForce(network.node(stays).ready)).toBe(`n1 n2 -> ${stays}`);
-  // Whoever stays needs the vote of who has left, whose log is longer.
+  // The remaining voter needs the vote of the removed one, whose log is longer.
   network.runUntil(() => network.leaders.some(({ id }) => id === stays));
   expect(inForce(network.node(stays).ready)).toBe(stays);
 });
 
-test('a learner is sent the log and is not counted; it stands for no election (§6, thesis §4.2.1)', () => {
+test('a learner receives the log but neither counts toward a quorum nor campaigns (§6, thesis §4.2.1)', () => {
   const { network, changes } = watched(3, 1);
   const leader = network.elect();
   network.step(leader.id, change(1, 'n1', 'n2', 'n3', 'n4'));
   const { commitIndex } = leader.ready;
-  // The leader and the learner are two of four, and one of three.
+  // The leader and the learner are two of four members, but only one of three voters.
   for (let i = 0; i < 12; i++) {
     network.advance(HEARTBEAT_NS);
     network.settle(among(leader.id, 'n4'));
@@ -247,7 +247,7 @@ test('a learner is sent the log and is not counted; it stands for no election (�
   expect(changes).toEqual([{ type: 'refused', id: 1, why: 'leadership-lost' }]);
 });
 
-test('a server votes for a candidate that it does not know, and follows a leader that it does not know (§6)', () => {
+test('a node votes for a candidate and follows a leader that are not in its configuration (§6)', () => {
   const { network } = watched(3, 1);
   const vote = network.step('n4', from('n2', requestVote(3, 0, 0)));
   expect(vote.messagesAfterSync).toMatchObject([{ to: 'n2', message: { granted: true } }]);
@@ -255,7 +255,7 @@ test('a server votes for a candidate that it does not know, and follows a leader
   expect(heard).toMatchObject({ role: 'follower', term: 3, leader: 'n9' });
 });
 
-test('new members that do not catch up are given up before anybody else votes (thesis §4.2.1)', () => {
+test('a membership change is aborted before the voters change if a new member does not catch up (thesis §4.2.1)', () => {
   const { network, changes } = watched(3, 1);
   const leader = network.elect();
   network.crash('n4');
@@ -265,14 +265,14 @@ test('new members that do not catch up are given up before anybody else votes (t
   network.runUntil(() => changes.length > 0);
   expect(changes).toEqual([{ type: 'refused', id: 1, why: 'behind' }]);
   expect(inForce(leader.ready)).toBe('n1 n2 n3');
-  // And the next change may come.
+  // The next change is accepted.
   network.settle();
   network.step(leader.id, change(2, 'n1', 'n2'));
   network.runUntil(() => changes.length > 1);
   expect(changes.at(-1)).toMatchObject({ type: 'appended', id: 2 });
 });
 
-test('a new member that is always a round behind is given up after ten of them (thesis §4.2.1)', () => {
+test('a membership change is aborted after ten slow catch-up rounds (thesis §4.2.1)', () => {
   const { network, changes } = watched(1, 1);
   const leader = network.elect();
   const { term: led } = leader.ready;
@@ -282,7 +282,7 @@ test('a new member that is always a round behind is given up after ten of them (
     expect(changes, `round ${round}`).toEqual([]);
     const reached = leader.ready.lastIndex;
     network.step(leader.id, command(round));
-    // It answers heartbeats meanwhile, and has a round of entries only after an election timeout.
+    // The learner stays in contact, but each catch-up round takes it an election timeout.
     network.nowNs += ELECTION_NS.minNs;
     network.step(leader.id, from('n2', acknowledge(led, reached)));
     network.settle(() => false);
@@ -290,7 +290,7 @@ test('a new member that is always a round behind is given up after ten of them (
   expect(changes).toEqual([{ type: 'refused', id: 1, why: 'behind' }]);
 });
 
-test('the log that comes while new members catch up is caught up with in rounds (thesis §4.2.1)', () => {
+test('entries appended during a slow catch-up round are replicated in another round (thesis §4.2.1)', () => {
   const { network, changes } = watched(1, 1);
   const leader = network.elect();
   const { term: led } = leader.ready;
@@ -301,16 +301,16 @@ test('the log that comes while new members catch up is caught up with in rounds 
   network.settle(() => false);
   network.nowNs += ELECTION_NS.minNs;
   network.step(leader.id, from('n2', acknowledge(led, first)));
-  expect(changes, 'it took an election timeout: another round').toEqual([]);
+  expect(changes, 'the round took an election timeout, so another one follows').toEqual([]);
   network.step(leader.id, from('n2', acknowledge(led, first)));
-  expect(changes, 'what came meanwhile is not there yet').toEqual([]);
+  expect(changes, 'the learner still lacks the entry appended during the first round').toEqual([]);
   network.step(leader.id, from('n2', acknowledge(led, first + 1)));
-  expect(changes, 'it is asked whether it lives').toEqual([]);
+  expect(changes, 'the leader first checks that the new voters respond').toEqual([]);
   network.step(leader.id, ...answersOf(leader, first + 1, 'n2'));
   expect(changes).toMatchObject([{ type: 'appended', id: 1 }]);
 });
 
-test('only a leader that has committed in its term changes members, one change at a time (§6)', () => {
+test('only the leader accepts membership changes, with valid voters and one at a time (§6)', () => {
   const { network, changes } = watched(3, 3);
   network.step('n2', change(1, 'n1'));
   expect(changes.pop()).toEqual({ type: 'refused', id: 1, why: 'not-leader' });
@@ -326,13 +326,13 @@ test('only a leader that has committed in its term changes members, one change a
   expect(changes.pop()).toEqual({ type: 'refused', id: 5, why: 'change-under-way' });
   network.runUntil(() => changes.length > 0);
   expect(changes.pop()).toMatchObject({ type: 'appended', id: 4 });
-  // It leads no more where it was the one to go.
+  // The leader has stepped down if the change removed it.
   const why = leader.ready.role === 'leader' ? 'change-under-way' : 'not-leader';
   network.step(leader.id, change(6, 'n1'));
   expect(changes.pop()).toEqual({ type: 'refused', id: 6, why });
 });
 
-test('a leader that has committed nothing in its term changes nothing yet (raft-dev 2015, etcd#12359)', () => {
+test('a leader rejects membership changes until it has committed an entry of its term (raft-dev 2015, etcd#12359)', () => {
   const { network, changes } = watched(3, 0);
   const noAppends = ({ message }: Flight): boolean => message.type !== 'append-entries';
   network.runUntil(() => network.leaders.length === 1, noAppends);
@@ -341,7 +341,7 @@ test('a leader that has committed nothing in its term changes nothing yet (raft-
   expect(changes).toEqual([{ type: 'refused', id: 1, why: 'too-early' }]);
 });
 
-test('a server that was removed and does not know it deposes nobody (§6)', () => {
+test('a node that is unaware of its removal cannot depose the leader (§6)', () => {
   const { network } = watched(4, 0);
   const leader = network.elect();
   const gone = ['n1', 'n2', 'n3', 'n4'].find((name) => name !== leader.id) ?? '';
@@ -349,7 +349,7 @@ test('a server that was removed and does not know it deposes nobody (§6)', () =
   network.step(leader.id, change(1, ...rest));
   const isLost = ({ to }: Flight): boolean => to !== gone;
   network.runUntil(() => leader.ready.configuration.voters.length === 3, isLost);
-  // The leader gives up telling it.
+  // The leader stops sending to the removed node.
   for (let waitedNs = 0; waitedNs < 2 * ELECTION_NS.minNs; waitedNs += HEARTBEAT_NS) {
     network.advance(HEARTBEAT_NS);
     network.settle(isLost);
@@ -359,12 +359,12 @@ test('a server that was removed and does not know it deposes nobody (§6)', () =
     network.advance(HEARTBEAT_NS);
     network.settle();
   }
-  expect(network.node(gone).ready.role, 'it stands, as far as it is let').toBe('pre-candidate');
+  expect(network.node(gone).ready.role, 'the removed node gets no further than PreVote').toBe('pre-candidate');
   expect(leader.ready).toMatchObject({ role: 'leader', term: led });
   expect(network.node(gone).ready.term).toBe(led);
 });
 
-test('a sole voter tells a learner nothing of a term that its disk may forget (§5.2)', () => {
+test('a sole voter sends nothing to a learner until its term is durable (§5.2)', () => {
   const configuration = makeConfiguration([nodeId('n1')], { learners: [nodeId('n2')] });
   const entry: Entry = {
     index: logIndex(1),
@@ -380,7 +380,7 @@ test('a sole voter tells a learner nothing of a term that its disk may forget (�
   expect(network.flights.map(({ to }) => to)).toEqual(['n2']);
 });
 
-test('the entry of a configuration that is replaced takes it along, at any depth (§6)', () => {
+test('overwriting configuration entries restores the earlier configuration, at any depth (§6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const of = (index: number, at: number, ...voters: readonly string[]): Entry => ({
     index: logIndex(index),
@@ -403,13 +403,13 @@ test.each([
   ['3 to 5', 3, ['n1', 'n2', 'n3', 'n4', 'n5']],
   ['5 to 3', 5, ['n2', 'n4', 'n5']],
   ['3 to 1', 3, ['n2']],
-  ['one replaced', 3, ['n1', 'n2', 'n4']],
-  ['several at once', 3, ['n1', 'n4', 'n5', 'n6']],
-  ['all of them', 3, ['n4', 'n5', 'n6']],
-  ['all of them by one', 3, ['n6']],
-  ['nobody, which is committed all the same', 3, ['n3', 'n2', 'n1']],
+  ['3 to 3 with one replaced', 3, ['n1', 'n2', 'n4']],
+  ['3 to 4 with two replaced', 3, ['n1', 'n4', 'n5', 'n6']],
+  ['3 to 3 with all replaced', 3, ['n4', 'n5', 'n6']],
+  ['3 to 1 with all replaced', 3, ['n6']],
+  ['3 to the same 3', 3, ['n3', 'n2', 'n1']],
 ] as const)(
-  'members change from %s, whoever leads, and the store goes on (§6)',
+  'the cluster keeps committing after its voters change from %s (§6)',
   (_, size, voters) => {
     for (let seed = 1; seed <= 8; seed++) {
       const { network } = watched(size, 6 - size, seed);

@@ -16,7 +16,7 @@ import { type Entry, type LogIndex, nodeId, type NodeId, type Ready, type Term }
 
 const MS = 1_000_000;
 
-/** Watches what must hold whoever the members are, while a random schedule runs. */
+/** Checks the safety invariants while a random schedule of membership changes runs. */
 class Witness {
   readonly leaderOfTerm = new Map<Term, NodeId>();
   readonly committed = new Map<LogIndex, Entry>();
@@ -24,7 +24,7 @@ class Witness {
   acknowledged = 0;
   served = 0;
   changed = 0;
-  /** Ends of joint configurations by leaders that did not begin them. */
+  /** The number of joint configurations that a different leader completed. */
   finishedByOthers = 0;
   readonly #beganIn = new Map<NodeId, Term>();
 
@@ -42,13 +42,16 @@ class Witness {
     }
     for (const { id, readIndex } of ready.reads) {
       this.served += 1;
-      const before = defined(this.readsFrom.get(id), 'a read that was asked');
+      const before = defined(this.readsFrom.get(id), 'a served read must have been requested');
       expect(readIndex, 'a read misses an acknowledged write (§8)').toBeGreaterThanOrEqual(before);
     }
     this.#countChanges(node.id, ready);
   }
 
-  /** A sole voter leads before its term is on its disk: of such a term nobody else has heard. */
+  /**
+   * A sole voter leads before its term is durable. No other node knows such a term, so it may
+   * recur.
+   */
   crashed({ id, disk }: TestNode): void {
     for (const [term, leader] of this.leaderOfTerm) {
       if (leader === id && term > disk.hardState.term) this.leaderOfTerm.delete(term);
@@ -66,7 +69,7 @@ class Witness {
   }
 }
 
-/** Changes, crashes, loss and reordering, all at once; five nodes, of which some vote. */
+/** Runs five nodes under random membership changes, crashes, message loss and reordering. */
 function runSchedule(seed: number, rules: Rules, steps: number): Witness {
   const random = makeRandom(seed);
   const witness = new Witness();
@@ -119,7 +122,7 @@ function runSchedule(seed: number, rules: Rules, steps: number): Witness {
   return witness;
 }
 
-/** Once everything is healed somebody leads, every change comes to its end, and members apply a new entry. */
+/** Heals all faults and expects a leader, no unfinished change, and a new entry on all voters. */
 function expectProgress(network: TestNetwork): void {
   const nodes = [...network.nodes.values()];
   for (const node of nodes) if (!node.isUp) network.restart(node.id);
@@ -130,7 +133,7 @@ function expectProgress(network: TestNetwork): void {
     const leader = leading();
     if (leader === undefined) return false;
     const { configuration, commitIndex, lastIndex, term } = leader.ready;
-    // Others may have gone on without it: who votes follows it.
+    // A stale leader does not count: all of its voters must follow it.
     const isFollowed = configuration.voters.every((voter) => {
       const { ready } = network.node(voter);
       return ready.leader === leader.id && ready.term === term;
@@ -138,10 +141,10 @@ function expectProgress(network: TestNetwork): void {
     return isFollowed && !isJoint(configuration) && commitIndex === lastIndex;
   };
   network.runUntil(isAtRest);
-  const leader = defined(leading(), 'somebody leads');
+  const leader = defined(leading(), 'the healed cluster must have a leader');
   network.step(leader.id, { type: 'propose', id: -1, data: Uint8Array.of(0) });
   const index = leader.ready.lastIndex;
-  // Of whoever votes then: learners of a change that is under way may have taken the place of others.
+  // The voters are looked up each time, since a change in progress may still replace them.
   network.runUntil(() => {
     const voters = leading()?.ready.configuration.voters ?? [];
     const has = (voter: NodeId): boolean => network.node(voter).ready.commitIndex >= index;
@@ -149,7 +152,7 @@ function expectProgress(network: TestNetwork): void {
   });
 }
 
-test('random changes under crashes, loss and reordering keep Figure 3, and come to an end (§6)', () => {
+test('random membership changes under crashes, loss and reordering are safe and complete (§6, Figure 3)', () => {
   const total = { committed: 0, served: 0, changed: 0, finishedByOthers: 0 };
   for (let seed = 1; seed <= 120; seed++) {
     try {
@@ -162,21 +165,20 @@ test('random changes under crashes, loss and reordering keep Figure 3, and come 
       throw new Error(`seed ${seed}: ${String(cause)}`, { cause });
     }
   }
-  // A run in which nothing happened proves nothing.
+  // Guard against a vacuous pass.
   expect(total.committed).toBeGreaterThan(2000);
   expect(total.served).toBeGreaterThan(1000);
   expect(total.changed).toBeGreaterThan(100);
   expect(total.finishedByOthers).toBeGreaterThan(2);
 });
 
-/** Without its other half. */
 function onlyNew(configuration: Configuration): Configuration {
   return { ...configuration, outgoing: [] };
 }
 
 const WRONG_RULES: readonly { readonly name: string; readonly rules: Partial<Rules> }[] = [
   {
-    name: 'commits by the majority of C_new alone while joint (§6)',
+    name: 'commits with only a majority of C_new during joint consensus (§6)',
     rules: {
       leaderCommitIndex: (state) =>
         PAPER_RULES.leaderCommitIndex({ ...state, configuration: onlyNew(state.configuration) }),
@@ -188,7 +190,7 @@ const WRONG_RULES: readonly { readonly name: string; readonly rules: Partial<Rul
   },
 ];
 
-test.each(WRONG_RULES)('a random schedule finds who $name', ({ rules }) => {
+test.each(WRONG_RULES)('random schedules detect a leader that $name', ({ rules }) => {
   const seeds = 1500;
   for (let seed = 1; seed <= seeds; seed++) {
     try {
@@ -197,13 +199,13 @@ test.each(WRONG_RULES)('a random schedule finds who $name', ({ rules }) => {
       return;
     }
   }
-  throw new Error(`not found in ${seeds} seeds`);
+  throw new Error(`the defect was not detected in ${seeds} seeds`);
 });
 
 const NAMES = ['n1', 'n2', 'n3', 'n4', 'n5'].map(nodeId);
 const voterSet = fc.subarray(NAMES, { minLength: 1 });
 
-test('changes by one server share a server in any two quorums: there both ways agree (thesis §4.1, §4.3)', () => {
+test('adding or removing one voter keeps all old and new quorums intersecting (thesis §4.1, §4.3)', () => {
   const quorums = (voters: readonly NodeId[]): NodeId[][] =>
     Array.from({ length: 2 ** NAMES.length }, (_, bits) =>
       NAMES.filter((_name, i) => (bits & (1 << i)) !== 0),
@@ -220,7 +222,7 @@ test('changes by one server share a server in any two quorums: there both ways a
             `${a.join()} and ${b.join()}`,
           ).toBe(true);
         }
-        // And who decides while joint decides before and after.
+        // An old quorum is a joint quorum exactly when it is also a new quorum.
         const decides = hasQuorum(joint, (voter) => a.includes(voter));
         expect(decides).toBe(hasQuorum(makeConfiguration(after), (voter) => a.includes(voter)));
       }
@@ -228,7 +230,7 @@ test('changes by one server share a server in any two quorums: there both ways a
   );
 });
 
-/** Makes these changes one after the other, and says whom the cluster has in the end and what it did. */
+/** Applies the membership changes in order and returns the final state of each voter. */
 function changed(first: readonly NodeId[], steps: readonly (readonly NodeId[])[], seed: number) {
   const order = [...first, ...NAMES.filter((name) => !first.includes(name))];
   const network = new TestNetwork({
@@ -236,7 +238,7 @@ function changed(first: readonly NodeId[], steps: readonly (readonly NodeId[])[]
     spares: NAMES.length - first.length,
     seed,
   });
-  // The network names its nodes by itself: n1 is the first of `order`, and so on.
+  // The network names its nodes n1, n2, … in the sequence of `order`.
   const nameOf = (node: NodeId): string => `n${order.indexOf(node) + 1}`;
   for (const [i, voters] of steps.entries()) {
     const named = voters.map(nameOf);
@@ -259,7 +261,7 @@ function changed(first: readonly NodeId[], steps: readonly (readonly NodeId[])[]
     network.settle();
     const leader = defined(
       network.leaders.find(({ id }) => named.includes(id)),
-      'a voter leads',
+      'one of the new voters must be the leader',
     );
     network.step(leader.id, { type: 'propose', id: i, data: Uint8Array.of(i) });
     const { lastIndex } = leader.ready;
@@ -267,7 +269,7 @@ function changed(first: readonly NodeId[], steps: readonly (readonly NodeId[])[]
       named.every((name) => network.node(name).ready.commitIndex >= lastIndex),
     );
   }
-  const last = defined(steps.at(-1), 'there is a step').map(nameOf);
+  const last = defined(steps.at(-1), 'there must be at least one change').map(nameOf);
   return last.map((name) => {
     const { applied, ready } = network.node(name);
     const commands = applied.filter(({ kind }) => kind === 'command').map(({ data }) => data[0]);
@@ -278,7 +280,7 @@ function changed(first: readonly NodeId[], steps: readonly (readonly NodeId[])[]
   });
 }
 
-test('one joint change ends where changes by one server at a time end (§6, thesis §4.1)', () => {
+test('one joint change reaches the same result as a series of single-node changes (§6, thesis §4.1)', () => {
   fc.assert(
     fc.property(voterSet, voterSet, fc.nat(1000), (from, to, seed) => {
       const added = to.filter((node) => !from.includes(node));

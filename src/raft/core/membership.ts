@@ -5,21 +5,19 @@ import { appendOwn, configurationOf, type CoreState, type PlannedChange } from '
 import type { ChangeRefusal, Entry, Input, NodeId, RequestId } from './types.ts';
 
 /**
- * Membership changes (Raft §6; thesis §4.2.1, §4.3), one at a time:
+ * Membership changes by joint consensus, one at a time (Raft §6; thesis §4.2.1, §4.3):
  *
- * 1. Who is new learns: it is sent the log, and does not vote.
- * 2. When all of them are close behind, and a majority of C_new answers, `C_old,new` is appended:
- *    decisions need both majorities.
- * 3. When that is committed, `C_new` is appended, by whoever leads then.
- * 4. When that is committed, who is not in it has left; a leader that is not steps down.
+ * 1. New members join as learners.
+ * 2. When they have caught up and a majority of C_new responds, the leader appends `C_old,new`.
+ * 3. When `C_old,new` is committed, the current leader appends `C_new`.
+ * 4. When `C_new` is committed, a leader that is not part of it steps down.
  *
- * Each configuration counts for a node as soon as it is in its log. When new members do not catch up,
- * or too few answer, the change is given up before it was one: they learn no more, and nobody else has
- * voted. When the leader is lost before step 2, they stay learners until the next change, which drops
- * them or goes on with them.
+ * If the learners do not catch up, or too few new voters respond, the change is aborted before step
+ * 2 and the learners are removed. If the leader fails before step 2, they remain learners until the
+ * next change.
  */
 
-/** Rounds in which new members may catch up, before the change is given up. Thesis §4.2.1. */
+/** A membership change is aborted after this many catch-up rounds (thesis §4.2.1). */
 const CATCH_UP_ROUNDS_MAX = 10;
 
 export function onChangeConfiguration(
@@ -64,7 +62,9 @@ function refuse(state: CoreState, id: RequestId, why: ChangeRefusal): void {
   state.out.changes.push({ type: 'refused', id, why });
 }
 
-/** Leader, in every step, when it knows what is committed: takes the next step of a change. */
+/**
+ * Advances a membership change. The leader calls it in every step, after updating the commit index.
+ */
 export function manageConfiguration(state: CoreState): void {
   const { configurations, commitIndex, rules, planned } = state;
   if (planned?.asked !== undefined) beginWhenAnswered(state, planned, planned.asked);
@@ -80,9 +80,8 @@ export function manageConfiguration(state: CoreState): void {
 }
 
 /**
- * The log grows while it is sent, so that it is caught up with in rounds, each what came during the
- * last. A round that is shorter than an election timeout leaves nothing that anybody would notice.
- * Thesis §4.2.1.
+ * Learners catch up in rounds, each of which replicates the entries appended during the previous
+ * one. They are ready when a round takes less than an election timeout (thesis §4.2.1).
  */
 function catchUp(state: CoreState, change: PlannedChange): void {
   const { nowNs, config, progress } = state;
@@ -104,7 +103,9 @@ function catchUp(state: CoreState, change: PlannedChange): void {
   change.targetIndex = state.log.lastIndex;
 }
 
-/** Whoever was heard a moment ago may be dead by now: only an answer to a new round tells. */
+/**
+ * A recently seen node may have failed since, so only a response to a new round proves liveness.
+ */
 function askWhoLives(state: CoreState): NonNullable<PlannedChange['asked']> {
   openRound(state);
   return { round: state.round, openedNs: state.nowNs };
@@ -133,7 +134,7 @@ function giveUp(state: CoreState, { id }: PlannedChange, why: ChangeRefusal): vo
   refuse(state, id, why);
 }
 
-/** Appends the entry on which the change depends from now on: `C_old,new`, where the voters change. */
+/** Appends the entry that decides the change: `C_old,new`, unless the voters stay the same. */
 function begin(state: CoreState, { id, voters, addresses }: PlannedChange): void {
   state.planned = undefined;
   const current = configurationOf(state);
@@ -151,7 +152,6 @@ function append(state: CoreState, configuration: Configuration): Entry {
   return appendOwn(state, { kind: 'configuration', data });
 }
 
-/** Whether this node may ask for votes. */
 export function mayStand({ config, configurations, commitIndex, rules }: CoreState): boolean {
   const { current, currentIndex } = configurations;
   return rules.mayStand({
@@ -163,8 +163,8 @@ export function mayStand({ config, configurations, commitIndex, rules }: CoreSta
 }
 
 /**
- * Leader: the configuration without it is committed, as it has told everybody in the step in which
- * it was. Until then it manages a cluster of which it is no part, and does not count itself (§6).
+ * Whether the leader must step down because its removal is committed. Until then it manages a
+ * cluster of which it is not a member, and does not count itself (§6).
  */
 export function mustLeave({ config, configurations, commitIndex, rules }: CoreState): boolean {
   return rules.mustLeave({
@@ -174,7 +174,6 @@ export function mustLeave({ config, configurations, commitIndex, rules }: CoreSt
   });
 }
 
-/** Leader: whether it takes what clients propose. */
 export function mayAppendCommands({ config, configurations, rules }: CoreState): boolean {
   return rules.mayAppendCommands({ isVoter: isVoter(configurations.current, config.id) });
 }

@@ -10,7 +10,7 @@ const n1 = nodeId('n1');
 const n2 = nodeId('n2');
 const n3 = nodeId('n3');
 
-test('a higher term makes any server a follower of it (§5.1)', () => {
+test('a leader becomes a follower when it receives AppendEntries with a higher term (§5.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   const other = [n1, n2, n3].find((id) => id !== leader.id) ?? n1;
@@ -18,14 +18,14 @@ test('a higher term makes any server a follower of it (§5.1)', () => {
   expect(after).toMatchObject({ role: 'follower', term: 9, leader: other });
 });
 
-test('who is no member is heard all the same: it may know of a later configuration (§6)', () => {
+test('a node accepts messages from a non-member, which may know a newer configuration (§6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   const ready = network.step(leader.id, from('n9', append(9, [0, 0], {})));
   expect(ready).toMatchObject({ role: 'follower', term: 9, leader: 'n9' });
 });
 
-test('requests of an older term are answered with the current one, not dropped (§5.1)', () => {
+test('a request from an older term gets a response with the current term (§5.1)', () => {
   const network = new TestNetwork({
     size: 3,
     seed: 1,
@@ -41,7 +41,7 @@ test('requests of an older term are answered with the current one, not dropped (
   ]);
 });
 
-test('a follower that hears nothing asks for pre-votes within the range, at random (§5.2)', () => {
+test('a follower without a leader starts PreVote after a random election timeout (§5.2)', () => {
   const waits = new Set<number>();
   for (let seed = 1; seed <= 30; seed++) {
     const network = new TestNetwork({ size: 3, seed });
@@ -52,17 +52,17 @@ test('a follower that hears nothing asks for pre-votes within the range, at rand
     network.nowNs = deadlineNs;
     const before = network.step('n1', { type: 'tick' });
     expect(before).toMatchObject({ role: 'pre-candidate', term: 0 });
-    expect(before.hardState, 'a pre-vote starts no term').toBeUndefined();
-    expect(before.deadlineNs - network.nowNs, 'its own wait is random, too').not.toBe(deadlineNs);
+    expect(before.hardState, 'PreVote does not increment the term').toBeUndefined();
+    expect(before.deadlineNs - network.nowNs, 'the next timeout is drawn again').not.toBe(deadlineNs);
   }
   expect(waits.size).toBeGreaterThan(25);
 });
 
-test('one vote per term, first come first served, and it survives a restart (§5.2)', () => {
+test('a node grants one vote per term, first come first served, even across a restart (§5.2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const first = network.step('n1', from('n2', requestVote(1, 0, 0)));
   expect(first.hardState).toEqual({ term: 1, votedFor: n2 });
-  expect(first.messages, 'the vote leaves when it is durable').toEqual([]);
+  expect(first.messages, 'the vote is sent only after it is durable').toEqual([]);
   expect(first.messagesAfterSync).toMatchObject([{ to: n2, message: { granted: true } }]);
   network.sync('n1');
   network.crash('n1');
@@ -74,7 +74,7 @@ test('one vote per term, first come first served, and it survives a restart (§5
   expect(again.messagesAfterSync).toMatchObject([{ to: n2, message: { granted: true } }]);
 });
 
-test('a vote that was not durable was never given: after a crash another may have it (§5.2)', () => {
+test('a vote lost in a crash before fsync was never sent, so the node may vote again (§5.2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   network.step('n1', from('n2', requestVote(1, 0, 0)));
   network.crash('n1');
@@ -85,7 +85,7 @@ test('a vote that was not durable was never given: after a crash another may hav
   expect(other.messagesAfterSync).toMatchObject([{ to: n3, message: { granted: true } }]);
 });
 
-test('votes go only to logs that are at least as up to date (§5.4.1)', () => {
+test('a node votes only for a candidate whose log is at least as up to date as its own (§5.4.1)', () => {
   const at = (t: number, i: number) => ({ term: term(t), index: logIndex(i) });
   expect(isUpToDate(at(2, 1), at(1, 9))).toBe(true);
   expect(isUpToDate(at(1, 9), at(2, 1))).toBe(false);
@@ -98,7 +98,7 @@ test('votes go only to logs that are at least as up to date (§5.4.1)', () => {
   expect(equal.messagesAfterSync).toMatchObject([{ message: { granted: true } }]);
 });
 
-test('a granted pre-vote changes neither term nor vote nor timer (thesis §9.6)', () => {
+test('granting a pre-vote does not change the term, the vote or the election timer (thesis §9.6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const before = network.step('n1');
   const ready = network.step('n1', from('n2', requestVote(1, 0, 0, true)));
@@ -107,7 +107,7 @@ test('a granted pre-vote changes neither term nor vote nor timer (thesis §9.6)'
   expect(ready).toMatchObject({ role: 'follower', term: 0, deadlineNs: before.deadlineNs });
 });
 
-test('votes are refused while a leader was heard within the minimum timeout (§6)', () => {
+test('a node rejects votes within the minimum election timeout of its last leader contact (§6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   network.step('n1', from('n2', append(1, [0, 0], {})));
   network.nowNs += ELECTION_NS.minNs - 1;
@@ -121,7 +121,7 @@ test('votes are refused while a leader was heard within the minimum timeout (§6
   expect(granted.messagesAfterSync).toMatchObject([{ message: { granted: true, term: 7 } }]);
 });
 
-test('a leader opens its term with a no-op and sends heartbeats (§5.2, §8)', () => {
+test('a new leader commits a no-op entry and sends heartbeats (§5.2, §8)', () => {
   const network = new TestNetwork({ size: 3, seed: 4 });
   const leader = network.elect();
   expect(leader.applied).toMatchObject([{ kind: 'noop', index: 1, term: leader.ready.term }]);
@@ -137,18 +137,18 @@ test('an entry is committed when a majority has it on disk, the leader included 
   const leader = network.elect();
   const ready = network.step(leader.id, command(7));
   expect(ready.accepted).toEqual([{ id: 7, index: 2, term: leader.ready.term }]);
-  // Both followers have it and are about to write it; nobody has synced yet.
+  // Both followers receive the entry, but no node has synced it yet.
   for (const flight of network.flights) network.deliver(flight);
-  expect(network.flights, 'nobody acknowledges what is not durable').toEqual([]);
+  expect(network.flights, 'followers acknowledge only durable entries').toEqual([]);
   const [follower] = [...network.nodes.values()].filter((node) => node !== leader);
   network.sync(follower?.id ?? '');
   for (const flight of network.flights) network.deliver(flight);
-  expect(leader.applied, 'one follower alone is no majority').toHaveLength(1);
+  expect(leader.applied, 'one follower is not a majority').toHaveLength(1);
   network.sync(leader.id);
   expect(leader.applied).toHaveLength(2);
 });
 
-test('the leader counts itself only after its own disk; two followers do without it (thesis §10.2.1)', () => {
+test('two followers can commit an entry before the leader has synced it (thesis §10.2.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   network.step(leader.id, command(1));
@@ -159,19 +159,19 @@ test('the leader counts itself only after its own disk; two followers do without
   expect(leader.applied).toHaveLength(2);
 });
 
-test('a follower refuses what does not fit its log, and says where to look (§5.3)', () => {
+test('a follower rejects an append that does not match its log and returns a conflict hint (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 2, 2, 2) } });
   const short = network.step('n1', from('n2', append(5, [9, 4], {})));
   expect(short.messages).toMatchObject([
     { message: { result: { success: false, prevIndex: 9, hint: { index: 5, term: 2 } } } },
   ]);
   const conflict = network.step('n1', from('n2', append(5, [4, 1], {})));
-  expect(conflict.messages, 'a term at a time').toMatchObject([
+  expect(conflict.messages, 'the hint skips a whole term').toMatchObject([
     { message: { result: { success: false, hint: { index: 2, term: 1 } } } },
   ]);
 });
 
-test('the logs of Figure 7 are brought to the leader’s, faster than one by one (§5.3)', () => {
+test('the follower logs of Figure 7 converge to the log of the leader (§5.3)', () => {
   const leaderLog = logOf(1, 1, 1, 4, 4, 5, 5, 6, 6, 6);
   const followers = {
     a: logOf(1, 1, 1, 4, 4, 5, 5, 6, 6),
@@ -199,7 +199,7 @@ test('the logs of Figure 7 are brought to the leader’s, faster than one by one
   }
 });
 
-test('an old, shorter AppendEntries does not truncate what came after it (§5.3)', () => {
+test('a delayed, shorter AppendEntries does not truncate later entries (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const entries = logOf(1, 1, 1);
   network.step('n1', from('n2', append(1, [0, 0], { entries })));
@@ -209,19 +209,19 @@ test('an old, shorter AppendEntries does not truncate what came after it (§5.3)
   expect(late.lastIndex).toBe(3);
 });
 
-test('the same leader in a newer term is another leadership: nothing is known to be equal (§5.3)', () => {
+test('a follower resets its verified log prefix when the same leader returns in a newer term (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const entries = logOf(1, 1, 1);
   network.step('n1', from('n2', append(1, [0, 0], { entries, round: 50 })));
   network.sync('n1');
-  // n2 was killed before its own disk had them, and leads again without them.
+  // n2 crashed before it synced these entries, and is elected again without them.
   const ready = network.step('n1', from('n2', append(3, [0, 0], { round: 1 })));
   expect(ready.messages).toMatchObject([
     { message: { round: 1, result: { success: true, matchIndex: 0 } } },
   ]);
 });
 
-test('an entry that was replaced and came back is durable only by its second write (§5.3)', () => {
+test('an entry that was overwritten and appended again is durable only after its second write (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const first = logOf(2);
   const twice = logOf(2, 2, 2).slice(1);
@@ -234,7 +234,7 @@ test('an entry that was replaced and came back is durable only by its second wri
   expect(ready.messages).toMatchObject([{ message: { result: { matchIndex: 1 } } }]);
 });
 
-test('a heartbeat is answered while the disk is slow: a healthy leader is not deposed (thesis §6.2)', () => {
+test('followers with slow disks still respond to heartbeats, so the leader stays in office (thesis §6.2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   network.settle();
@@ -244,12 +244,12 @@ test('a heartbeat is answered while the disk is slow: a healthy leader is not de
     while (network.flights[0] !== undefined) network.deliver(network.flights[0]);
   }
   expect(leader.ready.role).toBe('leader');
-  expect(leader.applied, 'nothing is committed that no disk has').toHaveLength(1);
+  expect(leader.applied, 'an entry is not committed before it is durable').toHaveLength(1);
   network.settle();
   expect(leader.applied).toHaveLength(2);
 });
 
-test('a follower that lost what it acknowledged catches up again (a disk that does not sync)', () => {
+test('a follower that lost acknowledged entries catches up again', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   network.step(leader.id, ...[1, 2, 3, 4, 5].map((id) => command(id)));
@@ -262,7 +262,7 @@ test('a follower that lost what it acknowledged catches up again (a disk that do
   expect(network.node(loser).disk.entries).toEqual(leader.disk.entries);
 });
 
-test('a real conflict truncates, also what is still being written (§5.3)', () => {
+test('a conflicting entry truncates the log, including entries that are still being written (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 1) } });
   const inFlight = logOf(1, 1, 1, 2).slice(3);
   network.step('n1', from('n2', append(2, [3, 1], { entries: inFlight })));
@@ -273,7 +273,7 @@ test('a real conflict truncates, also what is still being written (§5.3)', () =
   expect(network.node('n1').disk.entries.map((entry) => entry.term)).toEqual([1, 3, 3]);
 });
 
-test('commitIndex follows the leader only up to what its message proved equal (§5.3)', () => {
+test('a follower commits only up to the index at which its log is known to match the leader (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 1, 1) } });
   const ready = network.step('n1', from('n2', append(2, [2, 1], { leaderCommit: logIndex(4) })));
   expect(ready.commitIndex).toBe(2);
@@ -298,7 +298,7 @@ test('a leader never commits an older term by counting replicas (§5.4.2, Fig. 8
   const bringsTerm4 = (message: Message) =>
     message.type === 'append-entries' && message.entries.some((entry) => entry.term === 4);
   const leader = network.node('n1');
-  // The no-op of term 4 does not get through: only the entry of term 2 reaches a third server.
+  // The no-op of term 4 is dropped, so only the entry of term 2 reaches a third server.
   network.settle(({ to, message }) => to !== nodeId('n5') && !bringsTerm4(message));
   expect(leader.ready.role).toBe('leader');
   network.step('n1', {
@@ -311,13 +311,13 @@ test('a leader never commits an older term by counting replicas (§5.4.2, Fig. 8
       result: { success: true, matchIndex: logIndex(2) },
     },
   });
-  expect(leader.ready.commitIndex, 'on a majority, but of term 2').toBe(0);
+  expect(leader.ready.commitIndex, 'the entry is on a majority but belongs to term 2').toBe(0);
   network.advance(HEARTBEAT_NS);
   network.runUntil(() => leader.ready.commitIndex > 0);
   expect(leader.ready.commitIndex, 'committed with the entry of term 4').toBe(3);
 });
 
-test('counting needs a majority of the voters: rule alone', () => {
+test('leaderCommitIndex returns the majority match index only for an entry of the current term', () => {
   const match: Record<string, number> = { n1: 5, n2: 4, n3: 3, n4: 1, n5: 0 };
   const commit = (currentTerm: number) =>
     PAPER_RULES.leaderCommitIndex({
@@ -331,7 +331,7 @@ test('counting needs a majority of the voters: rule alone', () => {
   expect(commit(3)).toBe(1);
 });
 
-test('a leader that hears no quorum for an election timeout steps down (thesis §6.2)', () => {
+test('a leader steps down after an election timeout without contact with a quorum (thesis §6.2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   const at = leader.ready.term;
@@ -343,7 +343,7 @@ test('a leader that hears no quorum for an election timeout steps down (thesis �
   expect(ready.refusedReads).toEqual([1]);
 });
 
-test('a cut-off server comes back without deposing the leader (thesis §9.6)', () => {
+test('a partitioned node rejoins without deposing the leader (thesis §9.6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   const away = [n1, n2, n3].find((id) => id !== leader.id) ?? n1;
@@ -357,7 +357,7 @@ test('a cut-off server comes back without deposing the leader (thesis §9.6)', (
   expect(leader.ready.role).toBe('leader');
 });
 
-test('a server with a higher term is not shut out for ever (PreVote with CheckQuorum)', () => {
+test('a node with a higher term can rejoin although PreVote and CheckQuorum are on', () => {
   const network = new TestNetwork({
     size: 3,
     seed: 1,
@@ -371,7 +371,7 @@ test('a server with a higher term is not shut out for ever (PreVote with CheckQu
   expect(network.node('n3').ready.term).toBeGreaterThan(9);
 });
 
-test('a read waits for a round that began after it, and later reads for a later one (thesis §6.4)', () => {
+test('a read is confirmed only by a heartbeat round that started after the read arrived (thesis §6.4)', () => {
   const served: number[] = [];
   const network = new TestNetwork({
     size: 3,
@@ -416,7 +416,7 @@ test('a new leader serves no read before an entry of its own term is committed (
   expect(leader?.applied.map((entry) => entry.kind)).toEqual(['noop']);
 });
 
-test('appends are sent ahead of their answers, so many at a time and not more', () => {
+test('a leader pipelines appends up to the in-flight limit', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   network.settle();
@@ -435,7 +435,7 @@ test('appends are sent ahead of their answers, so many at a time and not more', 
   expect(leader.applied).toHaveLength(21);
 });
 
-test('appends out of order cost a few times their number, not its square (§5.3, §5.5)', () => {
+test('reordered appends cause a linear, not quadratic, number of messages (§5.3, §5.5)', () => {
   for (let seed = 1; seed <= 5; seed++) {
     const random = makeRandom(`out of order/${seed}`);
     const pipeline = { maxEntriesPerAppend: 1, maxInflightAppends: 16 };
@@ -454,13 +454,13 @@ test('appends out of order cost a few times their number, not its square (§5.3,
   }
 });
 
-test('proposals and reads at a follower are refused, with nothing appended', () => {
+test('a follower without a leader rejects proposals and reads', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const ready = network.step('n1', command(5), { type: 'read', id: 6 });
   expect(ready).toMatchObject({ refused: [5], refusedReads: [6], entries: [] });
 });
 
-test('a single server elects itself and commits by its own disk', () => {
+test('a single-node cluster elects itself and commits after its own fsync', () => {
   const network = new TestNetwork({ size: 1, seed: 1 });
   const leader = network.elect();
   const ready = network.step(leader.id, command(1), { type: 'read', id: 2 });
@@ -470,7 +470,7 @@ test('a single server elects itself and commits by its own disk', () => {
   expect(leader.applied).toHaveLength(2);
 });
 
-test('a leader that is kept from stepping down does not wake for it again and again (thesis §6.2)', () => {
+test('a leader whose step-down rule is disabled does not busy-loop on the expired deadline (thesis §6.2)', () => {
   const rules = { ...PAPER_RULES, mustStepDown: () => false };
   const network = new TestNetwork({ size: 3, seed: 1, rules });
   const leader = network.elect();

@@ -19,11 +19,11 @@ interface Reading {
   readonly network: TestNetwork;
   readonly leader: TestNode;
   readonly followers: readonly NodeId[];
-  /** What was served so far. */
+  /** The reads served so far. */
   readonly served: Ready['reads'][number][];
 }
 
-/** A leader that has committed an entry of its term, and followers that know. */
+/** Returns a cluster whose leader has committed an entry of its term. */
 function reading(size: number): Reading {
   const served: Ready['reads'][number][] = [];
   const onReady = (_node: TestNode, ready: Ready): void => void served.push(...ready.reads);
@@ -34,7 +34,7 @@ function reading(size: number): Reading {
   return { network, leader, followers, served };
 }
 
-/** The newest round that was sent. */
+/** Returns the newest heartbeat round among the sent messages. */
 function roundOf({ messages }: Ready): number {
   const rounds = messages.map(({ message }) =>
     message.type === 'append-entries' ? message.round : 0,
@@ -42,7 +42,7 @@ function roundOf({ messages }: Ready): number {
   return Math.max(...rounds);
 }
 
-test('the read index is what was committed when the read came, not when it is served (thesis §6.4)', () => {
+test('the read index is the commit index at the time the read arrived (thesis §6.4)', () => {
   const { network, leader, followers, served } = reading(3);
   const [follower = leader.id] = followers;
   const before = leader.ready.commitIndex;
@@ -57,7 +57,7 @@ test('the read index is what was committed when the read came, not when it is se
   expect(served).toEqual([{ id: 1, readIndex: before }]);
 });
 
-test('reads of one turn share a round: one message to each follower (thesis §6.4)', () => {
+test('reads that arrive in one step share one heartbeat round (thesis §6.4)', () => {
   const { network, leader, followers, served } = reading(5);
   const ready = network.step(leader.id, read(1), read(2), read(3));
   expect(ready.messages.map(({ to }) => to)).toEqual(followers);
@@ -65,7 +65,7 @@ test('reads of one turn share a round: one message to each follower (thesis §6.
   expect(served.map(({ id }) => id)).toEqual([1, 2, 3]);
 });
 
-test('a round is confirmed by a majority, the leader included, and by no less (thesis §6.4)', () => {
+test('a read is confirmed only by a majority, which includes the leader (thesis §6.4)', () => {
   const { network, leader, followers, served } = reading(5);
   const [first = leader.id, second = leader.id] = followers;
   const at = leader.ready.term;
@@ -77,7 +77,7 @@ test('a round is confirmed by a majority, the leader included, and by no less (t
   expect(served).toHaveLength(1);
 });
 
-test('answers to an older round confirm no newer one, in whatever order they come (thesis §6.4)', () => {
+test('a response to an older heartbeat round does not confirm a newer round (thesis §6.4)', () => {
   const { network, leader, followers, served } = reading(5);
   const [first = leader.id, second = leader.id, third = leader.id] = followers;
   const at = leader.ready.term;
@@ -89,12 +89,12 @@ test('answers to an older round confirm no newer one, in whatever order they com
   network.step(leader.id, from(first, acknowledge(at, 1, older)));
   expect(ids()).toEqual([]);
   network.step(leader.id, from(second, acknowledge(at, 1, older)));
-  expect(ids(), 'a newer answer answers the older round, too').toEqual([1]);
+  expect(ids(), 'a response to the newer round also counts for the older one').toEqual([1]);
   network.step(leader.id, from(third, acknowledge(at, 1, newer)));
   expect(ids()).toEqual([1, 2]);
 });
 
-test('answers of an older term confirm nothing (§5.1, thesis §6.4)', () => {
+test('a response from an older term does not confirm a read (§5.1, thesis §6.4)', () => {
   const { network, leader, followers, served } = reading(3);
   const [follower = leader.id] = followers;
   network.step(leader.id, read(1));
@@ -102,7 +102,7 @@ test('answers of an older term confirm nothing (§5.1, thesis §6.4)', () => {
   expect(served).toEqual([]);
 });
 
-test('a follower that refuses an append confirms the round all the same: it follows (thesis §6.4)', () => {
+test('a rejected append still confirms its heartbeat round (thesis §6.4)', () => {
   const { network, leader, followers, served } = reading(3);
   const [follower = leader.id] = followers;
   const round = roundOf(network.step(leader.id, read(1)));
@@ -120,7 +120,7 @@ test('a follower that refuses an append confirms the round all the same: it foll
   expect(served).toHaveLength(1);
 });
 
-test('reads that come before the term’s first commit wait for it, and are served then (§8)', () => {
+test('a read that arrives before the first commit of the term is served after that commit (§8)', () => {
   const served: number[] = [];
   const network = new TestNetwork({
     size: 3,
@@ -138,7 +138,7 @@ test('reads that come before the term’s first commit wait for it, and are serv
   expect(leader.ready.commitIndex).toBe(1);
 });
 
-test('a leader that is deposed before the round is answered refuses its reads (thesis §6.4)', () => {
+test('a deposed leader rejects its unconfirmed reads (thesis §6.4)', () => {
   const { network, leader, followers, served } = reading(3);
   const [follower = leader.id] = followers;
   network.step(leader.id, read(1));
@@ -149,7 +149,7 @@ test('a leader that is deposed before the round is answered refuses its reads (t
   expect(served).toEqual([]);
 });
 
-test('rounds are never used twice, also when it leads again (thesis §6.4)', () => {
+test('a re-elected leader does not reuse heartbeat round numbers (thesis §6.4)', () => {
   const { network, leader, followers } = reading(3);
   const [follower = leader.id] = followers;
   const first = roundOf(network.step(leader.id, read(1)));
@@ -163,7 +163,7 @@ test('rounds are never used twice, also when it leads again (thesis §6.4)', () 
   expect(roundOf(network.step(leader.id, read(2)))).toBeGreaterThan(first);
 });
 
-test('of two servers the leader serves no read without the other (thesis §6.4)', () => {
+test('the leader of a two-node cluster needs the other node to confirm a read (thesis §6.4)', () => {
   const { network, leader, served } = reading(2);
   network.step(leader.id, read(1));
   expect(served).toEqual([]);
@@ -171,7 +171,7 @@ test('of two servers the leader serves no read without the other (thesis §6.4)'
   expect(served).toHaveLength(1);
 });
 
-test('a read is served when its index is applied and not before: rule alone (thesis §6.4)', () => {
+test('mayServeRead allows a read only once its read index is applied (thesis §6.4)', () => {
   const at = (readIndex: number, appliedIndex: number): boolean =>
     PAPER_RULES.mayServeRead({
       readIndex: logIndex(readIndex),
@@ -180,12 +180,12 @@ test('a read is served when its index is applied and not before: rule alone (the
   expect([at(5, 4), at(5, 5), at(5, 6)]).toEqual([false, true, true]);
 });
 
-/** A follower's question to its leader, as it left. */
+/** Returns the single ReadIndex request in a follower's Ready. */
 function asked({ messages }: Ready): ReadIndexRequest {
   const questions = messages.flatMap(({ message }) =>
     message.type === 'read-index' ? [message] : [],
   );
-  expect(questions, 'one question').toHaveLength(1);
+  expect(questions, 'exactly one ReadIndex request is sent').toHaveLength(1);
   return defined(questions[0], 'asked');
 }
 
@@ -194,7 +194,7 @@ function readIndex(at: number, ask: number, index: number | undefined): Message 
   return { type: 'read-index-response', term: term(at), ask, readIndex: found, lease: false };
 }
 
-test('a follower asks for the read index: one message for all reads of a turn (thesis §6.4)', () => {
+test('a follower sends one ReadIndex request for all reads of a step (thesis §6.4)', () => {
   const { network, leader, followers, served } = reading(3);
   const [follower = leader.id] = followers;
   const ready = network.step(follower, read(1), read(2), read(3));
@@ -205,7 +205,7 @@ test('a follower asks for the read index: one message for all reads of a turn (t
   expect(served).toEqual([1, 2, 3].map((id) => ({ id, readIndex: commitIndex })));
 });
 
-test('the leader confirms a follower’s question by a round that begins after it (thesis §6.4)', () => {
+test('the leader confirms a ReadIndex request with a heartbeat round that starts after it (thesis §6.4)', () => {
   const { network, leader, followers } = reading(5);
   const [asker = leader.id, first = leader.id, second = leader.id] = followers;
   const at = leader.ready.term;
@@ -218,10 +218,10 @@ test('the leader confirms a follower’s question by a round that begins after i
   expect(network.step(leader.id, from(first, acknowledge(at, before, round))).messages).toEqual([]);
   const { messages, reads } = network.step(leader.id, from(second, acknowledge(at, before, round)));
   expect(messages).toEqual([{ to: asker, message: readIndex(at, ask, before) }]);
-  expect(reads, 'it is no read of its own').toEqual([]);
+  expect(reads, 'the read is not served on the leader').toEqual([]);
 });
 
-test('what comes while a question is on the way shares the next one (thesis §6.4)', () => {
+test('reads that arrive while a ReadIndex request is in flight share the next request (thesis §6.4)', () => {
   const { network, leader, followers, served } = reading(3);
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
@@ -231,12 +231,12 @@ test('what comes while a question is on the way shares the next one (thesis §6.
   expect(second.ask).toBeGreaterThan(first.ask);
   expect(served.map(({ id }) => id)).toEqual([1]);
   network.step(follower, from(leader.id, readIndex(at, first.ask, 1)));
-  expect(served, 'an answer to an older question answers no newer one').toHaveLength(1);
+  expect(served, 'a response to an older request does not resolve a newer one').toHaveLength(1);
   network.step(follower, from(leader.id, readIndex(at, second.ask, 1)));
   expect(served.map(({ id }) => id)).toEqual([1, 2, 3]);
 });
 
-test('a question that is lost is followed by another; its answer answers both (thesis §6.4)', () => {
+test('a lost ReadIndex request is followed by a new one, whose response resolves both (thesis §6.4)', () => {
   const { network, leader, followers, served } = reading(3);
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
@@ -249,7 +249,7 @@ test('a question that is lost is followed by another; its answer answers both (t
   expect(served.map(({ id }) => id)).toEqual([1, 2]);
 });
 
-test('a follower learns from the answer what is committed: it need not wait for the next append', () => {
+test('a ReadIndex response advances the commit index of the follower', () => {
   const { network, leader, followers, served } = reading(3);
   const [follower = leader.id] = followers;
   network.step(leader.id, command(7));
@@ -265,7 +265,7 @@ test('a follower learns from the answer what is committed: it need not wait for 
   expect(network.node(follower).applied.at(-1)?.index).toBe(index);
 });
 
-test('what a follower lacks is not committed by an answer: it waits for the entries (§5.3)', () => {
+test('a ReadIndex response does not commit entries that the follower lacks (§5.3)', () => {
   const { network, leader, followers } = reading(3);
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
@@ -276,22 +276,22 @@ test('what a follower lacks is not committed by an answer: it waits for the entr
   expect(ready.reads).toEqual([{ id: 1, readIndex: lastIndex + 5 }]);
 });
 
-test('reads are refused where no leader is known, and when the leader is lost meanwhile', () => {
+test('a follower rejects reads when it has no leader or loses the leader', () => {
   const { network, leader, followers, served } = reading(3);
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
   const { ask } = asked(network.step(follower, read(1)));
   const later = network.step(follower, read(2), from('n9', requestVote(at + 1, 9, 9)));
-  expect(later.refusedReads, 'a leader is heard: no vote').toEqual([]);
+  expect(later.refusedReads, 'the vote request is rejected while the leader is in contact').toEqual([]);
   network.nowNs += ELECTION_NS.minNs;
   const deposed = network.step(follower, from('n9', requestVote(at + 1, 9, 9)));
   expect(deposed).toMatchObject({ term: at + 1, leader: undefined, refusedReads: [1, 2] });
   expect(network.step(follower, read(3)).refusedReads).toEqual([3]);
   network.step(follower, from(leader.id, readIndex(at, ask, 1)));
-  expect(served, 'the answer of the old leader comes too late').toEqual([]);
+  expect(served, 'the response of the old leader is ignored').toEqual([]);
 });
 
-test('who does not lead refuses the question; an older term is told of the newer one (§5.1)', () => {
+test('a non-leader rejects a ReadIndex request and returns its current term (§5.1)', () => {
   const { network, leader, followers } = reading(3);
   const [first = leader.id, second = leader.id] = followers;
   const at = leader.ready.term;
@@ -304,10 +304,10 @@ test('who does not lead refuses the question; an older term is told of the newer
     ]);
   }
   const { refusedReads } = network.step(second, read(1), from(first, readIndex(at, 77, undefined)));
-  expect(refusedReads, 'it asked no such question').toEqual([]);
+  expect(refusedReads, 'the response matches no pending request').toEqual([]);
 });
 
-test('a deposed leader refuses what followers asked it (thesis §6.4)', () => {
+test('a deposed leader rejects the pending ReadIndex requests of its followers (thesis §6.4)', () => {
   const { network, leader, followers } = reading(5);
   const [asker = leader.id, other = leader.id] = followers;
   const at = leader.ready.term;
@@ -319,7 +319,7 @@ test('a deposed leader refuses what followers asked it (thesis §6.4)', () => {
   expect(messages).toContainEqual({ to: asker, message: readIndex(at + 1, 5, undefined) });
 });
 
-test('a node that starts again does not take an answer to its earlier life for a new one', () => {
+test('a restarted node ignores a ReadIndex response to its previous incarnation', () => {
   const { network, leader, followers, served } = reading(3);
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
@@ -335,7 +335,7 @@ test('a node that starts again does not take an answer to its earlier life for a
   expect(served).toEqual([]);
 });
 
-test('a leader that never answers is given up after an election timeout', () => {
+test('a follower rejects a read whose ReadIndex request is unanswered for an election timeout', () => {
   const { network, leader, followers } = reading(3);
   const [follower = leader.id] = followers;
   network.step(follower, read(1));
@@ -351,7 +351,7 @@ test('a leader that never answers is given up after an election timeout', () => 
 const leaseRead = (id: number): Input => ({ type: 'read', id, lease: true });
 const ids = (reads: Ready['reads']): number[] => reads.map(({ id }) => id);
 
-/** A leader whose lease was opened by a read through a round. */
+/** Returns a cluster whose leader has acquired a lease through one confirmed read. */
 function leased(size = 3, elections: { leaseDriftPpm?: number; checkQuorum?: boolean } = {}) {
   const served: Ready['reads'][number][] = [];
   const onReady = (_node: TestNode, ready: Ready): void => void served.push(...ready.reads);
@@ -366,16 +366,16 @@ function leased(size = 3, elections: { leaseDriftPpm?: number; checkQuorum?: boo
   return { network, leader, followers, served, openedNs };
 }
 
-test('a lease read is served at once, and says how long that is right (thesis §6.4.1)', () => {
+test('a lease read is served immediately and carries the expiry time of the lease (thesis §6.4.1)', () => {
   const { network, leader, openedNs, served } = leased();
-  expect(served[0], 'the first one had no lease').not.toHaveProperty('leaseEndNs');
+  expect(served[0], 'the first read found no lease').not.toHaveProperty('leaseEndNs');
   const { reads, messages, commitIndex } = network.step(leader.id, leaseRead(2));
   const leaseEndNs = openedNs + ELECTION_NS.minNs;
   expect(reads).toEqual([{ id: 2, readIndex: commitIndex, leaseEndNs }]);
   expect(messages).toEqual([]);
 });
 
-test('a lease counts from when the round left, not from when it was answered (thesis §6.4.1)', () => {
+test('a lease starts when the heartbeat round is sent, not when it is acknowledged (thesis §6.4.1)', () => {
   const { network, leader, openedNs } = leased();
   network.nowNs = openedNs + ELECTION_NS.minNs / 2;
   network.step(leader.id, read(2));
@@ -386,7 +386,7 @@ test('a lease counts from when the round left, not from when it was answered (th
   expect(reads[0]?.leaseEndNs).toBe(openedNs + 1.5 * ELECTION_NS.minNs);
 });
 
-test('a lease is shorter by what clocks may be wrong, leader slow and voters fast (thesis §6.4.1)', () => {
+test('a lease is shortened by the worst-case drift of a slow leader clock and fast voter clocks (thesis §6.4.1)', () => {
   const end = (clockDriftPpm: number): number =>
     PAPER_RULES.leaseEndNs({
       sentNs: 1000,
@@ -406,11 +406,11 @@ test('a lease is shorter by what clocks may be wrong, leader slow and voters fas
   expect(reads[0]?.leaseEndNs).toBe(openedNs + Math.floor((ELECTION_NS.minNs * 0.9) / 1.1));
 });
 
-test('when the lease has lapsed a read goes through a round, and opens it anew (thesis §6.4.1)', () => {
+test('a read after the lease has expired uses a heartbeat round, which renews the lease (thesis §6.4.1)', () => {
   const { network, leader, openedNs, served } = leased();
   network.nowNs = openedNs + ELECTION_NS.minNs - 1;
   expect(ids(network.step(leader.id, leaseRead(2)).reads)).toEqual([2]);
-  // Its followers are heard, but by older rounds.
+  // The followers stay in contact, but acknowledge only older rounds.
   for (const peer of network.nodes.keys()) {
     if (peer === leader.id) continue;
     network.step(leader.id, from(peer, acknowledge(leader.ready.term, 1, 0)));
@@ -424,7 +424,7 @@ test('when the lease has lapsed a read goes through a round, and opens it anew (
   expect(ids(network.step(leader.id, leaseRead(4)).reads)).toEqual([4]);
 });
 
-test('heartbeats keep a lease that somebody uses, and let others lapse (thesis §6.4.1)', () => {
+test('heartbeats renew a lease that is in use, and an unused lease expires (thesis §6.4.1)', () => {
   const { network, leader, openedNs } = leased();
   const endAfter = (ns: number, isUsed: boolean): number => {
     let endNs = 0;
@@ -461,14 +461,14 @@ test('a new leader serves no lease read before an entry of its term is committed
   expect(reads).toEqual([]);
 });
 
-test('without CheckQuorum there is no lease: lease reads go through rounds (thesis §6.4.1)', () => {
+test('without CheckQuorum a lease read falls back to a heartbeat round (thesis §6.4.1)', () => {
   const { network, leader, served } = leased(3, { checkQuorum: false });
   expect(network.step(leader.id, leaseRead(2)).reads).toEqual([]);
   network.settle();
   expect(ids(served)).toEqual([1, 2]);
 });
 
-test('a follower’s lease read is confirmed by the leader’s lease without a round (thesis §6.4.1)', () => {
+test('the leader confirms a lease read of a follower without a heartbeat round (thesis §6.4.1)', () => {
   const { network, leader, followers, served } = leased();
   const [follower = leader.id] = followers;
   const { messages } = network.step(follower, leaseRead(2));
@@ -481,7 +481,7 @@ test('a follower’s lease read is confirmed by the leader’s lease without a r
   expect(ids(served)).toEqual([1, 2]);
 });
 
-test('a leader that hands over gives its lease up, whatever comes of it (thesis §3.10)', () => {
+test('a leader gives up its lease when it starts a leadership transfer, even if the transfer fails (thesis §3.10)', () => {
   const { network, leader, followers } = leased();
   const [target = leader.id] = followers;
   expect(
@@ -496,22 +496,22 @@ test('a leader that hands over gives its lease up, whatever comes of it (thesis 
   expect(aborted).toMatchObject({ role: 'leader', transfers: [{ id: 9, type: 'unknown' }] });
   network.step(leader.id, read(4));
   network.settle();
-  // The target may still hear of it, and be elected without a wait.
+  // The target may still receive TimeoutNow and be elected immediately.
   expect(network.step(leader.id, leaseRead(5)).reads).toEqual([]);
 });
 
-test('a voter that started again votes for nobody as long as a lease may count on it (thesis §6.4.1)', () => {
+test('a restarted voter rejects votes for as long as a lease may rely on it (thesis §6.4.1)', () => {
   const { network, leader, followers } = leased();
   const [voter = leader.id, candidate = leader.id] = followers;
   network.sync(voter);
   network.crash(voter);
   network.restart(voter);
-  const asked = requestVote(leader.ready.term + 1, 9, 9);
-  const early = network.step(voter, from(candidate, asked));
+  const voteRequest = requestVote(leader.ready.term + 1, 9, 9);
+  const early = network.step(voter, from(candidate, voteRequest));
   expect(early).toMatchObject({ term: leader.ready.term });
   expect(early.messagesAfterSync).toMatchObject([{ message: { granted: false } }]);
-  expect(ids(network.step(leader.id, leaseRead(2)).reads), 'it counts on it').toEqual([2]);
+  expect(ids(network.step(leader.id, leaseRead(2)).reads), 'the leader still holds its lease').toEqual([2]);
   network.nowNs += ELECTION_NS.minNs;
-  const late = network.step(voter, from(candidate, asked));
+  const late = network.step(voter, from(candidate, voteRequest));
   expect(late.messagesAfterSync).toMatchObject([{ message: { granted: true } }]);
 });

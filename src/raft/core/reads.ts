@@ -19,14 +19,14 @@ import type {
   RequestId,
 } from './types.ts';
 
-/** Of a client of this node. Who does not lead asks the leader. */
+/** Queues a read from a local client. A follower gets the read index from the leader. */
 export function onRead(state: CoreState, { id, lease }: Extract<Input, { type: 'read' }>): void {
   const read: WaitingRead = { id, from: undefined, isLease: lease === true };
   if (state.leader === undefined) refuseRead(state, read);
   else state.waitingReads.push(read);
 }
 
-/** A follower asks. It may ask who leads no more, or never did. */
+/** Handles a follower's ReadIndex request, which may reach a node that is not the leader. */
 export function onReadIndex(
   state: CoreState,
   from: NodeId,
@@ -37,7 +37,9 @@ export function onReadIndex(
   else refuseRead(state, read);
 }
 
-/** A leader's reads, when it has committed what it can in this step: by its lease, or by a round. */
+/**
+ * Serves waiting reads by lease or starts a round for them. Runs after the commit index is updated.
+ */
 export function takeReads(state: CoreState): void {
   if (state.waitingReads.length > 0) {
     const mayConfirm = state.rules.mayOpenReadRound({
@@ -53,8 +55,8 @@ export function takeReads(state: CoreState): void {
 }
 
 /**
- * SAFETY (thesis §6.4.1): the reads came before this step's look at the clock. Nobody else led then, so
- * that all that was acknowledged before is committed here.
+ * SAFETY (thesis §6.4.1): the reads arrived before this step read the clock. No other node was
+ * leader at that time, so every write acknowledged before then is committed on this node.
  */
 function serveByLease(state: CoreState): void {
   if (!state.waitingReads.some(({ isLease }) => isLease)) return;
@@ -74,8 +76,8 @@ function serveByLease(state: CoreState): void {
 }
 
 /**
- * SAFETY (thesis §6.4): the read index is taken *before* the round that confirms it is sent, and a
- * read that comes later waits for a later round.
+ * SAFETY (thesis §6.4): the read index is recorded *before* its confirming round is sent. A read
+ * that arrives later waits for a later round.
  */
 function openReadRound(state: CoreState): void {
   if (state.waitingReads.length === 0) return;
@@ -90,7 +92,7 @@ function openReadRound(state: CoreState): void {
 
 export function confirmReads(state: CoreState): void {
   while (state.rounds.length > 0) {
-    const oldest = defined(state.rounds[0], 'not empty');
+    const oldest = defined(state.rounds[0], 'the list of rounds must not be empty');
     const isConfirmed = state.rules.isReadConfirmed({
       configuration: configurationOf(state),
       round: oldest.round,
@@ -120,8 +122,8 @@ function confirm(
 }
 
 /**
- * At the end of a step of a node that does not lead: one question for all reads that came since the
- * last, and none while that one is on the way. What comes meanwhile shares the next.
+ * Sends one ReadIndex request for all waiting reads at the end of a follower step. Reads that
+ * arrive while a request is in flight share the next one.
  */
 export function askForReadIndex(state: CoreState): void {
   if (state.waitingReads.length === 0 && state.asks.length === 0) return;
@@ -138,7 +140,7 @@ export function askForReadIndex(state: CoreState): void {
   }
 }
 
-/** A question is never sent twice. Another one, later, answers for those before it as well. */
+/** A request id is never resent. The response to a later request also resolves the earlier ones. */
 function askLeader(
   state: CoreState,
   leader: NodeId,
@@ -151,7 +153,7 @@ function askLeader(
   send(state, leader, { type: 'read-index', term, ask, lease: isLease });
 }
 
-/** A leader that has not answered for an election timeout cannot, or all that it said was lost. */
+/** Rejects the reads whose ReadIndex request has been unanswered for an election timeout. */
 function giveUpAsking(state: CoreState): void {
   const { asks, nowNs, config } = state;
   const isOver = ({ sentNs }: ReadAsk): boolean => nowNs - sentNs >= config.electionTimeout.minNs;
@@ -160,7 +162,7 @@ function giveUpAsking(state: CoreState): void {
   for (const { ids } of asks.filter(isOver)) refuseAsked(state, ids);
 }
 
-/** Questions and answers may be lost: it asks again. Infinity when nothing was asked. */
+/** Returns the time at which to retry a ReadIndex request, or Infinity if none is pending. */
 export function askReadIndexAgainNs(state: CoreState): number {
   let earliest = Infinity;
   for (const isLease of [false, true]) {
@@ -175,9 +177,9 @@ function againNs(state: CoreState, { sentNs }: ReadAsk): number {
 }
 
 /**
- * An answer in the current term. SAFETY (thesis §6.4): all that was acknowledged before the question
- * came is at or before the read index, and so before the reads that it was asked for, and those that
- * asked in vain before.
+ * Handles a ReadIndex response of the current term. SAFETY (thesis §6.4): the read index covers
+ * every write acknowledged before the leader received the request. It is therefore valid for the
+ * reads of this request and of all earlier unanswered ones.
  */
 export function onReadIndexResponse(
   state: CoreState,
@@ -190,8 +192,7 @@ export function onReadIndexResponse(
   const ids = state.asks.filter(isAnswered).flatMap((one) => one.ids);
   state.asks = state.asks.filter((one) => !isAnswered(one));
   if (readIndex === undefined) return refuseAsked(state, ids);
-  // What was proved equal to this leader's log is committed up to what it says is: no reader has to
-  // wait for the next append to learn that.
+  // The read index is a commit index of the leader, so reads need not wait for the next append.
   state.commitIndex = state.rules.followerCommitIndex({
     commitIndex: state.commitIndex,
     leaderCommit: readIndex,

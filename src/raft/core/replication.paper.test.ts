@@ -21,14 +21,14 @@ test('a leader never overwrites or deletes entries of its own log (Leader Append
   expect(network.logOf(leader.id)).toEqual(before);
 });
 
-test('only entries that are not in the log yet are appended (Figure 2, AppendEntries 4)', () => {
+test('a follower appends only entries that are not yet in its log (Figure 2, AppendEntries 4)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 1) } });
   const entries = logOf(1, 1, 1, 2, 2).slice(1);
   const ready = network.step('n1', from('n2', append(2, [1, 1], { entries })));
   expect(ready.entries.map((entry) => entry.index)).toEqual([4, 5]);
 });
 
-test('the same AppendEntries again writes nothing and is answered alike (§5.5)', () => {
+test('a duplicate AppendEntries writes nothing and gets the same response (§5.5)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const message = from(
     'n2',
@@ -44,7 +44,7 @@ test('the same AppendEntries again writes nothing and is answered alike (§5.5)'
   );
 });
 
-test('what leaves a gap is refused, and fits when the gap is closed (§5.3)', () => {
+test('an append that would leave a gap is rejected until the gap is filled (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const later = from('n2', append(1, [2, 1], { entries: logOf(1, 1, 1).slice(2) }));
   const refused = network.step('n1', later);
@@ -54,7 +54,7 @@ test('what leaves a gap is refused, and fits when the gap is closed (§5.3)', ()
   expect(network.step('n1', later).lastIndex).toBe(3);
 });
 
-test('one step that stores entries and replaces them writes only what stays (§5.3)', () => {
+test('entries that are overwritten within the same step are not written to disk (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1) } });
   const ready = network.step(
     'n1',
@@ -85,7 +85,7 @@ test('a leader retries until every follower has every entry, also after it is co
   expect(network.node(crashed).disk.entries).toEqual(leader.disk.entries);
 });
 
-test('an older leaderCommit does not take commitIndex back (Figure 2)', () => {
+test('a delayed leaderCommit does not lower the commit index (Figure 2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const entries = logOf(1, 1, 1);
   const first = append(1, [0, 0], { entries, leaderCommit: logIndex(3) });
@@ -94,7 +94,7 @@ test('an older leaderCommit does not take commitIndex back (Figure 2)', () => {
   expect(network.step('n1', from('n2', late))).toMatchObject({ commitIndex: 3, committed: [] });
 });
 
-test('stored is not committed: nothing is applied before the leader says so (§5.3)', () => {
+test('a follower applies stored entries only after the leader reports them committed (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   network.step('n1', from('n2', append(1, [0, 0], { entries: logOf(1, 1, 1) })));
   network.sync('n1');
@@ -117,7 +117,7 @@ test('commitIndex is volatile: a restarted server applies its log again, in orde
   expect(network.node(follower).applied.map((entry) => entry.index)).toEqual([1, 2, 3]);
 });
 
-test('a server that restarts acknowledges only what its disk kept (§5.3)', () => {
+test('a restarted node acknowledges only the entries that survived on disk (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   network.step('n1', from('n2', append(1, [0, 0], { entries: logOf(1) })));
   network.sync('n1');
@@ -148,18 +148,18 @@ test('acknowledgements of an older term commit nothing (§5.1, §5.3)', () => {
   expect(leader.ready.commitIndex).toBe(1);
 });
 
-test('an acknowledgement beyond the end of the leader’s log is worth its log and no more (§5.3)', () => {
+test('an acknowledgement beyond the end of the leader log is clamped to the last index (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   const [peer = leader.id] = others(network, leader);
   network.step(leader.id, command(1));
   const ready = network.step(leader.id, from(peer, acknowledge(leader.ready.term, 99)));
-  expect(ready, 'its own disk has not got it').toMatchObject({ commitIndex: 1, lastIndex: 2 });
+  expect(ready, 'the leader has not synced the entry yet').toMatchObject({ commitIndex: 1, lastIndex: 2 });
   network.sync(leader.id);
   expect(leader.ready.commitIndex).toBe(2);
 });
 
-test('of two servers a write needs both disks (§5.3)', () => {
+test('a write in a two-node cluster commits only after both nodes have synced it (§5.3)', () => {
   const network = new TestNetwork({ size: 2, seed: 1 });
   const leader = network.elect();
   const [follower = leader.id] = others(network, leader);
@@ -173,8 +173,8 @@ test('of two servers a write needs both disks (§5.3)', () => {
   expect(leader.applied).toHaveLength(2);
 });
 
-test('a late refusal is no reason to believe less of what was acknowledged since (§5.3, §5.5)', () => {
-  // Full, and so sent ahead of the answer to the one before.
+test('a stale rejection does not undo later acknowledgements (§5.3, §5.5)', () => {
+  // With one entry per append, every append is full and is therefore pipelined.
   const network = new TestNetwork({ size: 3, seed: 1, pipeline: { maxEntriesPerAppend: 1 } });
   const leader = network.elect();
   network.settle();
@@ -199,37 +199,37 @@ test('a late refusal is no reason to believe less of what was acknowledged since
   expect(leader.applied).toHaveLength(applied + 1);
 });
 
-test('while an append is on the way, the next waits until it is full or that one is answered (RFC 896)', () => {
+test('while an append is in flight, the leader waits for a full batch or for the response (RFC 896)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, pipeline: { maxEntriesPerAppend: 4 } });
   const leader = network.elect();
   network.settle();
   const [peer = leader.id] = others(network, leader);
-  /** Data of the appends that leave for one follower. */
+  /** Returns the entry count of each append sent to one follower. */
   const sent = (...inputs: readonly Input[]): number[] => {
     const { messages } = network.step(leader.id, ...inputs);
     return messages.flatMap(({ to, message }) =>
       to === peer && message.type === 'append-entries' ? message.entries.length : [],
     );
   };
-  expect(sent(command(1)), 'nothing is on the way').toEqual([1]);
+  expect(sent(command(1)), 'no append is in flight').toEqual([1]);
   expect(sent(command(2), command(3))).toEqual([]);
-  expect(sent(command(4), command(5), command(6)), 'one is full').toEqual([4]);
+  expect(sent(command(4), command(5), command(6)), 'one batch is full').toEqual([4]);
   network.settle();
-  expect(leader.applied.length, 'the rest left when the first was answered').toBe(7);
+  expect(leader.applied.length, 'the remaining entries were sent after the first response').toBe(7);
 });
 
-test('what waits for an answer that is lost leaves after a heartbeat (RFC 896, §5.3)', () => {
+test('entries queued behind a lost append are sent after the next heartbeat (RFC 896, §5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const leader = network.elect();
   network.settle();
   network.step(leader.id, command(1));
   network.flights = [];
   network.step(leader.id, command(2));
-  expect(network.flights, 'it waits').toEqual([]);
+  expect(network.flights, 'the entry waits for the in-flight append').toEqual([]);
   network.runUntil(() => leader.applied.length === 3);
 });
 
-test('a leader that has another entry before its new ones, where one is committed here, gets no answer (§5.4.3)', () => {
+test('a follower does not respond to an append whose previous entry contradicts a committed entry (§5.4.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const entries = logOf(1, 1);
   network.step('n1', from('n2', append(1, [0, 0], { entries, leaderCommit: logIndex(2) })));
@@ -238,7 +238,7 @@ test('a leader that has another entry before its new ones, where one is committe
     [1, 3],
   ] as [number, number][]) {
     const ready = network.step('n1', from('n3', append(3, prev, {})));
-    // An answer would be followed by another attempt, and that by an answer, at once and for ever.
+    // A response would cause an endless retry loop.
     expect(ready).toMatchObject({ messages: [], commitIndex: 2 });
     expect(ready.rejected).toHaveLength(1);
   }

@@ -28,20 +28,20 @@ import {
 } from './rules.ts';
 import { logIndex, type LogPosition, nodeId, type NodeId, term } from './types.ts';
 
-// Each rule where it turns: one less, just so, one more.
+// These tests check each rule just below, at and just above its boundary.
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')];
 const at = (index: number, of: number): LogPosition => ({ index: logIndex(index), term: term(of) });
 const simple = makeConfiguration([n1, n2, n3]);
 const joint = makeConfiguration([n1, n2], { outgoing: [n1, n2, n3] });
 
-test('a later term wins over a longer log, and length decides within a term (§5.4.1)', () => {
+test('logs are compared by last term first and by length second (§5.4.1)', () => {
   const own = at(5, 2);
   const candidates = [at(4, 2), at(5, 2), at(6, 2), at(9, 1), at(1, 3)];
   expect(candidates.map((log) => isUpToDate(log, own))).toEqual([false, true, true, false, true]);
 });
 
-test('one vote for each term, for the same candidate again, and in no other term (§5.2)', () => {
+test('a node votes for one candidate per term, and only in its current term (§5.2)', () => {
   const granted = (own: number, votedFor: NodeId | undefined): boolean =>
     mayGrantVote({
       own: { term: term(own), votedFor },
@@ -54,7 +54,7 @@ test('one vote for each term, for the same candidate again, and in no other term
   expect([granted(2, undefined), granted(4, undefined)]).toEqual([false, false]);
 });
 
-test('a pre-vote is for a term to come (thesis §9.6)', () => {
+test('a pre-vote is granted only for a future term (thesis §9.6)', () => {
   const granted = [2, 3, 4].map((asked) =>
     mayGrantPreVote({
       ownTerm: term(3),
@@ -66,21 +66,21 @@ test('a pre-vote is for a term to come (thesis §9.6)', () => {
   expect(granted).toEqual([false, false, true]);
 });
 
-test('a leader counts as heard for a minimum election timeout, and no longer (§6, thesis §6.2)', () => {
+test('vote rejection ends and a leader steps down exactly at the minimum election timeout (§6, thesis §6.2)', () => {
   const times = [99, 100, 101];
   const refused = (isTransfer: boolean): boolean[] =>
     times.map((nowNs) =>
       refusesDisturbance({ isTransfer, nowNs, leaderHeardNs: 0, electionTimeoutNsMin: 100 }),
     );
   expect(refused(false)).toEqual([true, false, false]);
-  expect(refused(true), 'its own successor is no disturbance').toEqual([false, false, false]);
+  expect(refused(true), 'a leadership transfer is exempt').toEqual([false, false, false]);
   const stepsDown = times.map((nowNs) =>
     mustStepDown({ nowNs, quorumHeardNs: 0, electionTimeoutNsMin: 100 }),
   );
   expect(stepsDown).toEqual([false, true, true]);
 });
 
-test('what is acknowledged is proved and durable, what is committed proved and said so (§5.3)', () => {
+test('a follower acknowledges only verified, durable entries and commits only verified, committed ones (§5.3)', () => {
   const index = logIndex;
   expect(acknowledgedIndex({ verified: index(4), durable: index(5) })).toBe(4);
   expect(acknowledgedIndex({ verified: index(5), durable: index(4) })).toBe(4);
@@ -95,7 +95,7 @@ test('what is acknowledged is proved and durable, what is committed proved and s
   ]);
 });
 
-test('counting replicas commits only what is of the leader’s own term, and never less (§5.4.2)', () => {
+test('counting replicas commits only entries of the current term and never lowers the commit index (§5.4.2)', () => {
   const committed = (counted: number): number =>
     leaderCommitIndex({
       configuration: simple,
@@ -107,7 +107,7 @@ test('counting replicas commits only what is of the leader’s own term, and nev
   expect([committed(4), committed(5), committed(6), committed(7)]).toEqual([5, 5, 5, 7]);
 });
 
-test('a read waits for its round and for its index, and not for more (thesis §6.4)', () => {
+test('a read is ready exactly when its round is acknowledged and its read index is applied (thesis §6.4)', () => {
   const confirmed = [6, 7, 8].map((acknowledged) =>
     isReadConfirmed({ configuration: simple, round: 7, acknowledgedRound: () => acknowledged }),
   );
@@ -118,20 +118,20 @@ test('a read waits for its round and for its index, and not for more (thesis §6
   expect(served).toEqual([false, true, true]);
 });
 
-test('a lease ends before any voter may forget the leader, by the worst of clocks (thesis §6.4.1)', () => {
+test('a lease expires before any voter may vote again, under worst-case clock drift (thesis §6.4.1)', () => {
   const lease = { sentNs: 7, patienceNs: 1_005_000_000, electionTimeoutNsMin: 2e9 };
-  // This clock runs slow by 5000 ppm and the others fast: 995 ms here are 1005 ms there.
+  // With 5000 ppm of drift each way, 995 ms on the leader are 1005 ms on the voters.
   expect(leaseEndNs({ ...lease, clockDriftPpm: 5000 })).toBe(7 + 995_000_000);
   expect(leaseEndNs({ ...lease, clockDriftPpm: 0 })).toBe(7 + 1_005_000_000);
   const isHasty = { electionTimeoutNsMin: 1e9, clockDriftPpm: 0 };
-  expect(leaseEndNs({ ...lease, ...isHasty }), 'this leader steps down by then').toBe(7 + 1e9);
+  expect(leaseEndNs({ ...lease, ...isHasty }), 'the election timeout of the leader also limits the lease').toBe(7 + 1e9);
   const held = (isHandingOver: boolean): boolean[] =>
     [99, 100, 101].map((nowNs) => holdsLease({ nowNs, leaseEndNs: 100, isHandingOver }));
   expect(held(false)).toEqual([true, false, false]);
-  expect(held(true), 'not once a successor may stand').toEqual([false, false, false]);
+  expect(held(true), 'a leadership transfer voids the lease').toEqual([false, false, false]);
 });
 
-test('a change begins where the last one is committed, by a leader that has committed (§6)', () => {
+test('a membership change requires a committed configuration and a committed entry of the current term (§6)', () => {
   const may = (configurationIndex: number, committedTerm = 3, configuration = simple): boolean =>
     mayBeginChange({
       configuration,
@@ -141,11 +141,11 @@ test('a change begins where the last one is committed, by a leader that has comm
       committedTerm: term(committedTerm),
     });
   expect([may(4), may(5), may(6)]).toEqual([true, true, false]);
-  expect(may(4, 2), 'nothing of its own term is committed').toBe(false);
-  expect(may(4, 3, joint), 'C_new is still to come').toBe(false);
+  expect(may(4, 2), 'no entry of the current term is committed').toBe(false);
+  expect(may(4, 3, joint), 'the configuration is still joint').toBe(false);
 });
 
-test('the joint configuration ends, and who has left leaves, when that is committed (§6)', () => {
+test('joint consensus ends, and a removed node stops leading and campaigning, once the entry commits (§6)', () => {
   const places = [4, 5, 6].map((index) => ({
     configurationIndex: logIndex(index),
     commitIndex: logIndex(5),
@@ -158,18 +158,18 @@ test('the joint configuration ends, and who has left leaves, when that is commit
   const stands = (isVoter: boolean, wasVoter: boolean): boolean[] =>
     places.map((place) => mayStand({ ...place, isVoter, wasVoter }));
   expect(stands(true, false)).toEqual([true, true, true]);
-  expect(stands(false, true), 'until it knows (thesis §4.2.2)').toEqual([false, false, true]);
+  expect(stands(false, true), 'a removed voter campaigns until its removal is committed (thesis §4.2.2)').toEqual([false, false, true]);
   expect(stands(false, false)).toEqual([false, false, false]);
 });
 
-test('only a snapshot of more than what is committed here is installed (§7)', () => {
+test('a snapshot is installed only if it extends beyond the commit index (§7)', () => {
   const installed = [4, 5, 6].map((index) =>
     mustInstall({ last: at(index, 3), commitIndex: logIndex(5) }),
   );
   expect(installed).toEqual([false, false, true]);
 });
 
-test('a snapshot is due after so many entries, or so many bytes of them (§7)', () => {
+test('a snapshot is due when the entry count or the byte count reaches its threshold (§7)', () => {
   const isDue = (appliedIndex: number, appliedBytes: number): boolean =>
     isSnapshotDue({
       appliedIndex: logIndex(appliedIndex),
@@ -181,7 +181,7 @@ test('a snapshot is due after so many entries, or so many bytes of them (§7)', 
   expect([69, 70, 71].map((bytes) => isDue(0, bytes))).toEqual([false, true, true]);
 });
 
-test('a snapshot is for who may lack the base, and who has acknowledged that is asked again first (§7)', () => {
+test('a follower needs a snapshot only if it may lack the log base and has not acknowledged it (§7)', () => {
   const needs = (matchIndex: number, prevIndex: number, hintIndex: number): boolean =>
     needsSnapshot({
       isLate: false,
@@ -195,18 +195,18 @@ test('a snapshot is for who may lack the base, and who has acknowledged that is 
   expect([4, 5, 6].map((hint) => needs(0, 9, hint))).toEqual([true, false, false]);
 });
 
-test('a snapshot hides what became of the entries up to its last one, and of no others (§7)', () => {
+test('an installed snapshot makes the outcome unknown only for the entries that it covers (§7)', () => {
   const hidden = [4, 5, 6].map((index) =>
     hidesOutcome({ awaited: logIndex(index), last: logIndex(5) }),
   );
   expect(hidden).toEqual([true, true, false]);
 });
 
-test('who is no voter any more takes no commands, though it leads until that is committed (§6)', () => {
+test('a leader that is no longer a voter accepts no commands (§6)', () => {
   expect([true, false].map((isVoter) => mayAppendCommands({ isVoter }))).toEqual([true, false]);
 });
 
-test('a snapshot names the members alike, in whatever order a node was told of them (§7)', () => {
+test('a snapshot lists members in sorted order, whatever the configured order (§7)', () => {
   const addresses = new Map([[n1, 'a:1']]);
   const told = [
     [n1, n2, n3],
@@ -216,18 +216,18 @@ test('a snapshot names the members alike, in whatever order a node was told of t
   expect(told[0]?.addresses).toEqual(addresses);
 });
 
-test('a node that began empty elects whoever has all that it may have forgotten (§5.4)', () => {
+test('a node that started empty votes only for a candidate with every entry that it may have lost (§5.4)', () => {
   const elects = (index: number, forgotten?: LogPosition): boolean =>
     newcomerMayElect({ candidateLog: at(index, index), forgotten });
   expect(
     [0, 1, 9].map((index) => elects(index)),
-    'nobody has told it',
+    'no leader has contacted the node yet',
   ).toEqual([true, false, false]);
   expect([0, 4, 5, 6].map((index) => elects(index, at(5, 5)))).toEqual([true, false, true, true]);
 });
 
-test('a message moves a term on for a century of elections, and no further (§5.1)', () => {
+test('one message can advance the term by a century of elections, but no further (§5.1)', () => {
   const century = 100 * 365 * 24 * 3600;
   expect(furthestTerm(term(7))).toBeGreaterThan(10 * century);
-  expect(furthestTerm(term(7)), 'many of them leave room').toBeLessThan(2 ** 52 / 1000);
+  expect(furthestTerm(term(7)), 'a thousand such messages do not exhaust the term range').toBeLessThan(2 ** 52 / 1000);
 });

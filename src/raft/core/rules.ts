@@ -9,8 +9,8 @@ import type { Configurations } from './configurations.ts';
 import type { HardState, LogIndex, LogPosition, NodeId, Term } from './types.ts';
 
 /**
- * The safety rules of Raft, each one small function. The core takes them as an object, so that the
- * suite can replace one (a *defect*) and show that it finds out what breaks.
+ * The safety rules of Raft as small functions. The core receives them as an object, so that a
+ * planted defect can replace one rule to show that the test suite detects the violation.
  */
 export interface Rules {
   readonly rememberedHardState: typeof rememberedHardState;
@@ -51,23 +51,23 @@ export interface Rules {
 }
 
 /**
- * What a node knows of its term and vote when it starts: all that its disk holds, or it could vote
- * a second time in the term. Raft §5.2, Figure 2 (persistent state).
+ * A restarted node keeps its stored term and vote; otherwise it could vote twice in one term (§5.2,
+ * Figure 2).
  */
 export function rememberedHardState(stored: HardState): HardState {
   return stored;
 }
 
-/** True when `a` may win `b`'s vote. Raft §5.4.1. */
+/** Whether log `a` is at least as up to date as log `b` (§5.4.1). */
 export function isUpToDate(a: LogPosition, b: LogPosition): boolean {
   return a.term === b.term ? a.index >= b.index : a.term > b.term;
 }
 
 /**
- * One vote per term, first come first served (§5.2), and only for a log that holds everything that
- * can be committed (§5.4.1).
+ * A node grants one vote per term, first come first served (§5.2), and only to a candidate whose
+ * log is at least as up to date as its own (§5.4.1).
  *
- * @param own - already in the candidate's term
+ * @param own - the hard state after it has advanced to the candidate's term
  */
 export function mayGrantVote(question: {
   readonly own: HardState;
@@ -82,7 +82,7 @@ export function mayGrantVote(question: {
   return isUpToDate(question.candidateLog, question.ownLog);
 }
 
-/** Would this node vote for it, if it asked in that term? Thesis §9.6. */
+/** Whether this node would vote for the candidate in the proposed term (thesis §9.6). */
 export function mayGrantPreVote(question: {
   readonly ownTerm: Term;
   readonly ownLog: LogPosition;
@@ -94,7 +94,7 @@ export function mayGrantPreVote(question: {
   );
 }
 
-/** Votes of a majority, and while joint of both. Raft §5.2, §6. */
+/** A candidate needs a majority of votes, in both halves during joint consensus (§5.2, §6). */
 export function isElected(election: {
   readonly configuration: Configuration;
   readonly hasVote: (voter: NodeId) => boolean;
@@ -103,9 +103,9 @@ export function isElected(election: {
 }
 
 /**
- * Votes and pre-votes are refused, without taking over the term, while a leader was heard within
- * the minimum election timeout: a node that was cut off cannot depose a working leader. §6. Whoever
- * that leader itself has asked to stand is no disturbance (thesis §3.10).
+ * A node rejects votes and pre-votes, and keeps its term, within the minimum election timeout of
+ * its last leader contact. A partitioned node therefore cannot depose a working leader (§6).
+ * Leadership transfers are exempt (thesis §3.10).
  */
 export function refusesDisturbance(state: {
   readonly isTransfer: boolean;
@@ -123,14 +123,17 @@ export function logMatches(prev: LogPosition, ownTermAtPrev: Term | undefined): 
 }
 
 /**
- * Only a real conflict truncates: the same index with another term (§5.3). An older, shorter
- * AppendEntries that arrives late is a prefix of what is there and must not shorten it.
+ * Only an entry with the same index and a different term truncates the log (§5.3). A delayed,
+ * shorter AppendEntries is a prefix of the log and must not shorten it.
  */
 export function mustTruncate(ownTerm: Term, newTerm: Term): boolean {
   return ownTerm !== newTerm;
 }
 
-/** A follower vouches for what equals the leader's log *and* is on its disk. Raft §5.3, Figure 2. */
+/**
+ * A follower acknowledges only entries that match the leader's log *and* are durable (§5.3, Figure
+ * 2).
+ */
 export function acknowledgedIndex(state: {
   readonly verified: LogIndex;
   readonly durable: LogIndex;
@@ -138,7 +141,9 @@ export function acknowledgedIndex(state: {
   return state.verified < state.durable ? state.verified : state.durable;
 }
 
-/** A leader counts itself, too, only up to what its own disk holds. Raft §5.3, thesis §10.2.1. */
+/**
+ * A leader counts itself only for entries that are durable on its own disk (§5.3, thesis §10.2.1).
+ */
 export function leaderMatchIndex(state: {
   readonly lastIndex: LogIndex;
   readonly durable: LogIndex;
@@ -146,7 +151,7 @@ export function leaderMatchIndex(state: {
   return state.durable;
 }
 
-/** Committed here is only what this leader's messages proved equal. Raft §5.3, Figure 2. */
+/** A follower commits only entries that are known to match the leader's log (§5.3, Figure 2). */
 export function followerCommitIndex(state: {
   readonly commitIndex: LogIndex;
   readonly leaderCommit: LogIndex;
@@ -157,8 +162,8 @@ export function followerCommitIndex(state: {
 }
 
 /**
- * Counting replicas commits only an entry of the leader's own term; what is older is committed with
- * it. Raft §5.4.2, Figure 8.
+ * Counting replicas commits only an entry of the leader's own term. Older entries commit with it
+ * (§5.4.2, Figure 8).
  */
 export function leaderCommitIndex(state: {
   readonly configuration: Configuration;
@@ -172,7 +177,9 @@ export function leaderCommitIndex(state: {
   return state.termAt(counted) === state.currentTerm ? counted : state.commitIndex;
 }
 
-/** A new leader knows what is committed only after an entry of its own term is. §8, thesis §6.4. */
+/**
+ * A new leader knows the commit index only after committing an entry of its term (§8, thesis §6.4).
+ */
 export function mayOpenReadRound(state: {
   readonly currentTerm: Term;
   readonly committedTerm: Term | undefined;
@@ -180,7 +187,9 @@ export function mayOpenReadRound(state: {
   return state.committedTerm === state.currentTerm;
 }
 
-/** A quorum answered a message that was sent after the read index was taken. Thesis §6.4. */
+/**
+ * A quorum must have responded to a message sent after the read index was recorded (thesis §6.4).
+ */
 export function isReadConfirmed(state: {
   readonly configuration: Configuration;
   readonly round: number;
@@ -189,7 +198,7 @@ export function isReadConfirmed(state: {
   return hasQuorum(state.configuration, (voter) => state.acknowledgedRound(voter) >= state.round);
 }
 
-/** Confirmed first, then applied up to the read index. Thesis §6.4. */
+/** A confirmed read is served once the state machine has applied its read index (thesis §6.4). */
 export function mayServeRead(state: {
   readonly readIndex: LogIndex;
   readonly appliedIndex: LogIndex;
@@ -198,15 +207,14 @@ export function mayServeRead(state: {
 }
 
 /**
- * How long one voter helps nobody else to be elected: whoever heard this leader refuses votes for so long as
- * it said (`refusesDisturbance`). It is counted from when what it answered was *sent*, and is so much
- * shorter that it is over in time if this node's clock runs slow and the other one fast, each by as much
- * as is allowed. Thesis §6.4.1.
+ * Returns the time until which one voter is certain to reject other candidates (thesis §6.4.1). The
+ * period counts from when the acknowledged message was *sent*, and is shortened for the worst case
+ * of a slow leader clock and a fast voter clock.
  *
- * @param state.sentNs - by this node's clock; what the voter answered left then or later
- * @param state.patienceNs - what the voter said
- * @param state.electionTimeoutNsMin - this leader's own: without an answer it leads no longer
- * @param state.clockDriftPpm - no clock is more wrong than by so many parts per million
+ * @param state.sentNs - the earliest send time of that message, on the leader's clock
+ * @param state.patienceNs - the vote refusal period that the voter reported
+ * @param state.electionTimeoutNsMin - the time after which the leader would step down anyway
+ * @param state.clockDriftPpm - the maximum drift of any clock, in parts per million
  */
 export function leaseEndNs(state: {
   readonly sentNs: number;
@@ -220,9 +228,9 @@ export function leaseEndNs(state: {
 }
 
 /**
- * May a read be answered without a round? Asked when it is taken, and again right before the answer.
- * Thesis §6.4.1. Not once a successor is asked to stand: votes for it override what the lease is built
- * on (§3.10), and it may stand late.
+ * Whether a read may skip the heartbeat round (thesis §6.4.1). Checked on arrival and again just
+ * before the response. A leadership transfer voids the lease, because its vote requests bypass the
+ * refusal period (thesis §3.10) and may be sent late.
  */
 export function holdsLease(state: {
   readonly nowNs: number;
@@ -241,7 +249,7 @@ export function mustStepDown(state: {
   return state.nowNs - state.quorumHeardNs >= state.electionTimeoutNsMin;
 }
 
-/** The last one in the log counts, committed or not. Raft §6. */
+/** A node uses the latest configuration in its log, committed or not (§6). */
 export function configurationInForce(
   configurations: Pick<Configurations, 'current' | 'at'>,
   _commitIndex: LogIndex,
@@ -250,10 +258,10 @@ export function configurationInForce(
 }
 
 /**
- * One change at a time: each begins from a configuration that is committed, so that whoever may lead
- * has it, and two that follow each other share a server in any two quorums (§6). And only after an entry
- * of the leader's own term is committed: before, a configuration that it does not know of may be
- * committed yet (etcd#12359; Ongaro, raft-dev 2015, on single-server changes).
+ * Each membership change must start from a committed configuration, so that every possible leader
+ * has it and the quorums of consecutive configurations intersect (§6). The leader must also have
+ * committed an entry of its term; until then a configuration unknown to it could still commit
+ * (etcd#12359; Ongaro, raft-dev 2015, on single-server changes).
  */
 export function mayBeginChange(state: {
   readonly configuration: Configuration;
@@ -267,8 +275,8 @@ export function mayBeginChange(state: {
 }
 
 /**
- * A change begins only when a majority of those who are to vote answers: once C_old,new is in the log
- * nothing is decided without them, not even that they do not vote after all (etcd: strict-reconfig-check).
+ * A membership change starts only if a majority of the new voters responds. Once C_old,new is in
+ * the log, nothing can commit without them, not even a rollback (etcd: strict-reconfig-check).
  */
 export function canDecide(state: {
   readonly voters: readonly NodeId[];
@@ -278,20 +286,19 @@ export function canDecide(state: {
 }
 
 /**
- * C_new may decide alone once C_old,new is committed: then nobody can be elected without a majority of
- * C_new any more. Raft §6, Figure 11.
+ * C_new may take over once C_old,new is committed, because no candidate can then win without a
+ * majority of C_new (§6, Figure 11).
  */
 export function mayEndJoint(state: {
-  /** Of C_old,new. */
+  /** The index of the C_old,new entry. */
   readonly configurationIndex: LogIndex;
   readonly commitIndex: LogIndex;
 }): boolean {
   return state.configurationIndex <= state.commitIndex;
 }
 
-/** A leader that is not part of C_new leads until C_new is committed, and no longer. Raft §6. */
+/** A leader that is not part of C_new steps down once C_new is committed (§6). */
 export function mustLeave(state: {
-  /** In the configuration in force. */
   readonly isVoter: boolean;
   readonly configurationIndex: LogIndex;
   readonly commitIndex: LogIndex;
@@ -300,17 +307,19 @@ export function mustLeave(state: {
 }
 
 /**
- * A leader that leaves appends nothing behind C_new: whoever has that by then has the whole log, and can take
- * over at once, however busy clients are. Thesis §3.10, §4.2.2.
+ * A leader that is being removed appends nothing after C_new. Any node with C_new then has the
+ * whole log and can take over at once, even under load (thesis §3.10, §4.2.2).
  */
 export function mayAppendCommands(state: {
-  /** In the last configuration of its log, committed or not. */
+  /** Whether the leader votes in its latest configuration, committed or not. */
   readonly isVoter: boolean;
 }): boolean {
   return state.isVoter;
 }
 
-/** Only a snapshot of more than what is committed here brings anything: state never goes back. §7. */
+/**
+ * Only a snapshot beyond the commit index is installed, so the state never moves backwards (§7).
+ */
 export function mustInstall(state: {
   readonly last: LogPosition;
   readonly commitIndex: LogIndex;
@@ -319,8 +328,8 @@ export function mustInstall(state: {
 }
 
 /**
- * Entries behind a snapshot's last one stay when the log holds that one: they follow from it, and may
- * have been acknowledged. Otherwise the whole log goes. Raft §7.
+ * If the log contains the snapshot's last entry, later entries are retained, since they may have
+ * been acknowledged. Otherwise the whole log is discarded (§7).
  */
 export function keepsEntriesBehind(state: {
   readonly last: LogPosition;
@@ -329,9 +338,9 @@ export function keepsEntriesBehind(state: {
   return state.ownTermAtLast === state.last.term;
 }
 
-/** A snapshot that takes the place of the log brings the configuration that was in force at its end. Raft §7. */
+/** A snapshot that replaces the log also replaces the configuration (§7). */
 export function installedConfiguration(state: {
-  /** In force here before. */
+  /** The node's configuration before the snapshot. */
   readonly own: Configuration;
   readonly ofSnapshot: Configuration;
 }): Configuration {
@@ -339,8 +348,8 @@ export function installedConfiguration(state: {
 }
 
 /**
- * A snapshot is taken after so many entries, or so many bytes of them: the log is kept in memory, and a few
- * thousand entries may be gigabytes. Raft §7.
+ * A snapshot is triggered by entry count or by bytes, because the log is held in memory and a few
+ * thousand entries can amount to gigabytes (§7).
  */
 export function isSnapshotDue(state: {
   readonly appliedIndex: LogIndex;
@@ -352,14 +361,13 @@ export function isSnapshotDue(state: {
 }
 
 /**
- * Voters stand for election, and who has left until it knows that this is committed: its log may be the
- * only one with C_new that voters of C_old,new do not find behind theirs, and then nobody else could be
- * elected. It does not count its own vote. Thesis §4.2.2.
+ * Voters may campaign, and so may a removed voter until it knows that its removal is committed. It
+ * may have the only up-to-date log, in which case no other node could be elected. It does not count
+ * its own vote (thesis §4.2.2).
  */
 export function mayStand(state: {
-  /** In the configuration in force. */
   readonly isVoter: boolean;
-  /** In the one before it in the log. */
+  /** Whether the node was a voter in the previous configuration. */
   readonly wasVoter: boolean;
   readonly configurationIndex: LogIndex;
   readonly commitIndex: LogIndex;
@@ -369,20 +377,20 @@ export function mayStand(state: {
 }
 
 /**
- * Whoever waits for an entry is never told what became of it when a snapshot takes its place: the snapshot
- * may hold that entry, or another one of its index, and does not say. Raft §5.3, §7.
+ * The outcome of a pending entry is unknown once an installed snapshot covers its index: the
+ * snapshot may contain that entry or a different one (§5.3, §7).
  */
 export function hidesOutcome(state: {
   readonly awaited: LogIndex;
-  /** Of the snapshot. */
+  /** The last index of the snapshot. */
   readonly last: LogIndex;
 }): boolean {
   return state.awaited <= state.last;
 }
 
 /**
- * A snapshot names members in an order that is the same everywhere, whatever each node was told at first: so
- * two nodes write the same bytes, and what one leader began to send another one goes on with. Raft §7.
+ * A snapshot lists members in sorted order. All nodes then write identical bytes, so a new leader
+ * can resume the snapshot transfer of an old one (§7).
  */
 export function membersInSnapshot(configuration: Configuration): Configuration {
   const { voters, outgoing, learners, addresses } = configuration;
@@ -395,16 +403,16 @@ export function membersInSnapshot(configuration: Configuration): Configuration {
 }
 
 /**
- * A refusal that points before the base: what this follower lacks is compacted away (Raft §7). That holds
- * however late it comes, since the base may move on in each round trip. Who has acknowledged the base is
- * asked again first.
+ * A follower needs a snapshot if its rejection points before the log base (§7). Stale rejections
+ * count too, since the base may advance in every round trip. A follower that has already
+ * acknowledged the base is probed again first.
  */
 export function needsSnapshot(state: {
-  /** It answers a message from before the last probe: it does not say where the logs agree now. */
+  /** Whether the rejected message was sent before the latest probe. */
   readonly isLate: boolean;
   readonly matchIndex: LogIndex;
   readonly baseIndex: LogIndex;
-  /** What was refused, and where the follower's log may agree. */
+  /** The rejected index; `hintIndex` is the last index at which the follower's log may match. */
   readonly prevIndex: LogIndex;
   readonly hintIndex: LogIndex;
 }): boolean {
@@ -413,16 +421,16 @@ export function needsSnapshot(state: {
 }
 
 /**
- * A confirmed read waits until what it must reflect is applied. While a snapshot is on its way that may take
- * long, and another node can answer now (RATIS-2511).
+ * A confirmed read normally waits for its read index to be applied. During a snapshot transfer that
+ * can take long, so the read is rejected for another node to serve (RATIS-2511).
  */
 export function mayAwaitState(state: { readonly isReceivingSnapshot: boolean }): boolean {
   return !state.isReceivingSnapshot;
 }
 
 /**
- * Term, vote and log are one node's own: on a copy of another one's directory it would vote twice, and vouch
- * for what it never stored. Raft Figure 2 (persistent state).
+ * A node must not start from another node's data directory: it could vote twice and acknowledge
+ * entries that it never stored (Figure 2, persistent state).
  */
 export function isOwnDirectory(state: {
   readonly found: DirectoryOwner;
@@ -438,13 +446,13 @@ export interface DirectoryOwner {
 }
 
 /**
- * A voter that lost its disk has forgotten what it acknowledged, and begins as a new one does. So who begins
- * with an empty directory helps to elect where nobody has anything, in the first election of a cluster; and
- * later whoever has all that it may have forgotten. Raft §5.2, §5.4 (they take the disk for granted).
+ * A voter that lost its disk looks like a new node but has forgotten its acknowledgements. A node
+ * that starts empty therefore votes only in a cluster's first election, or for a candidate that has
+ * every entry it may have lost. Raft (§5.2, §5.4) assumes that disks are never lost.
  */
 export function newcomerMayElect(state: {
   readonly candidateLog: LogPosition;
-  /** Undefined before a leader has sent it entries. */
+  /** The last entry that the node may have lost; undefined until a leader has sent it entries. */
   readonly forgotten: LogPosition | undefined;
 }): boolean {
   const { candidateLog, forgotten } = state;
@@ -452,18 +460,18 @@ export function newcomerMayElect(state: {
   return forgotten !== undefined && isUpToDate(candidateLog, forgotten);
 }
 
-/** Ten elections a second for a century. */
+/** The largest term increase per message: enough for ten elections per second for a century. */
 const TERM_STEP_MAX = 2 ** 35;
 
 /**
- * A message moves a node's term so far and no further: a single wrong one would otherwise take a cluster
- * to where no term follows. Raft §5.1 (which takes all terms for true).
+ * Returns the highest term to which one message may advance this node. Without a limit, a single
+ * corrupt message could exhaust the term range. Raft (§5.1) trusts all terms.
  */
 export function furthestTerm(own: Term): number {
   return own + TERM_STEP_MAX;
 }
 
-/** Raft as the paper has it. */
+/** The correct rules, without any planted defect. */
 export const PAPER_RULES: Rules = {
   rememberedHardState,
   mayGrantVote,

@@ -17,11 +17,11 @@ import {
 
 const MS = 1_000_000;
 
-/** Watches the safety properties of Raft's Figure 3 while a random schedule runs. */
+/** Checks the safety properties of Raft's Figure 3 while a random schedule runs. */
 class Witness {
   readonly leaderOfTerm = new Map<Term, NodeId>();
   readonly committed = new Map<LogIndex, Entry>();
-  /** Greatest index that any node has applied: an acknowledged write is at or below it. */
+  /** The highest index that any node has applied, an upper bound for acknowledged writes. */
   acknowledged = 0;
   readonly readsFrom = new Map<number, number>();
   served = 0;
@@ -49,14 +49,14 @@ class Witness {
     }
     for (const { id, readIndex } of ready.reads) {
       this.served += 1;
-      const before = defined(this.readsFrom.get(id), 'a read that was asked');
+      const before = defined(this.readsFrom.get(id), 'a served read must have been requested');
       expect(readIndex, `a read misses an acknowledged write (thesis §6.4)`).toBeGreaterThanOrEqual(
         before,
       );
     }
   }
 
-  /** A vote arrives: each node gave one in a term, to itself or to another (§5.2). */
+  /** Checks that each node casts at most one vote per term (§5.2). */
   onFlight({ from, to, message }: Flight): void {
     const isRequest = message.type === 'request-vote';
     const isVote = isRequest || (message.type === 'vote-response' && message.granted);
@@ -67,7 +67,7 @@ class Witness {
     this.#votes.set(name, candidate);
   }
 
-  /** What any node has applied is on the disks of a majority, and stays there (§5.4). */
+  /** Checks that every applied entry stays on the disks of a majority (§5.4). */
   #checkMajority({ nodes }: TestNetwork, newest: Entry): void {
     const holders = [...nodes.values()].filter(
       ({ disk }) => disk.entries[newest.index - 1]?.term === newest.term,
@@ -79,8 +79,8 @@ class Witness {
   }
 
   /**
-   * Leader completeness before it is too late: nobody who lacks a committed entry could be elected now
-   * (§5.4.3). Figure 8 breaks this at the moment of the commit, elections break it much later.
+   * Checks that no node lacking a committed entry could win an election now (§5.4.3). This catches
+   * the Figure 8 scenario at the commit, long before an election would expose it.
    */
   #checkElectable(network: TestNetwork, newest: Entry): void {
     const lasts = [...network.nodes.values()].map(({ disk }) => positionOf(disk.entries.at(-1)));
@@ -96,7 +96,7 @@ class Witness {
     }
   }
 
-  /** What a follower acknowledges is on its disk, and is what the leader of that term has there. */
+  /** Checks that an acknowledged entry is durable and matches the log of that term's leader. */
   #checkAcknowledgements(node: TestNode, ready: Ready, network: TestNetwork): void {
     for (const { to, message } of ready.messages) {
       if (message.type !== 'append-response' || !message.result.success) continue;
@@ -116,7 +116,7 @@ function positionOf(last: Entry | undefined): LogPosition {
   return last ?? LOG_START;
 }
 
-/** Loss, duplication, reordering, slow disks, crashes: whatever a seed draws. */
+/** Runs a seeded schedule of message loss, duplication, reordering, slow disks and crashes. */
 function runSchedule(seed: number, rules: Rules, steps: number): Witness {
   const random = makeRandom(`schedule/${seed}`);
   const witness = new Witness();
@@ -124,13 +124,12 @@ function runSchedule(seed: number, rules: Rules, steps: number): Witness {
     size: random.pick([1, 2, 3, 3, 3, 4, 5, 5]),
     seed,
     rules,
-    // A wide range: elections come so soon that a killed leader may be elected again at once. A
-    // narrow one: many candidates in one term.
+    // A wide range lets a crashed leader be re-elected quickly. A narrow one causes split votes.
     electionTimeout: {
       minNs: random.pick([250, 1000, 1900]) * MS,
       maxNs: 2000 * MS,
     },
-    // One at a time: an entry of an older term arrives without what the leader put behind it.
+    // With one entry per append, an entry of an older term can arrive without the leader's no-op.
     pipeline: { maxEntriesPerAppend: random.pick([1, 4]) },
     onReady: (node, ready) => witness.onReady(node, ready, network),
   });
@@ -139,7 +138,7 @@ function runSchedule(seed: number, rules: Rules, steps: number): Witness {
   const lossRate = random.pick([0, 0.02, 0.15]);
   const tickMs = random.pick([50, 150, 400]);
   let cut = new Set<NodeId>();
-  /** They are heard, but what they replicate is lost: short messages arrive, long ones do not. */
+  /** Nodes whose non-empty appends are dropped while their other messages arrive. */
   let mute = new Set<NodeId>();
   let nextId = 1;
   for (let i = 0; i < steps; i++) {
@@ -179,7 +178,7 @@ function runSchedule(seed: number, rules: Rules, steps: number): Witness {
   return witness;
 }
 
-/** Whatever happened: once everything is healed, every node applies a new entry. */
+/** Heals all faults and expects every node to commit a new entry. */
 function expectProgress(network: TestNetwork): void {
   for (const node of network.nodes.values()) if (!node.isUp) network.restart(node.id);
   network.flights = [];
@@ -190,7 +189,7 @@ function expectProgress(network: TestNetwork): void {
   network.runUntil(() => nodes.every((node) => node.ready.commitIndex === last()));
 }
 
-test('random schedules of loss, duplication, reordering and crashes keep Figure 3', () => {
+test('random schedules of loss, duplication, reordering and crashes preserve the safety properties of Figure 3', () => {
   const total = { elections: 0, committed: 0, served: 0 };
   for (let seed = 1; seed <= 150; seed++) {
     try {
@@ -202,13 +201,13 @@ test('random schedules of loss, duplication, reordering and crashes keep Figure 
       throw new Error(`seed ${seed}: ${String(cause)}`, { cause });
     }
   }
-  // A run in which nothing happened proves nothing.
+  // Guard against a vacuous pass.
   expect(total.elections).toBeGreaterThan(300);
   expect(total.committed).toBeGreaterThan(5000);
   expect(total.served).toBeGreaterThan(3000);
 });
 
-/** What messages alone bring to light; the simulator finds them all. */
+/** The defects that core-only schedules can expose. The simulator finds all defects. */
 const BY_MESSAGES = [
   'vote-twice',
   'commit-old-term',
@@ -221,25 +220,25 @@ const BY_MESSAGES = [
 const WRONG_RULES: readonly Pick<Defect, 'name' | 'rules'>[] = [
   ...[...DEFECTS.values()].filter(({ name }) => BY_MESSAGES.includes(name)),
   {
-    name: 'votes for a log that is behind (§5.4.1)',
+    name: 'voting for an outdated log (§5.4.1)',
     rules: {
       mayGrantVote: (q) => PAPER_RULES.mayGrantVote({ ...q, candidateLog: q.ownLog }),
       mayGrantPreVote: (q) => PAPER_RULES.mayGrantPreVote({ ...q, candidateLog: q.ownLog }),
     },
   },
   {
-    name: 'reads before its own term is committed (§8)',
+    name: 'reading before the first commit of the term (§8)',
     rules: { mayOpenReadRound: () => true },
   },
   {
-    name: 'takes leaderCommit beyond what was proved equal (§5.3)',
+    name: 'committing entries that were not verified (§5.3)',
     rules: {
       followerCommitIndex: (s) => (s.leaderCommit > s.commitIndex ? s.leaderCommit : s.commitIndex),
     },
   },
 ];
 
-test.each(WRONG_RULES)('a random schedule finds $name', ({ rules }) => {
+test.each(WRONG_RULES)('random schedules detect the defect: $name', ({ rules }) => {
   const seeds = 600;
   for (let seed = 1; seed <= seeds; seed++) {
     try {
@@ -248,5 +247,5 @@ test.each(WRONG_RULES)('a random schedule finds $name', ({ rules }) => {
       return;
     }
   }
-  throw new Error(`not found in ${seeds} seeds`);
+  throw new Error(`the defect was not detected in ${seeds} seeds`);
 });

@@ -29,7 +29,9 @@ function position(index: number, at: number): LogPosition {
   return { index: logIndex(index), term: term(at) };
 }
 
-/** Ten entries of term 1, all applied, and the first eight of them compacted away. */
+/**
+ * Returns a follower with ten applied entries of term 1, of which the first eight are compacted.
+ */
 function compacted(): LoneCore {
   const one = new LoneCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
   one.step(from('n2', append(1, [10, 1], { leaderCommit: logIndex(10) })));
@@ -59,7 +61,7 @@ function rejection(at: number, prevIndex: number, hint: LogPosition, round: numb
   return { type: 'append-response', term: term(at), round, result };
 }
 
-test('entries that a durable snapshot holds leave the log, which begins behind them (§7)', () => {
+test('compaction removes the entries that a durable snapshot covers (§7)', () => {
   const one = compacted();
   expect(one.ready.logChange).toMatchObject({
     type: 'compacted',
@@ -67,27 +69,27 @@ test('entries that a durable snapshot holds leave the log, which begins behind t
     configuration: CLUSTER,
   });
   expect(one.ready).toMatchObject({ firstIndex: 9, lastIndex: 10, entries: [] });
-  expect(one.step({ type: 'compact', upTo: logIndex(5) }).logChange, 'never back').toBeUndefined();
+  expect(one.step({ type: 'compact', upTo: logIndex(5) }).logChange, 'the base never moves backwards').toBeUndefined();
 });
 
-test('what is not applied here is in no snapshot of this node (§7)', () => {
+test('compacting entries that have not been applied violates an invariant (§7)', () => {
   const one = new LoneCore({ entries: logOf(1, 1, 1) });
   one.step(from('n2', append(1, [3, 1], { leaderCommit: logIndex(2) })));
   expect(() => one.step({ type: 'compact', upTo: logIndex(3) })).toThrow('applied');
 });
 
-test('the last compacted entry serves the consistency check of the next append (§7)', () => {
+test('the consistency check of AppendEntries works at the last compacted entry (§7)', () => {
   const one = compacted();
   const entries = logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1);
   const next = from('n2', append(1, [8, 1], { entries: entries.slice(8) }));
   expect(one.step(next).entries).toMatchObject([{ index: 11, term: 1 }]);
   const before = from('n2', append(1, [3, 1], { entries: entries.slice(3, 5) }));
-  expect(to(one.step(before), 'n2'), 'committed, and so equal').toMatchObject([
+  expect(to(one.step(before), 'n2'), 'compacted entries are committed and therefore match').toMatchObject([
     { result: { success: true } },
   ]);
 });
 
-test('a follower that lacks what is compacted away is sent a snapshot, and heartbeats (§7)', () => {
+test('a follower that lacks compacted entries is sent a snapshot and keeps receiving heartbeats (§7)', () => {
   const one = compacted();
   one.lead();
   expect(one.ready.needSnapshot).toEqual([]);
@@ -98,12 +100,12 @@ test('a follower that lacks what is compacted away is sent a snapshot, and heart
   expect(to(beat, 'n3')).toMatchObject([
     { type: 'append-entries', prev: position(8, 1), entries: [] },
   ]);
-  // Refusals of heartbeats say nothing new, but that it is alive and hears this leader.
+  // A rejected heartbeat shows only that the follower is alive and follows this leader.
   one.step(from('n3', rejection(at, 8, position(4, 1), 99)));
   expect(one.ready.needSnapshot).toEqual([{ to: N3, matchIndex: 0 }]);
   one.step(from('n3', acknowledge(at, 8, 0)));
   expect(one.ready.needSnapshot).toEqual([]);
-  expect(to(one.ready, 'n3'), 'and goes on behind it').toMatchObject([
+  expect(to(one.ready, 'n3'), 'replication resumes after the snapshot').toMatchObject([
     { type: 'append-entries', prev: position(8, 1), entries: [{ index: 9 }, {}, {}] },
   ]);
 });
@@ -121,7 +123,7 @@ test('reads are confirmed by a follower that is being sent a snapshot (thesis §
   expect(one.ready.reads).toMatchObject([{ id: 7, readIndex: 11 }]);
 });
 
-test('a follower of which nothing is known is asked for the base before it is sent a snapshot', () => {
+test('a leader probes a disconnected follower at the log base before it sends a snapshot', () => {
   const one = compacted();
   one.lead();
   const lost = one.step({ type: 'disconnected', peer: N3 });
@@ -129,7 +131,7 @@ test('a follower of which nothing is known is asked for the base before it is se
   expect(to(lost, 'n3')).toMatchObject([{ type: 'append-entries', prev: position(8, 1) }]);
 });
 
-test('answers to chunks count as hearing from a follower: its leader stays one (thesis §6.2)', () => {
+test('snapshot chunk responses count as follower contact for CheckQuorum (thesis §6.2)', () => {
   const one = compacted();
   one.lead();
   const at = one.ready.term;
@@ -142,7 +144,7 @@ test('answers to chunks count as hearing from a follower: its leader stays one (
   expect(one.ready).toMatchObject({ role: 'leader', term: at });
 });
 
-test('a chunk is a sign of its leader, and is handed on to be stored (§7)', () => {
+test('a snapshot chunk counts as leader contact and is passed to the driver for storage (§7)', () => {
   const one = new LoneCore();
   one.nowNs = ELECTION_NS.minNs - 1;
   const first = one.step(from('n2', chunk(3, position(9, 2))));
@@ -151,7 +153,7 @@ test('a chunk is a sign of its leader, and is handed on to be stored (§7)', () 
   expect(first.deadlineNs).toBeGreaterThanOrEqual(one.nowNs + ELECTION_NS.minNs);
 });
 
-test('a chunk of an older term is answered with the current one, and nothing else (§5.1, §7)', () => {
+test('a snapshot chunk from an older term is rejected with the current term (§5.1, §7)', () => {
   const one = new LoneCore({ hardState: { term: term(5), votedFor: undefined } });
   const ready = one.step(from('n2', chunk(4, position(9, 2))));
   expect(ready.chunks).toEqual([]);
@@ -159,7 +161,7 @@ test('a chunk of an older term is answered with the current one, and nothing els
   expect(ready.leader).toBeUndefined();
 });
 
-test('a snapshot of what is committed here already is answered, and not stored (§7)', () => {
+test('a snapshot of already committed entries is acknowledged but not stored (§7)', () => {
   const one = compacted();
   const ready = one.step(from('n2', chunk(1, position(9, 1))));
   expect(ready.chunks).toEqual([]);
@@ -170,8 +172,8 @@ test('a snapshot of what is committed here already is answered, and not stored (
   expect(one.ready.installed).toBeUndefined();
 });
 
-test('a snapshot takes the place of the whole log where that lacks its last entry (§7)', () => {
-  // Uncommitted entries of an older leader, beyond the snapshot, too.
+test('a snapshot replaces the whole log if the log lacks the last entry of the snapshot (§7)', () => {
+  // The log has uncommitted entries from an older leader, some of them beyond the snapshot.
   const one = new LoneCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
   one.step(from('n2', chunk(3, position(9, 2))));
   const ready = one.step(received(position(9, 2)));
@@ -189,33 +191,33 @@ test('a snapshot takes the place of the whole log where that lacks its last entr
   );
 });
 
-test('entries behind the snapshot stay where the log holds its last one (§7)', () => {
+test('entries after a snapshot are retained if the log contains the last entry of the snapshot (§7)', () => {
   const one = new LoneCore({ entries: logOf(1, 1, 1, 2, 2) });
   one.step(from('n2', chunk(2, position(3, 1))));
   const ready = one.step(received(position(3, 1)));
   expect(ready.logChange).toMatchObject({ type: 'replaced', base: position(3, 1) });
-  expect(ready.entries, 'written again behind it').toMatchObject([{ index: 4 }, { index: 5 }]);
+  expect(ready.entries, 'the retained entries are rewritten').toMatchObject([{ index: 4 }, { index: 5 }]);
   expect(ready).toMatchObject({ commitIndex: 3, firstIndex: 4, lastIndex: 5 });
 });
 
-test('an installed snapshot is acknowledged when the log that begins behind it is durable (§7)', () => {
+test('an installed snapshot is acknowledged only after the log reset is durable (§7)', () => {
   const one = new LoneCore();
   one.step(from('n2', chunk(3, position(9, 2))));
   const installed = one.step(received(position(9, 2)));
   expect(to(installed, 'n2')).toEqual([]);
-  const synced = one.step({ type: 'synced', write: defined(installed.write, 'it is written') });
+  const synced = one.step({ type: 'synced', write: defined(installed.write, 'the step must produce a write') });
   expect(to(synced, 'n2')).toMatchObject([
     { type: 'append-response', result: { success: true, matchIndex: 9 } },
   ]);
 });
 
-test('writes that were on their way when a snapshot replaced the log make nothing durable (§7)', () => {
+test('a write that was in flight when a snapshot replaced the log does not advance the durable index (§7)', () => {
   const one = new LoneCore();
   const entries = logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1);
   const appended = one.step(from('n2', append(1, [0, 0], { entries })));
   one.step(from('n3', chunk(3, position(9, 2))));
   one.step(received(position(9, 2)));
-  const late = one.step({ type: 'synced', write: defined(appended.write, 'it is written') });
+  const late = one.step({ type: 'synced', write: defined(appended.write, 'the step must produce a write') });
   const claims = late.messages.flatMap(({ message }) =>
     message.type === 'append-response' && message.result.success
       ? [message.result.matchIndex as number]
@@ -224,7 +226,7 @@ test('writes that were on their way when a snapshot replaced the log make nothin
   expect(Math.max(0, ...claims)).toBeLessThanOrEqual(9);
 });
 
-test('the configuration of an installed snapshot is in force at once (§6, §7)', () => {
+test('the configuration of an installed snapshot takes effect immediately (§6, §7)', () => {
   const one = new LoneCore();
   one.step(from('n2', chunk(3, position(9, 2))));
   const five = makeConfiguration(['n1', 'n2', 'n3', 'n4', 'n5'].map(nodeId));
@@ -235,7 +237,7 @@ test('the configuration of an installed snapshot is in force at once (§6, §7)'
   expect(asked.messages[0]?.message).toMatchObject({ lastLog: position(9, 2) });
 });
 
-test('a vote asks for no less than what the snapshot holds (§5.4.1, §7)', () => {
+test('a node rejects a candidate whose log ends before its snapshot (§5.4.1, §7)', () => {
   const one = new LoneCore();
   one.step(from('n2', chunk(3, position(9, 2))));
   one.step(received(position(9, 2)));
@@ -246,24 +248,24 @@ test('a vote asks for no less than what the snapshot holds (§5.4.1, §7)', () =
   expect(granted.messagesAfterSync).toMatchObject([{ message: { granted: true } }]);
 });
 
-test('a leader installs nothing: its own log holds all that is committed (§5.4, §7)', () => {
+test('a leader never installs a snapshot (§5.4, §7)', () => {
   const one = new LoneCore({ entries: logOf(1, 1, 1) });
   one.lead();
   expect(one.step(received(position(9, 1)))).toMatchObject({ role: 'leader', lastIndex: 4 });
   expect(one.ready.installed).toBeUndefined();
 });
 
-test('a node that starts from a snapshot has committed what it holds, and applies what follows (§7)', () => {
+test('a node restored from a snapshot treats it as committed and applies only later entries (§7)', () => {
   const entries = logOf(1, 1, 1, 1, 1).slice(2);
   const one = new LoneCore({ base: position(2, 1), entries, snapshot: position(4, 1) });
   expect(one.ready).toMatchObject({ commitIndex: 4, firstIndex: 3, lastIndex: 5 });
   const ready = one.step(from('n2', append(1, [5, 1], { leaderCommit: logIndex(5) })));
   expect(ready.committed).toMatchObject([{ index: 5 }]);
   const other = { base: position(2, 1), entries, snapshot: position(4, 2) };
-  expect(() => new LoneCore(other)).toThrow('the log holds what the state machine begins with');
+  expect(() => new LoneCore(other)).toThrow('restored snapshot');
 });
 
-test('the log is handed out once, also around a snapshot that comes in the same step (NuRaft#407)', () => {
+test('entries covered by a snapshot installed in the same step are not applied as well (NuRaft#407)', () => {
   const one = new LoneCore({ entries: logOf(1, 1, 1) });
   one.step(from('n2', chunk(1, position(3, 1))));
   const ready = one.step(

@@ -9,25 +9,25 @@ import {
   type SnapshotNeed,
 } from './types.ts';
 
-/** InstallSnapshot of the current term or a newer one: a piece of a snapshot, and a sign of life. Raft §7. */
+/** Handles a snapshot chunk of the current term or a newer one (§7). */
 export function onInstallSnapshot(state: CoreState, from: NodeId, chunk: InstallSnapshot): void {
-  // See `onAppendEntries`.
+  // Two leaders in one term are handled as in `onAppendEntries`.
   if (state.role === 'leader' && chunk.term === state.hard.term) return;
   hearLeader(state, chunk.term, from);
   const { last } = chunk;
   if (!state.rules.mustInstall({ last, commitIndex: state.commitIndex })) {
-    // The leader learns how far this node is, and what it need not send.
+    // The acknowledgement shows the leader that this node does not need the snapshot.
     return acknowledge(state, from, state.answeredRound);
   }
   state.out.chunks.push({ from, chunk });
 }
 
 /**
- * A whole snapshot is durable here: it takes the place of the log up to its last position. Raft §7.
+ * Installs a complete, durable snapshot in place of the log up to its last position (§7).
  *
- * SAFETY: what the snapshot holds is committed, whoever sent it and whoever leads by now. A leader
- * has all of it in its log and needs none. It is acknowledged when the log that begins behind it is
- * on the disk as well.
+ * SAFETY: a snapshot contains only committed state, regardless of its sender and of the current
+ * leader. A leader already has that state. The snapshot is acknowledged once the log reset is
+ * durable too.
  */
 export function onSnapshotReceived(
   state: CoreState,
@@ -53,7 +53,7 @@ export function onSnapshotReceived(
   state.out.installed = last;
 }
 
-/** A snapshot of this node holds everything up to `upTo`, durable: entries may go. Raft §7. */
+/** Discards the entries up to `upTo`, which a durable local snapshot covers (§7). */
 export function compactLog(state: CoreState, upTo: LogIndex): void {
   if (upTo <= state.log.base.index) return;
   state.log.compact(upTo);
@@ -61,13 +61,13 @@ export function compactLog(state: CoreState, upTo: LogIndex): void {
   state.out.logChange ??= 'compacted';
 }
 
-/** Leader: a follower that takes a snapshot is alive. */
+/** Counts a snapshot response as follower contact. */
 export function onSnapshotResponse(state: CoreState, from: NodeId): void {
   const progress = state.progress.get(from);
   if (state.role === 'leader' && progress !== undefined) progress.heardNs = state.nowNs;
 }
 
-/** Who is in need of a snapshot; undefined for nobody. */
+/** Returns the followers that need a snapshot, or undefined if there are none. */
 export function snapshotNeeds(progresses: Iterable<Progress>): readonly SnapshotNeed[] | undefined {
   let needs: SnapshotNeed[] | undefined;
   for (const { mode, peer, matchIndex } of progresses) {

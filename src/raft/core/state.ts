@@ -26,69 +26,69 @@ import {
   type TransferEnd,
 } from './types.ts';
 
-/** What a leader knows of one follower. Raft, Figure 2: nextIndex and matchIndex. */
+/** The leader's replication state for one follower (Figure 2). */
 export interface Progress {
   readonly peer: NodeId;
   nextIndex: LogIndex;
   matchIndex: LogIndex;
   /**
-   * `probe`: where the logs agree is not known; one message at a time, until an answer.
-   * `replicate`: known; appends are sent ahead of their answers. `snapshot`: what it lacks is
-   * compacted away here; it is sent a snapshot, and heartbeats (§7).
+   * `probe`: the match index is unknown, so one append is sent at a time. `replicate`: appends are
+   * pipelined. `snapshot`: the needed entries were compacted, so a snapshot and heartbeats are sent
+   * (§7).
    */
   mode: 'probe' | 'replicate' | 'snapshot';
-  /** In `probe` mode: a message is on the way, wait for its answer or the next heartbeat. */
+  /** In `probe` mode, whether a probe is awaiting its response. */
   probeSent: boolean;
-  /** Answers to messages of earlier rounds came too late: they do not say where the logs agree now. */
+  /** The round of the latest probe. Responses to earlier rounds are stale. */
   probeRound: number;
-  /** Last index of each append with entries that is on the way, oldest first. */
+  /** The last index of each non-empty append in flight, oldest first. */
   readonly inflight: LogIndex[];
-  /** The newest ReadIndex round that this follower answered, and that it was sent. */
+  /** The newest heartbeat round that the follower has acknowledged. */
   acknowledgedRound: number;
-  /** How long it refuses votes after it heard what it answered so; 0 when it did not say. */
+  /** The vote refusal period that the follower reported in that round, or 0 if it reported none. */
   patienceNs: number;
   sentRound: number;
   heardNs: number;
   sentNs: number;
-  /** Since when the entry by which it left is committed; undefined for members, and before. */
+  /** The time at which the follower's removal was committed, if it was removed. */
   leftNs: number | undefined;
 }
 
 /**
- * A change that was asked for and has not begun: nobody votes, or stops voting, because of it. New members
- * learn until they are so close behind that they may vote (thesis §4.2.1); then it is asked who lives.
+ * A membership change that has not yet changed the voters. New members catch up as learners (thesis
+ * §4.2.1), and then the leader checks that the new voters are alive.
  */
 export interface PlannedChange {
   readonly id: RequestId;
-  /** C_new. */
+  /** The voters of C_new. */
   readonly voters: readonly NodeId[];
   readonly addresses: ReadonlyMap<NodeId, string>;
-  /** When the leader's patience ends. */
+  /** The time by which the learners must have caught up. */
   readonly deadlineNs: number;
-  /** From 1. */
+  /** The current catch-up round, counted from 1. */
   round: number;
   roundBeganNs: number;
-  /** What the log ended with when the round began; it ends when all new members have that. */
+  /** The catch-up round ends when all new members have this index. */
   targetIndex: LogIndex;
-  /** Opened when all had caught up; a majority of C_new is to answer it. */
+  /** The heartbeat round, started after catch-up, that a majority of C_new must acknowledge. */
   asked: { readonly round: number; readonly openedNs: number } | undefined;
 }
 
-/** A read that waits: of a client of this node, or of a follower, which names it so. */
+/** A pending read from a local client or, if `from` is set, from a follower. */
 export interface WaitingRead {
   readonly id: RequestId;
   readonly from: NodeId | undefined;
   readonly isLease: boolean;
 }
 
-/** Reads that wait for a quorum to answer `round`. */
+/** Reads that wait for a quorum to acknowledge `round`. */
 export interface ReadRound {
   readonly round: number;
   readonly readIndex: LogIndex;
   readonly reads: readonly WaitingRead[];
 }
 
-/** What a follower asked its leader, and the reads that it asked it for. */
+/** A follower's pending ReadIndex request and the reads that wait for it. */
 export interface ReadAsk {
   readonly ask: number;
   readonly isLease: boolean;
@@ -96,18 +96,18 @@ export interface ReadAsk {
   readonly ids: readonly RequestId[];
 }
 
-/** Leadership that is being handed over, until somebody is known to lead, or nobody in time. */
+/** A leadership transfer in progress. It ends when a leader is known or the deadline passes. */
 export interface Transfer {
   readonly id: RequestId;
   readonly to: NodeId;
-  /** In which this node led when it began. */
+  /** The term in which the transfer started. */
   readonly term: Term;
   readonly deadlineNs: number;
-  /** The target has the whole log, and was asked to stand. */
+  /** Whether the target has caught up and was sent TimeoutNow. */
   isAsked: boolean;
 }
 
-/** What a step collects for its Ready. */
+/** The outputs that a step collects for its Ready. */
 export interface Outbox {
   hardStateChanged: boolean;
   entries: Entry[];
@@ -125,7 +125,7 @@ export interface Outbox {
   rejected: Rejected[];
 }
 
-/** Everything the core remembers; changed only inside a step. */
+/** The state of the Raft core. It changes only within a step. */
 export interface CoreState {
   readonly config: CoreConfig;
   readonly rules: Rules;
@@ -137,56 +137,58 @@ export interface CoreState {
   role: Role;
   leader: NodeId | undefined;
   commitIndex: LogIndex;
-  /** Entries up to here were handed out to be applied. */
+  /** The last index that was passed to the driver to be applied. */
   handedOut: LogIndex;
-  /** Own entries up to here are on this node's disk. */
+  /** The last index that is durable on this node's disk. */
   durable: LogIndex;
-  /** Writes under way, oldest first; a truncation takes back what they would make durable. */
+  /** Writes in flight, oldest first. Truncating the log lowers their `lastIndex`. */
   readonly writes: { readonly number: number; lastIndex: LogIndex }[];
   lastWrite: number;
-  /** Follower: equal to the current leader's log up to here. */
+  /** Follower: the last index known to match the current leader's log. */
   verified: LogIndex;
-  /** Follower: verified entries that are not durable yet; they are acknowledged when they are. */
+  /** Follower: whether verified entries are waiting for fsync before they are acknowledged. */
   owesAcknowledgement: boolean;
-  /** The newest round of the current leader that this follower answered. */
+  /** Follower: the newest heartbeat round of the current leader that was acknowledged. */
   answeredRound: number;
   electionDeadlineNs: number;
-  /** Votes are refused for a minimum election timeout from then on; right after a start it is to come. */
+  /**
+   * Votes are rejected until a minimum election timeout after this time, which may be in the future
+   * after a restart.
+   */
   leaderHeardNs: number;
-  /** Candidates: who granted. */
+  /** Candidate: the nodes that granted their vote. */
   votes: Set<NodeId>;
-  /** Candidates: when they asked last. */
+  /** Candidate: the time of the last vote requests. */
   askedNs: number;
-  /** Leader: of every member but itself, and for a while of who has left. */
+  /** Leader: the progress of every other member, and of recently removed members. */
   progress: Map<NodeId, Progress>;
-  /** Leader: the configuration that `progress` was made for. */
+  /** Leader: the configuration that `progress` reflects. */
   followed: Configuration | undefined;
-  /** Leader: `progress` has some that are members no more. */
+  /** Leader: whether `progress` includes removed members. */
   hasLeavers: boolean;
-  /** Leader: a change that has not begun. */
   planned: PlannedChange | undefined;
-  /** Leader: it sends nothing before its own entries up to here are durable. */
+  /** Leader: no message is sent until this index is durable locally. */
   silentUntil: LogIndex;
-  /** Leader: the latest instant by which a quorum, this node included, was heard, as of this step. */
+  /** Leader: the latest time at which a quorum, including this node, was in contact. */
   quorumHeardNs: number;
-  /** Grows over the whole life of this core and is never used twice (etcd#20418). */
+  /** The heartbeat round number. It is never reused within one incarnation (etcd#20418). */
   round: number;
-  /** The newest round that is to reach everybody soon: reads wait for it, or a lease. */
+  /** The newest round that must be sent to every follower because reads or a lease wait for it. */
   wantedRound: number;
-  /** When rounds of this leadership were opened, ascending, as far back as it matters. */
+  /** The start times of this leader's recent rounds, oldest first. */
   roundTimes: { readonly round: number; readonly openedNs: number }[];
-  /** When a lease would have served somebody last: for a while it is kept up for the next. */
+  /** The time of the last lease read. The lease is renewed for an election timeout after it. */
   leaseWantedNs: number;
-  /** Reads that arrived since the last round was opened, or since the leader was asked last. */
+  /** Reads that are not yet part of a heartbeat round or a ReadIndex request. */
   waitingReads: WaitingRead[];
   rounds: ReadRound[];
-  /** Follower: what it asked its leader, oldest first. */
+  /** Follower: pending ReadIndex requests, oldest first. */
   asks: ReadAsk[];
   lastAsk: number;
   transfer: Transfer | undefined;
-  /** The last term in which this node, as its leader, asked a successor to stand. */
+  /** The last term in which this node sent TimeoutNow. */
   handedOverTerm: Term | undefined;
-  /** Candidate: by its leader's wish. Thesis §3.10. */
+  /** Candidate: whether a leadership transfer started this election (thesis §3.10). */
   isTransferElection: boolean;
   readonly out: Outbox;
 }
@@ -210,7 +212,7 @@ export function emptyOutbox(): Outbox {
   };
 }
 
-/** Makes an outbox new; lists that stayed empty are in nobody's hands and stay. */
+/** Resets the outbox for the next step. Empty lists were never handed out, so they are reused. */
 export function renewOutbox(out: Outbox): void {
   out.hardStateChanged = false;
   if (out.entries.length > 0) out.entries = [];
@@ -229,8 +231,8 @@ export function renewOutbox(out: Outbox): void {
 }
 
 /**
- * Goes out in place of a list that stayed empty: most do, and that list serves the next step. Not
- * frozen: loops that see frozen arrays now and then are compiled to slower code for all.
+ * A shared empty list for Ready fields, so that the outbox can reuse its own. It is not frozen,
+ * because V8 deoptimizes loops that occasionally see a frozen array.
  */
 export const NOTHING: readonly never[] = [];
 
@@ -238,24 +240,22 @@ export function handOut<T>(list: readonly T[]): readonly T[] {
   return list.length === 0 ? NOTHING : list;
 }
 
-/** The one that counts now. */
 export function configurationOf(state: CoreState): Configuration {
   return state.rules.configurationInForce(state.configurations, state.commitIndex);
 }
 
-/** The voters but for this node, in both halves of a joint configuration. */
 export function otherVoters(state: CoreState): readonly NodeId[] {
   return allVoters(configurationOf(state)).filter((voter) => voter !== state.config.id);
 }
 
-/** The only way into the log, this node's own entries or the leader's: configurations count at once. */
+/** All appends go through this function, so that configuration entries take effect immediately. */
 export function appendEntries(state: CoreState, entries: readonly Entry[]): void {
   state.log.append(entries);
   state.configurations.appended(entries);
   for (const entry of entries) state.out.entries.push(entry);
 }
 
-/** Appends to the leader's own log; §5.3. */
+/** Appends a new entry to the leader's log (§5.3). */
 export function appendOwn(
   state: CoreState,
   what: { readonly kind: EntryKind; readonly data: Uint8Array; readonly client?: Entry['client'] },
@@ -271,18 +271,18 @@ export function appendOwn(
   return entry;
 }
 
-/** The only way out of it at the end. */
+/** All truncations go through this function, so that configuration entries are undone. */
 export function truncateLog(state: CoreState, from: LogIndex): void {
   state.log.truncate(from);
   state.configurations.truncated(from);
 }
 
-/** May leave at once. */
+/** Queues a message that need not wait for fsync. */
 export function send(state: CoreState, to: NodeId, message: Message): void {
   state.out.messages.push({ to, message });
 }
 
-/** SAFETY (Raft §5.1, Figure 2): leaves when everything persisted so far is durable. */
+/** SAFETY (Raft §5.1, Figure 2): the message is sent only after all earlier writes are durable. */
 export function sendAfterSync(state: CoreState, to: NodeId, message: Message): void {
   state.out.messagesAfterSync.push({ to, message });
 }
@@ -294,9 +294,9 @@ export function setHardState(state: CoreState, hard: HardState): void {
 }
 
 /**
- * Another random wait from the configured range, from now. Raft §5.2.
+ * Draws a new random election timeout (§5.2).
  *
- * SAFETY (thesis §6.4.1): a vote for itself is one, too: while it refuses others it does not stand.
+ * SAFETY (thesis §6.4.1): a node must not vote for itself during its vote refusal period either.
  */
 export function resetElectionTimer(state: CoreState): void {
   const { minNs, maxNs } = state.config.electionTimeout;
@@ -304,12 +304,9 @@ export function resetElectionTimer(state: CoreState): void {
   state.electionDeadlineNs = fromNs + state.random.integer(minNs, maxNs);
 }
 
-/**
- * A follower of `term`, under `leader` if it is known. The vote of an older term is forgotten with
- * its term, never within it.
- */
+/** Becomes a follower in term `at`. The vote is cleared only when the term increases. */
 export function becomeFollower(state: CoreState, at: Term, leader: NodeId | undefined): void {
-  // The same leader in a newer term is another leadership: what was equal to its log may not be now.
+  // A new term resets `verified` even if the leader is the same, since its log may have changed.
   const isNewTerm = at > state.hard.term;
   if (isNewTerm) setHardState(state, { term: at, votedFor: undefined });
   const led = state.role === 'leader';
@@ -325,22 +322,22 @@ export function becomeFollower(state: CoreState, at: Term, leader: NodeId | unde
   if (led) {
     state.progress = new Map();
     state.followed = undefined;
-    // SAFETY (§6): without an entry that changes who votes, nobody else will ever vote for this change.
+    // SAFETY (§6): no entry has changed the voters yet, so the change can never take effect.
     if (state.planned !== undefined) {
       state.out.changes.push({ type: 'refused', id: state.planned.id, why: 'leadership-lost' });
       state.planned = undefined;
     }
-    // It led until now: it waits for a leader like anybody else.
+    // A deposed leader waits a full election timeout before it campaigns.
     resetElectionTimer(state);
   }
 }
 
 /**
- * Who is too far behind a term that it hears of (`furthestTerm`) comes closer with each message.
+ * Advances the term by the maximum step if `heard` is implausibly far ahead.
  *
- * SAFETY (Raft §5.1): a node may go to any newer term, in which it has not voted yet.
+ * SAFETY (Raft §5.1): a node may enter any newer term, since it has not voted in it.
  *
- * @returns true when `heard` is still ahead: the message counts as lost
+ * @returns true if `heard` is still ahead, in which case the message must be dropped
  */
 export function isOutOfReach(state: CoreState, heard: Term): boolean {
   const furthest = state.rules.furthestTerm(state.hard.term);
@@ -349,7 +346,7 @@ export function isOutOfReach(state: CoreState, heard: Term): boolean {
   return true;
 }
 
-/** Whoever was to confirm the reads that wait here does not any more. They have no effect. */
+/** Rejects all pending reads, because the leader that would confirm them is gone. */
 export function refuseReads(state: CoreState): void {
   const { asks, rounds, waitingReads } = state;
   if (asks.length > 0) {
@@ -364,7 +361,7 @@ export function refuseReads(state: CoreState): void {
   state.waitingReads = [];
 }
 
-/** One by one: there may be more of them than a call takes arguments. */
+/** Uses a loop because spreading a long list would exceed the argument limit. */
 export function refuseAsked({ out }: CoreState, ids: readonly RequestId[]): void {
   for (const id of ids) out.refusedReads.push(id);
 }

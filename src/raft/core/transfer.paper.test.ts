@@ -30,7 +30,7 @@ interface Led {
   readonly network: TestNetwork;
   readonly leader: TestNode;
   readonly followers: readonly [NodeId, NodeId];
-  /** How transfers ended so far. */
+  /** The outcomes of all transfers so far. */
   readonly ends: Ready['transfers'][number][];
 }
 
@@ -49,13 +49,13 @@ function led(size = 3): Led {
   };
 }
 
-/** Followers hear the leader right now: none of them would vote for anybody else. */
+/** Delivers a heartbeat, so that the followers reject ordinary vote requests. */
 function heard(network: TestNetwork): void {
   network.advance(HEARTBEAT_NS);
   network.settle();
 }
 
-test('a target that has the whole log is asked to stand at once, and is elected (thesis §3.10)', () => {
+test('an up-to-date transfer target is sent TimeoutNow immediately and is elected (thesis §3.10)', () => {
   const { network, leader, followers, ends } = led();
   const [target] = followers;
   heard(network);
@@ -71,7 +71,7 @@ test('a target that has the whole log is asked to stand at once, and is elected 
   expect(ends).toEqual([{ id: 1, type: 'done', leader: target }]);
 });
 
-test('it takes one election without a pre-vote, in which voters hear their leader (thesis §3.10)', () => {
+test('a transfer election skips PreVote and gets votes from nodes in contact with the leader (thesis §3.10)', () => {
   const { network, leader, followers } = led();
   const [target, voter] = followers;
   heard(network);
@@ -91,7 +91,7 @@ test('it takes one election without a pre-vote, in which voters hear their leade
   expect(granted.messagesAfterSync).toEqual([{ to: target, message: vote(ready.term, true) }]);
 });
 
-test('the wish of a leader does not make a pre-vote, nor a shorter log, win (§5.4.1)', () => {
+test('the transfer flag does not help a pre-vote or a candidate with an outdated log (§5.4.1)', () => {
   const { network, leader, followers } = led();
   const [target, voter] = followers;
   heard(network);
@@ -103,14 +103,14 @@ test('the wish of a leader does not make a pre-vote, nor a shorter log, win (§5
   expect(messagesAfterSync).toEqual([{ to: target, message: vote(at, false) }]);
 });
 
-test('a target that lacks entries is brought up to date first; nothing new is accepted meanwhile', () => {
+test('a leader catches up a lagging transfer target first and rejects proposals in the meantime', () => {
   const { network, leader, followers, ends } = led();
   const [target, other] = followers;
   network.step(leader.id, command(5));
   network.settle(({ to }) => to !== target);
   const began = network.step(leader.id, transfer(target), command(6));
   expect(began).toMatchObject({ refused: [6], accepted: [], transferee: target });
-  expect(began.messages.filter(isTimeoutNow), 'not yet').toEqual([]);
+  expect(began.messages.filter(isTimeoutNow), 'TimeoutNow waits for the target to catch up').toEqual([]);
   network.runUntil(
     () => ends.length > 0,
     ({ from: sender, to }) => sender !== other || to !== target,
@@ -120,7 +120,7 @@ test('a target that lacks entries is brought up to date first; nothing new is ac
   expect(network.step(target, command(7)).accepted).toHaveLength(1);
 });
 
-test('a target that cannot be brought up to date in time is given up: refused, and led on', () => {
+test('a transfer fails if the target does not catch up in time, and the leader resumes', () => {
   const { network, leader, followers, ends } = led();
   const [target] = followers;
   const isAway = ({ to }: Flight): boolean => to !== target;
@@ -135,7 +135,7 @@ test('a target that cannot be brought up to date in time is given up: refused, a
   expect(network.step(leader.id, command(6)).accepted).toHaveLength(1);
 });
 
-test('where nothing is heard of who was asked to stand, the outcome is unknown; it leads on', () => {
+test('a transfer has an unknown outcome if TimeoutNow is lost, and the leader resumes', () => {
   const { network, leader, followers, ends } = led();
   const [target] = followers;
   network.step(leader.id, transfer(target));
@@ -148,7 +148,7 @@ test('where nothing is heard of who was asked to stand, the outcome is unknown; 
   expect(network.step(leader.id, command(6)).accepted).toHaveLength(1);
 });
 
-test('who is asked to stand too late, or by who does not lead it, does not (thesis §3.10)', () => {
+test('a node ignores TimeoutNow from an older term or from a node that is not its leader (thesis §3.10)', () => {
   const { network, leader, followers } = led();
   const [target, other] = followers;
   const at = leader.ready.term;
@@ -161,7 +161,7 @@ test('who is asked to stand too late, or by who does not lead it, does not (thes
   });
 });
 
-test('a transfer to the leader itself is done; to no voter, from no leader, or twice, refused', () => {
+test('a transfer to the leader itself succeeds; one to a non-voter, on a follower or during another fails', () => {
   const { network, leader, followers, ends } = led();
   const [target, other] = followers;
   network.step(leader.id, transfer(leader.id));
@@ -178,7 +178,7 @@ test('a transfer to the leader itself is done; to no voter, from no leader, or t
   expect(leader.ready.transferee).toBe(target);
 });
 
-test('without a name the one with most of the log is to lead', () => {
+test('a transfer without a target picks the most up-to-date voter', () => {
   const { network, leader, followers, ends } = led();
   const [behind, ahead] = followers;
   network.step(leader.id, command(5));
@@ -189,7 +189,7 @@ test('without a name the one with most of the log is to lead', () => {
   expect(ends).toEqual([{ id: 1, type: 'done', leader: ahead }]);
 });
 
-test('another one that is elected meanwhile ends a transfer: refused', () => {
+test('a transfer fails if a different node is elected', () => {
   const { network, leader, followers, ends } = led();
   const [target, other] = followers;
   network.step(leader.id, transfer(target));
@@ -197,7 +197,7 @@ test('another one that is elected meanwhile ends a transfer: refused', () => {
   expect(ends).toEqual([{ id: 1, type: 'refused', why: `${other} was elected` }]);
 });
 
-test('a leader that nobody hears gives up a transfer with its leadership (thesis §3.10, §6.2)', () => {
+test('a transfer fails if the leader loses its quorum (thesis §3.10, §6.2)', () => {
   const one = new LoneCore();
   one.lead();
   one.pass(ELECTION_NS.minNs / 2);
@@ -208,7 +208,7 @@ test('a leader that nobody hears gives up a transfer with its leadership (thesis
   ]);
 });
 
-test('nobody is to lead who was not heard within an election timeout (thesis §3.10)', () => {
+test('a transfer without a target fails if no other voter was seen within an election timeout (thesis §3.10)', () => {
   const refused = [{ id: 1, type: 'refused', why: 'no other voter is heard' }];
   const one = new LoneCore({}, { checkQuorum: false });
   one.lead();
@@ -219,7 +219,7 @@ test('nobody is to lead who was not heard within an election timeout (thesis §3
   expect(alone.step(transfer()).transfers).toEqual(refused);
 });
 
-test('a target that is removed meanwhile ends a transfer: refused (§6)', () => {
+test('a transfer fails if its target is removed from the cluster (§6)', () => {
   const one = new LoneCore();
   one.lead();
   one.step(from('n2', acknowledge(1, 1)));

@@ -2,7 +2,7 @@ import { isVoter } from './configuration.ts';
 import { configurationOf, type CoreState, otherVoters, send, type Transfer } from './state.ts';
 import type { Input, NodeId, TransferEnd } from './types.ts';
 
-/** Somebody wants another leader. Thesis §3.10. */
+/** Starts a leadership transfer (thesis §3.10). */
 export function onTransfer(
   state: CoreState,
   { id, to: asked }: Extract<Input, { type: 'transfer' }>,
@@ -27,7 +27,7 @@ export function onTransfer(
   };
 }
 
-/** Of the voters that were heard within an election timeout who has most of the log; the last one heard. */
+/** Returns the recently seen voter with the highest match index; ties go to the latest contact. */
 function mostUpToDate(state: CoreState): NodeId | undefined {
   const sinceNs = state.nowNs - state.config.electionTimeout.minNs;
   return otherVoters(state)
@@ -36,7 +36,10 @@ function mostUpToDate(state: CoreState): NodeId | undefined {
     .toSorted((a, b) => b.matchIndex - a.matchIndex || b.heardNs - a.heardNs)[0]?.peer;
 }
 
-/** This leader leaves, and nobody need wait for an election timeout to notice. Thesis §3.10, §4.2.2. */
+/**
+ * Hands leadership over when the leader is removed, which saves an election timeout (thesis §3.10,
+ * §4.2.2).
+ */
 export function askSuccessor(state: CoreState): void {
   const to = mostUpToDate(state);
   const match = to === undefined ? undefined : state.progress.get(to)?.matchIndex;
@@ -44,7 +47,7 @@ export function askSuccessor(state: CoreState): void {
   timeoutNow(state, to);
 }
 
-/** At the end of every step, by whichever role, until it is known who leads or time is up. */
+/** Advances the transfer at the end of each step, in any role, until it has an outcome. */
 export function settleTransfer(state: CoreState): void {
   const { transfer } = state;
   if (transfer === undefined) return;
@@ -62,15 +65,15 @@ export function settleTransfer(state: CoreState): void {
 }
 
 /**
- * SAFETY (thesis §3.10, §6.4.1): from here on no lease in this term, whatever comes of it: the target
- * may hear this late, and its votes do not wait for a minimum election timeout.
+ * SAFETY (thesis §3.10, §6.4.1): the lease is void for the rest of this term. The target may
+ * receive TimeoutNow late, and its election bypasses the vote refusal period.
  */
 function timeoutNow(state: CoreState, to: NodeId): void {
   state.handedOverTerm = state.hard.term;
   send(state, to, { type: 'timeout-now', term: state.hard.term });
 }
 
-/** Undefined while it goes on. */
+/** Returns the outcome of the transfer, or undefined while it is in progress. */
 function endOf(
   state: CoreState,
   { id, to, term, deadlineNs, isAsked }: Transfer,
@@ -88,7 +91,9 @@ function endOf(
   return { id, type: 'refused', why };
 }
 
-/** It takes no proposals, and no read by its lease. */
+/**
+ * Whether a transfer is in progress or TimeoutNow was sent in this term. Either voids the lease.
+ */
 export function isHandingOver(state: CoreState): boolean {
   return state.transfer !== undefined || state.handedOverTerm === state.hard.term;
 }

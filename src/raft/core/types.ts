@@ -1,13 +1,13 @@
 import type { Brand } from '../../lib/brand.ts';
 import type { Configuration } from './configuration.ts';
 
-/** Election term, from 1; 0 before the first. Raft §5.1. */
+/** An election term, counted from 1; 0 before the first election (§5.1). */
 export type Term = Brand<number, 'Term'>;
 export function term(value: number): Term {
   return value as Term;
 }
 
-/** Position in the log, from 1; 0 stands before the first entry. Raft §5.3. */
+/** A log index, counted from 1; 0 is the position before the first entry (§5.3). */
 export type LogIndex = Brand<number, 'LogIndex'>;
 export function logIndex(value: number): LogIndex {
   return value as LogIndex;
@@ -24,39 +24,39 @@ export interface LogPosition {
 }
 
 /**
- * A `noop` starts a leader's term (§8); a `command` is the state machine's; a `configuration` says
- * who the members are from this entry on (§6), its data by `encodeConfiguration`.
+ * A `noop` starts a leader's term (§8), a `command` goes to the state machine, and a
+ * `configuration` changes the membership (§6; see `encodeConfiguration`).
  */
 export type EntryKind = 'noop' | 'command' | 'configuration';
 
 export interface Entry extends LogPosition {
   readonly kind: EntryKind;
-  /** Who asked, and which of their requests it is, when the request belongs to a session. */
+  /** The session id and sequence number, if the request belongs to a session. */
   readonly client?: { readonly id: number; readonly sequence: number };
   readonly data: Uint8Array;
 }
 
-/** What must survive a crash beside the log. Raft, Figure 2: persistent state. */
+/** The persistent state other than the log (Figure 2). */
 export interface HardState {
   readonly term: Term;
   readonly votedFor: NodeId | undefined;
 }
 
-/** RequestVote (§5.2); with `preVote` only a question: nothing changes when it is granted (thesis §9.6). */
+/** RequestVote (§5.2). Granting a pre-vote changes no state (thesis §9.6). */
 export interface RequestVote {
   readonly type: 'request-vote';
   readonly preVote: boolean;
   /** The candidate's term; for a pre-vote the term that it would start. */
   readonly term: Term;
   readonly lastLog: LogPosition;
-  /** The leader asked for this election itself: it is no disturbance. Thesis §3.10. */
+  /** Set for a leadership transfer, which bypasses the vote refusal period (thesis §3.10). */
   readonly transfer?: true;
 }
 
 export interface VoteResponse {
   readonly type: 'vote-response';
   readonly preVote: boolean;
-  /** The voter's term; for a granted pre-vote the term that was asked for. */
+  /** The voter's term; for a granted pre-vote the proposed term. */
   readonly term: Term;
   readonly granted: boolean;
 }
@@ -68,53 +68,53 @@ export interface AppendEntries {
   readonly prev: LogPosition;
   readonly entries: readonly Entry[];
   readonly leaderCommit: LogIndex;
-  /** The newest ReadIndex round of the leader; the answer carries it back. Thesis §6.4. */
+  /** The leader's newest heartbeat round, which the response echoes (thesis §6.4). */
   readonly round: number;
 }
 
 export interface AppendResponse {
   readonly type: 'append-response';
   readonly term: Term;
-  /** The round of the message that is answered: its sender was still leader for this node. */
+  /** The acknowledged heartbeat round, which confirms the sender's leadership. */
   readonly round: number;
   readonly result:
     | {
         readonly success: true;
-        /** The log equals the leader's up to here, *and* it is durable here. */
+        /** The last index that matches the leader's log *and* is durable on the follower. */
         readonly matchIndex: LogIndex;
       }
     | {
         readonly success: false;
         /** The index that did not match. */
         readonly prevIndex: LogIndex;
-        /** The follower's last position that may match: the leader goes on looking from there. */
+        /** The follower's last position that may match, from which the leader continues probing. */
         readonly hint: LogPosition;
       };
   /**
-   * For so long its sender refuses to depose the leader that it answers: leases are built on it (thesis
-   * §6.4.1). Nodes of older versions do not say it.
+   * The vote refusal period: how long the follower promises to reject other candidates. Leases rely
+   * on it (thesis §6.4.1). Older versions omit it.
    */
   readonly patienceNs?: number | undefined;
 }
 
-/** The leader asks its successor for an election at once. Thesis §3.10. */
+/** Makes the target of a leadership transfer start an election immediately (thesis §3.10). */
 export interface TimeoutNow {
   readonly type: 'timeout-now';
   readonly term: Term;
 }
 
-/** InstallSnapshot (§7): one piece of a snapshot, for a follower whose next entry is compacted away. */
+/** InstallSnapshot (§7): one snapshot chunk, for a follower whose next entry was compacted. */
 export interface InstallSnapshot {
   readonly type: 'install-snapshot';
   readonly term: Term;
-  /** The last position that the snapshot holds: `lastIncludedIndex`, `lastIncludedTerm`. */
+  /** The paper's `lastIncludedIndex` and `lastIncludedTerm`. */
   readonly last: LogPosition;
-  /** In force at that position. */
+  /** The configuration in effect at `last`. */
   readonly configuration: Configuration;
-  /** Where this piece belongs, in bytes. */
+  /** The byte offset of this chunk in the snapshot. */
   readonly offset: number;
   readonly data: Uint8Array;
-  /** This piece is the last one. */
+  /** Whether this is the last chunk. */
   readonly done: boolean;
 }
 
@@ -122,19 +122,19 @@ export interface SnapshotResponse {
   readonly type: 'snapshot-response';
   readonly term: Term;
   readonly last: LogPosition;
-  /** The follower has everything before this byte: the leader goes on from here. */
+  /** The byte offset from which the leader should continue. */
   readonly nextOffset: number;
-  /** It had all of it, and the checksums said that it is not what was written. */
+  /** Whether the complete snapshot failed its checksum verification. */
   readonly isDamaged: boolean;
 }
 
-/** A follower asks how far it must have applied to answer the reads that wait at it. Thesis §6.4. */
+/** A follower's request for the index that it must apply before serving its reads (thesis §6.4). */
 export interface ReadIndexRequest {
   readonly type: 'read-index';
   readonly term: Term;
-  /** Names the question for the follower; never used twice, not in another life either. */
+  /** The request id. A follower never reuses one, even after a restart. */
   readonly ask: number;
-  /** The leader's lease is enough. Thesis §6.4.1. */
+  /** Whether the leader may confirm the read by its lease (thesis §6.4.1). */
   readonly lease: boolean;
 }
 
@@ -142,9 +142,9 @@ export interface ReadIndexResponse {
   readonly type: 'read-index-response';
   readonly term: Term;
   readonly ask: number;
-  /** Undefined: who was asked does not lead, or leads no more. */
+  /** Undefined if the responding node is not the leader. */
   readonly readIndex: LogIndex | undefined;
-  /** No round was asked for it: the leader held its lease. */
+  /** Whether the leader confirmed the read by its lease instead of a heartbeat round. */
   readonly lease: boolean;
 }
 
@@ -164,11 +164,11 @@ export interface Envelope {
   readonly message: Message;
 }
 
-/** Names a proposal or a read between the core and whoever drives it. */
+/** Identifies a request between the core and its driver. */
 export type RequestId = number;
 
 export type Input =
-  /** Time has passed: deadlines may be due. */
+  /** Makes the core check its deadlines. */
   | { readonly type: 'tick' }
   | { readonly type: 'message'; readonly from: NodeId; readonly message: Message }
   | {
@@ -177,72 +177,71 @@ export type Input =
       readonly data: Uint8Array;
       readonly client?: { readonly id: number; readonly sequence: number };
     }
-  /** On any node that knows a leader. `lease`: the leader's lease is enough, where it holds one. */
+  /** A linearizable read on any node that knows a leader. `lease` allows a lease read. */
   | { readonly type: 'read'; readonly id: RequestId; readonly lease?: true }
-  /** Who is to vote from then on; everybody else leaves. Raft §6. */
+  /** Sets the voters; all other members are removed (§6). */
   | {
       readonly type: 'change-configuration';
       readonly id: RequestId;
       readonly voters: readonly NodeId[];
       readonly addresses: ReadonlyMap<NodeId, string>;
     }
-  /** To hand the leadership over; to whoever has most of the log, where nobody is named. Thesis §3.10. */
+  /** Transfers leadership, by default to the most up-to-date voter (thesis §3.10). */
   | { readonly type: 'transfer'; readonly id: RequestId; readonly to: NodeId | undefined }
-  /** Entries up to here are in a durable snapshot of this node: its log need not keep them. Raft §7. */
+  /** A durable local snapshot covers the entries up to `upTo`, so they can be discarded (§7). */
   | { readonly type: 'compact'; readonly upTo: LogIndex }
-  /** A leader's snapshot, of which `Ready.chunks` gave the pieces, is whole and durable here. Raft §7. */
+  /** A snapshot from the leader, received through `Ready.chunks`, is complete and durable (§7). */
   | {
       readonly type: 'snapshot-received';
       readonly last: LogPosition;
       readonly configuration: Configuration;
     }
-  /** What Readys asked to persist, up to the one that gave this number, is durable. */
+  /** All writes up to this `Ready.write` number are durable. */
   | { readonly type: 'synced'; readonly write: number }
-  /** What was sent to this peer lately may be lost. */
+  /** Recent messages to this peer may have been lost. */
   | { readonly type: 'disconnected'; readonly peer: NodeId };
 
-/** What became of a request to change the configuration, as far as this node decides it. */
+/** The local outcome of a membership change request. */
 export type ChangeProgress =
   /**
-   * Stands in this leader's log as the entry that decides: `C_old,new`, or a configuration of the same
-   * voters. Where it is committed the change is made, by whoever leads then; where another entry is
-   * committed at its index, never.
+   * The leader appended the deciding entry (`C_old,new`, unless the voters are unchanged). The
+   * change happens if and only if that entry commits.
    */
   | ({ readonly type: 'appended'; readonly id: RequestId } & LogPosition)
-  /** No entry was appended that lets anybody else vote, and none will be. */
+  /** The voters were not changed and will not be changed by this request. */
   | { readonly type: 'refused'; readonly id: RequestId; readonly why: ChangeRefusal };
 
 export type ChangeRefusal =
   | 'not-leader'
-  /** Another change is not committed yet, or new members of one are still catching up. */
+  /** Another change is uncommitted, or its new members are still catching up. */
   | 'change-under-way'
-  /** A leader that has committed nothing in its term does not know what is committed. */
+  /** The leader has not yet committed an entry of its term. */
   | 'too-early'
-  /** Nobody would vote, or somebody twice. */
+  /** The voter list is empty or has duplicates. */
   | 'bad-voters'
-  /** New members did not catch up in time. */
+  /** The new members did not catch up in time. */
   | 'behind'
-  /** A majority of those who are to vote does not answer: they could decide nothing, not even this. */
+  /** No majority of the new voters responded, so the new configuration could not commit. */
   | 'unheard'
-  /** This node leads no more, and the change had not begun. */
+  /** The node lost leadership before it appended the deciding entry. */
   | 'leadership-lost';
 
-/** What to do about the stored log as a whole, before `entries`. Raft §7. */
+/** A compaction or replacement of the stored log, which precedes `entries` (§7). */
 export interface LogChange {
   /**
-   * `compacted`: what is up to the base need not be kept. `replaced`: nothing that was stored before
-   * counts any more, whatever its index; all that the log holds is in `entries`.
+   * `compacted`: entries up to the base may be discarded. `replaced`: all stored entries are
+   * obsolete, and `entries` contains the whole log.
    */
   readonly type: 'compacted' | 'replaced';
   readonly base: LogPosition;
-  /** In force at the base. */
+  /** The configuration in effect at the base. */
   readonly configuration: Configuration;
 }
 
-/** A follower whose next entry is compacted away here. */
+/** A follower whose next entry was compacted. */
 export interface SnapshotNeed {
   readonly to: NodeId;
-  /** It has everything up to here: an older snapshot brings it nothing. */
+  /** The follower's match index. Only a snapshot beyond it is useful. */
   readonly matchIndex: LogIndex;
 }
 
@@ -252,66 +251,71 @@ export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 export interface ConfirmedRead {
   readonly id: RequestId;
   readonly readIndex: LogIndex;
-  /** By this node's own lease, which ends then: to be looked at again right before the answer. */
+  /** For a lease read, the expiry of this node's lease. Check it again just before responding. */
   readonly leaseEndNs?: number;
 }
 
-/** What came of a transfer of leadership. */
+/** The outcome of a leadership transfer. */
 export type TransferEnd = {
   readonly id: RequestId;
 } & (
   | { readonly type: 'done'; readonly leader: NodeId }
-  /** The target does not lead, and will not because of this. */
+  /** The target is not the leader and will not become leader through this transfer. */
   | { readonly type: 'refused'; readonly why: string }
-  /** The target was asked to stand, and nothing was heard of it. */
+  /** The target was sent TimeoutNow, but no new leader is known. */
   | { readonly type: 'unknown'; readonly why: string }
 );
 
-/** A message that cannot be true, given what is committed here; it had no effect on the log. */
+/** A message that was ignored because it contradicts a committed entry. */
 export interface Rejected {
   readonly from: NodeId;
   readonly reason: string;
 }
 
 /**
- * What the shell has to do after a step: send `messages` and start to persist, in any order, then apply
- * `committed`, and answer; send `messagesAfterSync` once everything persisted so far is durable.
+ * The work that the driver must do after a step: send `messages` and start persisting, in any
+ * order; then apply `committed` and respond to clients. `messagesAfterSync` are sent once all
+ * writes so far are durable.
  */
 export interface Ready {
   readonly hardState: HardState | undefined;
-  /** To be persisted; the first one may lie inside the log and then replaces all from there. */
+  /**
+   * Entries to persist. If the first index is already in the log, they replace the log from there.
+   */
   readonly entries: readonly Entry[];
-  /** To be persisted in front of `entries`, together with them. */
+  /** Must be persisted before `entries`, in the same write. */
   readonly logChange?: LogChange | undefined;
-  /** Names this write of `entries`, for `synced`; undefined when there are none. */
+  /** The write number to pass to `synced`; undefined if the log did not change. */
   readonly write: number | undefined;
   readonly messages: readonly Envelope[];
   readonly messagesAfterSync: readonly Envelope[];
   readonly committed: readonly Entry[];
-  /** The state of this snapshot, which was received, takes the place of the state machine's, before `committed`. */
+  /**
+   * A received snapshot whose state must replace the state machine's before `committed` is applied.
+   */
   readonly installed?: LogPosition | undefined;
-  /** Pieces of the leader's snapshot, to be stored and answered. */
+  /** Snapshot chunks from the leader, which the driver stores and acknowledges. */
   readonly chunks: readonly { readonly from: NodeId; readonly chunk: InstallSnapshot }[];
-  /** Leader: to whom a snapshot is to be sent; nobody else needs one any more. */
+  /** Leader: all followers that currently need a snapshot. */
   readonly needSnapshot: readonly SnapshotNeed[];
-  /** Proposals that stand in this leader's log now. Whether they commit is another matter. */
+  /** Proposals that the leader appended to its log. They may or may not commit. */
   readonly accepted: readonly (LogPosition & { readonly id: RequestId })[];
-  /** Proposals that were not appended anywhere: certainly without effect. */
+  /** Proposals that were not appended and therefore have no effect. */
   readonly refused: readonly RequestId[];
   readonly reads: readonly ConfirmedRead[];
-  /** Reads that found no leader, or whose leader was lost before it answered. */
+  /** Reads rejected because there was no leader or the leader was lost. */
   readonly refusedReads: readonly RequestId[];
-  /** Transfers of leadership that ended. */
+  /** The leadership transfers that ended in this step. */
   readonly transfers: readonly TransferEnd[];
-  /** To whom this node hands its leadership over: it takes no proposals until it is known who leads. */
+  /** The target of the leadership transfer in progress, during which proposals are rejected. */
   readonly transferee: NodeId | undefined;
-  /** Of requests to change the configuration, in order. */
+  /** The outcomes of membership change requests, in order. */
   readonly changes: readonly ChangeProgress[];
-  /** In force: the last one in the log, committed or not. Another object when it is another one. */
+  /** The latest configuration in the log, committed or not. A change gives a new object. */
   readonly configuration: Configuration;
-  /** Of its entry; the log's base when it is older. */
+  /** The index of the configuration's entry, or the log base if that entry was compacted. */
   readonly configurationIndex: LogIndex;
-  /** Empty among nodes that do not lie. */
+  /** Always empty unless a node is faulty. */
   readonly rejected: readonly Rejected[];
   readonly role: Role;
   readonly term: Term;
@@ -319,6 +323,6 @@ export interface Ready {
   readonly commitIndex: LogIndex;
   readonly firstIndex: LogIndex;
   readonly lastIndex: LogIndex;
-  /** When `tick` is due next, on the clock of `now`. */
+  /** The time at which the next `tick` is due. */
   readonly deadlineNs: number;
 }

@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Starts on whatever directory it is given. */
+/** A node starts from any data directory, even that of another node. */
 export const anyDirectory: Defect = {
   name: 'any-directory',
   source: 'Raft Figure 2 (persistent state)',
-  clientSees: "an acknowledged write is gone after a node was started on another one's disk",
+  clientSees: "an acknowledged write is lost after a node starts from another node's disk",
   breaks: 'safety',
   sought: { faults: ['copied-directory'] },
   rules: { isOwnDirectory: () => true },

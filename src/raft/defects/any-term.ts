@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Takes over whatever term it hears of. */
+/** A node adopts any term that it receives, however large. */
 export const anyTerm: Defect = {
   name: 'any-term',
   source: 'Raft §5.1',
-  clientSees: 'nobody can be elected any more after one message with an absurd term',
+  clientSees: 'no leader can be elected after one message with a huge term',
   breaks: 'liveness',
   sought: { faults: ['absurd-term'] },
   rules: { furthestTerm: () => Infinity },

@@ -1,10 +1,13 @@
 import type { Defect } from './defect.ts';
 
-/** A change of members still waits when a snapshot took the place of its entry: the next one passes for it. */
+/**
+ * A membership change stays pending after a snapshot covers its entry, and the next change is
+ * mistaken for it.
+ */
 export const changeConfirmedAfterSnapshot: Defect = {
   name: 'change-confirmed-after-snapshot',
   source: 'Raft §6, §7',
-  clientSees: 'a change of members is confirmed that was never made',
+  clientSees: 'a membership change that never happened is reported as successful',
   breaks: 'safety',
   sought: { changesMembers: true, compactsOften: true },
   rules: { hidesOutcome: () => false },

@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Begins to change members though those who are to vote do not answer. */
+/** A leader starts a membership change although the new voters do not respond. */
 export const changeWithoutQuorum: Defect = {
   name: 'change-without-quorum',
   source: 'Raft §6; etcd',
-  clientSees: 'nobody serves after a change of members was asked for, though a quorum is up',
+  clientSees: 'the cluster is unavailable after a membership change request, although a quorum is up',
   breaks: 'liveness',
   sought: { changesMembers: true },
   rules: { canDecide: () => true },

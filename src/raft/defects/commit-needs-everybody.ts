@@ -2,11 +2,11 @@ import { allVoters } from '../core/configuration.ts';
 import { logIndex } from '../core/types.ts';
 import type { Defect } from './defect.ts';
 
-/** Commits only what all nodes have. */
+/** A leader commits only entries that all voters have. */
 export const commitNeedsEverybody: Defect = {
   name: 'commit-needs-everybody',
   source: 'Raft §5.3',
-  clientSees: 'no write is answered while one node is down',
+  clientSees: 'no write succeeds while one node is down',
   breaks: 'liveness',
   rules: {
     leaderCommitIndex: ({ configuration, matchIndex, commitIndex }) =>

@@ -2,23 +2,25 @@ import { PAPER_RULES, type Rules } from '../core/rules.ts';
 import type { Disk, Network } from '../driver/ports.ts';
 import { STATE_RULES, type StateRules } from '../kv/state-rules.ts';
 
-/** A bug planted on purpose: one rule of Raft or of the state machine, or one port, replaced. */
+/** A deliberately planted bug, which replaces a Raft rule, a state machine rule or a port. */
 export interface Defect {
-  /** Kebab-case; the name it is asked for by. */
+  /** The kebab-case name by which users select the defect. */
   readonly name: string;
-  /** The section whose rule is broken, and systems that had the bug. */
+  /** The paper section of the broken rule, and real systems that had the bug. */
   readonly source: string;
-  /** What can come of it for clients, one sentence. */
+  /** The symptom that clients can observe, in one sentence. */
   readonly clientSees: string;
-  /** `liveness`: histories stay linearizable, but the cluster does not serve. */
+  /** With `liveness`, histories stay linearizable but the cluster becomes unavailable. */
   readonly breaks: 'safety' | 'liveness';
-  /** In place of the rules of the same names; everything else is the paper's. */
+  /** Overrides for individual rules. */
   readonly rules?: Partial<Rules>;
   readonly stateRules?: Partial<StateRules>;
-  /** In place of the disk, or the network, of each node. */
+  /** Wrappers for the disk and the network of each node. */
   readonly disk?: (disk: Disk) => Disk;
   readonly network?: (network: Network) => Network;
-  /** What the simulator's runs have in common, where few would touch what is broken. */
+  /**
+   * Constraints on simulator scenarios, for a defect that random scenarios would rarely trigger.
+   */
   readonly sought?: {
     readonly workload?: string;
     readonly nodes?: number;
@@ -29,17 +31,17 @@ export interface Defect {
     readonly isFar?: true;
     readonly syncsLazily?: true;
     readonly boundsLog?: true;
-    /** Sorts of faults that come everywhere. */
+    /** Fault kinds that every scenario includes. */
     readonly faults?: readonly string[];
   };
   /**
-   * The flags of `gong run` under which clients see it within a minute; undefined where it takes the
-   * simulator's invariants, or its luck.
+   * The `gong run` flags that expose the defect to clients within a minute. Undefined if only the
+   * simulator finds it.
    */
   readonly seenWith?: string;
 }
 
-/** What a node with this defect runs by. */
+/** Returns the rules of a node that has this defect. */
 export function rulesOf({ rules, stateRules }: Defect): {
   readonly rules: Rules;
   readonly stateRules: StateRules;

@@ -28,7 +28,7 @@ function between(...nodes: readonly NodeId[]): (flight: Flight) => boolean {
   return ({ from, to }) => nodes.includes(from) && nodes.includes(to);
 }
 
-/** n1 and n2 have the pre-votes of n3 and ask for its vote in term 1. */
+/** n1 and n2 have the pre-vote of n3 and request its vote in term 1. */
 function twoCandidates(rules: Rules): TestNetwork {
   const network = new TestNetwork({ size: 3, seed: 1, rules });
   network.nowNs += ELECTION_NS.maxNs;
@@ -51,7 +51,7 @@ function leadersOfOneTerm(network: TestNetwork): boolean {
   return new Set(terms).size < terms.length;
 }
 
-/** A leader, and both followers, all with the same log on their disks. */
+/** Returns a three-node cluster in which all nodes have the same durable log. */
 function settledThree(rules: Rules): {
   readonly network: TestNetwork;
   readonly leader: TestNode;
@@ -64,7 +64,7 @@ function settledThree(rules: Rules): {
   return { network, leader, followers: [first, second] };
 }
 
-/** The two elect one of themselves; what they apply from index 1 on. */
+/** Lets the two nodes elect a leader between them and returns it. */
 function electedBy(network: TestNetwork, ...two: readonly [NodeId, NodeId]): TestNode {
   const isLeading = (): boolean => network.leaders.some(({ id }) => two.includes(id));
   network.flights = [];
@@ -79,7 +79,9 @@ function electedBy(network: TestNetwork, ...two: readonly [NodeId, NodeId]): Tes
 const has = ({ applied }: TestNode, id: number): boolean =>
   applied.some(({ kind, data }) => kind === 'command' && data[0] === id);
 
-/** By the defect's name: the shortest schedule that breaks its rule; true when it did break. */
+/**
+ * The shortest schedule that exposes each defect. A schedule returns true if safety was violated.
+ */
 const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
   'vote-twice'(rules) {
     const network = twoCandidates(rules);
@@ -95,14 +97,15 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     expect(network.node('n1').ready.role).toBe('leader');
     network.crash(n3);
     network.restart(n3);
-    // So soon after a start it votes for nobody.
+    // Skip the vote refusal period that follows a restart.
     network.nowNs += ELECTION_NS.minNs;
     askForVote(network, n2);
     return leadersOfOneTerm(network);
   },
 
   'commit-old-term'(rules) {
-    // S1 led term 2 and reached S2; S5 led term 3 and reached nobody; S1 leads term 4 now.
+    // S1 led term 2 and replicated to S2; S5 led term 3 and replicated nothing; S1 now leads term
+    // 4.
     const inTerm3 = { term: term(3), votedFor: undefined };
     const network = new TestNetwork({
       size: 5,
@@ -117,7 +120,7 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     network.settle(({ to, message }) => to !== n5 && isVoting(message));
     const first = network.node('n1');
     expect(first.ready).toMatchObject({ role: 'leader', term: 4 });
-    // Its entry of term 2 reaches a third server, its own of term 4 nobody.
+    // The entry of term 2 reaches a third server, but the entry of term 4 reaches none.
     network.advance(HEARTBEAT_NS);
     network.settle(
       (flight) =>
@@ -126,7 +129,7 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
           flight.message.entries.every((entry) => entry.term < 4)),
     );
     expect(network.node('n3').disk.entries.map((entry) => entry.term)).toEqual([1, 2]);
-    // The first time S5 only learns of term 4.
+    // In the first attempt S5 only learns about term 4.
     for (let attempt = 1; attempt <= 2; attempt++) {
       network.nowNs += ELECTION_NS.maxNs;
       network.step('n5', { type: 'tick' });
@@ -153,7 +156,7 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
   'stale-leader-read'(rules) {
     const { network, leader, followers } = settledThree(rules);
     const written = leader.applied.length;
-    // The answers to its last heartbeat take long: it believes that it is heard.
+    // The heartbeat responses are delayed, so the leader believes that it still has a quorum.
     network.advance(HEARTBEAT_NS);
     const heardNs = network.nowNs;
     network.deliverAll();
@@ -172,7 +175,7 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     network.settle(between(...followers));
     expect(has(candidate, 7), 'a write is acknowledged').toBe(true);
     const { role, reads } = network.step(leader.id, { type: 'read', id: 1 });
-    expect(role, 'it does not know yet').toBe('leader');
+    expect(role, 'the old leader has not noticed the election').toBe('leader');
     return reads.some(({ readIndex }) => readIndex === written);
   },
 
@@ -194,19 +197,19 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
 };
 
 const SCHEDULED = Object.keys(SCHEDULES).map((name) =>
-  defined(DEFECTS.get(name), `there is a defect ${name}`),
+  defined(DEFECTS.get(name), `unknown defect ${name}`),
 );
 
 test.each(SCHEDULED)(
-  '$name breaks its rule by a schedule that the rule of the paper withstands ($source)',
+  'a fixed schedule violates safety with the defect $name, but not with the correct rules ($source)',
   ({ name, rules }) => {
     const schedule = defined(SCHEDULES[name], `a schedule for ${name}`);
     expect(schedule({ ...PAPER_RULES, ...rules }), 'with the defect').toBe(true);
-    expect(schedule(PAPER_RULES), 'with the rules of the paper').toBe(false);
+    expect(schedule(PAPER_RULES), 'with the correct rules').toBe(false);
   },
 );
 
-test('each planted defect is found by its name and says what it replaces', () => {
+test('every planted defect is registered under its kebab-case name and overrides something', () => {
   for (const [name, defect] of DEFECTS) {
     expect(name).toMatch(/^[a-z]+(-[a-z]+)*$/);
     expect(defect.name).toBe(name);

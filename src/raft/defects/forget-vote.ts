@@ -1,6 +1,6 @@
 import type { Defect } from './defect.ts';
 
-/** Knows its term after a restart, but not whom it voted for in it. */
+/** A restarted node remembers its term but forgets its vote. */
 export const forgetVote: Defect = {
   name: 'forget-vote',
   source: 'Raft §5.2, Figure 2 (persistent state); camunda#5356, hazelcast PR#16643',

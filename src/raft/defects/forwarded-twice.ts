@@ -1,7 +1,7 @@
 import { decodePeerMessage } from '../driver/peer-message.ts';
 import type { Defect } from './defect.ts';
 
-/** A follower hands a write on to the leader twice. */
+/** A follower forwards each write to the leader twice. */
 export const forwardedTwice: Defect = {
   name: 'forwarded-twice',
   source: 'Raft §8; redisraft#13, jetcd#1444',

@@ -55,7 +55,9 @@ import { writeWithoutSession } from './write-without-session.ts';
 
 export type { Defect } from './defect.ts';
 
-/** Every planted bug by its name. They let the suite show that it finds what it is built to find. */
+/**
+ * All planted defects by name. They show that the suite detects the bugs that it is built to find.
+ */
 export const DEFECTS: ReadonlyMap<string, Defect> = new Map(
   [
     voteTwice,

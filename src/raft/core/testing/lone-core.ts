@@ -9,10 +9,10 @@ import { type Input, type Message, nodeId, type Ready, term } from '../types.ts'
 import { from, vote } from './messages.ts';
 import { ELECTION_NS, HEARTBEAT_NS } from './network.ts';
 
-/** That a lone core belongs to, unless it is told of another one. */
+/** The default configuration of a `SingleCore`. */
 export const CLUSTER: Configuration = makeConfiguration(['n1', 'n2', 'n3'].map(nodeId));
 
-/** One core, `n1` of three, and the clock that it is stepped by. */
+/** A test fixture with a single core, `n1` of three, and a manual clock. */
 export class LoneCore {
   readonly core: RaftCore;
   nowNs = 0;
@@ -58,21 +58,21 @@ export class LoneCore {
     return this.step({ type: 'tick' });
   }
 
-  /** Everything that was written is durable. */
+  /** Makes all writes durable. */
   sync(): Ready {
     return this.step({ type: 'synced', write: this.ready.write ?? Infinity });
   }
 
-  /** Leads the term after its last, with `n2`'s votes; its own entries are durable. */
+  /** Wins the next term with the vote of `n2` and syncs the no-op entry. */
   lead(): Ready {
     this.pass(ELECTION_NS.maxNs);
     this.step(from('n2', vote(this.ready.term + 1, true, true)));
     this.step(from('n2', vote(this.ready.term, true)));
-    assert(this.ready.role === 'leader', 'two of three elect it');
+    assert(this.ready.role === 'leader', 'two of three votes must elect the node');
     return this.sync();
   }
 
-  /** What the last step sent to this server. */
+  /** Returns the messages that the last step sent to the node. */
   to(name: string): Message[] {
     return this.ready.messages.flatMap((one) => (one.to === nodeId(name) ? [one.message] : []));
   }

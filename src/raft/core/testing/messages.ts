@@ -15,17 +15,16 @@ import {
 } from '../types.ts';
 import { ELECTION_NS } from './network.ts';
 
-/** A message from that server arrives. */
 export function from(sender: string, message: Message): Input {
   return { type: 'message', from: nodeId(sender), message };
 }
 
-/** A client asks for a command whose data is its number. */
+/** Returns a proposal whose data is its id. */
 export function command(id: number): Input {
   return { type: 'propose', id, data: Uint8Array.of(id) };
 }
 
-/** These followers have everything up to `match`, and answer the newest round that they were sent. */
+/** Returns acknowledgements of index `match` and of the latest round from the named followers. */
 export function answersOf(
   one: { readonly ready: Ready },
   match: number,
@@ -39,7 +38,6 @@ export function answersOf(
   });
 }
 
-/** A client asks for these voters. */
 export function change(id: number, ...voters: readonly string[]): Input {
   const named = voters.map((voter) => nodeId(voter));
   return { type: 'change-configuration', id, voters: named, addresses: new Map() };
@@ -90,7 +88,7 @@ export function acknowledge(at: number, matchIndex: number, round = 0): AppendRe
   };
 }
 
-/** The beginning of a snapshot, of which more is to come. */
+/** Returns the first chunk of a multi-chunk snapshot. */
 export function installSnapshot(
   at: number,
   last: LogPosition,

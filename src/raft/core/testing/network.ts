@@ -29,18 +29,17 @@ interface Write {
   readonly hardState: HardState | undefined;
   readonly entries: readonly Entry[];
   readonly number: number | undefined;
-  /** Messages that leave when this is durable. */
+  /** Messages to send once this write is durable. */
   readonly envelopes: readonly Envelope[];
 }
 
-/** One core with a disk whose writes complete when the test says so. */
+/** A core with a disk whose writes become durable only when the test syncs it. */
 export interface TestNode {
   readonly id: NodeId;
   core: RaftCore;
   ready: Ready;
-  /** Durable. */
   disk: { hardState: HardState; entries: Entry[] };
-  /** Written, not durable: a crash loses them. */
+  /** Unsynced writes, which a crash loses. */
   writes: Write[];
   applied: Entry[];
   isUp: boolean;
@@ -56,11 +55,11 @@ type Pipeline = Pick<CoreConfig, 'maxEntriesPerAppend' | 'maxInflightAppends'>;
 
 type Elections = Pick<CoreConfig, 'preVote' | 'checkQuorum' | 'leaseDriftPpm'>;
 
-/** Cores on a clock, disks and a network that a test drives step by step. */
+/** A cluster of cores whose clock, disks and network a test drives step by step. */
 export class TestNetwork {
   nowNs = 0;
   readonly nodes: ReadonlyMap<NodeId, TestNode>;
-  /** Messages under way, oldest first. */
+  /** Messages in flight, oldest first. */
   flights: Flight[] = [];
   readonly #rules: Rules;
   readonly #electionTimeout: typeof ELECTION_NS;
@@ -71,16 +70,16 @@ export class TestNetwork {
   readonly #onReady: (node: TestNode, ready: Ready) => void;
 
   constructor(options: {
-    /** Of the nodes that the cluster begins with. */
+    /** The number of initial members. */
     readonly size: number;
-    /** So many more start empty, members of nothing. */
+    /** The number of additional nodes that start empty, outside the cluster. */
     readonly spares?: number;
     readonly seed: string | number;
     readonly rules?: Rules;
     readonly electionTimeout?: typeof ELECTION_NS;
     readonly pipeline?: Partial<Pipeline>;
     readonly elections?: Partial<Elections>;
-    /** Entries that stand on each node's disk at the start, by node name. */
+    /** The initial log of each node, by node name. */
     readonly logs?: Readonly<Record<string, readonly Entry[]>>;
     readonly hardStates?: Readonly<Record<string, HardState>>;
     readonly onReady?: (node: TestNode, ready: Ready) => void;
@@ -118,12 +117,12 @@ export class TestNetwork {
       });
     }
     this.nodes = nodes;
-    // They have run for so long that they may vote.
+    // Skip the vote refusal period that follows startup.
     this.nowNs = this.#electionTimeout.minNs;
   }
 
   node(name: string): TestNode {
-    return defined(this.nodes.get(nodeId(name)), `there is no ${name}`);
+    return defined(this.nodes.get(nodeId(name)), `unknown node ${name}`);
   }
 
   get leaders(): readonly TestNode[] {
@@ -146,7 +145,7 @@ export class TestNetwork {
     return ready;
   }
 
-  /** Everything written on this node becomes durable. */
+  /** Makes all writes of the node durable. */
   sync(name: string): void {
     const node = this.node(name);
     const writes = node.writes;
@@ -163,7 +162,7 @@ export class TestNetwork {
     if (number !== undefined) this.step(name, { type: 'synced', write: number });
   }
 
-  /** The node's log as it has it in memory: what is durable, and what is being written. */
+  /** Returns the node's in-memory log, including unsynced entries. */
   logOf(name: string): readonly Entry[] {
     const { disk, writes } = this.node(name);
     const log = [...disk.entries];
@@ -174,7 +173,6 @@ export class TestNetwork {
     return log;
   }
 
-  /** Loses what was not durable. */
   crash(name: string): void {
     const node = this.node(name);
     node.isUp = false;
@@ -196,18 +194,17 @@ export class TestNetwork {
     this.step(flight.to, { type: 'message', from: flight.from, message: flight.message });
   }
 
-  /** Those under way now that `chosen` picks arrive; the others stay under way. */
+  /** Delivers the in-flight messages that `chosen` selects and leaves the others in flight. */
   deliverAll(chosen: (flight: Flight) => boolean = () => true): void {
     for (const flight of this.flights.filter(chosen)) this.deliver(flight);
   }
 
-  /** Time passes for everybody. */
   advance(ns: number): void {
     this.nowNs += ns;
     for (const node of this.nodes.values()) if (node.isUp) this.step(node.id, { type: 'tick' });
   }
 
-  /** Delivers and syncs until nothing is under way; `isOpen` says which messages arrive. */
+  /** Delivers and syncs until nothing is in flight. Messages that `isOpen` rejects are dropped. */
   settle(isOpen: (flight: Flight) => boolean = () => true): void {
     for (let round = 0; round < 10_000; round++) {
       for (const node of this.nodes.values()) if (node.writes.length > 0) this.sync(node.id);
@@ -216,23 +213,22 @@ export class TestNetwork {
       if (isOpen(flight)) this.deliver(flight);
       else this.flights.shift();
     }
-    throw new Error('the network does not come to rest');
+    throw new Error('the network did not become idle');
   }
 
-  /** Time passes in small steps, with everything delivered in between, until `isDone`. */
+  /** Advances time in small steps, delivering all messages in between, until `isDone` holds. */
   runUntil(isDone: () => boolean, isOpen?: (flight: Flight) => boolean): void {
     for (let round = 0; round < 1000; round++) {
       this.settle(isOpen);
       if (isDone()) return;
       this.advance(50 * MS);
     }
-    throw new Error('it did not come to that within 50 s');
+    throw new Error('the condition did not hold within 50 s of simulated time');
   }
 
-  /** One node becomes leader, everybody follows. */
   elect(): TestNode {
     this.runUntil(() => this.leaders.length === 1);
-    return defined(this.leaders[0], 'there is one');
+    return defined(this.leaders[0], 'a leader must have been elected');
   }
 
   #boot(
@@ -262,7 +258,7 @@ export class TestNetwork {
   }
 }
 
-/** A log of empty commands with these terms, from index 1. */
+/** Returns a log of commands with the given terms, starting at index 1. */
 export function logOf(...terms: readonly number[]): Entry[] {
   return terms.map((value, i) => ({
     index: logIndex(i + 1),
