@@ -104,7 +104,7 @@ export class SessionClient implements Client {
     this.#session ??= await this.#open(endNs);
     const id = this.#session;
     // The write was never sent, so it definitely failed.
-    if (id === undefined) return { type: 'refused', error: 'timed out opening a session' };
+    if (id === undefined) return { type: 'refused', error: 'no session could be opened in time' };
     const ended = await this.#repeat(call, { id, sequence: this.#sequence++ }, endNs);
     if (ended.type === 'refused' && ended.reason === 'session') this.#session = undefined;
     return ended;

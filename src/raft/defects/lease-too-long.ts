@@ -1,14 +1,14 @@
 import type { Defect } from './defect.ts';
 
-/** Its lease lasts for longer than others wait before they elect another leader. */
+/** A lease lasts longer than the followers wait before they elect a new leader. */
 export const leaseTooLong: Defect = {
   name: 'lease-too-long',
   source: 'thesis §6.4.1; Consul 2014 (aphyr.com/posts/316)',
-  clientSees: 'a lease read returns an older value than was acknowledged before it began',
+  clientSees: 'a lease read returns a stale value',
   breaks: 'safety',
   sought: { readsByLease: true },
   rules: {
-    // A leader that is heard no more would give up before its lease ends.
+    // Otherwise a partitioned leader would step down before its lease expires.
     mustStepDown: ({ nowNs, quorumHeardNs, electionTimeoutNsMin }) =>
       nowNs - quorumHeardNs >= 3 * electionTimeoutNsMin,
     leaseEndNs: ({ sentNs, patienceNs }) => sentNs + 3 * patienceNs,

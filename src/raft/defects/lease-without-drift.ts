@@ -1,11 +1,11 @@
 import type { Defect } from './defect.ts';
 
-/** Believes that all clocks run alike. */
+/** A lease does not allow for clock drift. */
 export const leaseWithoutDrift: Defect = {
   name: 'lease-without-drift',
   source: 'thesis §6.4.1',
   clientSees:
-    'a lease read returns an older value than was acknowledged before it began, where clocks differ',
+    'a lease read returns a stale value when clocks drift',
   breaks: 'safety',
   sought: { readsByLease: true },
   rules: {

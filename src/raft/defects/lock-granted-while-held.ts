@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Grants a lock without a look at who has it. */
+/** The state machine grants a lock that is already held. */
 export const lockGrantedWhileHeld: Defect = {
   name: 'lock-granted-while-held',
   source: 'Chubby (Burrows 2006) §2.4; etcd#11456',
-  clientSees: 'two clients hold a lock at a time',
+  clientSees: 'two clients hold the same lock at the same time',
   breaks: 'safety',
   sought: { workload: 'lock' },
   stateRules: { mayAcquire: () => true },

@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Takes a number whose answer it has forgotten for a new one. */
+/** A session treats a sequence number whose response it has discarded as new. */
 export const numberForgotten: Defect = {
   name: 'number-forgotten',
   source: 'thesis §6.3',
-  clientSees: 'a write that was sent again takes effect a second time',
+  clientSees: 'a retried write takes effect twice',
   breaks: 'safety',
   sought: { workload: 'sessions' },
   stateRules: { isPastNumber: () => false },

@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Begins to change members while another change is under way. */
+/** A leader starts a membership change while another one is in progress. */
 export const overlappingChanges: Defect = {
   name: 'overlapping-changes',
   source: 'Raft §6, thesis §4.1; openraft PR#2051, etcd#12359',
-  clientSees: 'an acknowledged write is gone after two changes of members',
+  clientSees: 'an acknowledged write is lost after two membership changes',
   breaks: 'safety',
   rules: { mayBeginChange: () => true },
 };

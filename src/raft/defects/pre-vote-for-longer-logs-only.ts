@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Refuses a pre-vote to whoever has not more than itself. */
+/** A node grants a pre-vote only to a candidate with a strictly longer log. */
 export const preVoteForLongerLogsOnly: Defect = {
   name: 'pre-vote-for-longer-logs-only',
   source: 'thesis §9.6; hashicorp/raft PR#605',
-  clientSees: 'nobody serves once the first leader is gone, though a quorum is up',
+  clientSees: 'the cluster is unavailable after the first leader fails, although a quorum is up',
   breaks: 'liveness',
   rules: {
     mayGrantPreVote: ({ ownLog, candidateLog }) =>

@@ -1,11 +1,11 @@
 import { hasQuorum } from '../core/configuration.ts';
 import type { Defect } from './defect.ts';
 
-/** Takes the answer to an earlier question for that to this one. */
+/** A leader confirms a read with responses to the previous heartbeat round. */
 export const readByEarlierRound: Defect = {
   name: 'read-by-earlier-round',
   source: 'thesis §6.4; etcd#20418, d-engine#381',
-  clientSees: 'a read returns an older value than was acknowledged before it began',
+  clientSees: 'a read returns a stale value',
   breaks: 'safety',
   rules: {
     isReadConfirmed: ({ configuration, round, acknowledgedRound }) =>

@@ -1,11 +1,11 @@
 import { allVoters } from '../core/configuration.ts';
 import type { Defect } from './defect.ts';
 
-/** Serves a read only when all nodes have heard its leader. */
+/** A leader confirms a read only after all voters have responded. */
 export const readsNeedEverybody: Defect = {
   name: 'reads-need-everybody',
   source: 'thesis §6.4; etcd#22214',
-  clientSees: 'no read is answered while one node is down',
+  clientSees: 'no read succeeds while one node is down',
   breaks: 'liveness',
   rules: {
     isReadConfirmed: ({ configuration, round, acknowledgedRound }) =>

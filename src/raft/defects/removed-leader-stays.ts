@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Leads on in a cluster that it has left. */
+/** A leader stays in office after its removal is committed. */
 export const removedLeaderStays: Defect = {
   name: 'removed-leader-stays',
   source: 'Raft §6',
-  clientSees: 'writes are answered late or never by a leader that is no member any more',
+  clientSees: 'a removed leader responds to writes late or never',
   breaks: 'safety',
   rules: { mustLeave: () => false },
 };

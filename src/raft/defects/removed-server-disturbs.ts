@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Stands for election when it is no member any more, and is listened to. */
+/** A removed node keeps campaigning, and the other nodes grant its requests. */
 export const removedServerDisturbs: Defect = {
   name: 'removed-server-disturbs',
   source: 'Raft §6, thesis §4.2.3; hashicorp/raft#524',
-  clientSees: 'elections follow each other, and requests fail in between',
+  clientSees: 'elections repeat, and requests fail between them',
   breaks: 'liveness',
   sought: { changesMembers: true },
   rules: {

@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Does not look whether a write of a session has taken effect before. */
+/** The state machine does not deduplicate the writes of a session. */
 export const retryAppliedTwice: Defect = {
   name: 'retry-applied-twice',
   source: 'Raft §8, thesis §6.3',
-  clientSees: 'a write that was sent again takes effect a second time',
+  clientSees: 'a retried write takes effect twice',
   breaks: 'safety',
   sought: { workload: 'sessions' },
   stateRules: { keptAnswer: () => undefined },

@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Takes entries behind whatever it has at that place, of whichever term. */
+/** A follower accepts entries without checking the term of the previous entry. */
 export const skipLogCheck: Defect = {
   name: 'skip-log-check',
   source: 'Raft §5.3, Figure 2 (AppendEntries, step 2); CCF PR#6016',
-  clientSees: 'reads of different nodes disagree for ever',
+  clientSees: 'reads on different nodes disagree permanently',
   breaks: 'safety',
   rules: { logMatches: (_prev, ownTermAtPrev) => ownTermAtPrev !== undefined },
 };

@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Names the members in a snapshot as it was told of them: each node in another order. */
+/** A snapshot lists the members in the node's configured order, which differs between nodes. */
 export const snapshotInOwnOrder: Defect = {
   name: 'snapshot-in-own-order',
   source: 'Raft §7',
-  clientSees: 'a follower is sent a whole snapshot again each time that its leader changes',
+  clientSees: 'a snapshot transfer restarts from the beginning after every leader change',
   breaks: 'liveness',
   sought: { compactsOften: true },
   rules: { membersInSnapshot: (configuration) => configuration },

@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** After it has installed a snapshot it still asks those who were members before. */
+/** A node keeps its old configuration after it installs a snapshot. */
 export const snapshotKeepsOldMembers: Defect = {
   name: 'snapshot-keeps-old-members',
   source: 'Raft §7; openraft#1808',
-  clientSees: 'an acknowledged write is gone after a change of members',
+  clientSees: 'an acknowledged write is lost after a membership change',
   breaks: 'safety',
   sought: { changesMembers: true },
   rules: { installedConfiguration: ({ own }) => own },

@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Counts the entries of its log, and not how long they are. */
+/** Only the entry count triggers snapshots, not the size of the entries. */
 export const snapshotsByEntriesOnly: Defect = {
   name: 'snapshots-by-entries-only',
   source: 'Raft §7',
-  clientSees: 'nodes take more and more memory, and end, where clients write long values',
+  clientSees: 'nodes run out of memory when clients write large values',
   breaks: 'safety',
   sought: { boundsLog: true },
   rules: { isSnapshotDue: ({ appliedIndex, nextIndex }) => appliedIndex >= nextIndex },

@@ -1,14 +1,13 @@
 import type { Defect } from './defect.ts';
 
 /**
- * A leader serves reads at once and leads on whoever hears it: it never asks whether it is leader
- * still. (With CheckQuorum a cut-off leader steps down about when the next is elected, which hides
- * most of what comes of the first alone.)
+ * A leader serves reads without confirming its leadership, and never steps down. CheckQuorum is
+ * disabled too, because it would depose the leader in time to hide most stale reads.
  */
 export const staleLeaderRead: Defect = {
   name: 'stale-leader-read',
   source: 'Raft §8, thesis §6.2, §6.4; etcd 0.4.1 (jepsen.io/analyses/etcd-3.4.3)',
-  clientSees: 'a read returns an older value than was acknowledged before it began',
+  clientSees: 'a read returns a stale value',
   breaks: 'safety',
   rules: { isReadConfirmed: () => true, mustStepDown: () => false },
   seenWith:

@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** A leader gives up when a heartbeat is not answered within a moment. */
+/** A leader steps down after a twentieth of the election timeout without a quorum. */
 export const stepsDownAtOnce: Defect = {
   name: 'steps-down-at-once',
   source: 'thesis §6.2; blog.cloudflare.com/a-byzantine-failure-in-the-real-world',
-  clientSees: 'elections follow each other, and requests fail in between',
+  clientSees: 'elections repeat, and requests fail between them',
   breaks: 'liveness',
   rules: {
     mustStepDown: ({ nowNs, quorumHeardNs, electionTimeoutNsMin }) =>

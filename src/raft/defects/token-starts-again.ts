@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Fencing tokens begin at 1 again for each lock that was given back. */
+/** Fencing tokens restart at 1 after a lock is released. */
 export const tokenStartsAgain: Defect = {
   name: 'token-starts-again',
   source: 'Chubby (Burrows 2006) §2.4',
-  clientSees: 'a former holder of a lock passes for the present one',
+  clientSees: 'a former lock holder is accepted as the current one',
   breaks: 'safety',
   sought: { workload: 'lock' },
   stateRules: { fencingToken: ({ before }) => (before ?? 0) + 1 },

@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Votes for another while it hears its leader, which counts on that for its lease. */
+/** A follower grants votes while the lease of its leader relies on it not to. */
 export const voteAgainstALease: Defect = {
   name: 'vote-against-a-lease',
   source: 'Raft §6, thesis §6.4.1',
-  clientSees: 'a lease read returns an older value than was acknowledged before it began',
+  clientSees: 'a lease read returns a stale value',
   breaks: 'safety',
   sought: { readsByLease: true },
   rules: { refusesDisturbance: () => false },

@@ -3,13 +3,13 @@ import { mayGrantPreVote, mayGrantVote } from '../core/rules.ts';
 import type { Defect } from './defect.ts';
 
 /**
- * Votes for whoever asks first, also when that one lacks what this node has. Of real nodes clients see it by
- * luck: who knows that an entry is committed refuses a leader that has another one there.
+ * A node votes for a candidate with an outdated log. Clients of real nodes rarely see this, because
+ * followers reject a leader that contradicts their committed entries.
  */
 export const voteForOlderLog: Defect = {
   name: 'vote-for-older-log',
   source: 'Raft §5.4.1',
-  clientSees: 'an acknowledged write is gone after the next election',
+  clientSees: 'an acknowledged write is lost after the next election',
   breaks: 'safety',
   rules: {
     mayGrantVote: (question) => mayGrantVote({ ...question, ownLog: LOG_START }),

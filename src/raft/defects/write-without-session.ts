@@ -1,10 +1,10 @@
 import type { Defect } from './defect.ts';
 
-/** Takes a write of a session that is over for a new one. */
+/** The state machine accepts a write from an expired session as new. */
 export const writeWithoutSession: Defect = {
   name: 'write-without-session',
   source: 'thesis §6.3; jetcd#1444',
-  clientSees: 'a write that was sent again takes effect a second time',
+  clientSees: 'a retried write takes effect twice',
   breaks: 'safety',
   sought: { workload: 'sessions' },
   stateRules: { refusesUnknownSession: () => false },

@@ -1,21 +1,19 @@
 import type { Entry, LogIndex } from '../core/types.ts';
 
-/** One mark for so many bytes: a log of many short entries needs few. */
+/** The minimum distance between marks, so that many small entries need few marks. */
 const STEP_BYTES = 64 * 1024;
 
 interface Mark {
   readonly index: number;
-  /** Of all entries up to this one. */
+  /** The total size of the entries up to `index`. */
   readonly bytes: number;
 }
 
-/** How long the log is in bytes, from any applied entry to the last. */
+/** Tracks the cumulative size of applied entries, for byte-based snapshot and retention limits. */
 export class AppliedBytes {
-  /** Oldest first. */
   #marks: Mark[] = [];
   #total = 0;
 
-  /** Of all entries so far. */
   get total(): number {
     return this.#total;
   }
@@ -28,13 +26,16 @@ export class AppliedBytes {
     }
   }
 
-  /** The last entry behind which so many bytes stand up to `last`, or little more; 0 where there are fewer. */
+  /**
+   * Returns the latest marked index that lies at least `bytes` before `last`, or 0 if there is
+   * none.
+   */
   indexBefore(last: LogIndex, bytes: number): number {
     const end = this.#marks.findLast(({ index }) => index <= last)?.bytes ?? 0;
     return this.#marks.findLast((mark) => mark.bytes <= end - bytes)?.index ?? 0;
   }
 
-  /** The log begins behind this entry now. */
+  /** Drops the marks before the new log base. */
   forget(base: LogIndex): void {
     this.#marks = this.#marks.filter(({ index }) => index >= base);
   }

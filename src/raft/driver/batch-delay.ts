@@ -1,16 +1,15 @@
 import type { Input } from '../core/types.ts';
 
 /**
- * Proposals that wait for company: the first one waits for the delay, and all that came meanwhile go
- * into one step with it. Group commit gathers without any delay while the disk is busy; this trades
- * latency for fewer appends where it is not.
+ * Delays proposals so that they enter the core in one step. Group commit already batches while the
+ * disk is busy; this delay trades latency for fewer appends when the disk is idle.
  */
 export class BatchDelay {
   readonly #delayNs: number;
   #waiting: Input[] = [];
   #dueNs = Infinity;
 
-  /** @param delayNs - 0: nothing ever waits */
+  /** @param delayNs - 0 disables the delay */
   constructor(delayNs: number) {
     this.#delayNs = delayNs;
   }
@@ -19,7 +18,7 @@ export class BatchDelay {
     return this.#delayNs > 0;
   }
 
-  /** When `take` gives something; Infinity when nothing waits. */
+  /** The time at which the waiting proposals are due; Infinity if there are none. */
   get dueNs(): number {
     return this.#dueNs;
   }
@@ -33,7 +32,7 @@ export class BatchDelay {
     this.#waiting.push(proposal);
   }
 
-  /** All that wait, when the first one has waited for long enough. */
+  /** Returns all waiting proposals once the first one is due. */
   take(nowNs: number): readonly Input[] {
     if (nowNs < this.#dueNs) return [];
     const taken = this.#waiting;

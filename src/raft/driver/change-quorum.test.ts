@@ -6,7 +6,7 @@ import { TestDrivers } from './testing/drivers.ts';
 const MS = 1_000_000;
 const PUT: Request = { type: 'command', command: { type: 'put', key: 'k', value: 'v' } };
 
-test('a change that the living cannot decide is refused, and the cluster serves on (§6)', async () => {
+test('a membership change whose new voters lack a live quorum is rejected, and the cluster stays available (§6)', async () => {
   const cluster = new TestDrivers(3);
   await cluster.startAll();
   const leader = await cluster.elect();
@@ -18,7 +18,7 @@ test('a change that the living cannot decide is refused, and the cluster serves 
     cluster
       .driver(leader)
       .changeMembers({ voters, addresses: new Map() }, (answer) => void answers.push(answer));
-  // A slip of the operator: the living one is to go, not the dead one.
+  // The operator mistakenly removes the live follower instead of the dead one.
   ask(leader, dead);
   await cluster.pass(5000 * MS);
   expect(answers).toMatchObject([{ type: 'refused' }]);

@@ -46,37 +46,37 @@ function install(configuration: Configuration, lastTerm = 3): InstallSnapshot {
 }
 
 const raft = (message: Message): PeerMessage => ({ type: 'raft', message });
-const simple = makeConfiguration([n1, n2]);
+const simple = makeConfiguration([n1, n2]); const decodeError = (keyTerm: string): Error => expect.objectContaining({ name: 'DecodeError', message: expect.stringContaining(keyTerm) });
 
 test.each<[string, Message]>([
-  ['entries are not consecutive', append(3, entry(6, 2))],
-  ['entries are not consecutive', append(3, entry(5, 2), entry(5, 2))],
-  ['terms go back along the entries', append(3, entry(5, 1))],
-  ['a term is to come', append(3, entry(5, 4))],
-  ['a term is to come', append(1)],
-  ['C_new has no voter', install({ ...NO_CONFIGURATION, outgoing: [n1] })],
-  ['a learner votes', install({ ...simple, learners: [n2] })],
-  ['a member is named twice', install({ ...simple, voters: [n1, n1] })],
-])('what no node means is refused: %s', (why, message) => {
+  ['not consecutive', append(3, entry(6, 2))],
+  ['not consecutive', append(3, entry(5, 2), entry(5, 2))],
+  ['terms decrease', append(3, entry(5, 1))],
+  ['higher term', append(3, entry(5, 4))],
+  ['higher term', append(1)],
+  ['no voter', install({ ...NO_CONFIGURATION, outgoing: [n1] })],
+  ['learner', install({ ...simple, learners: [n2] })],
+  ['twice', install({ ...simple, voters: [n1, n1] })],
+])('decoding rejects an inconsistent peer message: %s', (why, message) => {
   const bytes = encodePeerMessage(raft(message));
-  expect(() => decodePeerMessage(bytes)).toThrow(new DecodeError(why));
+  expect(() => decodePeerMessage(bytes)).toThrow(decodeError(why));
 });
 
-/** What stands at a place in the bytes of a message takes another value. */
+/** Each case overwrites one byte of a valid message. */
 test.each<[string, PeerMessage, number, number]>([
-  ['the message type is not known', raft(append(3)), 1, 9],
-  ['4 are no flags of a vote', raft({ ...requestVote(), preVote: false }), 10, 4],
+  ['message type', raft(append(3)), 1, 9],
+  ['flags 4', raft({ ...requestVote(), preVote: false }), 10, 4],
   [
-    '2 is no flag',
+    'value 2',
     raft({ type: 'vote-response', term: term(3), preVote: true, granted: true }),
     10,
     2,
   ],
-  ['entry version 2 is not known', raft(append(3, entry(5, 2))), 46, 2],
-  ['entry kind 3 is not known', raft(append(3, entry(5, 2))), 47, 3],
-  ['configuration version 2 is not known', raft(install(simple)), 26, 2],
+  ['entry format version 2', raft(append(3, entry(5, 2))), 46, 2],
+  ['entry kind 3', raft(append(3, entry(5, 2))), 47, 3],
+  ['configuration format version 2', raft(install(simple)), 26, 2],
   [
-    'what is read is not known',
+    'object type',
     {
       type: 'forward',
       id: 1,
@@ -86,22 +86,22 @@ test.each<[string, PeerMessage, number, number]>([
     9,
   ],
   [
-    'the consistency is not known',
+    'consistency',
     { type: 'forward', id: 1, request: { type: 'read', key: 'l', consistency: 'stale' } },
     10,
     3,
   ],
   [
-    'the answer type is not known',
+    'response type',
     { type: 'change-answer', id: 1, answer: { type: 'ok', index: 5 } },
     9,
     3,
   ],
-])('another version, or damage, is refused: %s', (why, message, at, value) => {
+])('decoding rejects a peer message with an unknown %s', (why, message, at, value) => {
   const bytes = encodePeerMessage(message);
   expect(decodePeerMessage(bytes)).toEqual(message);
   bytes[at] = value;
-  expect(() => decodePeerMessage(bytes)).toThrow(new DecodeError(why));
+  expect(() => decodePeerMessage(bytes)).toThrow(decodeError(why));
 });
 
 function requestVote(): Extract<Message, { readonly type: 'request-vote' }> {
@@ -109,7 +109,7 @@ function requestVote(): Extract<Message, { readonly type: 'request-vote' }> {
   return { type: 'request-vote', preVote: true, term: term(3), lastLog };
 }
 
-test('a request for a vote has two flags, each by itself', () => {
+test('the preVote and transfer flags of RequestVote are encoded independently', () => {
   for (const message of [
     requestVote(),
     { ...requestVote(), transfer: true as const },
@@ -120,7 +120,7 @@ test('a request for a vote has two flags, each by itself', () => {
   }
 });
 
-test('an answer to an append has two flags, and one with more is refused', () => {
+test('an AppendEntries response with unknown flags is rejected', () => {
   const result = { success: true, matchIndex: logIndex(4) } as const;
   const answer = {
     type: 'append-response',
@@ -131,52 +131,52 @@ test('an answer to an append has two flags, and one with more is refused', () =>
   } as const;
   const bytes = encodePeerMessage(raft(answer));
   expect(decodePeerMessage(bytes)).toEqual(raft(answer));
-  // Behind the types of both messages, the term and the round.
+  // The flags follow the two type bytes, the term and the round.
   const flagsAt = 18;
   expect(bytes[flagsAt]).toBe(3);
   expect(() => decodePeerMessage(bytes.with(flagsAt, 7))).toThrow(
-    new DecodeError('7 are no flags of an answer'),
+    decodeError('flags 7'),
   );
 });
 
-test('a change that is handed to the leader keeps the addresses of new members', () => {
+test('a forwarded membership change keeps the addresses of its new members', () => {
   const change = { voters: [n1, n2], addresses: new Map([[n2, 'host:7102']]) };
   const message: PeerMessage = { type: 'forward-change', id: 7, change };
   expect(decodePeerMessage(encodePeerMessage(message))).toEqual(message);
 });
 
-test('terms and indexes that no cluster reaches are refused, and the last one before is not', () => {
+test('a peer term is accepted up to 2^52 and rejected above', () => {
   const timeoutNow = (at: number): Message => ({ type: 'timeout-now', term: term(at) });
   expect(() => checkPeerMessage(timeoutNow(NUMBER_MAX))).not.toThrow();
   expect(() => checkPeerMessage(timeoutNow(NUMBER_MAX + 1))).toThrow(DecodeError);
 });
 
 test.each<[string, Message]>([
-  ['the end of a snapshot', { ...install(simple), last: { index: BEYOND, term: term(3) } }],
+  ['the last index of a snapshot', { ...install(simple), last: { index: BEYOND, term: term(3) } }],
   [
-    'the index of a read',
+    'a read index',
     { type: 'read-index-response', term: term(3), ask: 1, readIndex: BEYOND, lease: false },
   ],
-  ['an entry', append(3, { ...entry(5, 2), index: BEYOND })],
-  ['what is before the entries', { ...append(3), prev: { index: BEYOND, term: term(2) } }],
-])('an index that no log reaches is refused: %s', (_, message) => {
-  expect(() => checkPeerMessage(message)).toThrow(/an index of \d+ cannot be/);
+  ['an entry index', append(3, { ...entry(5, 2), index: BEYOND })],
+  ['the previous index of an append', { ...append(3), prev: { index: BEYOND, term: term(2) } }],
+])('a peer message is rejected if %s exceeds 2^52', (_, message) => {
+  expect(() => checkPeerMessage(message)).toThrow(decodeError(`index ${BEYOND}`));
 });
 
-test('a read that is refused has no index, and an unknown message, or more than one, is none', () => {
+test('a missing read index is valid, but trailing bytes and unknown message types are rejected', () => {
   const refused = { type: 'read-index-response', term: term(3), ask: 1, lease: false } as const;
   expect(() => checkPeerMessage({ ...refused, readIndex: undefined })).not.toThrow();
   const bytes = encodePeerMessage(raft(append(3)));
   expect(() => decodePeerMessage(Uint8Array.of(...bytes, 0))).toThrow(DecodeError);
   expect(() => decodePeerMessage(bytes.with(0, 9))).toThrow(
-    new DecodeError('the peer message type is not known'),
+    decodeError('peer message type'),
   );
 });
 
-test('a snapshot of a term to come, or with which nobody would vote, is refused (§7)', () => {
+test('a snapshot from a future term or without voters is rejected (§7)', () => {
   expect(() => checkPeerMessage(install(simple))).not.toThrow();
-  expect(() => checkPeerMessage(install(simple, 4))).toThrow(new DecodeError('a term is to come'));
+  expect(() => checkPeerMessage(install(simple, 4))).toThrow(decodeError('higher term'));
   expect(() => checkPeerMessage(install(NO_CONFIGURATION))).toThrow(
-    new DecodeError('nobody votes'),
+    decodeError('no voter'),
   );
 });

@@ -10,7 +10,7 @@ import {
   term,
 } from '../core/types.ts';
 
-/** Version of the encoding of entries; in every entry, since they live long. */
+/** The entry format version. Every entry carries it, since entries outlive releases. */
 const ENTRY_VERSION = 1;
 const ENTRY_KINDS = ['noop', 'command', 'configuration'] as const satisfies readonly EntryKind[];
 const HAS_CLIENT = 1;
@@ -26,13 +26,12 @@ export function writeEntry(writer: ByteWriter, entry: Entry): void {
   writer.block(entry.data);
 }
 
-/** @throws DecodeError */
 export function readEntry(reader: ByteReader): Entry {
   const version = reader.u8();
-  if (version !== ENTRY_VERSION) throw new DecodeError(`entry version ${version} is not known`);
+  if (version !== ENTRY_VERSION) throw new DecodeError(`unknown entry format version ${version}`);
   const kindNumber = reader.u8();
   const kind = ENTRY_KINDS[kindNumber];
-  if (kind === undefined) throw new DecodeError(`entry kind ${kindNumber} is not known`);
+  if (kind === undefined) throw new DecodeError(`unknown entry kind ${kindNumber}`);
   const flags = reader.u8();
   const index = logIndex(reader.u53());
   const at = term(reader.u53());
@@ -41,11 +40,11 @@ export function readEntry(reader: ByteReader): Entry {
   return { index, term: at, kind, data: reader.block(), client };
 }
 
-/** Flags of an answer to an append. */
+/** Flags of an AppendEntries response. */
 const SUCCESS = 1;
 const HAS_PATIENCE = 2;
 
-/** Flags of a request for a vote. */
+/** Flags of a RequestVote message. */
 const PRE_VOTE = 1;
 const TRANSFER = 2;
 
@@ -61,7 +60,7 @@ const MESSAGE_TYPES = [
   'read-index-response',
 ] as const satisfies readonly Message['type'][];
 
-/** The caller frames it: version, length and checksum are the frame's. */
+/** Encodes a message body. The enclosing frame carries the version, length and checksum. */
 export function writeMessage(writer: ByteWriter, message: Message): void {
   writer.u8(MESSAGE_TYPES.indexOf(message.type)).u53(message.term);
   switch (message.type) {
@@ -117,19 +116,19 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
   }
 }
 
-/** @throws DecodeError for anything that `writeMessage` cannot have written */
+/** @throws DecodeError if the bytes are not a valid encoded message */
 export function readMessage(reader: ByteReader): Message {
   const type = MESSAGE_TYPES[reader.u8()];
   return readBody(reader, type);
 }
 
 function readBody(reader: ByteReader, type: Message['type'] | undefined): Message {
-  if (type === undefined) throw new DecodeError('the message type is not known');
+  if (type === undefined) throw new DecodeError('unknown Raft message type');
   const at = term(reader.u53());
   switch (type) {
     case 'request-vote': {
       const flags = reader.u8();
-      if (flags > PRE_VOTE + TRANSFER) throw new DecodeError(`${flags} are no flags of a vote`);
+      if (flags > PRE_VOTE + TRANSFER) throw new DecodeError(`invalid RequestVote flags ${flags}`);
       const preVote = (flags & PRE_VOTE) !== 0;
       const lastLog = readPosition(reader);
       const isTransfer = (flags & TRANSFER) !== 0;
@@ -142,14 +141,14 @@ function readBody(reader: ByteReader, type: Message['type'] | undefined): Messag
       const leaderCommit = logIndex(reader.u53());
       const round = reader.u53();
       const entries = readEntries(reader, prev);
-      if ((entries.at(-1)?.term ?? prev.term) > at) throw new DecodeError('a term is to come');
+      if ((entries.at(-1)?.term ?? prev.term) > at) throw new DecodeError('an entry has a higher term than its message');
       return { type, term: at, prev, leaderCommit, round, entries };
     }
     case 'append-response': {
       const round = reader.u53();
       const flags = reader.u8();
       if (flags > SUCCESS + HAS_PATIENCE) {
-        throw new DecodeError(`${flags} are no flags of an answer`);
+        throw new DecodeError(`invalid AppendEntries response flags ${flags}`);
       }
       const patienceNs = (flags & HAS_PATIENCE) === 0 ? undefined : reader.u53();
       if ((flags & SUCCESS) !== 0) {
@@ -200,11 +199,11 @@ function readEntries(reader: ByteReader, prev: LogPosition): Entry[] {
   const count = reader.u32();
   const entries: Entry[] = [];
   let before = prev;
-  // The count is a claim of the sender's: entries are read one by one, and missing bytes throw.
+  // The count is untrusted, so nothing is preallocated; reading past the end throws.
   for (let i = 0; i < count; i++) {
     const entry = readEntry(reader);
-    if (entry.index !== before.index + 1) throw new DecodeError('entries are not consecutive');
-    if (entry.term < before.term) throw new DecodeError('terms go back along the entries');
+    if (entry.index !== before.index + 1) throw new DecodeError('entry indexes are not consecutive');
+    if (entry.term < before.term) throw new DecodeError('entry terms decrease');
     entries.push(entry);
     before = entry;
   }
@@ -213,7 +212,7 @@ function readEntries(reader: ByteReader, prev: LogPosition): Entry[] {
 
 function readFlag(reader: ByteReader): boolean {
   const flag = reader.u8();
-  if (flag > 1) throw new DecodeError(`${flag} is no flag`);
+  if (flag > 1) throw new DecodeError(`invalid boolean value ${flag}`);
   return flag === 1;
 }
 

@@ -8,7 +8,7 @@ const step = fc.oneof(
   { weight: 5, arbitrary: fc.record({ remove: fc.nat(200) }) },
 );
 
-test('it is a map whose keys follow each other, whatever is taken out and when', () => {
+test('ConsecutiveMap behaves like a Map with consecutive keys under any order of deletions', () => {
   fc.assert(
     fc.property(
       fc.nat(2 ** 30),
@@ -30,7 +30,7 @@ test('it is a map whose keys follow each other, whatever is taken out and when',
             expected.push(next);
             next += 1;
           } else {
-            // Of those that came last, some of them gone already, and some that never came.
+            // The key is recent, already deleted, or not yet allocated.
             const key = next + 2 - what.remove;
             seen.push(ring.get(key));
             expected.push(model.get(key));
@@ -48,7 +48,7 @@ test('it is a map whose keys follow each other, whatever is taken out and when',
   );
 });
 
-test('who goes through it may take out what comes, and what is to come', () => {
+test('ConsecutiveMap allows deleting the current and later entries during iteration', () => {
   const ring = new ConsecutiveMap<string>(7);
   for (const value of ['a', 'b', 'c', 'd']) ring.add(value);
   const seen: string[] = [];
@@ -62,7 +62,7 @@ test('who goes through it may take out what comes, and what is to come', () => {
   expect(ring.add('e')).toBe(11);
 });
 
-test('keys that are not there share no slot with those that are', () => {
+test('an absent key does not alias a present key in the same ring slot', () => {
   const map = new ConsecutiveMap<number>(100);
   for (let value = 0; value < 64; value++) expect(map.add(value)).toBe(100 + value);
   expect([map.get(99), map.get(100), map.get(163), map.get(164)]).toEqual([
@@ -84,7 +84,7 @@ test('keys that are not there share no slot with those that are', () => {
   ]);
 });
 
-test('keys that are only given out take no room, and nobody else’s', () => {
+test('reserved keys take no space and do not displace stored values', () => {
   const map = new ConsecutiveMap<number>(100);
   for (let key = 100; key < 1000; key++) expect(map.reserve()).toBe(key);
   for (let value = 0; value < 64; value++) expect(map.add(value)).toBe(1000 + value);

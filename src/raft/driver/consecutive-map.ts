@@ -1,23 +1,22 @@
-/** Small, and a power of two. */
 const CAPACITY_MIN = 64;
 
 /**
- * Values under keys that are given out one after the other, and that go in about the same order.
+ * A ring buffer that maps consecutive integer keys to values, which are removed in roughly FIFO
+ * order.
  *
- * A `Map` would do the same, but each time it makes room, the old table stays linked to the new one, as
- * iterators want it. One old table that the collector of young garbage has promoted thus keeps every
- * later one, with all that was in it: at 64 connections half of all requests, 4 KB each, lived on until
- * the next full collection. Without that a write costs 0.79 and a linearizable read 0.86 of the CPU, and
- * the collector stops the leader for 1.4 instead of 13 ms each time.
+ * It replaces a `Map` because V8 links each outgrown hash table to its successor for the sake of
+ * iterators. One promoted table then retains all later ones: at 64 connections, half of all
+ * requests (4 KB each) survived until the next full GC. With this class a write takes 0.79 and a
+ * linearizable read 0.86 of the CPU time, and GC pauses on the leader last 1.4 ms instead of 13 ms.
  */
 export class ConsecutiveMap<V> {
   #slots: (V | undefined)[];
-  /** No key before this one is there. */
+  /** A lower bound of the keys in the map. */
   #oldest: number;
   #next: number;
   #size = 0;
 
-  /** @param firstKey - an integer that leaves room below 2^53 for all that follow */
+  /** @param firstKey - an integer far enough below 2^53 to leave room for all later keys */
   constructor(firstKey: number) {
     this.#slots = emptySlots(CAPACITY_MIN);
     this.#oldest = firstKey;
@@ -28,7 +27,7 @@ export class ConsecutiveMap<V> {
     return this.#size;
   }
 
-  /** @returns its key: one more than the last */
+  /** Stores the value and returns its key. */
   add(value: V): number {
     const key = this.#nextKey();
     this.#slots[this.#slotOf(key)] = value;
@@ -36,7 +35,7 @@ export class ConsecutiveMap<V> {
     return key;
   }
 
-  /** @returns a key that is given to nothing else, for what is kept elsewhere */
+  /** Allocates a key without storing a value. */
   reserve(): number {
     const key = this.#nextKey();
     if (this.#size === 0) this.#oldest = this.#next;
@@ -48,7 +47,6 @@ export class ConsecutiveMap<V> {
     return this.#slots[this.#slotOf(key)];
   }
 
-  /** Does nothing when it is not there. */
   delete(key: number): void {
     if (this.get(key) === undefined) return;
     this.#slots[this.#slotOf(key)] = undefined;
@@ -56,12 +54,11 @@ export class ConsecutiveMap<V> {
     while (this.#oldest < this.#next && this.get(this.#oldest) === undefined) this.#oldest += 1;
   }
 
-  /** Of those that are there the one that was added first. */
   get oldest(): V | undefined {
     return this.get(this.#oldest);
   }
 
-  /** In the order of their keys; what is deleted meanwhile is left out. */
+  /** Iterates in key order and skips entries that are deleted during the iteration. */
   *entries(): Generator<readonly [key: number, value: V], void, void> {
     for (let key = this.#oldest; key < this.#next; key++) {
       const value = this.get(key);
@@ -69,7 +66,6 @@ export class ConsecutiveMap<V> {
     }
   }
 
-  /** There is room for its value. */
   #nextKey(): number {
     if (this.#next - this.#oldest === this.#slots.length) this.#grow();
     const key = this.#next;

@@ -22,12 +22,12 @@ async function upAndLeader(driver: TestDriversOptions['driver'] = {}) {
   const leader = await drivers.elect();
   const follower = defined(
     drivers.ids.find((id) => id !== leader),
-    'of three',
+    'the cluster must have a follower',
   );
   return { drivers, leader, follower };
 }
 
-test('with a batch delay the writes of that time go into one batch, and are answered after it', async () => {
+test('writes within the batch delay share one WAL batch and complete after the delay', async () => {
   const { drivers, leader } = await upAndLeader({ batchDelayNs: 20 * MS });
   const before = drivers.driver(leader).status();
   const answeredAt: number[] = [];
@@ -49,16 +49,16 @@ test('with a batch delay the writes of that time go into one batch, and are answ
   expect(after.queues.delayed).toBe(0);
 });
 
-test('a follower that redirects hands nothing on: it refuses for certain and names the leader', async () => {
+test('a follower in redirect mode rejects a write and names the leader instead of forwarding', async () => {
   const { drivers, leader, follower } = await upAndLeader({ followers: 'redirect' });
   const sent = drivers.sent;
   const answer = drivers.ask(follower, put('1'), 0);
-  expect(await answer).toEqual({ type: 'refused', error: `${leader} leads`, leader });
+  expect(await answer).toEqual({ type: 'refused', error: expect.any(String), leader });
   expect(drivers.sent).toBe(sent);
   expect(await drivers.ask(leader, put('1'))).toMatchObject({ type: 'ok', servedBy: leader });
 });
 
-test('reads are counted where they are served, by their consistency', async () => {
+test('each node counts the reads that it serves by consistency level', async () => {
   const { drivers, leader, follower } = await upAndLeader();
   await drivers.ask(follower, { type: 'read', key: 'k', consistency: 'stale' });
   await drivers.ask(leader, { type: 'read', key: 'k', consistency: 'linearizable' });
@@ -66,7 +66,7 @@ test('reads are counted where they are served, by their consistency', async () =
   expect(drivers.driver(leader).status().reads).toMatchObject({ stale: 0, linearizable: 1 });
 });
 
-/** What contradicts the entries that are committed: sent by a peer that lies. */
+/** Sends an append that contradicts a committed entry. */
 async function lie(drivers: TestDrivers, to: NodeId, from: NodeId): Promise<void> {
   const at = drivers.driver(to).status().term + 1;
   const entry: Entry = {
@@ -80,12 +80,12 @@ async function lie(drivers: TestDrivers, to: NodeId, from: NodeId): Promise<void
   await drivers.pass(MS);
 }
 
-test('a peer that contradicts what is committed is told of; without anybody to tell it is fatal', async () => {
+test('a message that contradicts a committed entry is reported to onRejected, or is fatal without that hook', async () => {
   const rejected: unknown[] = [];
   const told = await upAndLeader({ onRejected: (what) => rejected.push(what) });
   await lie(told.drivers, told.follower, told.leader);
   expect(rejected).toEqual([
-    { from: told.leader, reason: 'its entry 1 is not the one that is committed here' },
+    { from: told.leader, reason: expect.stringContaining('entry 1') },
   ]);
   expect(told.drivers.fatal).toEqual([]);
   const untold = await upAndLeader();
@@ -104,20 +104,20 @@ const noVoters = encodeConfiguration({ ...makeConfiguration([nodeId('n1')]), vot
 
 test.each<[string, Message]>([
   [
-    'a command that nobody can apply',
+    'an undecodable command',
     append(1, [0, 0], { entries: [entryOf('command', Uint8Array.of(250))] }),
   ],
   [
-    'a configuration that is none',
+    'an undecodable configuration',
     append(1, [0, 0], { entries: [entryOf('configuration', Uint8Array.of(1, 2))] }),
   ],
   [
-    'a configuration in which nobody votes',
+    'a configuration without voters',
     append(1, [0, 0], { entries: [entryOf('configuration', noVoters)] }),
   ],
-  ['a term that no cluster reaches', append(NUMBER_MAX + 1, [0, 0], {})],
-  ['an index that no log reaches', append(1, [NUMBER_MAX + 1, 1], {})],
-])('%s is refused before it can get into the log', async (_name, message) => {
+  ['an out-of-range term', append(NUMBER_MAX + 1, [0, 0], {})],
+  ['an out-of-range index', append(1, [NUMBER_MAX + 1, 1], {})],
+])('a peer message with %s is rejected before it reaches the log', async (_name, message) => {
   const { drivers, leader, follower } = await upAndLeader();
   const before = drivers.driver(follower).status();
   const bytes = encodePeerMessage({ type: 'raft', message });

@@ -21,7 +21,7 @@ import { TestDrivers } from './testing/drivers.ts';
 const MS = 1_000_000;
 const KEYS = ['a', 'b', 'c'] as const;
 
-/** Every value is written by one request only: it names the request. */
+/** Each written value is unique, so it identifies its request. */
 interface Operation {
   readonly process: number;
   readonly f: 'read' | 'write' | 'cas';
@@ -30,11 +30,11 @@ interface Operation {
   readonly request: Request;
 }
 
-/** What clients saw, and what the nodes applied. */
+/** The client history and the entries that the nodes applied. */
 class Record {
   readonly events: HistoryEvent[] = [];
   readonly log = new Map<number, Entry>();
-  /** Values of commands that were answered `refused`. */
+  /** The values of the commands that were rejected. */
   readonly refused = new Set<string>();
   readonly answers = { ok: 0, refused: 0, unknown: 0 };
 
@@ -67,9 +67,9 @@ class Record {
     const values = [...this.log.values()]
       .filter(({ kind }) => kind === 'command')
       .map(({ data }) => valueOf(decodeStamped(data).command));
-    expect(new Set(values).size, 'no request stands in the log twice').toBe(values.length);
+    expect(new Set(values).size, 'no request appears in the log twice').toBe(values.length);
     const wrong = values.filter((value) => this.refused.has(value));
-    expect(wrong, 'what was refused is in nobody’s log').toEqual([]);
+    expect(wrong, 'a rejected request appears in no log').toEqual([]);
     const paired = pair(this.events);
     if (!paired.ok) throw new Error(paired.error.message);
     const model = defined(MODELS.get('cas-register'), 'a model');
@@ -78,7 +78,7 @@ class Record {
       deadlineNs: Infinity,
       memoryBytesMax: 256 * 1024 * 1024,
     });
-    expect(valid, 'what clients saw is linearizable').toBe(true);
+    expect(valid, 'the client history is linearizable').toBe(true);
   }
 }
 
@@ -87,7 +87,7 @@ function valueOf(command: Command): string {
   return command.type === 'cas' ? (command.to ?? '') : '';
 }
 
-/** Sequential clients that ask any node, and remember what they read. */
+/** Sequential clients that send requests to random nodes and remember the values that they read. */
 class Clients {
   readonly #drivers: TestDrivers;
   readonly #record: Record;
@@ -95,7 +95,7 @@ class Clients {
   #processes = 0;
   #values = 0;
   readonly #seen = new Map<string, string>();
-  /** Who waits for an answer of which node. */
+  /** The pending operation of each client process. */
   readonly #waiting = new Map<number, { readonly node: NodeId; readonly operation: Operation }>();
 
   constructor(drivers: TestDrivers, record: Record, random: Random) {
@@ -115,7 +115,7 @@ class Clients {
     this.ask(this.#random.pick(up), this.#next(this.#random.pick(KEYS)));
   }
 
-  /** @param done - called when it is answered, or never when the node dies */
+  /** @param done - called with the response; never called if the node crashes first */
   ask(node: NodeId, operation: Operation, done?: (answer: Answer) => void): void {
     const { process } = operation;
     this.#record.add('invoke', operation, operation.value);
@@ -136,7 +136,7 @@ class Clients {
     return { process, f: 'read', key, value: null, request };
   }
 
-  /** Whoever waited for this node never hears of it. */
+  /** Drops the operations that were pending on a crashed node. */
   died(node: NodeId): void {
     for (const [process, waiting] of this.#waiting) {
       if (waiting.node === node) this.#waiting.delete(process);
@@ -158,7 +158,10 @@ class Clients {
   }
 }
 
-/** Messages are lost, late, out of order, Raft's also twice; disks are slow; nodes die and come back. */
+/**
+ * Runs a seeded schedule of lost, delayed, reordered and duplicated messages, slow disks and
+ * crashes.
+ */
 async function runSchedule(seed: number, rules: Rules, steps: number): Promise<Record> {
   const random = makeRandom(`drivers/${seed}`);
   const record = new Record();
@@ -214,7 +217,7 @@ async function runSchedule(seed: number, rules: Rules, steps: number): Promise<R
       const peer = random.pick(drivers.ids);
       if (peer !== id) drivers.driver(id).disconnected(peer);
     } else if (dice < 0.5 && syncNs > 0) {
-      const disk = defined(drivers.disks.get(id), 'a disk for each');
+      const disk = defined(drivers.disks.get(id), 'every node must have a disk');
       disk.gate = new Promise((resolve) => drivers.after(random.integer(1, syncNs), resolve));
     } else if (dice < 0.9) clients.start();
     else if (dice < 0.92) {
@@ -234,7 +237,7 @@ async function runSchedule(seed: number, rules: Rules, steps: number): Promise<R
   return record;
 }
 
-/** Once everything is healed, every node answers within simulated seconds. */
+/** Expects every node of the healed cluster to serve reads. */
 async function readEverywhere(drivers: TestDrivers, clients: Clients): Promise<void> {
   await drivers.pass(10_000 * MS);
   for (const id of drivers.ids) {
@@ -242,12 +245,12 @@ async function readEverywhere(drivers: TestDrivers, clients: Clients): Promise<v
       let answer: Answer | undefined;
       clients.ask(id, clients.read(key), (given) => (answer = given));
       await drivers.runUntil(() => answer !== undefined);
-      expect(answer, `${id} serves when all is healed`).toMatchObject({ type: 'ok' });
+      expect(answer, `${id} serves reads after all faults are healed`).toMatchObject({ type: 'ok' });
     }
   }
 }
 
-test('nodes that lose, reorder and repeat messages, and die, answer once and answer right', async () => {
+test('drivers respond once and linearizably under message loss, reordering, duplication and crashes', async () => {
   const total = { ok: 0, refused: 0, unknown: 0 };
   for (let seed = 1; seed <= 40; seed++) {
     const record = await runSchedule(seed, PAPER_RULES, 300).catch((cause: unknown) => {
@@ -255,13 +258,13 @@ test('nodes that lose, reorder and repeat messages, and die, answer once and ans
     });
     for (const type of ['ok', 'refused', 'unknown'] as const) total[type] += record.answers[type];
   }
-  // A run in which nothing happened proves nothing.
+  // Guard against a vacuous pass.
   expect(total.ok).toBeGreaterThan(2000);
   expect(total.refused).toBeGreaterThan(200);
   expect(total.unknown).toBeGreaterThan(50);
 });
 
-test('a random schedule finds drivers that acknowledge before fsync', async () => {
+test('random schedules detect drivers that acknowledge before fsync', async () => {
   const { rules } = defined(DEFECTS.get('acknowledge-before-fsync'), 'a planted defect');
   for (let seed = 1; seed <= 200; seed++) {
     const hasFailed = await runSchedule(seed, { ...PAPER_RULES, ...rules }, 300).then(
@@ -270,5 +273,5 @@ test('a random schedule finds drivers that acknowledge before fsync', async () =
     );
     if (hasFailed) return;
   }
-  throw new Error('not found in 200 seeds');
+  throw new Error('the defect was not detected in 200 seeds');
 });

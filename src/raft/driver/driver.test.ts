@@ -28,7 +28,7 @@ function others(drivers: TestDrivers, leader: NodeId): NodeId[] {
   return drivers.ids.filter((id) => id !== leader);
 }
 
-test('every node serves every request; the answer says who did, and how much it had applied', async () => {
+test('any node accepts any request, and the response names the serving node and its applied index', async () => {
   const { drivers, leader } = await upAndLeader();
   for (const [i, id] of drivers.ids.entries()) {
     expect(await drivers.ask(id, put(String(i)))).toMatchObject({ type: 'ok', servedBy: leader });
@@ -40,7 +40,7 @@ test('every node serves every request; the answer says who did, and how much it 
   expect(await drivers.ask(leader, cas('2', '9'))).toMatchObject({ type: 'ok', applied: false });
 });
 
-test('reads at a follower share questions to its leader, and are answered where they were asked', async () => {
+test('reads on a follower share ReadIndex requests and are served by that follower', async () => {
   const { drivers, leader } = await upAndLeader();
   await drivers.ask(leader, put('1'));
   const [follower = leader] = others(drivers, leader);
@@ -50,11 +50,11 @@ test('reads at a follower share questions to its leader, and are answered where 
   await drivers.runUntil(() => answers.length === 50);
   const expected = { type: 'ok', value: '1', servedBy: follower };
   expect(answers).toMatchObject(answers.map(() => expected));
-  // The question, a round to two followers and their answers, and the answer.
+  // One ReadIndex request, two heartbeats, their two responses, and the ReadIndex response.
   expect(drivers.sent - before).toBeLessThanOrEqual(6);
 });
 
-test('a read at a follower shows what was written after the follower last heard of a commit', async () => {
+test('a linearizable read on a lagging follower returns the latest committed write', async () => {
   const { drivers, leader } = await upAndLeader();
   const [follower = leader] = others(drivers, leader);
   drivers.isOpen = (_from, to) => to !== follower;
@@ -63,12 +63,12 @@ test('a read at a follower shows what was written after the follower last heard 
   drivers.isOpen = () => true;
   expect(await drivers.ask(follower, read())).toMatchObject({ value: '1', servedBy: follower });
   drivers.isOpen = (_from, to) => to !== leader;
-  expect(await drivers.ask(follower, read()), 'nobody confirms it').toMatchObject({
+  expect(await drivers.ask(follower, read()), 'no leader confirms the read').toMatchObject({
     type: 'refused',
   });
 });
 
-test('a stale read is answered by the node that was asked, at once', async () => {
+test('a stale read is served locally without contacting other nodes', async () => {
   const { drivers, leader } = await upAndLeader();
   await drivers.ask(leader, put('1'));
   const [follower] = others(drivers, leader);
@@ -79,7 +79,7 @@ test('a stale read is answered by the node that was asked, at once', async () =>
   });
 });
 
-test('without a known leader a request is refused: it certainly did not happen', async () => {
+test('a request is rejected when no leader is known', async () => {
   const drivers = new TestDrivers(3);
   await drivers.startAll();
   expect(await drivers.ask(nodeId('n1'), put('1'))).toMatchObject({
@@ -87,14 +87,14 @@ test('without a known leader a request is refused: it certainly did not happen',
   });
 });
 
-test('a follower that is not connected to its leader refuses; it never sent anything', async () => {
+test('a follower that is not connected to its leader rejects a write', async () => {
   const { drivers, leader } = await upAndLeader();
   drivers.isConnected = (from, to) => to !== leader && from !== leader;
   const [follower] = others(drivers, leader);
   expect(await drivers.ask(follower ?? leader, put('1'))).toMatchObject({ type: 'refused' });
 });
 
-test('a write that finds no quorum ends unknown, a read refused', async () => {
+test('a write that reaches no quorum has an unknown outcome', async () => {
   const { drivers, leader } = await upAndLeader();
   drivers.isOpen = () => false;
   const wrote = drivers.ask(leader, put('1'));
@@ -103,7 +103,7 @@ test('a write that finds no quorum ends unknown, a read refused', async () => {
   expect(requests).toMatchObject({ unknown: 1 });
 });
 
-test('a forwarded write whose answer is lost ends unknown, though it took effect', async () => {
+test('a forwarded write whose response is lost has an unknown outcome, although it took effect', async () => {
   const { drivers, leader } = await upAndLeader();
   const [follower = leader, witness = leader] = others(drivers, leader);
   drivers.isOpen = (from, to) => !(from === leader && to === follower);
@@ -111,16 +111,16 @@ test('a forwarded write whose answer is lost ends unknown, though it took effect
   expect(await drivers.ask(witness, read())).toMatchObject({ type: 'ok', value: '7' });
 });
 
-test('a write is refused for certain only once another entry is committed at its index', async () => {
+test('a write is rejected only once another entry is committed at its index', async () => {
   const { drivers, leader } = await upAndLeader(5);
   await drivers.ask(leader, put('0'));
   const cutOff = (id: NodeId) => id === leader;
   drivers.isOpen = (from, to) => cutOff(from) === cutOff(to);
   const answers: string[] = [];
   drivers.driver(leader).submit(put('lost'), (answer) => answers.push(answer.type));
-  // The old leader keeps its time-out out of the way: the answer must come from the log.
+  // The old leader must not reject the write merely because it stepped down.
   await drivers.runUntil(() => drivers.leader !== leader || answers.length > 0);
-  expect(answers, 'not before: the next leader may still commit it').not.toContain('refused');
+  expect(answers, 'the next leader might still commit the write').not.toContain('refused');
   const next = await drivers.elect();
   expect(next).not.toBe(leader);
   await drivers.ask(next, put('1'));
@@ -136,7 +136,7 @@ test('a write is refused for certain only once another entry is committed at its
   expect(answers).toHaveLength(1);
 });
 
-/** A leader of three that has stored a write which no majority has; nobody else can hear it. */
+/** Returns a cluster whose deposed, isolated leader has an uncommitted write. */
 async function pendingWrite(reaches: 'nobody' | 'one'): Promise<{
   readonly drivers: TestDrivers;
   readonly leader: NodeId;
@@ -158,10 +158,10 @@ async function pendingWrite(reaches: 'nobody' | 'one'): Promise<{
   return { drivers, leader, answers };
 }
 
-test('a deposed leader refuses a pending write once another entry is committed there (§5.3)', async () => {
+test('a deposed leader rejects a pending write once another entry is committed at its index (§5.3)', async () => {
   const { drivers, leader, answers } = await pendingWrite('nobody');
   await drivers.ask(await drivers.elect(), put('1'));
-  expect(answers, 'it cannot know yet').toEqual([]);
+  expect(answers, 'the old leader cannot know the outcome yet').toEqual([]);
   drivers.isOpen = () => true;
   await drivers.runUntil(() => answers.length > 0);
   expect(answers).toMatchObject([{ type: 'refused' }]);
@@ -179,7 +179,7 @@ test('a deposed leader acknowledges a pending write that its successor commits (
   expect(await drivers.ask(successor, read())).toMatchObject({ value: 'pending' });
 });
 
-test('an answer to a request of an earlier life of this node answers nobody', async () => {
+test('a restarted node ignores responses to the requests of its previous incarnation', async () => {
   const { drivers, leader } = await upAndLeader();
   const [follower = leader] = others(drivers, leader);
   const ids: number[] = [];
@@ -213,7 +213,7 @@ test('an answer to a request of an earlier life of this node answers nobody', as
   expect(answers).toEqual(['unknown']);
 });
 
-test('what was acknowledged is there after all nodes crash at once', async () => {
+test('acknowledged writes survive a simultaneous crash of all nodes', async () => {
   const { drivers, leader } = await upAndLeader();
   for (let i = 0; i < 20; i++) {
     expect(await drivers.ask(leader, put(String(i)))).toMatchObject({ type: 'ok' });
@@ -248,7 +248,7 @@ test('many requests in one turn share batches and messages (group commit)', asyn
   expect(drivers.sent - before.sent).toBeLessThan(20);
 });
 
-test('while its disk hangs a candidate does not pile up requests for the same vote', async () => {
+test('a candidate with a stalled disk does not queue duplicate vote requests', async () => {
   const drivers = new TestDrivers(3);
   await drivers.startAll();
   await drivers.pass(1);
@@ -262,13 +262,13 @@ test('while its disk hangs a candidate does not pile up requests for the same vo
     if (sent.type === 'raft') votes.push(`${from} to ${to}: ${JSON.stringify(sent.message)}`);
   };
   goOn();
-  // No time passes: only what waited for the disks leaves, and the answers to it.
+  // No time passes, so only the held messages and their responses are sent.
   await new Promise(setImmediate);
   expect(votes.length).toBeGreaterThan(0);
   expect(votes).toEqual([...new Set(votes)]);
 });
 
-test('a failed fsync stops the node, and nothing is acknowledged any more', async () => {
+test('a failed fsync stops the node without acknowledging the write', async () => {
   const { drivers, leader } = await upAndLeader(1);
   const disk = drivers.disks.get(leader);
   if (disk !== undefined) disk.failsNextSync = true;
@@ -281,7 +281,7 @@ test('a failed fsync stops the node, and nothing is acknowledged any more', asyn
 
 const transfer = (to?: NodeId): Request => ({ type: 'transfer', to });
 
-test('leadership goes where a client of any node wants it; the answer names who leads (thesis §3.10)', async () => {
+test('any node accepts a leadership transfer request, and the response names the new leader (thesis §3.10)', async () => {
   const { drivers, leader } = await upAndLeader();
   const [first = leader, second = leader] = others(drivers, leader);
   expect(await drivers.ask(first, transfer(second))).toMatchObject({ type: 'ok', value: second });
@@ -292,7 +292,7 @@ test('leadership goes where a client of any node wants it; the answer names who 
   expect(drivers.leader).not.toBe(second);
 });
 
-test('what comes while leadership is handed over waits for the successor: nothing is refused', async () => {
+test('requests that arrive during a leadership transfer wait for the new leader and succeed', async () => {
   const { drivers, leader } = await upAndLeader();
   const [target = leader, other = leader] = others(drivers, leader);
   await drivers.ask(leader, put('0'));
@@ -300,7 +300,7 @@ test('what comes while leadership is handed over waits for the successor: nothin
   const done = (answer: Answer): void => void answers.push(answer);
   drivers.driver(leader).submit(transfer(target), done);
   for (let i = 1; i <= 5; i++) drivers.driver(leader).submit(put(String(i)), done);
-  // These are forwarded to who led, and go on from there.
+  // These writes are forwarded to the old leader, which forwards them to the new one.
   for (let i = 6; i <= 9; i++) drivers.driver(other).submit(put(String(i)), done);
   await drivers.runUntil(() => answers.length === 10);
   expect(answers.map(({ type }) => type)).toEqual(answers.map(() => 'ok'));
@@ -308,7 +308,7 @@ test('what comes while leadership is handed over waits for the successor: nothin
   expect(drivers.leader).toBe(target);
 });
 
-test('a transfer that comes to nothing lets what waited go on where it was asked', async () => {
+test('after a failed leadership transfer the old leader serves the held requests', async () => {
   const { drivers, leader } = await upAndLeader();
   const [target = leader, other = leader] = others(drivers, leader);
   drivers.isOpen = (_from, to) => to !== target;
@@ -321,13 +321,13 @@ test('a transfer that comes to nothing lets what waited go on where it was asked
   expect(answers).toMatchObject([{ type: 'refused' }, { type: 'ok', servedBy: leader }]);
 });
 
-test('what waited for a successor until its time was up certainly did not happen', async () => {
+test('a request that times out while held for a new leader is rejected', async () => {
   const { drivers, leader } = await upAndLeader();
   const [target = leader] = others(drivers, leader);
   drivers.route = (_from, _to, bytes, arrive) => {
     const message = decodePeerMessage(bytes);
     const isAppend = message.type === 'raft' && message.message.type === 'append-entries';
-    // The successor is elected, and nobody hears of it.
+    // The target is elected, but its appends are dropped.
     if (!isAppend || message.message.term === 1) setImmediate(arrive);
   };
   const answers: Answer[] = [];
@@ -337,7 +337,7 @@ test('what waited for a successor until its time was up certainly did not happen
   expect(answers).toMatchObject([{ type: 'refused' }]);
 });
 
-test('malformed peer messages are refused with a DecodeError, and change nothing', async () => {
+test('malformed peer messages throw and change no state', async () => {
   const { drivers, leader } = await upAndLeader();
   const before = drivers.driver(leader).status();
   for (const bytes of [[], [9], [0], [0, 2, 1], [1, 0, 0], [2, 0, 0, 0, 0, 0, 0, 0, 1, 7]]) {
@@ -350,7 +350,7 @@ test('malformed peer messages are refused with a DecodeError, and change nothing
 
 const leaseRead: Request = { type: 'read', key: 'k', consistency: 'lease' };
 
-test('a lease is looked at again right before the answer: a process may be stopped in between (thesis §6.4.1)', async () => {
+test('a lease read falls back to ReadIndex if the process pauses past the lease before responding (thesis §6.4.1)', async () => {
   let stoppedNs = 0;
   const stepped = (inputs: readonly Input[], { reads }: Ready): void => {
     if (reads.some(({ leaseEndNs }) => leaseEndNs !== undefined)) drivers.nowNs += stoppedNs;
@@ -373,7 +373,7 @@ test('a lease is looked at again right before the answer: a process may be stopp
   const answers: Answer[] = [];
   drivers.driver(leader).submit(leaseRead, (answer) => answers.push(answer));
   await drivers.runUntil(() => answers.length > 0);
-  expect(given, 'it went through a round in the end').toMatchObject([
+  expect(given, 'the read was resubmitted without the lease').toMatchObject([
     { lease: true },
     { type: 'read' },
   ]);

@@ -52,38 +52,40 @@ export interface DriverOptions {
   readonly config: CoreConfig;
   readonly clusterId: string;
   readonly fsync: FsyncMode;
-  /** For `fsync: 'interval'`. */
+  /** The time between syncs with `fsync: 'interval'`. */
   readonly fsyncIntervalNs: number;
-  /** How long a request waits for its answer. */
   readonly requestTimeoutNs: number;
-  /** How long a request to change the membership waits for its answer; longer than members may catch up. */
+  /** The timeout of a membership change request. It must exceed the catch-up timeout. */
   readonly changeTimeoutNs: number;
   readonly rules: Rules;
-  /** By default `STATE_RULES`. */
+  /** Defaults to `STATE_RULES`. */
   readonly stateRules?: StateRules | undefined;
   readonly random: Random;
   readonly disk: Disk;
   readonly network: Network;
   readonly scheduler: Scheduler;
-  /** The disk failed, or the state is broken: the node must stop, its data stays as it is. */
+  /**
+   * Called after a disk failure or a broken invariant. The node must stop and leave its data
+   * intact.
+   */
   readonly onFatal: (error: unknown) => void;
-  /** Another configuration is in force, or the first one; committed or not. */
+  /** Called with the initial configuration and with each new one, committed or not. */
   readonly onConfiguration?: (configuration: Configuration) => void;
   readonly observer?: DriverObserver;
-  /** By default `SEGMENT_BYTES_MAX`. */
+  /** Defaults to `SEGMENT_BYTES_MAX`. */
   readonly segmentBytesMax?: number;
-  /** How long a proposal waits for others; by default not at all. */
+  /** How long a proposal waits to be batched with others. Defaults to 0. */
   readonly batchDelayNs?: number;
-  /** What happens to a request that the leader is to serve: by default it is handed on. */
+  /** How a follower handles requests that need the leader. Defaults to `forward`. */
   readonly followers?: 'forward' | 'redirect';
   /**
-   * A peer sent what contradicts what is committed here; nothing was done about it. Without this hook
-   * it is fatal: among nodes that do not lie it is a bug.
+   * Called when a peer message is ignored because it contradicts a committed entry. Without this
+   * hook that is fatal, since only a bug can cause it.
    */
   readonly onRejected?: (rejected: Rejected) => void;
-  /** By default none is taken; those of others are installed all the same. */
+  /** By default the node takes no snapshots, but it still installs those of a leader. */
   readonly snapshots?: SnapshotSettings;
-  /** CPU time of this thread; by default what the scheduler's clock shows, which is no less. */
+  /** Returns this thread's CPU time. Defaults to the scheduler's clock, which is an upper bound. */
   readonly cpuNs?: () => number;
 }
 
@@ -96,13 +98,13 @@ export interface DriverStatus {
   readonly lastApplied: LogIndex;
   readonly log: { readonly firstIndex: LogIndex; readonly lastIndex: LogIndex };
   readonly members: MembersStatus;
-  /** Answers to clients of this node by outcome. */
+  /** The number of responses to this node's clients, by outcome. */
   readonly requests: Readonly<Record<Answer['type'], number>>;
-  /** Reads by consistency, asked of this node by its clients and by peers. */
+  /** The number of reads from clients and peers, by consistency level. */
   readonly reads: Readonly<Record<Consistency, number>>;
-  /** Requests that wait for their answer. */
+  /** The number of requests that await a response. */
   readonly pending: number;
-  /** Inputs of the next turn, proposals that wait for company, and messages that wait for the disk. */
+  /** The inputs for the next turn, the delayed proposals, and the messages that wait for fsync. */
   readonly queues: {
     readonly inputs: number;
     readonly delayed: number;
@@ -150,7 +152,7 @@ function proposal(
   return { type: 'propose', id, data: encodeStamped({ timeMs, acknowledged, command }), client };
 }
 
-/** Two that a network might as well have made of one. */
+/** Whether two vote messages are interchangeable, so that one of them can be dropped. */
 function isRepeated(a: Envelope, b: Envelope): boolean {
   if (a.to !== b.to || a.message.term !== b.message.term) return false;
   switch (a.message.type) {
@@ -176,9 +178,9 @@ function isRepeated(a: Envelope, b: Envelope): boolean {
 }
 
 /**
- * Runs the core and the state machine over ports. One turn: everything that arrived goes into one
- * step; what is to persist joins the next WAL batch; messages leave; committed entries are applied;
- * requests are answered.
+ * Connects the Raft core and the state machine to the disk, network and scheduler. Each turn steps
+ * the core with all queued inputs, sends messages, persists to the WAL, applies committed entries
+ * and responds to requests.
  */
 export class Driver {
   readonly #options: DriverOptions;
@@ -195,11 +197,11 @@ export class Driver {
     number
   >;
   readonly #delayed: BatchDelay;
-  /** For the turn that is due; what was there when a turn began is that turn's. */
+  /** The inputs for the next turn. */
   #inputs: Input[] = [];
-  /** How many of them clients asked: what peers and the disk say waits for nothing. */
+  /** The number of client requests in `#inputs`. Only these may delay a turn for batching. */
   #requests = 0;
-  // Handed to the scheduler in every turn: made once.
+  // These callbacks are passed to the scheduler in every turn, so they are allocated once.
   readonly #runTurn = (): void => this.#turn();
   readonly #requestsWaiting = (): number => this.#requests;
   readonly #runTick = (): void => this.#enqueue(TICK);
@@ -220,22 +222,27 @@ export class Driver {
   >;
   #lastApplied: LogPosition;
   #readsToServe: ConfirmedRead[] = [];
-  /** Calls of `persist` so far, those that are durable, and messages that wait for one of them. */
+  /**
+   * The number of WAL writes issued. `#durable` counts those completed; held messages wait for one.
+   */
   #persisted = 0;
   #durable = 0;
   #heldMessages: { readonly until: number; readonly envelopes: readonly Envelope[] }[] = [];
   #fsyncDueNs = Infinity;
-  /** When nobody counts any more on the greater patience that this node had before it was started. */
+  /** The time at which a longer vote refusal period, promised before the restart, has expired. */
   #lessPatientNs = Infinity;
 
-  /** @throws WalDamage when the disk holds something that must not be started on */
+  /** @throws WalDamage if the data directory is corrupt or belongs to another node */
   static async start(options: DriverOptions): Promise<{
     readonly driver: Driver;
-    /** Writes that were interrupted, and left behind. */
+    /** Torn writes that recovery discarded. */
     readonly torn: readonly TornEnd[];
-    /** Snapshots that were damaged, and where; an older one took their place. */
+    /** Descriptions of corrupt snapshots that were skipped in favor of an older one. */
     readonly damages: readonly string[];
-    /** It began with an empty directory, and votes with reservations. */
+    /**
+     * Whether the node started with an empty directory and is restricted in voting (see
+     * `Newcomer`).
+     */
     readonly isNewcomer: boolean;
   }> {
     const { disk, clusterId, config, observer, segmentBytesMax } = options;
@@ -245,7 +252,7 @@ export class Driver {
     const stored = await readWal(disk, { identity, configuration, isOwn });
     const found = await findState(disk, ownerOf(options), stored);
     checkRestored(found.restored);
-    // From here on the directory is changed.
+    // Everything above only reads the directory; the steps below modify it.
     const wal = await Wal.resume(
       disk,
       {
@@ -324,7 +331,7 @@ export class Driver {
     }
   }
 
-  /** A request of a client of this node; `done` is called exactly once, unless the node stops. */
+  /** Submits a client request. `done` is called exactly once, unless the node stops. */
   submit(request: Request, done: (answer: Answer) => void): void {
     const count = (answer: Answer): void => {
       this.#answered[answer.type] += 1;
@@ -334,13 +341,13 @@ export class Driver {
     const isRead = request.type === 'read';
     if (isRead && request.consistency === 'stale') return this.#take(request, count);
     if (leader === undefined) {
-      // Its own successor is about to be known.
+      // During a leadership transfer the request waits for the new leader.
       if (transferee === undefined) return count(NO_LEADER);
       const id = this.#pending.add(request, this.#options.scheduler.now(), count);
       this.#pending.hold(id);
       return this.#setTimer();
     }
-    // Reads are answered where they are asked, from a state that the leader says is new enough.
+    // Reads are served locally, once the node has applied the leader's read index.
     if (isRead || leader === this.#options.config.id) return this.#take(request, count);
     if (this.#options.followers === 'redirect') {
       return count({ type: 'refused', error: `${leader} leads`, leader });
@@ -348,7 +355,7 @@ export class Driver {
     this.#forward(leader, request, count);
   }
 
-  /** Asks for other voters; `done` is called exactly once, unless the node stops. */
+  /** Requests a new set of voters. `done` is called exactly once, unless the node stops. */
   changeMembers(change: MembershipChange, done: (answer: ChangeAnswer) => void): void {
     const { leader } = this.#state;
     if (leader === undefined) return done({ type: 'refused', error: 'no leader is known here' });
@@ -360,10 +367,9 @@ export class Driver {
   }
 
   /**
-   * What a peer sent.
+   * Handles a message from a peer.
    *
-   * @throws DecodeError when the bytes are malformed, or mean nothing: the transport closes that
-   *   connection
+   * @throws DecodeError if the message is invalid; the transport then closes the connection
    */
   receive(from: NodeId, bytes: Uint8Array): void {
     const peerMessage = decodePeerMessage(bytes);
@@ -390,18 +396,18 @@ export class Driver {
     }
   }
 
-  /** What was sent to this peer lately may be lost. */
+  /** Reports that recent messages to this peer may have been lost. */
   disconnected(peer: NodeId): void {
     this.#snapshots.disconnected(peer);
     this.#enqueue({ type: 'disconnected', peer });
   }
 
-  /** No step and no answer from now on. */
+  /** Stops all further steps and responses. */
   stop(): void {
     this.#isStopped = true;
   }
 
-  /** In force here, committed or not. */
+  /** The latest configuration, committed or not. */
   get configuration(): Configuration {
     return this.#state.configuration;
   }
@@ -431,7 +437,7 @@ export class Driver {
     };
   }
 
-  /** Handled by this node itself; what needs a leader is refused by the core when it does not lead. */
+  /** Handles a request on this node. The core rejects writes if the node is not the leader. */
   #take(request: Request, done: (answer: Answer) => void): void {
     if (request.type === 'read') this.#reads[request.consistency] += 1;
     if (request.type === 'read' && request.consistency === 'stale') {
@@ -464,7 +470,7 @@ export class Driver {
     this.#setTimer();
   }
 
-  /** Who cannot be reached could never catch up: that is said at once. */
+  /** Rejects a new voter without a known address at once, since it could never catch up. */
   #takeChange(change: MembershipChange, done: (answer: ChangeAnswer) => void): void {
     const { network, scheduler, config } = this.#options;
     const { addresses } = this.#state.configuration;
@@ -493,7 +499,7 @@ export class Driver {
     this.#setTimer();
   }
 
-  /** Never forwarded a second time: a loop of two followers that name each other would not end. */
+  /** A forwarded request is not forwarded again, because two followers could form a loop. */
   #onForwarded(from: NodeId, id: number, request: Request): void {
     this.#take(request, (answer) => {
       this.#send(from, encodePeerMessage({ type: 'answer', id, answer }));
@@ -546,8 +552,8 @@ export class Driver {
     for (const rejected of ready.rejected) this.#onRejected(rejected);
     if (isNew) this.#options.onConfiguration?.(ready.configuration);
     if (ready.messages.length > 0) {
-      // Before this node's own disk is asked (thesis §10.2.1), and before anybody is answered: forty
-      // answers are half a millisecond in which the followers could be at work.
+      // Messages are sent before the local write (thesis §10.2.1) and before client responses.
+      // Forty responses take half a millisecond, during which the followers can already work.
       for (const envelope of ready.messages) this.#sendRaft(envelope);
       this.#options.network.flush?.();
     }
@@ -572,15 +578,16 @@ export class Driver {
     this.#pending.answerChange(change.id, { type: 'refused', error: REFUSALS[change.why] });
   }
 
-  /** While leadership is handed over, what was appended nowhere waits for the successor. */
+  /** During a leadership transfer, a rejected proposal waits for the new leader. */
   #onRefused(id: RequestId, { transferee }: Ready): void {
     if (transferee === undefined) this.#pending.answer(id, NOT_LEADER);
     else this.#pending.hold(id);
   }
 
   /**
-   * SAFETY: what was held was neither appended nor sent: to ask now is to ask once. A follower's request
-   * may go on to the next leader so, and not in circles: each step on takes a transfer of leadership.
+   * Submits the requests held during a transfer. SAFETY: a held request was neither appended nor
+   * sent, so this is its first submission. Forwarding cannot loop, since each further hop needs
+   * another transfer.
    */
   #release({ leader }: Ready): void {
     const isOwn = leader === this.#options.config.id;
@@ -623,7 +630,7 @@ export class Driver {
     return true;
   }
 
-  /** Votes are asked for again and again: what waits for a slow disk already need not wait twice. */
+  /** Holds messages until fsync. Retried vote messages are deduplicated while the disk is slow. */
   #hold(envelopes: readonly Envelope[]): void {
     const isNew = (envelope: Envelope): boolean =>
       !this.#heldMessages.some((held) =>
@@ -645,7 +652,7 @@ export class Driver {
     if (write !== undefined) this.#enqueue({ type: 'synced', write });
   }
 
-  /** The log that a snapshot took the place of at the start: what is written from now on is behind it. */
+  /** Records in the WAL that a snapshot replaced the log during startup. */
   #replaceStoredLog({ hardState, base, configuration }: Restored): void {
     this.#persisted += 1;
     this.#wal.persist({ hardState, base, isReplaced: true, configuration }, () => {
@@ -661,7 +668,10 @@ export class Driver {
     this.#wal.persist({ patienceNs }, () => this.#onDurable(undefined));
   }
 
-  /** SAFETY (Raft §7): what the snapshot holds is durable, and so is that the log begins behind it. */
+  /**
+   * SAFETY (Raft §7): old segments are removed only after the snapshot and the new log base are
+   * durable.
+   */
   #logChanged(base: LogIndex): void {
     if (this.#isStopped) return;
     this.#wal.removeBehind(base);
@@ -680,7 +690,7 @@ export class Driver {
     this.#send(to, encodePeerMessage({ type: 'raft', message: this.#readable(to, message) }));
   }
 
-  /** What a node of an older version understands. */
+  /** Removes the fields that a peer of an older version cannot decode. */
   #readable(to: NodeId, message: Message): Message {
     const isOld = this.#options.network.readsPatience?.(to) === false;
     if (message.type !== 'append-response' || !isOld) return message;
@@ -719,7 +729,7 @@ export class Driver {
     });
   }
 
-  /** By the clock as it is now: the process may have been stopped since the step that looked at it. */
+  /** Reads the clock again, because the process may have been paused since the step. */
   #holdsLease(leaseEndNs: number): boolean {
     const nowNs = this.#options.scheduler.now();
     return this.#options.rules.holdsLease({ nowNs, leaseEndNs, isHandingOver: false });
@@ -727,7 +737,7 @@ export class Driver {
 
   #onRejected(rejected: Rejected): void {
     const { onRejected } = this.#options;
-    assert(onRejected !== undefined, () => `${rejected.from} sent a message: ${rejected.reason}`);
+    assert(onRejected !== undefined, () => `invalid message from ${rejected.from}: ${rejected.reason}`);
     onRejected(rejected);
   }
 

@@ -15,7 +15,7 @@ import { MemoryDisk } from './testing/memory-disk.ts';
 import { Wal, type WalRecords } from './wal.ts';
 import { segmentName } from './wal-segments.ts';
 
-// Nodes of one version talk to nodes that were started before them, and read what those wrote.
+// These formats must stay compatible with the peers and the data of older versions.
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
@@ -249,16 +249,16 @@ test.each<[PeerMessage, string]>([
     { type: 'answer', id: 8, answer: { type: 'refused', error: 'over', reason: 'session' } },
     '0200000000000000080301000000046f766572',
   ],
-])('the wire format is this, byte for byte: %j', (peerMessage, hex) => {
+])('a peer message encodes to its expected bytes: %j', (peerMessage, hex) => {
   const bytes = encodePeerMessage(peerMessage);
   expect(hexOf(bytes)).toBe(hex);
   expect(decodePeerMessage(bytes)).toEqual(peerMessage);
-  // The bytes may stand anywhere in what arrived.
+  // Decoding must work at any offset in a buffer.
   const arrived = Buffer.from(`ff${hex}ff`, 'hex').subarray(1, -1);
   expect(decodePeerMessage(arrived)).toEqual(peerMessage);
 });
 
-test('the format of the disk is this, byte for byte', async () => {
+test('WAL records encode to their expected bytes', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, {
     identity: { clusterId: 'c', node: nodeId('n1') },
@@ -290,7 +290,9 @@ test('the format of the disk is this, byte for byte', async () => {
   );
 });
 
-/** Two lives of a node, as written when recovery went on in the last segment. */
+/**
+ * A version 1 WAL with two incarnations in one segment, from when recovery reused the last segment.
+ */
 const TWO_LIVES =
   '4757414c010100000000000000010000000c5564c2e64b5960d8010000000163000000026e314757414c' +
   '01010000000000000002000000274ad97d27b637b6ee020000000000000001000000026e310301000000' +
@@ -299,12 +301,12 @@ const TWO_LIVES =
   '0301010000000000000000020000000000000002000000077ac3bc72696368';
 
 test.each(['', '4757414c0101'])(
-  'a directory from before recovery began new segments is opened; torn bytes: "%s"',
+  'a version 1 WAL with several incarnations per segment is recovered (torn bytes: "%s")',
   async (torn) => {
     for (const isCutHalfway of [false, true]) {
       const disk = new MemoryDisk();
       disk.append(segmentName(1), Buffer.from(TWO_LIVES + torn, 'hex'));
-      // A torn segment was emptied first and removed then.
+      // The old version truncated a torn segment before removing it.
       if (isCutHalfway) disk.append(segmentName(5), new Uint8Array(0));
       for (let life = 0; life < 3; life++) {
         const { restored } = await Wal.open(disk, {
@@ -323,7 +325,7 @@ test.each(['', '4757414c0101'])(
             { ...position(2, 2), kind: 'command', data: bytesOf('zürich') },
           ],
         });
-        // It goes on in the present format: magic, then the version.
+        // New batches use the current format: the magic number, then version 2.
         const [newest = ''] = [...disk.files.keys()].toSorted().toReversed();
         expect(hexOf(await disk.readAt(newest, 0, 5))).toBe('4757414c02');
       }

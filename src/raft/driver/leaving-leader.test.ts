@@ -6,7 +6,9 @@ import { TestDrivers } from './testing/drivers.ts';
 const MS = 1_000_000;
 const PUT: Request = { type: 'command', command: { type: 'put', key: 'k', value: 'v' } };
 
-/** How long nobody leads when the leader of four is removed, 1 ms from node to node. */
+/**
+ * Returns how long a four-node cluster with 1 ms links has no leader after its leader is removed.
+ */
 async function leaderlessMs(writers: number): Promise<number> {
   const cluster = new TestDrivers(4);
   await cluster.startAll();
@@ -34,7 +36,7 @@ async function leaderlessMs(writers: number): Promise<number> {
   return passedMs;
 }
 
-test('a leader that is removed hands over, however many clients write (thesis §4.2.2)', async () => {
+test('a removed leader hands over within 100 ms under any write load (thesis §4.2.2)', async () => {
   for (const writers of [0, 1, 3, 5, 20]) {
     expect(await leaderlessMs(writers), `${writers} writers`).toBeLessThan(100);
   }

@@ -14,29 +14,29 @@ const entry = (index: number, bytes: number): Entry => ({
   data: new Uint8Array(bytes),
 });
 
-test('the entry is found behind which so many bytes stand', () => {
+test('indexBefore finds the entry that lies a given number of bytes before an index', () => {
   const applied = new AppliedBytes();
   expect(applied.indexBefore(logIndex(0), 1)).toBe(0);
   applied.add(Array.from({ length: 10 }, (_, i) => entry(i + 1, 100 * KIB)));
   expect(applied.total).toBe(1000 * KIB);
   expect(applied.indexBefore(logIndex(10), 300 * KIB)).toBe(7);
-  expect(applied.indexBefore(logIndex(10), 301 * KIB), 'one more is needed').toBe(6);
+  expect(applied.indexBefore(logIndex(10), 301 * KIB), 'one more entry is needed').toBe(6);
   expect(applied.indexBefore(logIndex(8), 300 * KIB)).toBe(5);
   expect(applied.indexBefore(logIndex(8), 0)).toBe(8);
   expect(applied.indexBefore(logIndex(10), Infinity)).toBe(0);
   applied.forget(logIndex(7));
   expect(applied.indexBefore(logIndex(10), 300 * KIB)).toBe(7);
-  expect(applied.indexBefore(logIndex(10), 400 * KIB), 'compacted away').toBe(0);
+  expect(applied.indexBefore(logIndex(10), 400 * KIB), 'the entry was compacted').toBe(0);
 });
 
-test('a log of short entries has one mark for each 64 KiB, and no more', () => {
+test('AppliedBytes keeps one mark per 64 KiB of small entries', () => {
   const applied = new AppliedBytes();
   applied.add(Array.from({ length: 7 }, (_, i) => entry(i + 1, 32 * KIB)));
   const marks = [1, 2, 3, 4, 5, 6, 7].map((last) => applied.indexBefore(logIndex(last), 0));
   expect(marks).toEqual([0, 2, 2, 4, 4, 6, 6]);
 });
 
-test('the log of a node is bounded by bytes where its entries are long, also after a restart', async () => {
+test('the byte limits bound a log of large entries, even after a restart', async () => {
   const snapshots = {
     threshold: 10_000,
     trailing: 20_000,
@@ -60,7 +60,7 @@ test('the log of a node is bounded by bytes where its entries are long, also aft
     cluster.crash(n1);
     await cluster.start(n1);
   }
-  // Some entries come while a snapshot is taken.
+  // The bound allows for entries that arrive while a snapshot is being taken.
   expect(Math.max(...lengths)).toBeLessThan(40);
-  expect(lengths.at(-1), 'a slow follower needs no snapshot').toBeGreaterThanOrEqual(20);
+  expect(lengths.at(-1), 'the trailing entries are retained for slow followers').toBeGreaterThanOrEqual(20);
 });

@@ -33,22 +33,22 @@ const read = (consistency: 'linearizable' | 'stale' | 'lease'): Request => ({
   consistency,
 });
 
-/** A put of somebody else, as it stands in a log. */
+/** Returns a log entry with a put from another leader. */
 function putEntry(index: number, at: number, value: string): Entry {
   const command = { type: 'put', key: 'k', value } as const;
   const data = encodeStamped({ timeMs: 0, acknowledged: 0, command });
   return { index: logIndex(index), term: term(at), kind: 'command', data };
 }
 
-/** The number by which this node asked its leader for a read index. */
+/** Returns the id of the node's first ReadIndex request. */
 function askedOf({ sent }: LoneDriver): number {
   const asks = sent.flatMap(([, message]) =>
     message.type === 'raft' && message.message.type === 'read-index' ? [message.message.ask] : [],
   );
-  return defined(asks[0], 'it asked');
+  return defined(asks[0], 'the node must have sent a ReadIndex request');
 }
 
-/** Sees only what it is given for. */
+/** Returns an observer with the given callbacks; the others do nothing. */
 function watcher(sees: Partial<DriverObserver>): DriverObserver {
   const nothing = (): void => {};
   return {
@@ -61,17 +61,17 @@ function watcher(sees: Partial<DriverObserver>): DriverObserver {
   };
 }
 
-test('a write is answered when it is committed and applied, by whom and as of when (§5.3)', async () => {
+test('a write completes once it is applied, and the response carries the node, term and applied index (§5.3)', async () => {
   const one = await LoneDriver.start();
   await one.lead();
   const { flushes } = one;
   const answers = one.ask(put('v'), read('linearizable'));
   one.driver.disconnected(n3);
   one.driver.disconnected(n3);
-  expect(one.waiting(), 'two clients wait for this turn').toBe(2);
+  expect(one.waiting(), 'two client requests wait for this turn').toBe(2);
   await one.settle();
   expect(one.waiting()).toBe(0);
-  expect(one.flushes, 'followers work while this disk does').toBe(flushes + 1);
+  expect(one.flushes, 'messages are flushed before the local write completes').toBe(flushes + 1);
   expect(answers).toEqual([]);
   const round = one.sent.flatMap(([, message]) =>
     message.type === 'raft' && message.message.type === 'append-entries'
@@ -92,7 +92,7 @@ test('a write is answered when it is committed and applied, by whom and as of wh
   expect(one.driver.status().reads).toEqual({ linearizable: 1, stale: 0, lease: 0 });
 });
 
-test('what the state machine refuses is refused, with its reason (thesis §6.3)', async () => {
+test('a rejection by the state machine reaches the client with its reason (thesis §6.3)', async () => {
   const one = await LoneDriver.start();
   await one.lead();
   const session = { id: 99, sequence: 1, acknowledged: 0 };
@@ -102,7 +102,7 @@ test('what the state machine refuses is refused, with its reason (thesis §6.3)'
   expect(answers).toMatchObject([{ type: 'refused', reason: 'session' }]);
 });
 
-test('another entry that is committed in the place of a write refuses it for certain (§5.3)', async () => {
+test('a write is rejected when another entry is committed at its index (§5.3)', async () => {
   const one = await LoneDriver.start();
   await one.lead();
   const answers = one.ask(put('mine'));
@@ -114,7 +114,7 @@ test('another entry that is committed in the place of a write refuses it for cer
   expect(stale).toMatchObject({ type: 'ok', value: 'theirs', appliedIndex: 2 });
 });
 
-test('a follower asks its leader, and answers when that does; reads it serves itself (thesis §6.4)', async () => {
+test('a follower forwards writes to its leader and serves stale reads itself (thesis §6.4)', async () => {
   const one = await LoneDriver.start();
   expect(one.ask(put('v'), read('linearizable'))).toEqual([
     { type: 'refused', error: 'no leader is known here' },
@@ -129,14 +129,14 @@ test('a follower asks its leader, and answers when that does; reads it serves it
   const answer = { type: 'unknown', error: 'who knows' } as const;
   const id = forward?.type === 'forward' ? forward.id : 0;
   await one.receive('n3', { type: 'answer', id, answer });
-  expect(answers, 'n3 was not asked').toEqual([]);
+  expect(answers, 'the request was not forwarded to n3').toEqual([]);
   await one.receive('n2', { type: 'answer', id, answer });
   expect(answers).toEqual([answer]);
   one.isConnected = false;
   expect(one.ask(put('v'))).toEqual([{ type: 'refused', error: 'no connection to n2' }]);
 });
 
-test('a lease is asked for where a client wants one, and only there (thesis §6.4.1)', async () => {
+test('a follower requests a lease read only for lease consistency (thesis §6.4.1)', async () => {
   for (const consistency of ['lease', 'linearizable'] as const) {
     const one = await LoneDriver.start();
     await one.raft('n2', append(1, [0, 0], {}));
@@ -150,7 +150,7 @@ test('a lease is asked for where a client wants one, and only there (thesis §6.
   }
 });
 
-test('a snapshot takes the place of the log, and of the state; what became of writes there is not known (§7)', async () => {
+test('an installed snapshot replaces log and state, and the writes it covers get an unknown outcome (§7)', async () => {
   const one = await LoneDriver.start({ segmentBytesMax: 1 });
   await one.lead();
   const answers = one.ask(...Array.from({ length: 12 }, (_, i) => put(String(i))));
@@ -163,10 +163,10 @@ test('a snapshot takes the place of the log, and of the state; what became of wr
     log: { firstIndex: 10, lastIndex: 9 },
   });
   expect(one.ask(read('stale'))).toMatchObject([{ value: 'of the snapshot' }]);
-  expect(answers, 'of entries 2 to 9').toHaveLength(8);
+  expect(answers, 'entries 2 to 9 are covered by the snapshot').toHaveLength(8);
   expect(answers[0]).toMatchObject({ type: 'unknown' });
   expect(one.driver.status().pending).toBe(4);
-  expect([...one.disk.files.keys()], 'of no use any more').not.toContain(
+  expect([...one.disk.files.keys()], 'the obsolete segment is removed').not.toContain(
     'wal-0000000000000001.log',
   );
   one.driver.stop();
@@ -174,7 +174,7 @@ test('a snapshot takes the place of the log, and of the state; what became of wr
   expect(again.driver.status()).toMatchObject({ lastApplied: 9, term: 3 });
 });
 
-test('a snapshot that got its name right before a crash counts: the log begins behind it (§7)', async () => {
+test('a snapshot that was renamed just before a crash replaces the log at startup (§7)', async () => {
   const before = await LoneDriver.start({ segmentBytesMax: 1 });
   await before.raft('n2', append(1, [0, 0], { entries: [putEntry(1, 1, 'old')] }));
   before.driver.stop();
@@ -182,7 +182,7 @@ test('a snapshot that got its name right before a crash counts: the log begins b
   disk.append(snapshotName(positionAt(9)), snapshotOf(positionAt(9)));
   disk.append('snapshot-received-1.part', Uint8Array.of(1));
   const one = await LoneDriver.start({ segmentBytesMax: 1 }, disk);
-  expect([...disk.files.keys()], 'of no use any more').not.toContain('wal-0000000000000001.log');
+  expect([...disk.files.keys()], 'the obsolete segment is removed').not.toContain('wal-0000000000000001.log');
   expect(one.driver.status()).toMatchObject({
     lastApplied: 9,
     log: { firstIndex: 10, lastIndex: 9 },
@@ -192,9 +192,9 @@ test('a snapshot that got its name right before a crash counts: the log begins b
   await one.raft('n2', append(3, [9, 3], { entries: [{ ...putEntry(10, 3, 'new') }] }));
   one.sent.length = 0;
   await one.raft('n3', requestVote(2, 9, 99));
-  expect(one.sent, 'its disk is idle').toHaveLength(1);
+  expect(one.sent, 'no write is pending').toHaveLength(1);
   one.driver.stop();
-  // Its name and the log’s beginning are on the disk; votes are not forgotten.
+  // The snapshot, the new log base and the term are all durable.
   const again = await LoneDriver.start({}, disk.afterCrash());
   expect(again.driver.status()).toMatchObject({
     term: 3,
@@ -203,7 +203,7 @@ test('a snapshot that got its name right before a crash counts: the log begins b
   });
 });
 
-test('while its disk is slow a node says nothing that needs it, and everything once afterwards (§5.2)', async () => {
+test('vote responses wait for a slow fsync and are then sent without duplicates (§5.2)', async () => {
   const one = await LoneDriver.start();
   await one.pass(ELECTION_NS.minNs);
   const gate = Promise.withResolvers<void>();
@@ -231,10 +231,10 @@ test('while its disk is slow a node says nothing that needs it, and everything o
   ]);
   expect(one.driver.status().queues.held).toBe(0);
   await one.raft('n3', requestVote(6, 0, 0));
-  expect(one.sent, 'nothing is to be written for this one').toHaveLength(7);
+  expect(one.sent, 'this response needs no write').toHaveLength(7);
 });
 
-test('a candidate with a slow disk asks each peer once for its vote (§5.2)', async () => {
+test('a candidate with a slow disk sends each peer one vote request (§5.2)', async () => {
   const one = await LoneDriver.start();
   await one.pass(ELECTION_NS.maxNs);
   const gate = Promise.withResolvers<void>();
@@ -255,7 +255,7 @@ test('a candidate with a slow disk asks each peer once for its vote (§5.2)', as
 
 const CHANGE: MembershipChange = { voters: [nodeId('n1'), n2], addresses: new Map() };
 
-test('whoever is asked for other members asks the leader, or says that there is none (§6)', async () => {
+test('a follower forwards a membership change to its leader, or rejects it without a leader (§6)', async () => {
   const one = await LoneDriver.start({ changeTimeoutNs: 7 });
   const answers: ChangeAnswer[] = [];
   const ask = (change = CHANGE): void =>
@@ -278,7 +278,7 @@ test('whoever is asked for other members asks the leader, or says that there is 
   expect(answers).toMatchObject([{ type: 'unknown' }]);
 });
 
-test('a leader changes the members, for its own clients and for others; strangers need an address (§6)', async () => {
+test('a leader performs local and forwarded membership changes, and requires addresses for new members (§6)', async () => {
   const one = await LoneDriver.start();
   await one.lead();
   const answers: ChangeAnswer[] = [];
@@ -290,7 +290,7 @@ test('a leader changes the members, for its own clients and for others; stranger
   await one.receive('n3', { type: 'forward-change', id: 5, change: CHANGE });
   ask(CHANGE);
   await one.settle();
-  expect(answers, 'one at a time').toMatchObject([{ type: 'refused' }]);
+  expect(answers, 'only one change runs at a time').toMatchObject([{ type: 'refused' }]);
   const [, asked] = one.sent.findLast(([to]) => to === n2) ?? [];
   const round = asked?.type === 'raft' && 'round' in asked.message ? asked.message.round : 0;
   await one.raft('n2', acknowledge(1, 1, round));
@@ -307,7 +307,7 @@ test('a leader changes the members, for its own clients and for others; stranger
   expect(one.driver.status().members).toMatchObject({ index: 3, joint: false, committed: true });
 });
 
-test('what is asked while leadership is handed over waits for the successor (thesis §3.10)', async () => {
+test('a write held during a leadership transfer is forwarded to the new leader (thesis §3.10)', async () => {
   const one = await LoneDriver.start();
   await one.lead();
   const transferred = one.ask({ type: 'transfer', to: n2 });
@@ -321,7 +321,7 @@ test('what is asked while leadership is handed over waits for the successor (the
   expect(one.told('n2')).toMatchObject([{ type: 'forward', request: put('v') }]);
 });
 
-test('a transfer that comes to nothing lets what waited go on at the old leader (thesis §3.10)', async () => {
+test('the old leader commits a held write after the leadership transfer fails (thesis §3.10)', async () => {
   const one = await LoneDriver.start();
   await one.lead();
   const transferred = one.ask({ type: 'transfer', to: n3 });
@@ -336,7 +336,7 @@ test('a transfer that comes to nothing lets what waited go on at the old leader 
   expect(answers).toMatchObject([{ type: 'ok' }]);
 });
 
-test('a successor that is not known yet is waited for, and where none comes nothing has happened', async () => {
+test('requests held during a leadership transfer are rejected if no new leader appears', async () => {
   const one = await LoneDriver.start();
   await one.lead();
   one.ask({ type: 'transfer', to: n2 });
@@ -352,7 +352,7 @@ test('a successor that is not known yet is waited for, and where none comes noth
   ]);
 });
 
-test('a connection that broke makes the leader ask how far its follower is', async () => {
+test('a leader probes a follower after their connection breaks', async () => {
   const one = await LoneDriver.start();
   await one.lead();
   one.ask(put('v'));
@@ -363,7 +363,7 @@ test('a connection that broke makes the leader ask how far its follower is', asy
   expect(one.sent).toMatchObject([[n2, { message: { type: 'append-entries', entries: [{}] } }]]);
 });
 
-test('with fsync=interval what was written is synced every so often', async () => {
+test('with fsync=interval the WAL is synced once per interval', async () => {
   const one = await LoneDriver.start({ fsync: 'interval', fsyncIntervalNs: 7 });
   const { syncs } = one.disk;
   await one.pass(6);
@@ -374,7 +374,7 @@ test('with fsync=interval what was written is synced every so often', async () =
   expect(one.disk.syncs).toBe(syncs + 2);
 });
 
-test('writes wait for company as long as they are told to, and go together (group commit)', async () => {
+test('writes wait for the batch delay and are appended together', async () => {
   const one = await LoneDriver.start({ batchDelayNs: 10 });
   await one.lead();
   const { lastIndex } = one.driver.status().log;
@@ -391,7 +391,7 @@ test('writes wait for company as long as they are told to, and go together (grou
 });
 
 test.each([true, false])(
-  'a node that was stopped does nothing more; its disk fails: %s',
+  'a stopped node sends nothing and reports no error (pending fsync fails: %s)',
   async (fails) => {
     const one = await LoneDriver.start();
     await one.pass(ELECTION_NS.minNs);
@@ -410,22 +410,22 @@ test.each([true, false])(
   },
 );
 
-test('what a node cannot go on with is told once, and ends it', async () => {
+test('a fatal error is reported once and stops the node', async () => {
   const one = await LoneDriver.start();
   const entries = [putEntry(1, 1, 'v')];
   await one.raft('n2', append(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
   await one.raft('n3', append(3, [1, 2], {}));
   await one.raft('n3', append(3, [1, 2], {}));
-  expect(one.fatal).toMatchObject([{ message: expect.stringContaining('n3 sent a message') }]);
+  expect(one.fatal).toMatchObject([{ message: expect.stringContaining('from n3') }]);
 });
 
-test('whoever wants to know is told of each configuration once (§6)', async () => {
+test('onConfiguration is called once per configuration (§6)', async () => {
   const one = await LoneDriver.start();
   await one.lead();
   expect(one.configurations).toEqual([makeConfiguration([nodeId('n1'), n2, n3])]);
 });
 
-test('a request that is handed on is given up on time (thesis §6.3)', async () => {
+test('a forwarded request has an unknown outcome after the request timeout (thesis §6.3)', async () => {
   const one = await LoneDriver.start({ requestTimeoutNs: 7 });
   await one.raft('n2', append(1, [0, 0], {}));
   const answers = one.ask(put('v'));
@@ -435,7 +435,7 @@ test('a request that is handed on is given up on time (thesis §6.3)', async () 
   expect(answers).toMatchObject([{ type: 'unknown' }]);
 });
 
-test('a read that no leader confirms is refused; one that is, waits for its entries (thesis §6.4)', async () => {
+test('a confirmed read waits for its read index, and an unconfirmed read is rejected (thesis §6.4)', async () => {
   const one = await LoneDriver.start();
   await one.raft('n2', append(1, [0, 0], {}));
   one.sent.length = 0;
@@ -453,7 +453,7 @@ test('a read that no leader confirms is refused; one that is, waits for its entr
   expect(refused).toEqual([{ type: 'refused', error: 'no leader confirmed the read' }]);
 });
 
-test('a read that would wait for a snapshot is refused: another node can answer now (RATIS-2511)', async () => {
+test('a read that would wait for a snapshot transfer is rejected (RATIS-2511)', async () => {
   const one = await LoneDriver.start();
   await one.raft('n2', append(3, [0, 0], {}));
   one.sent.length = 0;
@@ -468,7 +468,7 @@ test('a read that would wait for a snapshot is refused: another node can answer 
   ]);
 });
 
-test('a lease is looked at again before the answer: the process may have stood still (thesis §6.4.1)', async () => {
+test('a lease read is not served if the lease expires between the step and the response (thesis §6.4.1)', async () => {
   let stoodStillNs = 0;
   let onStep = (): void => {};
   const observer = watcher({ stepped: () => onStep() });
@@ -486,7 +486,7 @@ test('a lease is looked at again before the answer: the process may have stood s
     );
   one.ask(read('lease'));
   await one.settle();
-  // The lease counts from when the round left, the leadership from when it was answered.
+  // The lease counts from the heartbeat, CheckQuorum from the response, so the lease ends first.
   one.nowNs += 10;
   await one.raft('n2', acknowledge(1, 1, Math.max(...rounds())));
   const served = one.ask(read('lease'));
@@ -498,7 +498,7 @@ test('a lease is looked at again before the answer: the process may have stood s
   expect(late).toEqual([]);
 });
 
-test('who was deposed in the turn in which a write came refuses it for certain (§5.3)', async () => {
+test('a leader that is deposed in the turn in which a write arrives rejects the write (§5.3)', async () => {
   const one = await LoneDriver.start();
   await one.lead();
   one.driver.disconnected(n3);
@@ -509,7 +509,7 @@ test('who was deposed in the turn in which a write came refuses it for certain (
   expect(answers).toEqual([{ type: 'refused', error: 'this node does not lead' }]);
 });
 
-test('a vote that is durable makes no entry durable (§5.3)', async () => {
+test('syncing a vote does not acknowledge an entry of a later write (§5.3)', async () => {
   const one = await LoneDriver.start();
   await one.pass(ELECTION_NS.minNs);
   const [vote5, entry] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
@@ -526,7 +526,7 @@ test('a vote that is durable makes no entry durable (§5.3)', async () => {
   expect(one.sent.at(-1)).toMatchObject([n2, { message: { result: { matchIndex: 1 } } }]);
 });
 
-test('heartbeats write nothing', async () => {
+test('heartbeats cause no WAL writes', async () => {
   const one = await LoneDriver.start();
   await one.lead();
   const { walBatches } = one.driver.status();
@@ -534,7 +534,7 @@ test('heartbeats write nothing', async () => {
   expect(one.driver.status()).toMatchObject({ walBatches, role: 'leader' });
 });
 
-test('log time goes on from what was applied, also by a snapshot and after a restart', async () => {
+test('log time continues from the last applied timestamp, also after a snapshot or a restart', async () => {
   const stamps: number[] = [];
   const observer = watcher({
     stepped(inputs) {
@@ -543,7 +543,7 @@ test('log time goes on from what was applied, also by a snapshot and after a res
       }
     },
   });
-  /** The stamp of the first write after this node was elected, before anything else is applied. */
+  /** Returns the timestamp of the node's first write as leader. */
   const stampOf = async (one: LoneDriver): Promise<number | undefined> => {
     await one.pass(ELECTION_NS.maxNs);
     const { term: at } = one.driver.status();
@@ -572,7 +572,7 @@ test('log time goes on from what was applied, also by a snapshot and after a res
   }
 });
 
-test('a start leaves a snapshot as it is where the log goes on behind it (§7)', async () => {
+test('startup does not rewrite a snapshot that the log already continues (§7)', async () => {
   const one = await LoneDriver.start({ snapshots: { threshold: 1, trailing: 0 } });
   const entries = [putEntry(1, 1, 'v')];
   await one.raft('n2', append(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
@@ -591,7 +591,7 @@ test('a start leaves a snapshot as it is where the log goes on behind it (§7)',
 });
 
 test.each(['begun', 'taken'])(
-  'a node that is stopped when a snapshot is %s tells of nothing more, and removes nothing',
+  'a node stopped at the snapshot event "%s" emits no more events and removes no WAL segment',
   async (type) => {
     const told: string[] = [];
     const { promise: isSynced, resolve: goOn } = Promise.withResolvers<void>();
@@ -618,7 +618,7 @@ test.each(['begun', 'taken'])(
   },
 );
 
-test('a leader keeps one snapshot, and asks anew how much of it a follower has whose connection broke (§7)', async () => {
+test('a leader keeps one snapshot and resends a chunk after the connection to a follower breaks (§7)', async () => {
   const one = await LoneDriver.start({ snapshots: { threshold: 1, trailing: 0 } });
   await one.lead();
   for (const index of [2, 3, 4]) {
@@ -629,7 +629,7 @@ test('a leader keeps one snapshot, and asks anew how much of it a follower has w
   }
   const names = [...one.disk.files.keys()].filter((name) => name.endsWith('.snap'));
   expect(names).toEqual([snapshotName(positionAt(4, 1))]);
-  /** What Raft has told n3 since the last look, of one kind. */
+  /** Returns the messages of one type sent to n3 since the last call. */
   const told = <T extends Message['type']>(type: T): Extract<Message, { readonly type: T }>[] =>
     one.sent.splice(0).flatMap(([to, sent]) => {
       const isIt = to === n3 && sent.type === 'raft' && sent.message.type === type;
@@ -645,7 +645,7 @@ test('a leader keeps one snapshot, and asks anew how much of it a follower has w
   expect(told('install-snapshot')).toHaveLength(1);
 });
 
-test('whoever watches sees what was restored and applied; a lie is told of, and no reason to stop', async () => {
+test('the observer sees restore, apply and snapshot events, and a rejected message does not stop the node', async () => {
   const seen: unknown[] = [];
   const observer = watcher({
     applied: ({ index }) => void seen.push(['applied', index]),
@@ -663,7 +663,7 @@ test('whoever watches sees what was restored and applied; a lie is told of, and 
   expect(seen.slice(2)).toEqual(['received', 'installed']);
 });
 
-test('a log with what nobody can apply is refused at the start, and stays as it is', async () => {
+test('a node refuses to start from a log with an undecodable entry and leaves the files unchanged', async () => {
   const disk = new MemoryDisk();
   const identity = { clusterId: 'c', node: nodeId('n1') };
   const onFailure = (): void => {};
@@ -671,14 +671,14 @@ test('a log with what nobody can apply is refused at the start, and stays as it 
   const entries = [{ ...putEntry(1, 0, 'v'), data: Uint8Array.of(250) }];
   await new Promise<void>((resolve) => wal.persist({ entries }, resolve));
   const names = [...disk.files.keys()];
-  await expect(LoneDriver.start({}, disk)).rejects.toThrow(/entry 1 of the log/);
+  await expect(LoneDriver.start({}, disk)).rejects.toThrow(/entry 1\b/);
   expect([...disk.files.keys()]).toEqual(names);
 });
 
 test.each<[string, number, readonly Entry[]]>([
-  ['its term 1 is older than the one before', 2, [putEntry(1, 2, 'v'), putEntry(2, 1, 'v')]],
-  ['the term 1 on disk does not go with entry 1 of term 2', 1, [putEntry(1, 2, 'v')]],
-])('a log that cannot be one is refused: %s', (why, at, entries) => {
+  ['term 1 is lower than the term of the previous entry', 2, [putEntry(1, 2, 'v'), putEntry(2, 1, 'v')]],
+  ['stored term 1 is lower than term 2 of entry 1', 1, [putEntry(1, 2, 'v')]],
+])('an inconsistent restored log is rejected: %s', (why, at, entries) => {
   const hardState = { term: term(at), votedFor: undefined };
   const base = positionAt(0, 0);
   expect(() => checkRestored({ hardState, base, entries })).toThrow(why);

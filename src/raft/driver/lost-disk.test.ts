@@ -21,11 +21,11 @@ const READ: Request = { type: 'read', key: 'k', consistency: 'linearizable' };
 
 interface Lost {
   readonly cluster: TestDrivers;
-  /** It is down, and alone has the value that was acknowledged. */
+  /** The crashed node that alone has the acknowledged value. */
   readonly holder: NodeId;
-  /** It helped to acknowledge the value, and is up with an empty directory. */
+  /** The node that acknowledged the value and restarted with an empty directory. */
   readonly forgetful: NodeId;
-  /** It was down when the value was written. */
+  /** The node that was down during the write. */
   readonly behind: NodeId;
 }
 
@@ -37,8 +37,8 @@ async function lost(preVote: boolean): Promise<Lost> {
   const found = {
     cluster,
     holder,
-    forgetful: defined(forgetful, 'of three'),
-    behind: defined(behind, 'of three'),
+    forgetful: defined(forgetful, 'the cluster must have three nodes'),
+    behind: defined(behind, 'the cluster must have three nodes'),
   };
   cluster.crash(found.behind);
   expect(await cluster.ask(holder, put('acknowledged'))).toMatchObject({ type: 'ok' });
@@ -50,13 +50,13 @@ async function lost(preVote: boolean): Promise<Lost> {
 }
 
 test.each([true, false])(
-  'a voter that lost its disk elects nobody who lacks what it acknowledged; preVote=%s',
+  'a voter that lost its disk does not elect a candidate that lacks acknowledged entries (preVote=%s)',
   async (preVote) => {
     const { cluster, holder, forgetful, behind } = await lost(preVote);
     await cluster.start(behind);
     await cluster.pass(30_000 * MS);
-    expect(cluster.leader, 'nobody up has the value').toBeUndefined();
-    // What it has forgotten it does not learn from a restart.
+    expect(cluster.leader, 'no running node has the value').toBeUndefined();
+    // A restart must not lift the voting restriction.
     cluster.crash(forgetful);
     await cluster.start(forgetful);
     await cluster.pass(30_000 * MS);
@@ -76,7 +76,7 @@ test('a voter that lost its disk votes again when a leader has brought it up to 
   await cluster.runUntil(() => cluster.leader !== undefined);
   await cluster.pass(1000 * MS);
   const leader = defined(cluster.leader, 'elected');
-  // Without its vote the other two would have to be up.
+  // The next election needs the vote of the node that lost its disk.
   cluster.crash(leader);
   cluster.crash(forgetful);
   await cluster.start(forgetful);
@@ -86,13 +86,13 @@ test('a voter that lost its disk votes again when a leader has brought it up to 
 });
 
 test.each<FsyncMode>(['interval', 'never'])(
-  'a new cluster with fsync=%s goes on when all lose power, whatever they lose',
+  'a new cluster with fsync=%s recovers from a power failure on all nodes',
   async (fsync) => {
     const cluster = new TestDrivers(3, fsync);
     await cluster.startAll();
     const leader = await cluster.elect();
     expect(await cluster.ask(leader, put('v'))).toMatchObject({ type: 'ok' });
-    // One node's pages were written back, those of the others were not.
+    // Only the leader's unsynced pages reach the disk.
     for (const id of cluster.ids) {
       cluster.crash(id, (unsynced) => (id === leader ? unsynced : new Uint8Array(0)));
     }
@@ -101,25 +101,25 @@ test.each<FsyncMode>(['interval', 'never'])(
   },
 );
 
-test('a cluster begins with a majority of new nodes, and goes on when all lose power at once', async () => {
+test('a majority of empty nodes bootstraps a cluster, which survives a power failure right after the election', async () => {
   const cluster = new TestDrivers(3);
   const [first, second, third] = cluster.ids;
-  await cluster.start(defined(first, 'of three'));
-  await cluster.start(defined(second, 'of three'));
-  // Nobody hears yet that anything is committed.
+  await cluster.start(defined(first, 'the cluster must have three nodes'));
+  await cluster.start(defined(second, 'the cluster must have three nodes'));
+  // The nodes crash before they learn of any commit.
   await cluster.runUntil(() => cluster.leader !== undefined);
-  for (const id of [first, second]) cluster.crash(defined(id, 'of three'));
-  for (const id of [first, second]) await cluster.start(defined(id, 'of three'));
+  for (const id of [first, second]) cluster.crash(defined(id, 'the cluster must have three nodes'));
+  for (const id of [first, second]) await cluster.start(defined(id, 'the cluster must have three nodes'));
   const leader = await cluster.elect();
   expect(await cluster.ask(leader, put('v'))).toMatchObject({ type: 'ok' });
-  await cluster.start(defined(third, 'of three'));
+  await cluster.start(defined(third, 'the cluster must have three nodes'));
   await cluster.pass(1000 * MS);
   cluster.crash(leader);
   await cluster.runUntil(() => cluster.leader !== undefined);
   expect(await cluster.ask(defined(cluster.leader, 'elected'), READ)).toMatchObject({ value: 'v' });
 });
 
-test('a new member votes as soon as its leader counts on it, however busy clients are (§6)', async () => {
+test('a new member that lags under load can vote once it is part of the joint configuration (§6)', async () => {
   const config: { -readonly [K in keyof CoreConfig]?: CoreConfig[K] } = {
     maxEntriesPerAppend: 1,
     maxInflightAppends: 1,
@@ -131,7 +131,7 @@ test('a new member votes as soon as its leader counts on it, however busy client
   config.configuration = NO_CONFIGURATION;
   await cluster.start(fresh);
   await cluster.runUntil(() => cluster.leader === old);
-  // It is sent one entry at a time, as fast as others come: it stays a little behind.
+  // The new member receives one entry per round trip, so it always lags slightly.
   cluster.route = (_from, _to, _bytes, arrive) => cluster.after(MS, arrive);
   let isOver = false;
   const write = (): void => {
@@ -147,10 +147,9 @@ test('a new member votes as soon as its leader counts on it, however busy client
   cluster.crash(old, (unsynced) => unsynced);
   await cluster.start(old);
   await cluster.pass(30_000 * MS);
-  expect(cluster.leader, 'the two of them can decide').toBeDefined();
+  expect(cluster.leader, 'the two nodes can elect a leader').toBeDefined();
 });
 
-/** The first entry of a log. */
 const first = (at: number): Entry => ({
   index: logIndex(1),
   term: term(at),
@@ -158,44 +157,44 @@ const first = (at: number): Entry => ({
   data: new Uint8Array(0),
 });
 
-/** What this node said to its peers since the last look. */
+/** Returns the Raft messages that the node sent since the last call. */
 function said(one: LoneDriver): readonly Message[] {
   return one.sent
     .splice(0)
     .flatMap(([, message]) => (message.type === 'raft' ? [message.message] : []));
 }
 
-/** Whether it votes in this term for `n3`, whose log ends there: its leader has asked that one to take over. */
+/** Whether the node grants a transfer vote in term `at` to `n3`, whose log ends at `last`. */
 async function elects(one: LoneDriver, at: number, last: [number, number]): Promise<boolean> {
   said(one);
   await one.raft('n3', { ...requestVote(at, ...last), transfer: true });
   return said(one).some((message) => message.type === 'vote-response' && message.granted);
 }
 
-test('who may have lost its disk elects nobody with entries before a leader has sent it some', async () => {
+test('a node that started empty votes for no non-empty log until a leader has sent it entries', async () => {
   const one = await LoneDriver.start();
   expect(await elects(one, 2, [1, 1])).toBe(false);
   await one.raft('n2', append(3, [0, 0], {}));
-  expect(await elects(one, 4, [3, 1]), 'a heartbeat does not say what is committed').toBe(false);
+  expect(await elects(one, 4, [3, 1]), 'a heartbeat does not lift the restriction').toBe(false);
 });
 
-test('who may have lost its disk elects whoever has what its leader says to be committed', async () => {
+test('a node that started empty votes for a candidate that has the commit index reported by its leader', async () => {
   const one = await LoneDriver.start();
   await one.raft('n2', append(1, [0, 0], {}));
   await one.raft('n3', append(2, [0, 0], {}));
-  expect(await elects(one, 9, [1, 1]), 'a candidate does not say it').toBe(false);
+  expect(await elects(one, 9, [1, 1]), 'a vote request does not lift the restriction').toBe(false);
   await one.raft('n3', append(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(5) }));
   expect(await elects(one, 3, [2, 4])).toBe(false);
   expect(await elects(one, 3, [2, 5])).toBe(true);
-  expect(await elects(one, 4, [2, 4]), 'nor after a vote').toBe(false);
+  expect(await elects(one, 4, [2, 4]), 'the restriction still applies after a vote').toBe(false);
   await one.pass(3 * ELECTION_NS.maxNs);
   expect(
     said(one).filter(({ type }) => type === 'request-vote'),
-    'nor itself',
+    'the node does not campaign either',
   ).toEqual([]);
 });
 
-test('who may have lost its disk remembers the most that its leader has said, in whatever order it comes', async () => {
+test('a node that started empty remembers the highest reported commit index despite reordering', async () => {
   const one = await LoneDriver.start();
   await one.raft('n2', append(2, [0, 0], { leaderCommit: logIndex(5) }));
   await one.raft('n2', append(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(1) }));
@@ -204,19 +203,19 @@ test('who may have lost its disk remembers the most that its leader has said, in
   const other = await LoneDriver.start();
   const fed = append(3, [0, 0], { entries: [first(3)], leaderCommit: logIndex(5) });
   await other.raft('n2', fed, append(2, [0, 0], {}));
-  expect(await elects(other, 4, [3, 5]), 'what came late from an older term').toBe(true);
+  expect(await elects(other, 4, [3, 5]), 'a late message from an older term is ignored').toBe(true);
 });
 
-test('who may have lost its disk votes again after a message of an absurd term (§5.1)', async () => {
+test('a node that started empty can still regain its vote after a message with a huge term (§5.1)', async () => {
   const one = await LoneDriver.start();
   await one.raft('n2', append(2 ** 50, [0, 0], {}));
   const next = one.driver.status().term + 1;
-  expect(next, 'it was not taken over').toBeLessThan(2 ** 50);
+  expect(next, 'the huge term was not adopted').toBeLessThan(2 ** 50);
   await one.raft('n2', append(next, [0, 0], { entries: [first(next)], leaderCommit: logIndex(1) }));
   expect(await elects(one, next + 1, [next, 1])).toBe(true);
 });
 
-test('who may have lost its disk does not take over from a leader', async () => {
+test('a node that started empty ignores TimeoutNow', async () => {
   const one = await LoneDriver.start();
   await one.raft('n2', append(1, [0, 0], {}));
   await one.raft('n2', { type: 'timeout-now', term: term(1) });
@@ -225,7 +224,7 @@ test('who may have lost its disk does not take over from a leader', async () => 
 });
 
 test.each([true, false])(
-  'who helps in the first election of a cluster is a voter like all others; preVote=%s',
+  'a node that takes part in the first election of a cluster has no voting restriction (preVote=%s)',
   async (preVote) => {
     const asked = await LoneDriver.start({ config: { preVote } });
     expect(await elects(asked, 1, [0, 0])).toBe(true);
@@ -235,12 +234,12 @@ test.each([true, false])(
     await standing.pass(ELECTION_NS.maxNs);
     await standing.raft('n2', vote(1, true, true));
     expect(standing.driver.status()).toMatchObject({ role: 'candidate' });
-    // Without a pre-vote nobody has said that others have nothing either.
+    // Without PreVote the node has no evidence that the other logs are empty too.
     expect(await elects(standing, 9, [1, 1])).toBe(preVote);
   },
 );
 
-test('that a disk was not lost is stored together with what shows it', async () => {
+test('the end of the voting restriction is persisted together with the entries that justify it', async () => {
   const stored: unknown[] = [];
   const nothing = (): void => {};
   const one = await LoneDriver.start({

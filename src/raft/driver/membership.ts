@@ -2,29 +2,29 @@ import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.t
 import { type Configuration, isJoint } from '../core/configuration.ts';
 import { type ChangeRefusal, type LogIndex, nodeId, type NodeId } from '../core/types.ts';
 
-/** Who is to vote from now on. Everybody else leaves. */
+/** The new set of voters. All other members are removed. */
 export interface MembershipChange {
   readonly voters: readonly NodeId[];
-  /** Where members listen for their peers, `HOST:PORT`, as far as the others have to be told. */
+  /** The peer addresses (`HOST:PORT`) of members that the cluster does not know yet. */
   readonly addresses: ReadonlyMap<NodeId, string>;
 }
 
 export type ChangeAnswer =
-  /** These voters, and nobody else, decide: C_new is committed, at this index. */
+  /** C_new is committed at this index. */
   | { readonly type: 'ok'; readonly index: number }
-  /** Certainly nobody votes, or stops voting, because of this request, now or later. */
+  /** The request did not change the voters and never will. */
   | { readonly type: 'refused'; readonly error: string }
-  /** The change may have been made, may still be. */
+  /** The change may have happened or may still happen. */
   | { readonly type: 'unknown'; readonly error: string };
 
-/** What a node says of its configuration; plain JSON. */
+/** The node's configuration as reported in `/status`. */
 export interface MembersStatus {
   readonly voters: readonly NodeId[];
-  /** C_old while joint. */
+  /** C_old during joint consensus. */
   readonly outgoing: readonly NodeId[];
   readonly learners: readonly NodeId[];
   readonly addresses: Readonly<Record<string, string>>;
-  /** Of the entry by which it is in force; 0 for what the cluster began with. */
+  /** The index of the configuration's entry; 0 for the initial configuration. */
   readonly index: LogIndex;
   readonly joint: boolean;
   readonly committed: boolean;
@@ -48,7 +48,7 @@ export function membersStatus(ready: {
   };
 }
 
-/** What is said of a change that the core refused. */
+/** The error message for each reason for which the core rejects a membership change. */
 export const REFUSALS: Readonly<Record<ChangeRefusal, string>> = {
   'not-leader': 'this node does not lead',
   'change-under-way': 'another change of the membership is under way',
@@ -68,7 +68,6 @@ export function writeChange(writer: ByteWriter, { voters, addresses }: Membershi
   for (const [node, address] of addresses) writer.text(node).text(address);
 }
 
-/** @throws DecodeError */
 export function readChange(reader: ByteReader): MembershipChange {
   const voters: NodeId[] = [];
   for (let count = reader.u32(); count > 0; count--) voters.push(nodeId(reader.text()));
@@ -87,9 +86,8 @@ export function writeChangeAnswer(writer: ByteWriter, answer: ChangeAnswer): voi
   else writer.text(answer.error);
 }
 
-/** @throws DecodeError */
 export function readChangeAnswer(reader: ByteReader): ChangeAnswer {
   const type = TYPES[reader.u8()];
-  if (type === undefined) throw new DecodeError('the answer type is not known');
+  if (type === undefined) throw new DecodeError('unknown membership change response type');
   return type === 'ok' ? { type, index: reader.u53() } : { type, error: reader.text() };
 }

@@ -3,26 +3,31 @@ import { isUpToDate, type Rules } from '../core/rules.ts';
 import { logIndex, type LogPosition, type Message, type Ready, type Term } from '../core/types.ts';
 
 /**
- * A node that began with an empty directory, and does not know whether it had another one before.
+ * Restricts the voting of a node that started with an empty directory and may have lost its disk.
  *
- * SAFETY (Raft §5.2, §5.4): a voter that lost its disk has forgotten what it acknowledged. With its vote a
- * candidate could win that lacks a committed entry. So at first it takes part in no election but that by which
- * a cluster begins, in which all logs are empty. When a leader sends it entries, that one was elected without
- * it, has all that is committed, and knows by then that this node has nothing: what is forgotten was committed
- * by then. From then on it elects whoever has that much, and when it has that much itself it is one like all
- * others. It must not wait for that before it votes: a leader lets new members vote that are close behind,
- * and where its clients are busy they stay so.
+ * SAFETY (Raft §5.2, §5.4): a voter that lost its disk has forgotten its acknowledgements, so its
+ * vote could elect a candidate that lacks a committed entry. At first it therefore votes only in a
+ * cluster's first election, in which all logs are empty. A leader that sends it entries was elected
+ * without it, has every committed entry, and knows that this node's log is empty, so anything
+ * forgotten is committed by then. From then on the node votes for candidates that have that much of
+ * the log, and the restriction ends once it has that much itself. It cannot postpone voting until
+ * then, because a leader promotes new members that lag slightly, and under load they keep lagging.
  *
- * Two things it cannot know: what was lost together with a majority's disks, and a vote of which the leader has
- * not heard. With that a candidate may come back later that lacks what this node acknowledges meanwhile.
+ * Two cases are not covered: the loss of a majority of disks, and a forgotten vote that the leader
+ * does not know of. That vote could later elect a candidate that lacks entries acknowledged in the
+ * meantime.
  */
 export class Newcomer {
   readonly #config: Pick<CoreConfig, 'id' | 'preVote'>;
   readonly #rules: Pick<Rules, 'newcomerMayElect'>;
-  /** The newest leader that was heard, and the most that it has said to be committed. */
+  /**
+   * The term of the newest leader; `#leaderCommit` is the highest commit index that it reported.
+   */
   #term: Term | undefined;
   #leaderCommit = 0;
-  /** Whose log goes so far has all that this node may have forgotten; undefined before a leader sent entries. */
+  /**
+   * The last position that this node may have forgotten; undefined until a leader sends entries.
+   */
   #forgotten: LogPosition | undefined;
 
   constructor(config: Pick<CoreConfig, 'id' | 'preVote'>, rules: Pick<Rules, 'newcomerMayElect'>) {
@@ -30,14 +35,17 @@ export class Newcomer {
     this.#rules = rules;
   }
 
-  /** Not for the core: it would vote, or stand. */
+  /** Whether to drop an incoming message because it would make the core vote or campaign. */
   ignores(message: Message): boolean {
     if (message.type === 'append-entries') this.#hear(message.term, message.leaderCommit);
     if (message.type === 'timeout-now') return true;
     return this.#staysOut(message);
   }
 
-  /** It stands for election itself, and others may lack what it has forgotten. */
+  /**
+   * Whether to drop an outgoing vote request because this node's own log may lack forgotten
+   * entries.
+   */
   holdsBack(message: Message): boolean {
     return this.#staysOut(message);
   }
@@ -49,25 +57,27 @@ export class Newcomer {
   }
 
   /**
-   * Whether it is one like all others from this step on; to be stored with what the step stores.
+   * Whether this step ends the restriction. The caller must persist that together with the step's
+   * writes.
    *
-   * @param lastApplied - when all that the step committed is applied
+   * @param lastApplied - the last applied position after this step
    */
   isSettledBy(ready: Ready, lastApplied: LogPosition): boolean {
     if (ready.role === 'leader' || this.#helpsToBegin(ready)) return true;
-    // Of a term out of reach (`furthestTerm`): the core has counted that message as lost.
+    // The term was implausibly high, so the core dropped that message.
     if (this.#term !== undefined && this.#term > ready.term) this.#term = undefined;
     const isFed = ready.entries.length > 0 || ready.installed !== undefined;
     if (isFed && this.#term === ready.term && this.#forgotten?.term !== ready.term) {
       this.#forgotten = { term: ready.term, index: logIndex(this.#leaderCommit) };
     }
-    // SAFETY (Raft §5.4.2): an entry of the leader's own term stands behind all that was committed before.
+    // SAFETY (Raft §5.4.2): an entry of the leader's own term follows all entries committed
+    // earlier.
     return this.#forgotten !== undefined && isUpToDate(lastApplied, this.#forgotten);
   }
 
   /**
-   * It votes in an election in which nobody has anything: another one has asked for its vote, or a majority
-   * has said that its own empty log could win.
+   * Whether the node votes in a first election: for another node with an empty log, or for itself
+   * after a majority of pre-votes.
    */
   #helpsToBegin({ hardState, lastIndex }: Ready): boolean {
     if (hardState?.votedFor === undefined || lastIndex > 0) return false;

@@ -6,32 +6,32 @@ import { TestDrivers } from './testing/drivers.ts';
 
 const MS = 1_000_000;
 
-test('a cluster elects leaders again after a message of an absurd term (§5.1)', async () => {
+test('a cluster elects leaders again after messages with a huge term (§5.1)', async () => {
   const cluster = new TestDrivers(3);
   await cluster.startAll();
   const leader = await cluster.elect();
   const other = defined(
     cluster.ids.find((id) => id !== leader),
-    'one of three',
+    'the cluster must have a follower',
   );
   const refusal = { type: 'vote-response', preVote: false, granted: false } as const;
   for (let times = 1; times <= 5; times++) {
     const message = { ...refusal, term: term(2 ** 52) };
     cluster.driver(leader).receive(other, encodePeerMessage({ type: 'raft', message }));
     await cluster.pass(10_000 * MS);
-    expect(cluster.leader, `after ${times}`).toBeDefined();
+    expect(cluster.leader, `a leader exists after message ${times}`).toBeDefined();
   }
   const put = { type: 'command', command: { type: 'put', key: 'k', value: 'v' } } as const;
   for (const id of cluster.ids) expect(await cluster.ask(id, put)).toMatchObject({ type: 'ok' });
 });
 
-test('a node refuses all reads that wait for a lost leader, 200,000 as well as one', async () => {
+test('a follower rejects 200,000 pending reads without crashing when it loses its leader', async () => {
   const cluster = new TestDrivers(3, 'always', { requestTimeoutNs: 60_000 * MS });
   await cluster.startAll();
   const leader = await cluster.elect();
   const follower = defined(
     cluster.ids.find((id) => id !== leader),
-    'one of three',
+    'the cluster must have a follower',
   );
   cluster.isOpen = (from, to) => from !== leader && to !== leader;
   let refused = 0;

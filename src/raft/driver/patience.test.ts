@@ -20,7 +20,7 @@ const put = (value: string): Request => ({
 const read = (consistency: Consistency): Request => ({ type: 'read', key: 'k', consistency });
 
 interface Started {
-  /** Nodes that are started from now on take their settings from here. */
+  /** The settings for nodes that are started later. */
   readonly config: { electionTimeout: CoreConfig['electionTimeout'] };
   readonly cluster: TestDrivers;
   readonly leader: NodeId;
@@ -38,17 +38,19 @@ async function patientCluster(): Promise<Started> {
     config,
     cluster,
     leader,
-    others: [defined(first, 'of three'), defined(second, 'of three')],
+    others: [defined(first, 'the cluster must have three nodes'), defined(second, 'the cluster must have three nodes')],
   };
 }
 
-/** Cuts the leader off, and asks it for reads by lease as soon as another one has acknowledged a write. */
+/**
+ * Isolates the leader and sends it lease reads as soon as a new leader has acknowledged a write.
+ */
 async function expectNoStaleReads({ cluster, leader, others }: Started): Promise<void> {
   cluster.isOpen = (from, to) => from !== leader && to !== leader;
   const next = (): NodeId | undefined =>
     others.find((id) => cluster.drivers.get(id)?.status().role === 'leader');
   await cluster.runUntil(() => next() !== undefined);
-  const elected = defined(next(), 'somebody leads');
+  const elected = defined(next(), 'a new leader must be elected');
   expect(await cluster.ask(elected, put('new'))).toMatchObject({ type: 'ok' });
   for (let i = 0; i < 100; i++) {
     const answer = await cluster.ask(leader, read('lease'), 0);
@@ -69,7 +71,7 @@ async function restart({ cluster }: Started, id: NodeId): Promise<void> {
   await cluster.start(id);
 }
 
-test('a leader serves no stale reads by lease while raft.electionTimeout is shortened node by node', async () => {
+test('a leader serves no stale lease reads during a rolling decrease of raft.electionTimeout', async () => {
   const started = await patientCluster();
   started.config.electionTimeout = HASTY;
   for (const id of started.others) {
@@ -81,7 +83,7 @@ test('a leader serves no stale reads by lease while raft.electionTimeout is shor
   await expectNoStaleReads(started);
 });
 
-test('a node that starts with a shorter raft.electionTimeout keeps what it promised before', async () => {
+test('a node restarted with a shorter raft.electionTimeout honors its previous vote refusal period', async () => {
   const started = await patientCluster();
   const { cluster, leader, others } = started;
   const [promised, apart] = others;
@@ -94,7 +96,7 @@ test('a node that starts with a shorter raft.electionTimeout keeps what it promi
   await expectNoStaleReads(started);
 });
 
-test('a node of an older version is not told how patient its follower is: it could not read that', async () => {
+test('a follower omits its vote refusal period from responses to a leader of an older version', async () => {
   const one = await LoneDriver.start();
   const told = async (): Promise<unknown> => {
     one.sent.length = 0;
@@ -107,22 +109,22 @@ test('a node of an older version is not told how patient its follower is: it cou
   expect(await told()).toMatchObject([{ ...answer, patienceNs: undefined }]);
 });
 
-test('a shorter raft.electionTimeout is stored once nobody counts on the longer one', async () => {
+test('a shorter raft.electionTimeout is persisted only after the longer one has expired', async () => {
   const started = await patientCluster();
   const { cluster, others } = started;
   const [id] = others;
   const stored = async (): Promise<number | undefined> => {
-    const disk = defined(cluster.disks.get(id), 'a disk for each');
+    const disk = defined(cluster.disks.get(id), 'every node must have a disk');
     const found = await readWal(disk, { identity: { clusterId: 'test', node: id } });
     return found.restored.patienceNs;
   };
   expect(await stored()).toBe(PATIENT.minNs);
   started.config.electionTimeout = HASTY;
   await restart(started, id);
-  expect(await stored(), 'a leader may count on it').toBe(PATIENT.minNs);
+  expect(await stored(), 'a lease may still rely on the longer timeout').toBe(PATIENT.minNs);
   await cluster.pass(1500 * MS);
   expect(await stored()).toBe(HASTY.minNs);
   started.config.electionTimeout = PATIENT;
   await restart(started, id);
-  expect(await stored(), 'before any leader is told').toBe(PATIENT.minNs);
+  expect(await stored(), 'a longer timeout is persisted before it is promised').toBe(PATIENT.minNs);
 });

@@ -4,34 +4,34 @@ import type { Entry, Message } from '../core/types.ts';
 import { decodeStamped } from '../kv/stamped-command.ts';
 
 /**
- * Terms and indexes of a peer beyond this are refused: no cluster gets there, and a node that took one
- * over could not count on from it.
+ * The highest term or index accepted from a peer. No real cluster reaches it, and higher values
+ * would leave no room to increment.
  */
 export const NUMBER_MAX: number = 2 ** 52;
 
 /**
- * Refuses what is decodable and cannot be meant. What stands in the log is applied, here and after
- * every restart: an entry that nobody can apply must not get in.
+ * Rejects messages that decode but are semantically invalid. Log entries are applied again after
+ * every restart, so an entry that cannot be applied must never be stored.
  *
- * Raft does not bear peers that lie (§5 assumes that they fail by stopping): one that is believed can
- * still mislead a cluster. It cannot take a node down.
+ * Raft does not tolerate Byzantine peers (§5). Such a peer can still mislead the cluster, but it
+ * cannot crash a node.
  *
  * @throws DecodeError
  */
 export function checkPeerMessage(message: Message): void {
-  checkNumber('a term', message.term);
+  checkNumber('term', message.term);
   switch (message.type) {
     case 'append-entries':
-      checkNumber('an index', message.prev.index);
+      checkNumber('index', message.prev.index);
       for (const entry of message.entries) checkEntry(entry);
       return;
     case 'install-snapshot':
-      checkNumber('an index', message.last.index);
-      if (message.last.term > message.term) throw new DecodeError('a term is to come');
-      if (message.configuration.voters.length === 0) throw new DecodeError('nobody votes');
+      checkNumber('index', message.last.index);
+      if (message.last.term > message.term) throw new DecodeError('the snapshot has a higher term than its message');
+      if (message.configuration.voters.length === 0) throw new DecodeError('the configuration has no voter');
       return;
     case 'read-index-response':
-      checkNumber('an index', message.readIndex ?? 0);
+      checkNumber('index', message.readIndex ?? 0);
       return;
     case 'read-index':
     case 'request-vote':
@@ -43,18 +43,14 @@ export function checkPeerMessage(message: Message): void {
   }
 }
 
-/**
- * An entry that the state machine, or the configuration, can be given.
- *
- * @throws DecodeError
- */
+/** Throws a DecodeError unless the entry can be applied as a command or a configuration. */
 export function checkEntry({ kind, data, index }: Entry, numberMax: number = NUMBER_MAX): void {
-  checkNumber('an index', index, numberMax);
-  if (kind === 'command') checkNumber('a log time', decodeStamped(data).timeMs, numberMax);
+  checkNumber('index', index, numberMax);
+  if (kind === 'command') checkNumber('log time', decodeStamped(data).timeMs, numberMax);
   if (kind !== 'configuration') return;
-  if (decodeConfiguration(data).voters.length === 0) throw new DecodeError('nobody votes');
+  if (decodeConfiguration(data).voters.length === 0) throw new DecodeError('the configuration has no voter');
 }
 
 function checkNumber(what: string, value: number, max: number = NUMBER_MAX): void {
-  if (value > max) throw new DecodeError(`${what} of ${value} cannot be`);
+  if (value > max) throw new DecodeError(`${what} ${value} is out of range`);
 }

@@ -19,7 +19,7 @@ import {
   writeRequest,
 } from './requests.ts';
 
-/** What nodes say to each other: Raft, and requests that a follower hands to its leader. */
+/** A message between nodes: a Raft message, or a forwarded request or its response. */
 export type PeerMessage =
   | { readonly type: 'raft'; readonly message: Message }
   | { readonly type: 'forward'; readonly id: number; readonly request: Request }
@@ -37,7 +37,7 @@ const TYPES = [
 
 const writer = ByteWriter.shared();
 
-/** The bytes are the caller's for good. */
+/** The caller owns the returned bytes. */
 export function encodePeerMessage(peerMessage: PeerMessage): Uint8Array {
   writer.begin().u8(TYPES.indexOf(peerMessage.type));
   switch (peerMessage.type) {
@@ -64,10 +64,10 @@ export function encodePeerMessage(peerMessage: PeerMessage): Uint8Array {
   return writer.take();
 }
 
-/** @throws DecodeError for anything that `encodePeerMessage` cannot have written */
+/** @throws DecodeError if the bytes are not a valid encoded peer message */
 export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
   const type = TYPES[bytes[0] ?? TYPES.length];
-  if (type === undefined) throw new DecodeError('the peer message type is not known');
+  if (type === undefined) throw new DecodeError('unknown peer message type');
   const reader = new ByteReader(bytes, 1);
   const decoded = readPeerMessage(reader, type);
   reader.end();

@@ -25,7 +25,7 @@ function changing() {
     ok: () => ({ type: 'unknown', error: 'no command is applied here' }),
   });
   const done = (answer: ChangeAnswer): void => void answers.push(answer);
-  /** The core has appended the entry that decides. */
+  /** Registers a change whose deciding entry was appended at `index`. */
   const appended = (index: number): void => {
     pending.begun({ id: pending.addChange(0, done), index: logIndex(index), term: term(2) });
   };
@@ -40,7 +40,7 @@ function committed(index: number, what?: Configuration, at = 2): Entry {
   return { index: logIndex(index), term: term(at), kind, data };
 }
 
-test('a change is made when C_new is committed, whoever appended that (§6)', () => {
+test('a membership change succeeds when C_new is committed, by any leader (§6)', () => {
   const { answers, pending, appended } = changing();
   appended(5);
   pending.applied(committed(4, C_NEW), undefined);
@@ -52,14 +52,14 @@ test('a change is made when C_new is committed, whoever appended that (§6)', ()
   expect(answers).toEqual([{ type: 'ok', index: 7 }]);
 });
 
-test('a change that moves no voters is made by its one entry (§6)', () => {
+test('a membership change that keeps the voters succeeds with its single entry (§6)', () => {
   const { answers, pending, appended } = changing();
   appended(5);
   pending.applied(committed(5, C_NEW), undefined);
   expect(answers).toEqual([{ type: 'ok', index: 5 }]);
 });
 
-test('a change is refused for certain when another entry is committed in its place (§5.3, §6)', () => {
+test('a membership change is rejected when another entry is committed at its index (§5.3, §6)', () => {
   const { answers, pending, appended } = changing();
   appended(5);
   pending.applied(committed(5, C_NEW, 3), undefined);
@@ -67,7 +67,7 @@ test('a change is refused for certain when another entry is committed in its pla
   expect(pending.deadlineNs).toBe(Infinity);
 });
 
-test('nobody knows what became of a change when a snapshot takes the place of its entry, or of C_new (§7)', () => {
+test('a membership change has an unknown outcome when a snapshot covers its entry or C_new (§7)', () => {
   for (const isDecided of [false, true]) {
     const { answers, pending, appended } = changing();
     appended(5);
@@ -79,7 +79,7 @@ test('nobody knows what became of a change when a snapshot takes the place of it
   }
 });
 
-test('nobody knows what became of a change when this node leads again and appends in its place', () => {
+test('a membership change has an unknown outcome when the re-elected node appends another at its index', () => {
   const { answers, pending, appended } = changing();
   appended(5);
   appended(5);
@@ -88,7 +88,7 @@ test('nobody knows what became of a change when this node leads again and append
   expect(answers).toMatchObject([{ type: 'unknown' }, { type: 'ok' }]);
 });
 
-test('only the peer that was asked answers a change, and after its time nobody knows', () => {
+test('a forwarded membership change accepts a response only from its target, and times out as unknown', () => {
   const { answers, pending, done } = changing();
   expect(pending.deadlineNs).toBe(Infinity);
   const [first, second] = [pending.addChange(0, done, n2), pending.addChange(10, done, n2)];
@@ -104,7 +104,7 @@ test('only the peer that was asked answers a change, and after its time nobody k
   expect(answers).toMatchObject([{ type: 'unknown' }]);
 });
 
-test('a change that is made after its time is not answered again', () => {
+test('a membership change that commits after its timeout gets no second response', () => {
   const { answers, pending, appended } = changing();
   appended(5);
   pending.expire(100);
@@ -113,14 +113,14 @@ test('a change that is made after its time is not answered again', () => {
   expect(answers).toHaveLength(1);
 });
 
-test('a deposed leader that catches up by snapshot claims no change that others made (§6, §7)', async () => {
+test('a deposed leader that catches up by snapshot does not mistake a later change for its own (§6, §7)', async () => {
   const cluster = new TestDrivers(3, 'always', { snapshots: { threshold: 10, trailing: 0 } });
   await cluster.startAll();
   const old = await cluster.elect();
   const [other1 = old, other2 = old] = cluster.ids.filter((id) => id !== old);
   const leads = (): boolean =>
     [other1, other2].some((id) => cluster.driver(id).status().role === 'leader');
-  // It is cut off when it has appended C_old,new, and before anybody else has.
+  // The leader is isolated after it appends C_old,new and before any follower has that entry.
   let isCut = false;
   let isOver = false;
   cluster.isOpen = (from, to) => {
@@ -131,7 +131,7 @@ test('a deposed leader that catches up by snapshot claims no change that others 
   const asked = { voters: [old, other1], addresses: new Map() };
   cluster.driver(old).changeMembers(asked, (answer) => void first.push(answer));
   await cluster.runUntil(() => leads() && cluster.driver(old).status().role !== 'leader');
-  const leader = defined(cluster.leader, 'one of the others');
+  const leader = defined(cluster.leader, 'another node must be the leader');
   const put: Request = { type: 'command', command: { type: 'put', key: 'k', value: 'v' } };
   for (let i = 0; i < 30; i++) {
     expect(await cluster.ask(leader, put)).toMatchObject({ type: 'ok' });
@@ -139,7 +139,7 @@ test('a deposed leader that catches up by snapshot claims no change that others 
   }
   isOver = true;
   await cluster.runUntil(() => cluster.driver(old).status().snapshot.installed === 1);
-  // Quite another change is made.
+  // The new leader makes a different change.
   const second: ChangeAnswer[] = [];
   const made = { voters: [old, other2], addresses: new Map() };
   cluster.driver(leader).changeMembers(made, (answer) => void second.push(answer));

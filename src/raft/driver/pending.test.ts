@@ -13,7 +13,7 @@ const [n2, n3] = [nodeId('n2'), nodeId('n3')];
 const READ: Request = { type: 'read', key: 'k', consistency: 'linearizable' };
 const DELETE: Request = { type: 'command', command: { type: 'delete', key: 'k' } };
 
-/** Requests that live for 100 ns, and their answers. */
+/** Returns pending requests with a timeout of 100 ns, and their responses. */
 function pending() {
   const answers: [string, Answer][] = [];
   const requests = new PendingRequests({
@@ -28,7 +28,7 @@ function pending() {
   return { answers, requests, add };
 }
 
-test('what nobody answered in time had no effect if it was a read, or was never asked; else nobody knows', () => {
+test('a timeout rejects reads and held requests, and gives other writes an unknown outcome', () => {
   const { answers, requests, add } = pending();
   expect(requests.deadlineNs).toBe(Infinity);
   add('read', READ, 0);
@@ -47,7 +47,7 @@ test('what nobody answered in time had no effect if it was a read, or was never 
   expect(requests).toMatchObject({ deadlineNs: 101, size: 1, isHolding: false });
 });
 
-test('each request is answered once, and by a peer only if that was asked', () => {
+test('a request gets one response, and a forwarded one only from its target', () => {
   const { answers, requests, add } = pending();
   const first = add('first', DELETE, 0, n2);
   const second = add('second', DELETE, 10, n2);
@@ -62,7 +62,7 @@ test('each request is answered once, and by a peer only if that was asked', () =
   expect([requests.get(first), requests.get(second)]).toEqual([DELETE, undefined]);
 });
 
-test('what is held is let go in its order, to whoever is asked now', () => {
+test('held requests are released in arrival order and bound to the new leader', () => {
   const { answers, requests, add } = pending();
   const [one, two, three] = [add('1', READ, 0), add('2', DELETE, 0), add('3', READ, 0)];
   expect(requests.isHolding).toBe(false);
@@ -84,12 +84,12 @@ test('what is held is let go in its order, to whoever is asked now', () => {
   requests.hold(two);
   requests.hold(one);
   requests.answer(two, answer);
-  expect(requests.isHolding, 'one is left').toBe(true);
+  expect(requests.isHolding, 'one request is still held').toBe(true);
   requests.answer(one, answer);
   expect(requests.isHolding).toBe(false);
 });
 
-test('nobody knows what became of a request when this node leads again and appends in its place', () => {
+test('a request has an unknown outcome when the re-elected node appends another at its index', () => {
   const { answers, requests, add } = pending();
   const [first, second] = [add('first', DELETE, 0), add('second', DELETE, 0)];
   requests.appended({ id: first, index: logIndex(5), term: term(2) });
@@ -97,7 +97,7 @@ test('nobody knows what became of a request when this node leads again and appen
   expect(answers).toMatchObject([['first', { type: 'unknown' }]]);
 });
 
-test('of whom an entry or a snapshot has answered nothing is kept', async () => {
+test('a request resolved by an entry or a snapshot can be garbage collected', async () => {
   const { answers, requests, add } = pending();
   const awaited = [1, 2].map((index) => {
     const one = { id: add(`${index}`, DELETE, 0), index: logIndex(index), term: term(1) };
@@ -116,14 +116,14 @@ test('of whom an entry or a snapshot has answered nothing is kept', async () => 
     ['1', { type: 'unknown' }],
     ['2', { type: 'refused' }],
   ]);
-  // What was looked at in this turn stays until it is over.
+  // A WeakRef target stays alive until the end of the current turn.
   await new Promise(setImmediate);
   setFlagsFromString('--expose-gc');
   runInNewContext('gc')();
   expect(awaited.map((one) => one.deref())).toEqual([undefined, undefined]);
 });
 
-test('proposals wait for the first one’s time, and go together', () => {
+test('delayed proposals are released together when the first one is due', () => {
   const [a, b] = [1, 2].map((id): Input => ({ type: 'propose', id, data: new Uint8Array(0) }));
   expect([new BatchDelay(0).isOn, new BatchDelay(1).isOn]).toEqual([false, true]);
   const delay = new BatchDelay(10);
@@ -136,13 +136,13 @@ test('proposals wait for the first one’s time, and go together', () => {
   expect(delay).toMatchObject({ dueNs: Infinity, length: 0 });
 });
 
-test('log time goes on by this node’s clock from the latest that was applied, and never back', () => {
+test('log time continues from the latest applied timestamp and never decreases', () => {
   const ms = 1_000_000;
   const clock = new LogClock(5 * ms);
   expect(clock.readMs(8 * ms - 1)).toBe(2);
   clock.applied(100, 8 * ms);
   expect(clock.readMs(10 * ms)).toBe(102);
   clock.applied(101, 10 * ms);
-  expect(clock.readMs(10 * ms), 'it was later already').toBe(102);
+  expect(clock.readMs(10 * ms), 'an earlier timestamp is ignored').toBe(102);
   expect(clock.readMs(0)).toBe(100);
 });

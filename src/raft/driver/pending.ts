@@ -9,16 +9,16 @@ import { ConsecutiveMap } from './consecutive-map.ts';
 import type { ChangeAnswer } from './membership.ts';
 import type { Answer, Request } from './requests.ts';
 
-/** What is said of a request that nobody answered before its deadline. */
+/** The error message for a request that timed out. */
 export const TIMED_OUT = 'no answer from the cluster in time';
 
 interface Waiting {
   readonly request: Request;
   readonly done: (answer: Answer) => void;
   readonly deadlineNs: number;
-  /** Who was asked to answer it; undefined when this node does itself. */
+  /** The peer to which the request was forwarded; undefined if this node handles it. */
   forwardedTo: NodeId | undefined;
-  /** Nobody was asked yet, and nothing was appended. */
+  /** Whether the request is waiting for a leader and has been neither forwarded nor appended. */
   isHeld: boolean;
 }
 
@@ -28,7 +28,7 @@ interface WaitingChange {
   readonly forwardedTo: NodeId | undefined;
 }
 
-/** Where the entry stands on which somebody's request depends. */
+/** The log position that decides the outcome of a request. */
 type Awaited = LogPosition & { readonly id: RequestId };
 
 const TAKEN_OVER = 'another leader took over meanwhile';
@@ -40,32 +40,35 @@ export interface PendingParts {
   readonly requestTimeoutNs: number;
   readonly changeTimeoutNs: number;
   /**
-   * Draws the first id: ids must differ between the lives of a node, or the leader's late answer to a
-   * request of an earlier life would be taken for that to a new one.
+   * The source of the first request id. Ids must differ between incarnations, or a late response to
+   * an earlier incarnation would be mistaken for the response to a new request.
    */
   readonly random: Random;
-  /** The answer to a command that was applied a moment ago. */
+  /** Builds the response to a command that was just applied. */
   readonly ok: (value: Datum, applied: boolean) => Answer;
 }
 
 /**
- * Everything that waits for an answer: requests of clients, and changes of the members. Each is answered
- * exactly once: by what happens to it, or by its deadline.
+ * Tracks client requests and membership changes until each gets exactly one response, from its
+ * outcome or from its timeout.
  *
- * What was appended to the log is answered by what is committed at its index, and by nothing else. Where
- * a snapshot takes the place of the log, nobody knows any more.
+ * The outcome of an appended request is decided only by the entry committed at its index. If a
+ * snapshot covers that index, the outcome is unknown.
  */
 export class PendingRequests {
   readonly #parts: PendingParts;
-  /** All have the same time to live, so the oldest is always the next to expire. */
+  /** All requests have the same timeout, so the oldest always expires first. */
   readonly #requests: ConsecutiveMap<Waiting>;
-  /** Apart, since they may wait for an hour: requests are kept in room for all since the oldest. */
+  /**
+   * Changes are stored separately because they can wait for an hour, which would bloat the ring
+   * buffer.
+   */
   readonly #changes = new Map<RequestId, WaitingChange>();
-  /** Who waits for the entry at an index, which is not applied yet. */
+  /** The request that waits for each unapplied log index. */
   readonly #entries = new Map<LogIndex, Awaited>();
-  /** The change that has begun here: another one can only begin when this one is over (§6). */
+  /** The membership change whose entry this node appended. There is at most one at a time (§6). */
   #begun: Awaited | undefined;
-  /** Of the oldest request; asked in every turn. */
+  /** The deadline of the oldest request, cached because every turn reads it. */
   #deadlineNs = Infinity;
   #held = 0;
 
@@ -94,17 +97,16 @@ export class PendingRequests {
     return id;
   }
 
-  /** What a peer answers counts only where that peer was asked. */
+  /** Accepts a response only from the peer to which the request was forwarded. */
   answerFrom(peer: NodeId, id: RequestId, answer: Answer): void {
     if (this.#requests.get(id)?.forwardedTo === peer) this.answer(id, answer);
   }
 
-  /** See `answerFrom`. */
   answerChangeFrom(peer: NodeId, id: RequestId, answer: ChangeAnswer): void {
     if (this.#changes.get(id)?.forwardedTo === peer) this.answerChange(id, answer);
   }
 
-  /** It waits for a leader to be asked: it certainly had no effect so far. */
+  /** Holds a request that has had no effect yet until a leader is known. */
   hold(id: RequestId): void {
     const waiting = this.#requests.get(id);
     if (waiting === undefined || waiting.isHeld) return;
@@ -116,7 +118,7 @@ export class PendingRequests {
     return this.#held > 0;
   }
 
-  /** Nothing is held any more: now they are asked, in the order in which they came. */
+  /** Releases all held requests in arrival order. */
   release(forwardedTo: NodeId | undefined): readonly { id: RequestId; request: Request }[] {
     const released: { id: RequestId; request: Request }[] = [];
     for (const [id, waiting] of this.#requests.entries()) {
@@ -133,28 +135,29 @@ export class PendingRequests {
     return this.#requests.get(id)?.request;
   }
 
-  /** The entry on which it depends stands in the log here. */
+  /** Records the log position of a proposal. */
   appended(entry: Awaited): void {
     const before = this.#entries.get(entry.index);
     this.#entries.set(entry.index, entry);
     if (before !== undefined) this.answer(before.id, { type: 'unknown', error: TAKEN_OVER });
   }
 
-  /** The same of a change of the members. */
+  /** Records the log position of a membership change. */
   begun(change: Awaited): void {
     const before = this.#begun;
     this.#begun = change;
     if (before !== undefined) this.answerChange(before.id, { type: 'unknown', error: TAKEN_OVER });
   }
 
-  /** This entry is committed, and what it does is done: that is what became of who waits for its index. */
+  /** Responds to the request that waits for the index of a newly applied entry. */
   applied(entry: Entry, applied: Applied | undefined): void {
     if (this.#begun !== undefined) this.#changeApplied(this.#begun, entry);
     const awaited = this.#entries.get(entry.index);
     if (awaited === undefined) return;
     this.#entries.delete(entry.index);
     if (awaited.term !== entry.term || applied === undefined) {
-      // SAFETY (Raft §5.3): another entry is committed at its index, so this one never will be.
+      // SAFETY (Raft §5.3): another entry is committed at this index, so the proposal never will
+      // be.
       return this.answer(awaited.id, { type: 'refused', error: NOT_COMMITTED });
     }
     const { result } = applied;
@@ -174,7 +177,7 @@ export class PendingRequests {
     this.answerChange(id, { type: 'ok', index: entry.index });
   }
 
-  /** A snapshot up to here took the place of the log. */
+  /** Gives an unknown outcome to the requests whose entries an installed snapshot covers. */
   installed(last: LogPosition): void {
     const isHidden = (awaited: LogPosition): boolean =>
       this.#parts.rules.hidesOutcome({ awaited: awaited.index, last: last.index });
@@ -190,7 +193,7 @@ export class PendingRequests {
     }
   }
 
-  /** Nothing happens when it was answered before. */
+  /** Does nothing if the request already has a response. */
   answer(id: RequestId, answer: Answer): void {
     const waiting = this.#requests.get(id);
     if (waiting === undefined) return;
@@ -200,7 +203,6 @@ export class PendingRequests {
     waiting.done(answer);
   }
 
-  /** See `answer`. */
   answerChange(id: RequestId, answer: ChangeAnswer): void {
     const waiting = this.#changes.get(id);
     if (waiting === undefined) return;
@@ -212,7 +214,7 @@ export class PendingRequests {
     return this.#requests.size + this.#changes.size;
   }
 
-  /** Infinity when nothing waits. */
+  /** The earliest deadline; Infinity if nothing is pending. */
   get deadlineNs(): number {
     let earliestNs = this.#deadlineNs;
     for (const { deadlineNs } of this.#changes.values()) {
@@ -225,7 +227,7 @@ export class PendingRequests {
     this.#deadlineNs = this.#requests.oldest?.deadlineNs ?? Infinity;
   }
 
-  /** A read, or what nobody was asked, had no effect; anything else may have, or may have one later. */
+  /** Times out overdue requests. Reads and held requests had no effect; all others are unknown. */
   expire(nowNs: number): void {
     for (const [id, { deadlineNs }] of this.#changes) {
       if (deadlineNs <= nowNs) this.answerChange(id, { type: 'unknown', error: TIMED_OUT });

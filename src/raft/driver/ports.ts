@@ -4,24 +4,23 @@ import type { Applied, StateMachine } from '../kv/state-machine.ts';
 import type { WalRecords } from './wal.ts';
 
 /**
- * Bytes in named files of one directory. What was appended is durable only after `sync` of that
- * file, and a file's name only after `syncDirectory`. A rejected `sync` is final: the caller stops.
+ * The files of one directory. Appended data is durable only after `sync`, and a file name only
+ * after `syncDirectory`. A failed `sync` is fatal and must not be retried.
  */
 export interface Disk {
   list(): Promise<readonly string[]>;
   read(name: string): Promise<Uint8Array>;
-  /** At most `length` bytes from `offset` on; fewer only where the file ends. */
+  /** Reads `length` bytes at `offset`, or fewer at the end of the file. */
   readAt(name: string, offset: number, length: number): Promise<Uint8Array>;
   /**
-   * Behind what was appended or was there before; takes the place of zeros that `allocate` put there.
-   * Creates the file when it is absent. Throws when it cannot.
+   * Appends after the existing data, overwriting zeros from `allocate`. Creates a missing file and
+   * throws on failure.
    *
-   * @param bytes - never change any more: the port may keep them, and does not write into them
+   * @param bytes - must not change afterwards, since the implementation may retain them
    */
   append(name: string, bytes: Uint8Array): void;
   /**
-   * Makes a file longer by zeros, which are durable (but for its name) when this resolves. Creates the
-   * file when it is absent.
+   * Extends or creates a file with zeros. The zeros, but not the name, are durable on completion.
    */
   allocate(name: string, bytes: number): Promise<void>;
   sync(name: string): Promise<void>;
@@ -31,90 +30,91 @@ export interface Disk {
 }
 
 /**
- * Unreliable, like a network: a message arrives late, out of order, or not at all. Raft's own messages
- * may also arrive twice; a forwarded request must not (the bytes of a connection come once).
+ * An unreliable network that may delay, reorder or drop messages. It may duplicate Raft messages,
+ * but never forwarded requests.
  */
 export interface Network {
   /**
-   * @param bytes - never change any more: the port may keep them until they have left, and does not
-   *   write into them
-   * @returns false when it certainly was not sent
+   * @param bytes - must not change afterwards, since the implementation may retain them
+   * @returns false if the message was definitely not sent
    */
   send(to: NodeId, bytes: Uint8Array): boolean;
-  /** What was sent so far leaves now; without this call, or where there is none, a little later. */
+  /** Sends buffered messages now instead of slightly later. */
   flush?(): void;
-  /** Whether it knows where this node is; where it does not say, it knows all. */
+  /** Whether the node's address is known. If omitted, all addresses are. */
   knows?(node: NodeId): boolean;
   /**
-   * Whether this node reads how patient another one is (`AppendResponse`); where it does not say, it does.
-   * One of an older version would close the connection.
+   * Whether the node can decode `AppendResponse.patienceNs`; true if omitted. An older version
+   * would close the connection.
    */
   readsPatience?(node: NodeId): boolean;
 }
 
 /** Timers and turns of the event loop. */
 export interface Scheduler {
-  /** Monotonic nanoseconds, any origin. */
+  /** Returns monotonic nanoseconds with any origin. */
   now(): number;
-  /** Calls `run` once at `atNs` or later; a new call replaces the timer that was set before. */
+  /** Calls `run` once at `atNs` or later, replacing the previous timer. */
   wakeAt(atNs: number, run: () => void): void;
   /**
-   * Calls `run` once after what has arrived in this turn was handed over.
+   * Calls `run` once after the I/O of the current event loop turn has been delivered.
    *
-   * @param waiting - requests that `run` will find; it may be put off a little while they grow in number
+   * @param waiting - returns the number of queued requests; `run` may be deferred briefly while it
+   *   grows
    */
   soon(run: () => void, waiting: () => number): void;
 }
 
-/** What happens to snapshots of a node. */
 export type SnapshotEvent =
-  /** At its start its state machine was built from this one; undefined: from none. */
+  /** The state machine was restored at startup; `last` is undefined if there was no snapshot. */
   | {
       readonly type: 'restored';
       readonly last: LogPosition | undefined;
       readonly machine: StateMachine;
-      /** Newer ones that were damaged, and where. */
+      /** Descriptions of newer snapshots that were corrupt. */
       readonly damages: readonly string[];
-      /** The log did not hold its last entry, and begins behind it now. */
+      /** Whether the log lacked the snapshot's last entry and was discarded. */
       readonly isLogReplaced: boolean;
     }
-  /** The state was frozen. */
+  /** The state was frozen in order to take a snapshot. */
   | { readonly type: 'begun'; readonly last: LogPosition; readonly machine: StateMachine }
-  /** It is whole and durable. */
+  /** A local snapshot is complete and durable. */
   | { readonly type: 'taken'; readonly last: LogPosition; readonly bytes: number }
-  /** It was not taken, or not received, to its end. */
+  /** Taking or receiving a snapshot was aborted. */
   | {
       readonly type: 'abandoned';
       readonly was: 'taken' | 'received';
       readonly last: LogPosition;
       readonly why: string;
     }
-  /** Its first piece goes to a follower, or a later one to a follower that has those before it. */
+  /** A transfer to a follower started, or resumed at `offset`. */
   | {
       readonly type: 'sent';
       readonly last: LogPosition;
       readonly to: NodeId;
       readonly offset: number;
     }
-  /** What came of it is no snapshot. */
+  /** A received snapshot was corrupt. */
   | { readonly type: 'damaged'; readonly last: LogPosition; readonly why: string }
-  /** All of it came, and is durable. */
+  /** A received snapshot is complete and durable. */
   | { readonly type: 'received'; readonly last: LogPosition }
-  /** Its state took the place of what there was. */
+  /** A received snapshot replaced the state machine. */
   | { readonly type: 'installed'; readonly last: LogPosition; readonly machine: StateMachine }
-  /** A segment of the log was removed: a snapshot holds what it held. */
+  /** A WAL segment that a snapshot covers was removed. */
   | { readonly type: 'segment-removed'; readonly name: string };
 
-/** Looks at what a driver does, as it does it; touches nothing. For simulations and tests. */
+/** Read-only hooks into a driver, for simulations and tests. */
 export interface DriverObserver {
-  /** What was found on the disk, before the first step. */
+  /** Called with the recovered state, before the first step. */
   restored(restored: Restored, tornBytes: number): void;
-  /** One step of the core, before anything is done about it. */
+  /** Called after each step of the core, before its Ready is processed. */
   stepped(inputs: readonly Input[], ready: Ready): void;
-  /** These records stand in the first `end` bytes of a file now, together, and are not synced yet. */
+  /**
+   * Called when a batch of records has been written, but not yet synced, up to byte `end` of a
+   * file.
+   */
   written(file: string, end: number, records: readonly WalRecords[]): void;
-  /** What became of a snapshot. */
   snapshot(event: SnapshotEvent): void;
-  /** @param applied - what a command did */
+  /** @param applied - the result, if the entry is a command */
   applied(entry: Entry, applied: Applied | undefined): void;
 }

@@ -25,13 +25,13 @@ async function aloneWith(fsync: FsyncMode = 'always'): Promise<TestDrivers> {
   return cluster;
 }
 
-/** The power fails while this value is being written. */
+/** Simulates a power failure while the value is being written. */
 async function tornWhileWriting(
   cluster: TestDrivers,
   value: string,
   survives: (unsynced: Uint8Array) => Uint8Array,
 ): Promise<void> {
-  defined(cluster.disks.get(n1), 'a disk for each').gate = new Promise(() => {});
+  defined(cluster.disks.get(n1), 'every node must have a disk').gate = new Promise(() => {});
   cluster.driver(n1).submit(put('k', value), () => {});
   for (let i = 0; i < 5; i++) await cluster.pass(MS);
   cluster.crash(n1, survives);
@@ -42,7 +42,7 @@ async function startAgain(cluster: TestDrivers): Promise<void> {
   await cluster.elect();
 }
 
-/** A whole batch of the log in ASCII, and so in a text, with a number far ahead. */
+/** Returns an ASCII string that is a valid WAL batch with a very high batch number. */
 function forgedBatch(isSealed: boolean): string {
   for (let low = 1; ; low++) {
     const ascii = (low & 0x7f) | ((low & 0x3f80) << 1) | ((low & 0x1fc000) << 2);
@@ -55,17 +55,17 @@ function forgedBatch(isSealed: boolean): string {
 
 const withoutEnd = (unsynced: Uint8Array): Uint8Array =>
   unsynced.slice(0, Math.max(0, unsynced.length - 10));
-/** Pages reach the disk in any order. */
+/** Pages can reach the disk in any order. */
 const withoutBeginning = (unsynced: Uint8Array): Uint8Array =>
   unsynced.slice().fill(0, 0, Math.min(60, unsynced.length));
 
 test.each([
-  ['of version 1, its end is torn', forgedBatch(false), withoutEnd],
-  ['of version 1, its beginning is torn', forgedBatch(false), withoutBeginning],
-  ['with a guessed salt, its end is torn', forgedBatch(true), withoutEnd],
-  ['with a guessed salt, its beginning is torn', forgedBatch(true), withoutBeginning],
+  ['version 1, torn end', forgedBatch(false), withoutEnd],
+  ['version 1, torn start', forgedBatch(false), withoutBeginning],
+  ['guessed salt, torn end', forgedBatch(true), withoutEnd],
+  ['guessed salt, torn start', forgedBatch(true), withoutBeginning],
 ])(
-  'a value that holds a batch of the log does not keep a node from starting: %s',
+  'a value that contains a forged WAL batch does not prevent recovery: %s',
   async (_, forged, survives) => {
     const cluster = await aloneWith();
     await tornWhileWriting(cluster, `${'x'.repeat(100)}${forged}${'x'.repeat(100)}`, survives);
@@ -74,12 +74,12 @@ test.each([
   },
 );
 
-/** Of the pages that were not synced one in the middle was not written back yet. */
+/** Loses the second unsynced page. */
 const withoutSecondPage = (unsynced: Uint8Array): Uint8Array =>
   unsynced.length > 3 * PAGE ? unsynced.slice().fill(0, PAGE, 2 * PAGE) : unsynced;
 
 test.each<FsyncMode>(['interval', 'never'])(
-  'after a power failure a node with fsync=%s starts on what is left, again and again',
+  'a node with fsync=%s recovers from repeated power failures that lose a middle page',
   async (fsync) => {
     const cluster = await aloneWith(fsync);
     await cluster.pass(200 * MS);
@@ -91,7 +91,7 @@ test.each<FsyncMode>(['interval', 'never'])(
       cluster.crash(n1, withoutSecondPage);
       await startAgain(cluster);
       expect(await cluster.ask(n1, read('k'))).toMatchObject({ type: 'ok' });
-      // Numbers of batches that were lost are given again: what is left of the old ones must not count.
+      // Lost batch numbers are reused, so remnants of the old batches must be ignored.
       expect(await cluster.ask(n1, put('life', `${life}`))).toMatchObject({ type: 'ok' });
       await cluster.pass(200 * MS);
     }
@@ -99,7 +99,7 @@ test.each<FsyncMode>(['interval', 'never'])(
 );
 
 test.each<FsyncMode>(['interval', 'never'])(
-  'with fsync=%s any of the pages that were not synced may be missing, also around snapshots',
+  'a node with fsync=%s recovers from the loss of any unsynced pages, also around snapshots',
   async (fsync) => {
     const random = makeRandom('pages');
     const withoutSome = (unsynced: Uint8Array): Uint8Array => {
@@ -126,14 +126,14 @@ test.each<FsyncMode>(['interval', 'never'])(
   },
 );
 
-test('with fsync=interval damage to what was synced is found out all the same', async () => {
+test('with fsync=interval recovery still detects corruption of synced data', async () => {
   const cluster = await aloneWith('interval');
   for (let i = 0; i < 3; i++) {
     expect(await cluster.ask(n1, put('k', 'v'.repeat(100)))).toMatchObject({ type: 'ok' });
     await cluster.pass(200 * MS);
   }
   cluster.crash(n1);
-  const disk = defined(cluster.disks.get(n1), 'a disk for each');
+  const disk = defined(cluster.disks.get(n1), 'every node must have a disk');
   const segment = defined(
     [...disk.files.keys()].find((name) => firstBatchOf(name) !== undefined),
     'a log',

@@ -7,19 +7,19 @@ import { readReason, type RefusalReason, writeReason } from '../kv/result.ts';
 import { type ReadOf, READS } from '../kv/state-machine.ts';
 
 /**
- * `linearizable` goes through ReadIndex; `stale` is answered from what this node has applied; `lease`
- * is linearizable as long as no clock is more wrong than leaders allow for (thesis §6.4.1), and goes
- * through ReadIndex where the leader holds no lease. Numbers in messages are places in this list.
+ * The read consistency levels. `linearizable` uses ReadIndex. `stale` reads the local state.
+ * `lease` is linearizable while clock drift stays within the configured bound (thesis §6.4.1), and
+ * falls back to ReadIndex without a lease. The wire format encodes the position in this list.
  */
 export const CONSISTENCIES = ['linearizable', 'stale', 'lease'] as const;
 export type Consistency = (typeof CONSISTENCIES)[number];
 
-/** Which write of which session a command is (thesis §6.3). */
+/** Identifies a write by its session and sequence number (thesis §6.3). */
 export interface SessionNumber {
-  /** The session's, which is the log index of the entry that opened it. */
+  /** The session id, which is the log index of the entry that opened the session. */
   readonly id: number;
   readonly sequence: number;
-  /** The client has the answers to all numbers below; 0 when it does not say. */
+  /** The client has received the responses to all lower sequence numbers; 0 if not given. */
   readonly acknowledged: number;
 }
 
@@ -27,20 +27,23 @@ export type Request =
   | {
       readonly type: 'command';
       readonly command: Command;
-      /** Takes effect once, however often it is sent. Without, it must not be sent twice. */
+      /** Makes retries idempotent. A command without a session must not be sent twice. */
       readonly session?: SessionNumber;
     }
   | {
       readonly type: 'read';
-      /** What kind of object the key names; by default a value. */
+      /** The type of the object to read. Defaults to `value`. */
       readonly of?: ReadOf;
       readonly key: string;
       readonly consistency: Consistency;
     }
-  /** Another leader; whoever has most of the log, where nobody is named. Its value is the leader then. */
+  /**
+   * Transfers leadership, by default to the most up-to-date voter. The response names the new
+   * leader.
+   */
   | { readonly type: 'transfer'; readonly to: NodeId | undefined };
 
-/** Who answered, in which term, having applied how much. */
+/** The node that served a request, with its term and applied index. */
 export interface ServedBy {
   readonly servedBy: NodeId;
   readonly term: number;
@@ -50,26 +53,26 @@ export interface ServedBy {
 export type Answer =
   | ({
       readonly type: 'ok';
-      /** What was read, or what the command answers: null for an absent key and for most commands. */
+      /** The value read or the command's result; null for an absent key and for most commands. */
       readonly value: Datum;
-      /** False where a command's condition did not hold; true for reads. */
+      /** False if a command's condition did not hold; true for reads. */
       readonly applied: boolean;
     } & ServedBy)
   /**
-   * This request certainly did not happen, and will not; of an earlier one with its session and
-   * number it says nothing. With a reason: the state machine refused it, and will again.
+   * This request had no effect, although an earlier one with the same sequence number may have had
+   * one. A `reason` means that the state machine rejected it and would do so again.
    */
   | {
       readonly type: 'refused';
       readonly error: string;
       readonly reason?: RefusalReason;
-      /** Who would serve it: the client is to ask there. Never goes to a peer. */
+      /** The leader to which the client is redirected. Never sent to a peer. */
       readonly leader?: NodeId;
     }
-  /** May have happened, may still happen. */
+  /** The request may have taken effect or may still do so. */
   | { readonly type: 'unknown'; readonly error: string };
 
-/** The numbers of the encoding, beside the places in the lists above and below. */
+/** The wire tags of the request types. */
 const FORM = { command: 0, readValue: 1, read: 2, commandOfSession: 3, transfer: 4 };
 
 export function writeRequest(writer: ByteWriter, request: Request): void {
@@ -93,7 +96,6 @@ export function writeRequest(writer: ByteWriter, request: Request): void {
   writer.block(encodeCommand(command));
 }
 
-/** @throws DecodeError */
 export function readRequest(reader: ByteReader): Request {
   const form = reader.u8();
   switch (form) {
@@ -111,17 +113,17 @@ export function readRequest(reader: ByteReader): Request {
       return { type: 'read', ...readWhat(reader) };
     case FORM.read: {
       const of = READS[reader.u8()];
-      if (of === undefined) throw new DecodeError('what is read is not known');
+      if (of === undefined) throw new DecodeError('unknown object type in read request');
       return { type: 'read', of, ...readWhat(reader) };
     }
     default:
-      throw new DecodeError(`request form ${form} is not known`);
+      throw new DecodeError(`unknown request type ${form}`);
   }
 }
 
 function readWhat(reader: ByteReader): { readonly key: string; readonly consistency: Consistency } {
   const consistency = CONSISTENCIES[reader.u8()];
-  if (consistency === undefined) throw new DecodeError('the consistency is not known');
+  if (consistency === undefined) throw new DecodeError('unknown read consistency');
   return { key: reader.text(), consistency };
 }
 
@@ -143,7 +145,6 @@ export function writeAnswer(writer: ByteWriter, answer: Answer): void {
   writer.u53(answer.term).u53(answer.appliedIndex);
 }
 
-/** @throws DecodeError */
 export function readAnswer(reader: ByteReader): Answer {
   const form = ANSWER_FORMS[reader.u8()];
   switch (form) {
@@ -164,7 +165,7 @@ export function readAnswer(reader: ByteReader): Answer {
       return { type: 'refused', reason, error: reader.text() };
     }
     case undefined:
-      throw new DecodeError('the form of an answer is not known');
+      throw new DecodeError('unknown response type');
     default:
       return assertNever(form);
   }

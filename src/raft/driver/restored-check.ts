@@ -5,8 +5,8 @@ import { checkEntry } from './peer-check.ts';
 import { WalDamage } from './wal-segments.ts';
 
 /**
- * Refuses a log that was read whole and cannot be a log: written by a bug, by another version, or on
- * purpose. A node that believed it would stop later, when it applies what nobody can.
+ * Rejects a log that has valid checksums but invalid contents, such as one written by a bug or by
+ * another version. Otherwise the node would crash later, when it applies the entry.
  *
  * @throws WalDamage that names the entry
  */
@@ -16,21 +16,21 @@ export function checkRestored({ hardState, base, entries }: Restored): void {
     const { index, term } = entry;
     if (term < before.term) {
       throw new WalDamage(
-        `entry ${index} of the log: its term ${term} is older than the one before`,
+        `log entry ${index}: term ${term} is lower than the term of the previous entry`,
       );
     }
     try {
-      // What was believed once is there, and a node may have counted on from the greatest that a peer may say.
+      // The limit for peers does not apply, because a node may have counted on from that limit.
       checkEntry(entry, Number.MAX_SAFE_INTEGER);
     } catch (cause) {
       if (!(cause instanceof DecodeError)) throw cause;
-      throw new WalDamage(`entry ${index} of the log: ${cause.message}`, { cause });
+      throw new WalDamage(`log entry ${index}: ${cause.message}`, { cause });
     }
     before = entry;
   }
   if (hardState.term < before.term) {
     throw new WalDamage(
-      `the term ${hardState.term} on disk does not go with entry ${before.index} of term ${before.term}`,
+      `the stored term ${hardState.term} is lower than term ${before.term} of entry ${before.index}`,
     );
   }
 }

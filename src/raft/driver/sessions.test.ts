@@ -14,7 +14,7 @@ function write(id: number, sequence: number, command: Command = INCR): Request {
   return { type: 'command', command, session: { id, sequence, acknowledged: 0 } };
 }
 
-/** Three nodes with a leader, and a session of this expiry. */
+/** Starts three nodes, elects a leader and opens a session with the given expiry. */
 async function begin(expiryMs: number) {
   const drivers = new TestDrivers(3);
   await drivers.startAll();
@@ -37,7 +37,7 @@ async function begin(expiryMs: number) {
 
 const ok = (value: unknown) => expect.objectContaining({ type: 'ok', value }) as Answer;
 
-test('a number that is asked for at every node takes effect once, with one answer (thesis §6.3)', async () => {
+test('a write retried on every node takes effect once and always gets the same response (thesis §6.3)', async () => {
   const { drivers, id, leader } = await begin(60_000);
   for (const node of [...drivers.ids, ...drivers.ids]) {
     expect(await drivers.ask(node, write(id, 1))).toEqual(ok(1));
@@ -45,7 +45,7 @@ test('a number that is asked for at every node takes effect once, with one answe
   expect(await drivers.ask(leader, VALUE)).toEqual(ok('1'));
 });
 
-test('a retry that comes before the first was applied stands in the log, too, and does nothing (thesis §6.3)', async () => {
+test('a retry that arrives before the original is applied is logged but has no effect (thesis §6.3)', async () => {
   const { drivers, id, leader, follower } = await begin(60_000);
   const before = drivers.driver(leader).status().lastApplied;
   const answers: Answer[] = [];
@@ -57,11 +57,11 @@ test('a retry that comes before the first was applied stands in the log, too, an
   expect(drivers.driver(leader).status().lastApplied).toBe(before + 3);
 });
 
-test('who got no answer, since the leader died, asks the next one and gets the first answer (thesis §6.3)', async () => {
+test('a write retried after a leader crash gets the response of the original (thesis §6.3)', async () => {
   const { drivers, id, leader, follower } = await begin(60_000);
   let isAnswered = false;
   drivers.driver(leader).submit(write(id, 1), () => (isAnswered = true));
-  // It leaves for the others, and the leader dies before it hears of them.
+  // The entry reaches the followers, but the leader crashes before it sees their responses.
   drivers.isOpen = (_, to) => to !== leader;
   await drivers.pass(20 * MS);
   expect(isAnswered).toBe(false);
@@ -73,11 +73,11 @@ test('who got no answer, since the leader died, asks the next one and gets the f
   expect(await drivers.ask(follower, write(id, 2))).toEqual(ok(2));
 });
 
-test('a session that is over is an error, at every node, and after a restart (thesis §6.3)', async () => {
+test('a write in an expired session is rejected on every node, even after a restart (thesis §6.3)', async () => {
   const { drivers, id, leader } = await begin(2000);
   await drivers.ask(leader, write(id, 1));
   await drivers.pass(1500 * MS);
-  expect(await drivers.ask(leader, write(id, 2)), 'in time').toEqual(ok(2));
+  expect(await drivers.ask(leader, write(id, 2)), 'the session has not expired yet').toEqual(ok(2));
   await drivers.pass(2500 * MS);
   const over = { type: 'refused', reason: 'session' };
   for (const node of drivers.ids) {
@@ -89,7 +89,7 @@ test('a session that is over is an error, at every node, and after a restart (th
   expect(await drivers.ask(defined(drivers.leader, 'elected'), write(id, 3))).toMatchObject(over);
 });
 
-test('what was applied is applied alike by a node that starts again, sessions and all', async () => {
+test('session responses survive a restart of all nodes', async () => {
   const { drivers, id, leader } = await begin(60_000);
   for (let sequence = 1; sequence <= 5; sequence++) await drivers.ask(leader, write(id, sequence));
   for (const node of drivers.ids) drivers.crash(node);
@@ -100,7 +100,7 @@ test('what was applied is applied alike by a node that starts again, sessions an
   }
 });
 
-test('a lock outlives its leader by as much log time as it was granted for', async () => {
+test('a lock survives a leader crash until its TTL has passed in log time', async () => {
   const { drivers, leader, follower } = await begin(60_000);
   const acquire = (): Request => ({
     type: 'command',
@@ -119,20 +119,19 @@ test('a lock outlives its leader by as much log time as it was granted for', asy
   expect(Number(tokens[1])).toBeGreaterThan(Number(tokens[0]));
 });
 
-/** A state machine that refuses is told from a node that cannot: also over a follower. */
-test('a refusal keeps its reason on the way back from the leader', async () => {
+test('a state machine rejection keeps its reason when it is forwarded through a follower', async () => {
   const { drivers, leader, follower, other } = await begin(60_000);
   await drivers.ask(leader, { type: 'command', command: { type: 'put', key: 'n', value: 'x' } });
   for (const node of [leader, follower, other] satisfies NodeId[]) {
     expect(await drivers.ask(node, { type: 'command', command: INCR })).toEqual({
       type: 'refused',
       reason: 'conflict',
-      error: 'the value is no integer',
+      error: expect.stringContaining('integer'),
     });
   }
 });
 
-test('log time goes on from the latest that was applied, at the rate of the own clock', () => {
+test('log time advances from the latest applied timestamp at the rate of the local clock', () => {
   const clock = new LogClock(5e12);
   expect(clock.readMs(5e12 + 3 * MS)).toBe(3);
   clock.applied(1000, 5e12 + 4 * MS);
@@ -140,7 +139,7 @@ test('log time goes on from the latest that was applied, at the rate of the own 
   expect(clock.readMs(5e12 + 6 * MS + 1)).toBe(1002);
 });
 
-test('log time never runs backwards: neither by what is applied late nor by a clock that does', () => {
+test('log time does not go backwards after an older timestamp or a local clock jump', () => {
   const clock = new LogClock(0);
   clock.applied(1000, 0);
   expect(clock.readMs(500 * MS)).toBe(1500);

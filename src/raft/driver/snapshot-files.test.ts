@@ -9,7 +9,7 @@ import { positionAt, SNAPSHOT_CONFIGURATION, snapshotOf } from './testing/snapsh
 
 const START = positionAt(0, 0);
 
-/** A disk with these snapshots; the value of `k` in each is its index. */
+/** Returns a disk with these snapshots. In each, the key `k` holds the snapshot's index. */
 function diskWith(...snapshots: readonly LogPosition[]): MemoryDisk {
   const disk = new MemoryDisk();
   for (const last of snapshots) {
@@ -18,7 +18,7 @@ function diskWith(...snapshots: readonly LogPosition[]): MemoryDisk {
   return disk;
 }
 
-/** A log from its beginning, an entry for each term. */
+/** Returns an uncompacted log with entries of the given terms. */
 function logWith(terms: readonly number[], hardState: HardState): Restored {
   return { hardState, base: START, entries: logOf(...terms) };
 }
@@ -31,13 +31,13 @@ async function find(disk: MemoryDisk, restored: Restored, clusterId = 'c') {
   return findState(disk, { clusterId }, { names: await disk.list(), restored });
 }
 
-test('the newest of one term is the one with the latest entry, however files are listed (§7)', async () => {
+test('recovery picks the snapshot with the highest index, whatever the order of the files (§7)', async () => {
   const disk = diskWith(positionAt(2, 1), positionAt(3, 1));
   const found = await find(disk, logWith([1, 1, 1], voted(1)));
   expect(found.snapshot?.last).toEqual(positionAt(3, 1));
 });
 
-test('a node begins with its newest snapshot, and with the log where that holds its last entry (§7)', async () => {
+test('recovery uses the newest snapshot and keeps a log that contains its last entry (§7)', async () => {
   const disk = diskWith(positionAt(2, 1), positionAt(3, 2));
   disk.append('snapshot-taken-1.part', Uint8Array.of(1));
   const stored = logWith([1, 1, 2, 3], voted(3));
@@ -50,14 +50,14 @@ test('a node begins with its newest snapshot, and with the log where that holds 
     leftovers: ['snapshot-taken-1.part'],
     damages: [],
   });
-  expect(found.others[0]?.isDamaged, 'nobody has looked').toBeUndefined();
+  expect(found.others[0]?.isDamaged, 'the older snapshot was not read').toBeUndefined();
 });
 
 test.each([
-  ['lacks its last entry', [1, 1]],
-  ['has another one there', [1, 1, 1, 2]],
+  ['lacks the last snapshot entry', [1, 1]],
+  ['contradicts the last snapshot entry', [1, 1, 1, 2]],
 ])(
-  'a log that %s gives way to the snapshot, and no vote is forgotten (§7, §5.2)',
+  'recovery discards a log that %s, and keeps the vote of the current term (§7, §5.2)',
   async (_, terms) => {
     const last = positionAt(4, 3);
     const replaced = {
@@ -77,17 +77,17 @@ test.each([
   },
 );
 
-test('a snapshot of what lies before the log serves nobody (§7)', async () => {
+test('recovery fails if the only snapshot ends before the log base (§7)', async () => {
   const disk = diskWith(positionAt(2, 1));
   const stored = { hardState: voted(3), base: positionAt(5, 1), entries: [] };
-  await expect(find(disk, stored)).rejects.toThrow('no snapshot holds what was before');
+  await expect(find(disk, stored)).rejects.toThrow('no snapshot');
 });
 
 test.each([
-  ['it is of cluster c, not of d', positionAt(3, 1), 'd'],
-  ['it says that it ends with entry 3 of term 1', positionAt(4, 1), 'c'],
-  ['it says that it ends with entry 3 of term 1', positionAt(3, 2), 'c'],
-])('a snapshot of something else is damaged: %s', async (why, named, clusterId) => {
+  ['cluster c, not d', positionAt(3, 1), 'd'],
+  ['3 of term 1', positionAt(4, 1), 'c'],
+  ['3 of term 1', positionAt(3, 2), 'c'],
+])('a snapshot whose header does not match its name or cluster counts as corrupt: %s', async (why, named, clusterId) => {
   const disk = new MemoryDisk();
   disk.append(snapshotName(named), snapshotOf(positionAt(3, 1)));
   const found = await find(disk, logWith([1, 1, 1], voted(1)), clusterId);
@@ -96,7 +96,7 @@ test.each([
   expect(found.others).toEqual([{ name: snapshotName(named), last: named, isDamaged: true }]);
 });
 
-test('a snapshot without a state is damaged', async () => {
+test('a snapshot without state records counts as corrupt', async () => {
   const disk = new MemoryDisk();
   const last = positionAt(3, 1);
   const writer = new SnapshotWriter();
@@ -106,14 +106,14 @@ test('a snapshot without a state is damaged', async () => {
   expect(damages).toHaveLength(1);
 });
 
-test('an empty file is a damaged snapshot', async () => {
+test('an empty snapshot file counts as corrupt', async () => {
   const disk = new MemoryDisk();
   disk.append(snapshotName(positionAt(3, 1)), new Uint8Array(0));
   const { damages } = await find(disk, logWith([1, 1, 1], voted(1)));
-  expect(damages).toEqual([expect.stringContaining('it ends before its end')]);
+  expect(damages).toEqual([expect.stringContaining('truncated')]);
 });
 
-test('a disk that cannot be read is no damage of a snapshot', async () => {
+test('a disk read error is thrown instead of being treated as snapshot corruption', async () => {
   const disk = diskWith(positionAt(3, 1));
   disk.readAt = async () => {
     throw new Error('EIO');
@@ -121,7 +121,7 @@ test('a disk that cannot be read is no damage of a snapshot', async () => {
   await expect(find(disk, logWith([1, 1, 1], voted(1)))).rejects.toThrow('EIO');
 });
 
-test('a snapshot that is written again is the same, and durable with its name (Rebello et al. 2020)', async () => {
+test('a rewritten snapshot has the same bytes and a durable name (Rebello et al. 2020)', async () => {
   const last = positionAt(3, 1);
   const name = snapshotName(last);
   const bytes = snapshotOf(last, 'v'.repeat(2_500_000));
@@ -130,7 +130,7 @@ test('a snapshot that is written again is the same, and durable with its name (R
   const snapshot = { name, last, configuration: SNAPSHOT_CONFIGURATION, bytes: bytes.length };
   await renewSnapshot(disk, snapshot);
   expect([...disk.files.keys()]).toEqual([name]);
-  expect(disk.syncs, 'a mebibyte at a time, and the rest').toBe(3);
+  expect(disk.syncs, 'the copy is synced after each MiB and at the end').toBe(3);
   const { files } = disk.afterCrash();
   expect(Buffer.compare(files.get(name)?.bytes ?? new Uint8Array(0), bytes)).toBe(0);
 });

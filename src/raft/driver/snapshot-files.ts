@@ -10,55 +10,53 @@ import { isPart, partName, positionOf, SnapshotDamage, SnapshotReader } from './
 import { SnapshotPart } from './snapshot-part.ts';
 import { WalDamage } from './wal-segments.ts';
 
-/** Whose snapshots are read here, and by which rules their state goes on. */
+/** The cluster that a snapshot must belong to, and the rules for the restored state machine. */
 export interface SnapshotOwner {
   readonly clusterId: string;
-  /** By default `STATE_RULES`. */
+  /** Defaults to `STATE_RULES`. */
   readonly stateRules?: StateRules | undefined;
 }
 
-/** The file of a snapshot. */
 export interface SnapshotFile {
   readonly name: string;
-  /** The last position that it holds. */
+  /** The last log position that the snapshot covers. */
   readonly last: LogPosition;
   readonly isDamaged?: true;
 }
 
-/** A snapshot that is whole and durable. */
+/** A complete and durable snapshot. */
 export interface StoredSnapshot extends SnapshotFile {
-  /** In force there. */
+  /** The configuration in effect at `last`. */
   readonly configuration: Configuration;
   readonly bytes: number;
 }
 
-/** What a node begins with. */
+/** The state that a node recovers from its snapshots and its WAL. */
 export interface FoundState {
   readonly machine: StateMachine;
-  /** The snapshot that `machine` was built from; undefined when there is none. */
+  /** The snapshot that `machine` was restored from, if any. */
   readonly snapshot: StoredSnapshot | undefined;
-  /** Where the log goes on. */
+  /** The initial state of the Raft core. */
   readonly restored: Restored;
-  /** The log does not hold the snapshot's last entry: it begins behind the snapshot now. */
+  /** Whether the log lacked the snapshot's last entry and was discarded. */
   readonly isLogReplaced: boolean;
-  /** Snapshots beside that one; older ones, and damaged ones. */
+  /** The remaining snapshots, which are older or corrupt. */
   readonly others: readonly SnapshotFile[];
-  /** Files of snapshots that were never whole. */
+  /** The names of incomplete snapshot files. */
   readonly leftovers: readonly string[];
-  /** What was found damaged, and where, though something older could take its place. */
+  /** Descriptions of corrupt snapshots that were skipped. */
   readonly damages: readonly string[];
 }
 
 const READ_BYTES = 256 * 1024;
 
 /**
- * Finds the newest snapshot that is whole, and joins it with what the log holds. Changes nothing.
+ * Restores the newest intact snapshot and combines it with the log, without modifying the disk.
  *
- * SAFETY (Raft §7): where a snapshot is damaged, the one before it serves as well if the log reaches
- * back to it: every entry behind it is applied again. Otherwise the node refuses to start.
+ * SAFETY (Raft §7): an older snapshot can replace a corrupt one if the log reaches back to it,
+ * since all later entries are applied again. Otherwise the node refuses to start.
  *
- * @param stored - what the write-ahead log holds, and all files of the directory
- * @throws WalDamage when what is in front of the log cannot be had; what the disk throws
+ * @throws WalDamage if no snapshot covers the entries before the log; also disk errors
  */
 export async function findState(
   disk: Disk,
@@ -100,13 +98,13 @@ function newestFirst(names: readonly string[]): readonly SnapshotFile[] {
 function refuseWithout({ base }: Restored, damages: readonly string[]): void {
   if (base.index === 0) return;
   const why =
-    damages.length === 0 ? 'no snapshot holds what was before' : `damaged: ${damages.join('; ')}`;
-  throw new WalDamage(`the log begins behind entry ${base.index}, and ${why}`);
+    damages.length === 0 ? 'no snapshot covers the earlier entries' : `its snapshots are corrupt: ${damages.join('; ')}`;
+  throw new WalDamage(`the log starts after entry ${base.index}, but ${why}`);
 }
 
 /**
- * SAFETY (Raft §7): the snapshot is of committed entries. A log that lacks its last one, or has another
- * one there, holds nothing behind it that anybody may rely on: this node acknowledged none of it.
+ * SAFETY (Raft §7): a snapshot covers only committed entries. If the log lacks or contradicts its
+ * last entry, this node has acknowledged no later entry, so the log can be discarded.
  */
 function joined(
   stored: Restored,
@@ -117,7 +115,7 @@ function joined(
   if (held?.term === last.term) {
     return { restored: { ...stored, snapshot: last }, isLogReplaced: false };
   }
-  // A vote of a later term would be on the disk: none was given.
+  // A vote in a later term would be on disk, so none was cast.
   const { term, votedFor } = stored.hardState;
   const hardState =
     term < last.term ? { term: last.term, votedFor: undefined } : { term, votedFor };
@@ -145,43 +143,43 @@ async function restore(
 }
 
 /**
- * Writes a snapshot again, under its name.
+ * Rewrites a snapshot under its own name.
  *
- * SAFETY: to be called before anything relies on a snapshot that the log does not know of. When the sync
- * of its directory failed, its name is in the cache only, and no sync will ever write it; a new file's
- * name is another change, and this one is synced. Whichever of the two files a crash leaves, they are
- * the same. (Rebello et al., ATC 2020; see `renewTail`.)
+ * SAFETY: call this before relying on a snapshot that the WAL does not mention. If its directory
+ * sync failed, the name exists only in the cache and no later sync will write it. The rename of a
+ * new copy is a new change and does get synced. A crash leaves one of two identical files (Rebello
+ * et al., ATC 2020; see `renewTail`).
  *
- * @throws what the disk throws; nothing is lost then
+ * @throws disk errors, which lose no data
  */
 export async function renewSnapshot(disk: Disk, { name, bytes }: StoredSnapshot): Promise<void> {
   const part = new SnapshotPart(disk, partName('renewed', 1));
   while (part.bytes < bytes) {
     const read = await disk.readAt(name, part.bytes, READ_BYTES);
-    assert(read.length > 0, 'it was read to its end a moment ago');
+    assert(read.length > 0, 'the snapshot file must not shrink during startup');
     part.append(read);
     if (part.mustSync) await part.sync();
   }
   await part.finish(name);
 }
 
-/** A state machine that is built from the bytes of a snapshot as they come. */
+/** Builds a state machine incrementally from the bytes of a snapshot. */
 export class Restoring {
   readonly #rows: ReturnType<typeof StateMachine.restoring>;
   readonly #reader: SnapshotReader;
   #configuration: Configuration | undefined;
 
-  /** @param last - what the snapshot must say that it ends with */
+  /** @param last - the position that the snapshot header must name */
   constructor({ clusterId, stateRules }: SnapshotOwner, last: LogPosition) {
     this.#rows = StateMachine.restoring(stateRules);
     this.#reader = new SnapshotReader({
       onHead: (head) => {
         if (head.clusterId !== clusterId) {
-          throw new DecodeError(`it is of cluster ${head.clusterId}, not of ${clusterId}`);
+          throw new DecodeError(`the snapshot belongs to cluster ${head.clusterId}, not ${clusterId}`);
         }
         if (head.last.index !== last.index || head.last.term !== last.term) {
           throw new DecodeError(
-            `it says that it ends with entry ${head.last.index} of term ${head.last.term}`,
+            `the snapshot header names a different last entry: ${head.last.index} of term ${head.last.term}`,
           );
         }
         this.#configuration = head.configuration;
@@ -190,16 +188,15 @@ export class Restoring {
     });
   }
 
-  /** @throws SnapshotDamage */
   push(bytes: Uint8Array): void {
     this.#reader.push(bytes);
   }
 
-  /** @throws SnapshotDamage when something is missing */
+  /** @throws SnapshotDamage if the snapshot is incomplete */
   finish(): { readonly machine: StateMachine; readonly configuration: Configuration } {
     this.#reader.finish();
     try {
-      if (this.#configuration === undefined) throw new DecodeError('it has no head');
+      if (this.#configuration === undefined) throw new DecodeError('the snapshot has no header');
       return { machine: this.#rows.finish(), configuration: this.#configuration };
     } catch (cause) {
       if (!(cause instanceof DecodeError)) throw cause;

@@ -23,7 +23,7 @@ function written(rows: readonly Uint8Array[]): Uint8Array {
   return Buffer.concat([...pieces, writer.end()]);
 }
 
-/** @param cuts - where the bytes are cut into portions */
+/** @param cuts - the offsets at which the bytes are split into chunks */
 function read(
   bytes: Uint8Array,
   cuts: readonly number[] = [],
@@ -42,13 +42,13 @@ function read(
 
 const anyRows = fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 6 });
 
-test('the bytes of a snapshot are these: files live longer than programs', () => {
+test('a snapshot encodes to its expected bytes', () => {
   expect(hexOf(written([Uint8Array.of(1, 2, 3)]))).toMatchInlineSnapshot(
     `"47534e5001000000000000002d20a05faa3c2f31fa010000000163000000000000000900000000000000030100000001000000026e3100000000000000000000000047534e50020000000100000003f130f21e5e82ade801020347534e50030000000200000008b6ef4061ed81a1fb000000000000005a"`,
   );
 });
 
-test('what was written is read, however the bytes arrive', () => {
+test('a snapshot round-trips however its bytes are split into chunks', () => {
   fc.assert(
     fc.property(anyRows, fc.array(fc.nat(), { maxLength: 8 }), (rows, cuts) => {
       expect(read(written(rows), cuts)).toEqual({ head: HEAD, rows: rows.map(hexOf) });
@@ -56,7 +56,7 @@ test('what was written is read, however the bytes arrive', () => {
   );
 });
 
-test('a bit that flips anywhere is found out, and the message says where', () => {
+test('any flipped bit in a snapshot is detected and reported with a byte offset', () => {
   fc.assert(
     fc.property(anyRows, fc.nat(), fc.nat(7), (rows, where, bit) => {
       const bytes = written(rows);
@@ -68,7 +68,7 @@ test('a bit that flips anywhere is found out, and the message says where', () =>
   );
 });
 
-test('a snapshot that was cut off, or goes on behind its end, is none', () => {
+test('a snapshot that is truncated or has trailing bytes is rejected', () => {
   fc.assert(
     fc.property(
       anyRows,
@@ -83,7 +83,7 @@ test('a snapshot that was cut off, or goes on behind its end, is none', () => {
   );
 });
 
-test('pieces of two snapshots, mixed, are no snapshot, though each is whole', () => {
+test('a mix of valid records from two snapshots is rejected', () => {
   const [one, other] = [
     [1, 2],
     [8, 2],
@@ -99,7 +99,7 @@ test('pieces of two snapshots, mixed, are no snapshot, though each is whole', ()
   expect(() => read(Buffer.concat(mixed))).toThrow(SnapshotDamage);
 });
 
-test('pieces are handed out as soon as they are whole, and never a damaged one', () => {
+test('the reader reports each complete snapshot record and stops before a corrupt one', () => {
   const rows = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
   const bytes = written(rows);
   bytes[bytes.length - 35] = (bytes[bytes.length - 35] ?? 0) ^ 1;
@@ -112,28 +112,28 @@ test('pieces are handed out as soon as they are whole, and never a damaged one',
   expect(found).toEqual(['01', '02']);
 });
 
-/** The pieces of a snapshot with one row: head, state, end. */
+/** The records of a snapshot with one row: header, state and end. */
 const PIECES = piecesOf(written([Uint8Array.of(7)])) as readonly [Piece, Piece, Piece];
 const [HEAD_PIECE, STATE_PIECE, END_PIECE] = PIECES;
 const END_AT = fileOf([HEAD_PIECE, STATE_PIECE]).length;
 
 test.each<[string, readonly Piece[]]>([
-  ['a piece follows the end', [...PIECES, { ...STATE_PIECE, number: 3 }]],
-  ['a piece of kind 1 is number 1', [HEAD_PIECE, { ...HEAD_PIECE, number: 1 }]],
-  ['a piece of kind 2 is number 0', [{ ...STATE_PIECE, number: 0 }]],
-  ['pieces of kind 4 are not known', [HEAD_PIECE, { ...STATE_PIECE, kind: 4 }]],
-  ['it was written behind 88 bytes', [HEAD_PIECE, { ...END_PIECE, number: 1 }]],
+  ['after the end record', [...PIECES, { ...STATE_PIECE, number: 3 }]],
+  ['kind 1 at position 1', [HEAD_PIECE, { ...HEAD_PIECE, number: 1 }]],
+  ['kind 2 at position 0', [{ ...STATE_PIECE, number: 0 }]],
+  ['record kind 4', [HEAD_PIECE, { ...STATE_PIECE, kind: 4 }]],
+  ['88 preceding bytes', [HEAD_PIECE, { ...END_PIECE, number: 1 }]],
   [
-    'snapshot version 2 is not known',
+    'version 2',
     [{ ...HEAD_PIECE, payload: HEAD_PIECE.payload.slice().fill(2, 0, 1) }],
   ],
-])('a piece whose checksums are right is refused where it does not belong: %s', (why, pieces) => {
+])('an invalid snapshot record is rejected despite valid checksums: %s', (why, pieces) => {
   expect(fileOf(PIECES)).toEqual(Uint8Array.from(written([Uint8Array.of(7)])));
   expect(() => read(fileOf(pieces))).toThrow(SnapshotDamage);
   expect(() => read(fileOf(pieces))).toThrow(why);
 });
 
-test('nothing may stand behind what a piece says', () => {
+test('a snapshot header or end record with trailing payload bytes is rejected', () => {
   for (const [place, start] of [
     [0, 0],
     [2, END_AT],
@@ -145,7 +145,7 @@ test('nothing may stand behind what a piece says', () => {
   }
 });
 
-test('an error that is none of the bytes is not taken for damage', () => {
+test('an unrelated error in a callback is not reported as snapshot corruption', () => {
   const bug = new TypeError('a bug');
   const reader = new SnapshotReader({
     onHead: () => {

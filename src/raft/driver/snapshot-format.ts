@@ -32,23 +32,22 @@ const KIND_STATE = 2;
 const KIND_END = 3;
 const PIECE_HEADER_BYTES = 21;
 const CHAIN_AT = 17;
-/** Far above any piece that is written; a larger claim is damage. */
+/** Far above the size of any real record; a larger length field means corruption. */
 const PAYLOAD_BYTES_MAX = 64 * 1024 * 1024;
 
-/** What a snapshot is of. */
 export interface SnapshotHead {
   readonly clusterId: string;
-  /** The last position that it holds. */
+  /** The last log position that the snapshot covers. */
   readonly last: LogPosition;
-  /** In force there. */
+  /** The configuration in effect at `last`. */
   readonly configuration: Configuration;
 }
 
-/** Encodes a snapshot, piece by piece. */
+/** Encodes a snapshot record by record. */
 export class SnapshotWriter {
   #number = 0;
   #chain = 0;
-  /** Bytes of all pieces so far. */
+  /** The number of bytes encoded so far. */
   bytes = 0;
 
   head({ clusterId, last, configuration }: SnapshotHead): Uint8Array {
@@ -59,9 +58,9 @@ export class SnapshotWriter {
   }
 
   /**
-   * What stands in front of these rows: they are not copied, since there are many of them.
+   * Returns only the record header. The caller writes the rows after it, which avoids a copy.
    *
-   * @param rows - what one call of `FrozenState.next` gave
+   * @param rows - the result of one call of `FrozenState.next`
    */
   state(rows: Uint8Array): Uint8Array {
     return this.#header(KIND_STATE, rows).finish();
@@ -89,25 +88,25 @@ function chained(before: number, header: Uint8Array): number {
   return crc32c(new ByteWriter().u32(before).raw(header).finish());
 }
 
-/** The bytes are not what was written: the message says where. */
+/** A snapshot is corrupt. The message gives the byte offset. */
 export class SnapshotDamage extends Error {
   override readonly name = 'SnapshotDamage';
 }
 
-/** Takes the bytes of a snapshot in any portions, and hands out what they hold as soon as a piece is whole. */
+/** Decodes a snapshot from chunks of any size, and reports each record once it is complete. */
 export class SnapshotReader {
   readonly #onHead: (head: SnapshotHead) => void;
   readonly #onState: (rows: Uint8Array) => void;
   #rest: Uint8Array = new Uint8Array(0);
   #number = 0;
   #chain = 0;
-  /** Bytes of whole pieces so far. */
+  /** The total size of the complete records so far. */
   #bytes = 0;
   #isWhole = false;
 
   /**
-   * @param parts.onHead - called first; throws DecodeError to refuse
-   * @param parts.onState - rows, valid during the call; throws DecodeError for rows that cannot be
+   * Both callbacks may throw a DecodeError. The rows passed to `onState` are valid only during the
+   * call.
    */
   constructor(parts: {
     readonly onHead: (head: SnapshotHead) => void;
@@ -117,7 +116,7 @@ export class SnapshotReader {
     this.#onState = parts.onState;
   }
 
-  /** @throws SnapshotDamage: nothing more can be read then */
+  /** @throws SnapshotDamage, after which the reader is unusable */
   push(bytes: Uint8Array): void {
     let all = bytes;
     if (this.#rest.length > 0) {
@@ -132,17 +131,17 @@ export class SnapshotReader {
       this.#bytes += end - at;
       at = end;
     }
-    if (this.#isWhole && at < all.length) this.#damaged('bytes follow the end');
-    // A copy, so that the portion can go; `slice` of a Buffer would be a view.
+    if (this.#isWhole && at < all.length) this.#damaged('unexpected bytes after the end record');
+    // Copy the remainder so that the chunk can be freed; `Buffer.slice` would return a view.
     this.#rest = new Uint8Array(all.subarray(at));
   }
 
-  /** All bytes were given. @throws SnapshotDamage when the end is missing */
+  /** @throws SnapshotDamage if the end record is missing */
   finish(): void {
-    if (!this.#isWhole) this.#damaged('it ends before its end');
+    if (!this.#isWhole) this.#damaged('the snapshot is truncated');
   }
 
-  /** @returns where the piece ends; undefined while it is not whole */
+  /** Returns the end offset of the record, or undefined if it is incomplete. */
   #piece(bytes: Uint8Array, at: number): number | undefined {
     const header = new ByteReader(bytes.subarray(at, at + PIECE_HEADER_BYTES));
     const isMagic = header.u32() === MAGIC;
@@ -152,16 +151,16 @@ export class SnapshotReader {
     const checksum = header.u32();
     const chain = chained(this.#chain, bytes.subarray(at, at + CHAIN_AT));
     const isExpected = isMagic && number === this.#number && header.u32() === chain;
-    if (!isExpected || length > PAYLOAD_BYTES_MAX) this.#damaged('no piece begins here');
+    if (!isExpected || length > PAYLOAD_BYTES_MAX) this.#damaged('invalid record header');
     const from = at + PIECE_HEADER_BYTES;
     const end = from + length;
     if (end > bytes.length) return undefined;
-    if (crc32c(bytes, from, end) !== checksum) this.#damaged('the checksum of this piece is wrong');
+    if (crc32c(bytes, from, end) !== checksum) this.#damaged('record checksum mismatch');
     try {
       this.#read(kind, bytes.subarray(from, end));
     } catch (cause) {
       if (!(cause instanceof DecodeError)) throw cause;
-      // The checksum was right: it was written so, by another version or by a bug.
+      // The checksum matches, so another version or a bug wrote these bytes.
       this.#damaged(cause.message, cause);
     }
     this.#number += 1;
@@ -170,9 +169,9 @@ export class SnapshotReader {
   }
 
   #read(kind: number, payload: Uint8Array): void {
-    if (this.#isWhole) throw new DecodeError('a piece follows the end');
+    if (this.#isWhole) throw new DecodeError('unexpected record after the end record');
     if ((kind === KIND_HEAD) !== (this.#number === 0)) {
-      throw new DecodeError(`a piece of kind ${kind} is number ${this.#number}`);
+      throw new DecodeError(`unexpected record of kind ${kind} at position ${this.#number}`);
     }
     switch (kind) {
       case KIND_HEAD:
@@ -183,12 +182,12 @@ export class SnapshotReader {
         const reader = new ByteReader(payload);
         const bytes = reader.u53();
         reader.end();
-        if (bytes !== this.#bytes) throw new DecodeError(`it was written behind ${bytes} bytes`);
+        if (bytes !== this.#bytes) throw new DecodeError(`the end record expects ${bytes} preceding bytes`);
         this.#isWhole = true;
         return;
       }
       default:
-        throw new DecodeError(`pieces of kind ${kind} are not known`);
+        throw new DecodeError(`unknown record kind ${kind}`);
     }
   }
 
@@ -200,7 +199,7 @@ export class SnapshotReader {
 function readHead(payload: Uint8Array): SnapshotHead {
   const reader = new ByteReader(payload);
   const version = reader.u8();
-  if (version !== VERSION) throw new DecodeError(`snapshot version ${version} is not known`);
+  if (version !== VERSION) throw new DecodeError(`unknown snapshot format version ${version}`);
   const clusterId = reader.text();
   const last = { index: logIndex(reader.u53()), term: term(reader.u53()) };
   const configuration = readConfiguration(reader);
@@ -210,20 +209,20 @@ function readHead(payload: Uint8Array): SnapshotHead {
 
 const SNAPSHOT_NAME = /^snapshot-(\d{16})-(\d{16})\.snap$/;
 
-/** A snapshot's file is named by the last position that it holds. */
+/** Returns the file name of the snapshot that ends at the given position. */
 export function snapshotName({ index, term: at }: LogPosition): string {
   const digits = (value: number): string => String(value).padStart(16, '0');
   return `snapshot-${digits(index)}-${digits(at)}.snap`;
 }
 
-/** Undefined for the name of anything else. */
+/** Returns undefined if the name is not that of a snapshot. */
 export function positionOf(name: string): LogPosition | undefined {
   const match = SNAPSHOT_NAME.exec(name);
   if (match === null) return undefined;
   return { index: logIndex(Number(match[1])), term: term(Number(match[2])) };
 }
 
-/** A snapshot that is being written, taken or received: `rename` makes it one. */
+/** Returns the temporary file name of an incomplete snapshot. */
 export function partName(what: 'taken' | 'received' | 'renewed', number: number): string {
   return `snapshot-${what}-${number}.part`;
 }

@@ -25,7 +25,7 @@ import {
 const n2 = nodeId('n2');
 const RETRY_NS = 1_000_000_000;
 
-/** What a node does with its snapshots, and all that it tells of it. */
+/** A test fixture around `Snapshots` that records its events, inputs and messages. */
 class Keeper {
   nowNs = 0;
   readonly disk = new MemoryDisk();
@@ -75,7 +75,7 @@ class Keeper {
     );
   }
 
-  /** A step that applied everything up to `index`. */
+  /** Simulates a step that applied everything up to `index`. */
   async turn(
     index: number,
     ready: Partial<Ready> = {},
@@ -96,7 +96,7 @@ class Keeper {
     await this.settle();
   }
 
-  /** Everything that is due soon is done. */
+  /** Runs all work that is due within half a retry interval. */
   async settle(): Promise<void> {
     const until = this.nowNs + RETRY_NS / 2;
     await new Promise((resolve) => void setImmediate(resolve));
@@ -123,7 +123,7 @@ function response(last: number, nextOffset: number, at = 3, isDamaged = false): 
   return { type: 'message', from: n2, message: { ...message, nextOffset, isDamaged } };
 }
 
-test('one is taken each time so many entries were applied; then the log may go, but for its end (§7)', async () => {
+test('a snapshot is taken at each entry threshold, and the log is compacted except for the trailing entries (§7)', async () => {
   const keeper = new Keeper();
   expect(keeper.snapshots.status()).toMatchObject({
     lastIndex: 0,
@@ -147,7 +147,7 @@ test('one is taken each time so many entries were applied; then the log may go, 
   expect(keeper.inputs).toEqual([{ type: 'compact', upTo: 13 }]);
 });
 
-test('entries count by their bytes, too, and those of the log from before a restart as well (§7)', async () => {
+test('byte limits trigger snapshots and retain trailing entries, including those from before a restart (§7)', async () => {
   const bytes = 64 * 1024;
   const entry = (index: number): Entry => {
     return { ...positionAt(index), kind: 'command', data: new Uint8Array(bytes) };
@@ -160,10 +160,10 @@ test('entries count by their bytes, too, and those of the log from before a rest
   expect(keeper.told).toEqual([]);
   await keeper.turn(8, { committed: [entry(8)] });
   expect(keeper.told).toContainEqual(['taken', 8]);
-  expect(keeper.inputs, 'three entries stay').toEqual([{ type: 'compact', upTo: 5 }]);
+  expect(keeper.inputs, 'three entries are retained').toEqual([{ type: 'compact', upTo: 5 }]);
 });
 
-test('the one before the newest stays as long as the log reaches back to it; older ones go (§7)', async () => {
+test('the previous snapshot is retained while the log reaches back to it, and older ones are removed (§7)', async () => {
   const keeper = new Keeper({ trailing: 20 });
   for (const index of [8, 16, 24]) await keeper.turn(index);
   expect(keeper.files).toEqual([16, 24]);
@@ -176,7 +176,7 @@ test('the one before the newest stays as long as the log reaches back to it; old
   expect(keeper.inputs).toEqual([{ type: 'compact', upTo: 4 }]);
 });
 
-test('one that is being sent is kept, and the log behind it for a while (§7)', async () => {
+test('a snapshot that is being sent is retained, along with the log after it (§7)', async () => {
   const keeper = new Keeper({ chunkBytes: 50, windowBytes: 50 });
   await keeper.turn(8);
   await keeper.turn(9, needs());
@@ -184,7 +184,7 @@ test('one that is being sent is kept, and the log behind it for a while (§7)', 
   keeper.inputs.length = 0;
   await keeper.turn(16, needs());
   await keeper.turn(24, needs());
-  expect(keeper.inputs, 'its follower will go on behind 8').toEqual([
+  expect(keeper.inputs, 'the follower will need the entries after index 8').toEqual([
     { type: 'compact', upTo: 8 },
     { type: 'compact', upTo: 8 },
   ]);
@@ -193,7 +193,7 @@ test('one that is being sent is kept, and the log behind it for a while (§7)', 
   expect(keeper.files).toEqual([8, 24]);
   keeper.sent.length = 0;
   await keeper.turn(25, needs(), response(8, 50, 2), { type: 'tick' });
-  expect(keeper.sent, 'an answer of an older term').toEqual([]);
+  expect(keeper.sent, 'a response from an older term is ignored').toEqual([]);
   await keeper.turn(25, needs(), response(8, 50));
   expect(keeper.sent).toMatchObject([{ offset: 50 }]);
   keeper.snapshots.disconnected(n2);
@@ -205,7 +205,7 @@ test('one that is being sent is kept, and the log behind it for a while (§7)', 
   expect(keeper.sent).toHaveLength(3);
 });
 
-test('one that a follower finds damaged is followed by another one at once (§7)', async () => {
+test('a new snapshot is taken immediately when a follower reports the current one as corrupt (§7)', async () => {
   const keeper = new Keeper();
   await keeper.turn(8);
   await keeper.turn(9, needs());
@@ -219,7 +219,7 @@ test('one that a follower finds damaged is followed by another one at once (§7)
   expect(keeper.sent.at(-1)).toMatchObject({ last: { index: 10 } });
 });
 
-test('a leader’s snapshot is stored, told to the core, and takes the place of the state (§7)', async () => {
+test('a snapshot from the leader is stored, reported to the core and installed (§7)', async () => {
   const keeper = new Keeper();
   const chunk = wholeSnapshot(positionAt(20), 'new');
   await keeper.turn(7, { chunks: [{ from: n2, chunk }] });
@@ -233,12 +233,12 @@ test('a leader’s snapshot is stored, told to the core, and takes the place of 
   expect(keeper.told.splice(0)).toEqual([['installed', 20]]);
   expect(keeper.snapshots.status()).toMatchObject({ installed: 1, lastIndex: 20, taken: 0 });
   await keeper.turn(27);
-  expect(keeper.told, 'the next is due so much later').toEqual([]);
+  expect(keeper.told, 'the threshold counts from the installed snapshot').toEqual([]);
   await keeper.turn(28);
   expect(keeper.told).toContainEqual(['taken', 28]);
 });
 
-test('one that is being taken is given up for a newer one that is installed (§7)', async () => {
+test('installing a newer snapshot aborts a local snapshot in progress (§7)', async () => {
   const keeper = new Keeper();
   const chunk = wholeSnapshot(positionAt(20), 'new');
   const state = { lastApplied: positionAt(8), machine: machineWith('v') };
@@ -258,7 +258,7 @@ test('one that is being taken is given up for a newer one that is installed (§7
   ]);
 });
 
-test('what was received and is not needed any more counts like one that was taken here, if it is newer (§7)', async () => {
+test('a received snapshot that is no longer needed is retained like a local one if it is newer (§7)', async () => {
   const keeper = new Keeper({ trailing: 100 });
   await keeper.turn(8);
   const receive = async (index: number): Promise<void> => {
@@ -273,10 +273,10 @@ test('what was received and is not needed any more counts like one that was take
   expect(keeper.snapshots.status().lastIndex).toBe(9);
   keeper.snapshots.logChanged(logIndex(0));
   await keeper.settle();
-  expect(keeper.files, 'the newest, and one to spare').toEqual([8, 9]);
+  expect(keeper.files, 'the newest snapshot and one fallback are retained').toEqual([8, 9]);
 });
 
-test('one that found no room is tried again soon; a disk that does not remove is told of', async () => {
+test('a snapshot is retried soon after ENOSPC, and a failed removal is reported as fatal', async () => {
   const keeper = new Keeper();
   const append = keeper.disk.append.bind(keeper.disk);
   keeper.disk.append = () => {

@@ -11,10 +11,8 @@ function put(key: string, value: string): Request {
 }
 
 /**
- * A follower comes back and lacks what is compacted away, while 2,500 writes a second make the leader
- * compact every 40 ms.
- *
- * @returns how many snapshots it has installed after five seconds
+ * Restarts a lagging follower while 2,500 writes per second make the leader compact every 40 ms.
+ * Returns the number of snapshots that the follower has installed after five seconds.
  */
 async function installedAfterReturn(roundTripMs: number): Promise<number> {
   const cluster = new TestDrivers(3, 'always', { snapshots: { threshold: 100, trailing: 0 } });
@@ -22,7 +20,7 @@ async function installedAfterReturn(roundTripMs: number): Promise<number> {
   const leader = await cluster.elect();
   const behind = defined(
     cluster.ids.findLast((id) => id !== leader),
-    'one of three',
+    'the cluster must have a follower',
   );
   cluster.crash(behind);
   for (let i = 0; i < 150; i++) await cluster.ask(leader, put('k', `${i}`));
@@ -40,7 +38,7 @@ async function installedAfterReturn(roundTripMs: number): Promise<number> {
   return cluster.driver(behind).status().snapshot.installed;
 }
 
-test('a leader that compacts within each round trip finds out that a follower needs a snapshot (§7)', async () => {
+test('a leader that compacts within each round trip still detects that a follower needs a snapshot (§7)', async () => {
   expect(await installedAfterReturn(10)).toBeGreaterThan(0);
   expect(await installedAfterReturn(80)).toBeGreaterThan(0);
 });

@@ -1,12 +1,12 @@
 import type { Disk } from './ports.ts';
 
 /**
- * So much of a snapshot may wait for the disk. It is little, since the write-ahead log's next sync may
- * have to wait for it, too.
+ * The limit on unsynced snapshot data. It is small because the next WAL fsync may have to flush it
+ * too.
  */
 const UNSYNCED_BYTES_MAX = 1024 * 1024;
 
-/** There is no room for a snapshot: it is given up, and the node goes on without. */
+/** The disk has no space for a snapshot. The snapshot is aborted, and the node keeps running. */
 export class DiskFull extends Error {
   override readonly name = 'DiskFull';
 }
@@ -14,17 +14,19 @@ export class DiskFull extends Error {
 const FULL_CODES: readonly unknown[] = ['ENOSPC', 'EDQUOT'];
 
 /**
- * Some file systems find room for what was written only when it is synced.
+ * Some file systems allocate space only at fsync, which can therefore fail with ENOSPC.
  *
- * SAFETY: the kernel tells of such an error for each file. Nobody relies on this one, which is removed; were
- * the log's pages lost as well, its own sync would say so.
+ * SAFETY: the kernel reports such errors per file. Nothing relies on this file, which is removed,
+ * and lost WAL pages would fail the WAL's own fsync.
  */
 function named(error: unknown): unknown {
   const isFull = error instanceof Error && 'code' in error && FULL_CODES.includes(error.code);
   return isFull ? new DiskFull(error.message, { cause: error }) : error;
 }
 
-/** A snapshot that is being written, piece by piece: it gets its name when it is whole and durable. */
+/**
+ * A snapshot that is being written to a temporary file, which is renamed once complete and durable.
+ */
 export class SnapshotPart {
   readonly #disk: Disk;
   readonly #name: string;
@@ -37,19 +39,19 @@ export class SnapshotPart {
     this.#name = name;
   }
 
-  /** Throws what the disk throws when it is full. */
+  /** Throws the disk's error if it is full. */
   append(bytes: Uint8Array): void {
     this.#disk.append(this.#name, bytes);
     this.#unsynced += bytes.length;
     this.bytes += bytes.length;
   }
 
-  /** Whoever writes more waits for a sync first. */
+  /** Whether the writer must wait for `sync` before appending more. */
   get mustSync(): boolean {
     return this.#unsynced >= UNSYNCED_BYTES_MAX;
   }
 
-  /** A rejection is final, but for DiskFull. */
+  /** Any error other than `DiskFull` is fatal. */
   sync(): Promise<void> {
     this.#unsynced = 0;
     this.#syncing = this.#disk.sync(this.#name).catch((error: unknown) => {
@@ -59,8 +61,8 @@ export class SnapshotPart {
   }
 
   /**
-   * SAFETY (Raft §7): a name like `to` stands for a snapshot that is whole and on the disk. A rejection
-   * is final, but for DiskFull: it has no name then.
+   * SAFETY (Raft §7): only a complete, durable snapshot gets its final name. Any error other than
+   * `DiskFull` is fatal.
    */
   async finish(to: string): Promise<void> {
     await this.sync();
@@ -68,16 +70,16 @@ export class SnapshotPart {
     await this.#disk.syncDirectory();
   }
 
-  /** It is not needed after all. Nothing rejects: what is left is removed at the next start. */
+  /** Removes the temporary file. Never rejects, since the next startup removes leftovers. */
   async discard(): Promise<void> {
     try {
-      // The disk may be at it.
+      // A sync may still be running.
       await this.#syncing.catch((error: unknown) => {
         if (!(error instanceof DiskFull)) throw error;
       });
       await this.#disk.remove(this.#name);
     } catch {
-      // It may have no file yet; a disk that failed has told those who wait for it.
+      // The file may not exist yet. A disk failure has already been reported by the failed call.
     }
   }
 }

@@ -17,13 +17,13 @@ export interface ReceivingParts {
   readonly disk: Disk;
   readonly owner: SnapshotOwner;
   readonly answer: (to: NodeId, answer: Omit<SnapshotResponse, 'type' | 'term'>) => void;
-  /** It is whole and durable, and its state is ready. */
+  /** Called when the snapshot is complete and durable, and its state is restored. */
   readonly onReceived: (snapshot: StoredSnapshot) => void;
-  /** What was received is no snapshot; its leader is told. */
+  /** Called when the received snapshot is corrupt. The leader is informed too. */
   readonly onDamaged: (last: LogPosition, why: string) => void;
-  /** It was not received to its end: another one takes its place, or the disk is full. */
+  /** Called when an incomplete snapshot is superseded or the disk is full. */
   readonly onAbandoned: (last: LogPosition, why: string) => void;
-  /** The disk failed: the node must stop. */
+  /** Called after a disk failure; the node must stop. */
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -31,19 +31,19 @@ interface Arriving {
   readonly last: LogPosition;
   readonly part: SnapshotPart;
   readonly restoring: Restoring;
-  /** The newest term in which a chunk of it came. */
+  /** The term of the latest chunk. */
   term: Term;
-  /** Whoever sent the last chunk. */
+  /** The sender of the latest chunk. */
   from: NodeId;
   isSyncing: boolean;
-  /** Undefined until all of it came. */
+  /** The restored state, once all chunks have arrived. */
   whole: { readonly machine: StateMachine; readonly configuration: Configuration } | undefined;
 }
 
 /**
- * Takes the chunks of a leader's snapshot: bytes go to a file, rows to a new state machine as soon as
- * their checksum is right. Chunks count in their order only; whatever else comes is answered with where
- * to go on. What came of it is kept when its leader changes: each chunk vouches for those before it.
+ * Receives a snapshot from the leader, writing it to a file and restoring a new state machine as
+ * records are verified. An out-of-order chunk is answered with the expected offset. A partial
+ * snapshot survives a leader change, since chained checksums detect any mismatch.
  */
 export class SnapshotReceiving {
   readonly #parts: ReceivingParts;
@@ -54,7 +54,7 @@ export class SnapshotReceiving {
     this.#parts = parts;
   }
 
-  /** A chunk that the core let pass. */
+  /** Handles a chunk that the core has accepted. */
   take(from: NodeId, chunk: InstallSnapshot): void {
     const arriving = this.#arrivingOf(from, chunk);
     if (arriving === undefined) {
@@ -67,21 +67,23 @@ export class SnapshotReceiving {
     this.#answer(arriving);
   }
 
-  /** One is on its way, and not all of it came. */
+  /** Whether a snapshot is partly received. */
   get isBusy(): boolean {
     return this.#arriving !== undefined && this.#arriving.whole === undefined;
   }
 
-  /** After a step: what is committed here by now needs no snapshot. */
+  /** Drops the incoming snapshot if the commit index has caught up with it. */
   settle(commitIndex: LogIndex): void {
     const arriving = this.#arriving;
     if (arriving === undefined || arriving.last.index > commitIndex) return;
-    // One that is whole gets its name, and is as good as one that was taken here.
+    // A complete snapshot still gets its final name and is retained like a local one.
     if (arriving.whole !== undefined) this.#arriving = undefined;
     else this.#abandon(arriving, 'the log has caught up');
   }
 
-  /** The state of the snapshot that was received, handed over; undefined when it is another one's. */
+  /**
+   * Hands over the restored state machine, or returns undefined if it belongs to another snapshot.
+   */
   takeMachine(last: LogPosition): StateMachine | undefined {
     const arriving = this.#arriving;
     if (arriving?.whole === undefined || arriving.last.index !== last.index) return undefined;
@@ -98,10 +100,10 @@ export class SnapshotReceiving {
         arriving.from = from;
         return arriving;
       }
-      // A late chunk of one that its leader has given up since.
+      // This is a late chunk of a snapshot that the leader has since abandoned.
       const isOlder = term === arriving.term && last.index < arriving.last.index;
       if (offset !== 0 || isOlder || arriving.whole !== undefined) return undefined;
-      this.#abandon(arriving, `a snapshot of entry ${last.index} takes its place`);
+      this.#abandon(arriving, `superseded by a snapshot at index ${last.index}`);
     }
     if (offset !== 0) return undefined;
     this.#files += 1;
@@ -117,7 +119,7 @@ export class SnapshotReceiving {
     return this.#arriving;
   }
 
-  /** @returns false when the snapshot was given up */
+  /** Returns false if the snapshot was abandoned. */
   #append(arriving: Arriving, { data, done }: InstallSnapshot): boolean {
     const { part, restoring, last, from } = arriving;
     try {
@@ -133,7 +135,7 @@ export class SnapshotReceiving {
     try {
       part.append(data);
     } catch (error) {
-      // The disk is full: nothing is answered, and the leader tries again later.
+      // The disk is full. Without a response the leader retries later.
       this.#abandon(arriving, String(error));
       return false;
     }
@@ -141,7 +143,9 @@ export class SnapshotReceiving {
     return true;
   }
 
-  /** At once, or when what came is on the disk: a follower is sent no more than it can write. */
+  /**
+   * Delays the response while a sync is needed, so the leader sends no faster than the disk writes.
+   */
   #answer(arriving: Arriving): void {
     const { part, last, from } = arriving;
     if (arriving.isSyncing) return;
@@ -168,7 +172,7 @@ export class SnapshotReceiving {
       .catch((error: unknown) => this.#onSyncFailed(arriving, error));
   }
 
-  /** On a full disk the leader tries again later. */
+  /** If the disk is full, the leader retries later. */
   #onSyncFailed(arriving: Arriving, error: unknown): void {
     if (!(error instanceof DiskFull)) return this.#parts.onFailure(error);
     if (this.#arriving === arriving) this.#abandon(arriving, String(error));

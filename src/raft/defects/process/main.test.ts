@@ -8,7 +8,7 @@ import { bundle } from '../../../clusters/docker/images/bundle.ts';
 import { freePort } from '../../node/testing/ports.ts';
 import { DEFECTS } from '../index.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout is generous so that a busy machine does not fail the test.
 vi.setConfig({ testTimeout: 120_000 });
 
 const PUBLISHED = new URL('../../node/main.ts', import.meta.url);
@@ -30,7 +30,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Its standard input is at its end: a node that starts serves, and stops. */
+/** Runs the program with an empty stdin, so a node that starts stops again at once. */
 function run(program: string, words: readonly string[], variables: NodeJS.ProcessEnv = {}) {
   const env = { ...process.env, ...variables };
   const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...words], {
@@ -41,23 +41,23 @@ function run(program: string, words: readonly string[], variables: NodeJS.Proces
   return { status, said: stdout + stderr };
 }
 
-test('a node starts with the bug that is named first, and says so before all else', () => {
+test('a node started with a planted bug announces the bug on its first output line', () => {
   const { status, said } = run(PLANTED, [NAME, ...node]);
   expect(said).toMatch(/^\*\*\* PLANTED BUG vote-twice: .*\n.*serves clients/s);
   expect(status).toBe(0);
 });
 
-test('without the name of a planted bug that program starts no node', () => {
+test('the planted-bug entry point exits with a usage error for a missing or unknown bug name', () => {
   for (const words of [node, ['vote-thrice', ...node]]) {
     const { status, said } = run(PLANTED, words);
-    expect(said).toMatch(/there is no planted bug .*vote-twice/);
+    expect(said).toMatch(/unknown planted bug .*vote-twice/);
     expect(status).toBe(64);
   }
 });
 
-const FORMS = ['as it is in the sources', 'as the one file that images get'] as const;
+const FORMS = ['run from source', 'bundled for container images'] as const;
 
-test.each(FORMS)('the published node, %s, cannot be told to run a planted bug', (form) => {
+test.each(FORMS)('no flag, setting or variable enables a planted bug in the production node %s', (form) => {
   const program = form === FORMS[0] ? fileURLToPath(PUBLISHED) : oneFile;
   const refused: readonly (readonly [
     words: readonly string[],
@@ -66,9 +66,9 @@ test.each(FORMS)('the published node, %s, cannot be told to run a planted bug', 
   ])[] = [
     [[`--defect=${NAME}`, ...node], {}, /Unknown option '--defect'/],
     [[NAME, ...node], {}, /Unexpected argument 'vote-twice'/],
-    [[...node, `--set=raft.defect=${NAME}`], {}, /raft\.defect is not known/],
-    [[...node, `--config=${settings}`], {}, /raft\.defect is not known/],
-    [node, { GONG_RAFT_DEFECT: NAME }, /GONG_RAFT_DEFECT, which is no setting/],
+    [[...node, `--set=raft.defect=${NAME}`], {}, /raft\.defect/],
+    [[...node, `--config=${settings}`], {}, /raft\.defect/],
+    [node, { GONG_RAFT_DEFECT: NAME }, /GONG_RAFT_DEFECT/],
   ];
   for (const [words, variables, why] of refused) {
     const { status, said } = run(program, words, variables);
@@ -81,7 +81,7 @@ test.each(FORMS)('the published node, %s, cannot be told to run a planted bug', 
   expect(status).toBe(0);
 });
 
-test('nothing of a planted bug is in the one file that images get', () => {
+test('the bundle for container images contains no planted bug', () => {
   expect(text).toContain('src/raft/core/rules.ts');
   expect(text).not.toContain('raft/defects');
   for (const name of DEFECTS.keys()) expect(text).not.toContain(name);

@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
 import type { Disk } from '../../driver/ports.ts';
 
-// A node with a bug planted on purpose: main.ts NAME, then what any node takes. Not the production entry.
+// Starts a node with a planted defect: `main.ts NAME [node flags]`. Not for production.
 process.on('uncaughtException', (error) => {
   process.stderr.write(`stopped by a bug: ${error.stack ?? error.message}\n`);
   process.exit(70);
@@ -16,10 +16,10 @@ const [name = '', ...argv] = process.argv.slice(2);
 const defect = DEFECTS.get(name);
 if (defect === undefined) {
   const known = [...DEFECTS.keys()].join(', ');
-  process.stderr.write(`there is no planted bug ${JSON.stringify(name)}; there are: ${known}\n`);
+  process.stderr.write(`unknown planted bug ${JSON.stringify(name)}; known bugs: ${known}\n`);
   process.exit(NODE_EXIT.usage);
 }
-/** Of a disk that turns: what it has not finished is lost with the node. */
+/** The fsync latency of a spinning disk, which leaves time for a kill to lose unsynced data. */
 const SYNC_MS = 10;
 
 process.stdout.write(`*** PLANTED BUG ${name}: ${defect.clientSees} ***\n`);
@@ -27,7 +27,7 @@ process.stdout.write(`*** PLANTED BUG ${name}: ${defect.clientSees} ***\n`);
 await startNode(argv, {
   ...rulesOf(defect),
   openDisk: (directory) => {
-    // Killing a process takes nothing from a disk: what a bug leaves unsynced would never be missed.
+    // A killed process loses nothing on a real disk, so a missing fsync would go unnoticed.
     const volatile = openVolatileDirectory(directory);
     const disk: Disk = {
       ...volatile,

@@ -4,14 +4,14 @@ import { openDirectory } from '../../node/files.ts';
 import type { Disk } from '../../driver/ports.ts';
 
 /**
- * A directory whose unsynced bytes stay in this process's memory: killing the process loses them,
- * as a power failure loses the page cache. SIGKILL alone says nothing about fsync, since the kernel
- * keeps what was written. Names that came since the last `syncDirectory` are gone as well, with their files.
+ * Opens a directory that buffers unsynced data in process memory, so that killing the process acts
+ * like a power failure. A plain SIGKILL does not test fsync, because the page cache survives it.
+ * Files created since the last `syncDirectory` are lost too.
  */
 export function openVolatileDirectory(directory: string): Disk {
   const disk = openDirectory(directory);
   const names = openNames(directory);
-  /** Appended and not synced, by file. */
+  /** Unsynced appends, by file name. */
   const unsynced = new Map<string, Uint8Array[]>();
   const flush = (name: string): void => {
     for (const bytes of unsynced.get(name) ?? []) disk.append(name, bytes);
@@ -52,11 +52,14 @@ export function openVolatileDirectory(directory: string): Disk {
   };
 }
 
-/** Beside the directory stands which names are durable: when it is opened again all others are lost. */
+/**
+ * Records the durable file names in `DIRECTORY.names`. Reopening the directory deletes all other
+ * files.
+ */
 function openNames(directory: string): { readonly sync: () => void } {
   const record = `${directory}.names`;
   const sync = (): void => {
-    // Whole at every moment: the process may be killed at this one.
+    // The record is replaced atomically because the process may be killed at any time.
     writeFileSync(`${record}.new`, JSON.stringify(readdirSync(directory)));
     renameSync(`${record}.new`, record);
   };

@@ -1,4 +1,5 @@
-// A node for tests of durability: killing it loses what it did not sync. Not the production entry.
+// Starts a node that loses unsynced data when it is killed, for durability tests. Not for
+// production.
 process.on('uncaughtException', (error) => {
   process.stderr.write(`stopped by a bug: ${error.stack ?? error.message}\n`);
   process.exit(70);
