@@ -5,25 +5,24 @@ import { readConfiguration, writeConfiguration } from '../core/configuration-cod
 import { type LogPosition, logIndex, term } from '../core/types.ts';
 
 /*
- * A snapshot file is a sequence of pieces, each
+ * A snapshot file has one header record, any number of state records and one end record. All
+ * numbers are big-endian. Each record consists of:
  *
  *   "GSNP"           4 bytes
- *   kind             1 byte: 1 head, 2 state, 3 end
- *   number           4 bytes: 0 for the first piece, one more for each
+ *   kind             1 byte: 1 header, 2 state, 3 end
+ *   number           4 bytes, counted from 0
  *   payload length   4 bytes
  *   payload checksum 4 bytes, CRC32C
- *   chain            4 bytes, CRC32C of the chain of the piece before (0 for the first) and of all of
- *                    the above
+ *   chain            4 bytes, CRC32C of the previous chain value (0 at first) and the fields above
  *   payload
  *
- * one head, any number of states, one end, and nothing behind it. All numbers are big-endian.
+ * The payloads are:
  *
- *   head   version (1 byte), cluster id (text), index and term of the last entry that the snapshot
- *          holds (8 bytes each), the configuration in force there
- *   state  rows of the state machine, sessions among them, as `FrozenState.next` gave them
- *   end    bytes of the file before this piece (8 bytes)
+ *   header  version (1 byte), cluster id, last index and term (8 bytes each), configuration
+ *   state   rows of the state machine, including sessions, from `FrozenState.next`
+ *   end     the number of bytes before this record (8 bytes)
  *
- * The chain makes each piece vouch for all before it: pieces of two snapshots, mixed, are no snapshot.
+ * The chain ties each record to all earlier ones, so a mix of two snapshots is detected.
  */
 const MAGIC = 0x47534e50;
 const VERSION = 1;

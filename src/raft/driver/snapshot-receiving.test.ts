@@ -8,7 +8,7 @@ import { positionAt as at, SNAPSHOT_CONFIGURATION, snapshotOf } from './testing/
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const MEBIBYTE = 1024 * 1024;
 
-/** What one node was told, in order, by the word for it. */
+/** Returns a receiver that records its responses and callbacks in order. */
 function receiver(disk: MemoryDisk = new MemoryDisk()): {
   readonly receiving: SnapshotReceiving;
   readonly told: unknown[];
@@ -47,14 +47,14 @@ function chunk(
 
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
-test('chunks count in their order; whatever else comes is answered with where to go on (§7)', async () => {
+test('snapshot chunks are accepted in order, and any other chunk is answered with the expected offset (§7)', async () => {
   const { receiving, told, disk } = receiver();
   const bytes = snapshotOf(at(9));
   receiving.take(n2, chunk(at(9), bytes, [10, 20]));
-  expect(told.splice(0), 'its beginning is missing').toEqual([[n2, 9, 0]]);
+  expect(told.splice(0), 'the first chunk is missing').toEqual([[n2, 9, 0]]);
   expect(disk.files.size).toBe(0);
   receiving.settle(logIndex(9));
-  expect(told, 'nothing was begun').toEqual([]);
+  expect(told, 'no transfer was started').toEqual([]);
   receiving.take(n2, chunk(at(9), bytes, [0, 10]));
   receiving.take(n2, chunk(at(9), bytes, [30, 40]));
   receiving.take(n2, chunk(at(9), bytes, [0, 10]));
@@ -71,48 +71,48 @@ test('chunks count in their order; whatever else comes is answered with where to
     [n1, 9, bytes.length],
     ['received', 9],
   ]);
-  expect(receiving.takeMachine(at(8)), 'the state of another one').toBeUndefined();
+  expect(receiving.takeMachine(at(8)), 'the position belongs to another snapshot').toBeUndefined();
   expect(receiving.takeMachine(at(9))?.read('k')).toBe('v');
-  expect(receiving.takeMachine(at(9)), 'it is handed over once').toBeUndefined();
+  expect(receiving.takeMachine(at(9)), 'the state machine is handed over only once').toBeUndefined();
 });
 
-test('the state of a snapshot is not had before all of it came (§7)', () => {
+test('the state of a snapshot is unavailable until all chunks have arrived (§7)', () => {
   const { receiving } = receiver();
   receiving.take(n2, chunk(at(9), snapshotOf(at(9)), [0, 10]));
   expect(receiving.takeMachine(at(9))).toBeUndefined();
 });
 
-test('a newer snapshot takes the place of one that is on its way; a late chunk of an older one does not', async () => {
+test('a newer snapshot supersedes a partly received one, but a late chunk of an older one does not', async () => {
   const { receiving, told, disk } = receiver();
   const begin = (last: LogPosition, inTerm?: number): void =>
     receiving.take(n2, chunk(last, snapshotOf(last), [0, 10], inTerm));
   begin(at(9));
   begin(at(8));
-  expect(told.splice(0), 'its leader has given it up since').toEqual([
+  expect(told.splice(0), 'the leader has abandoned the older snapshot').toEqual([
     [n2, 9, 10],
     [n2, 8, 0],
   ]);
   receiving.take(n2, chunk(at(12), snapshotOf(at(12)), [10, 20]));
-  expect(told.splice(0), 'not without its beginning').toEqual([[n2, 12, 0]]);
+  expect(told.splice(0), 'only a first chunk starts a new transfer').toEqual([[n2, 12, 0]]);
   begin(at(12));
   expect(told.splice(0)).toEqual([
-    ['abandoned', 9, 'a snapshot of entry 12 takes its place'],
+    ['abandoned', 9, 'superseded by a snapshot at index 12'],
     [n2, 12, 10],
   ]);
-  // The same index of another term, and an older one of a newer leader, are others.
+  // The same index with another term, and a lower index from a newer leader, are new snapshots.
   begin(at(12, 4));
   begin(at(11), 5);
   expect(told.splice(0)).toEqual([
-    ['abandoned', 12, 'a snapshot of entry 12 takes its place'],
+    ['abandoned', 12, 'superseded by a snapshot at index 12'],
     [n2, 12, 10],
-    ['abandoned', 12, 'a snapshot of entry 11 takes its place'],
+    ['abandoned', 12, 'superseded by a snapshot at index 11'],
     [n2, 11, 10],
   ]);
   await settled();
-  expect(disk.files.size, 'what was given up is removed').toBe(1);
+  expect(disk.files.size, 'the files of abandoned snapshots are removed').toBe(1);
 });
 
-test('one that is whole is not given up for another: the core is about to take it (§7)', async () => {
+test('a completely received snapshot is not superseded before the core installs it (§7)', async () => {
   const { receiving, told } = receiver();
   const bytes = snapshotOf(at(9));
   receiving.take(n2, chunk(at(9), bytes, [0, bytes.length]));
@@ -126,7 +126,7 @@ test('one that is whole is not given up for another: the core is about to take i
   expect(receiving.takeMachine(at(9))?.read('k')).toBe('v');
 });
 
-test('a damaged snapshot is named to its leader, and the next attempt begins anew (§7)', async () => {
+test('a corrupt snapshot is reported to the leader, and the next transfer starts over (§7)', async () => {
   const { receiving, told, disk } = receiver();
   const bytes = snapshotOf(at(9));
   const damaged = bytes.slice();
@@ -145,7 +145,7 @@ test('a damaged snapshot is named to its leader, and the next attempt begins ane
   expect(told).toContainEqual(['received', 9]);
 });
 
-test('what is no damage of the snapshot but a bug is not taken for it', () => {
+test('an unrelated exception during a transfer is not reported as snapshot corruption', () => {
   const { receiving } = receiver();
   const bug = new TypeError('a bug');
   const first = chunk(at(9), snapshotOf(at(9)), [0, 10]);
@@ -157,7 +157,7 @@ test('what is no damage of the snapshot but a bug is not taken for it', () => {
   expect(() => receiving.take(n2, first)).toThrow(bug);
 });
 
-test('on a full disk a snapshot is given up without an answer: its leader tries again', () => {
+test('a follower with a full disk abandons the snapshot without responding', () => {
   const disk = new MemoryDisk();
   const { receiving, told } = receiver(disk);
   disk.append = () => {
@@ -167,16 +167,16 @@ test('on a full disk a snapshot is given up without an answer: its leader tries 
   expect(told).toEqual([['abandoned', 9, 'Error: ENOSPC']]);
 });
 
-test('where a sync finds the disk full a snapshot is given up, and can be received again', async () => {
+test('a snapshot abandoned after ENOSPC during fsync can be received again', async () => {
   const { receiving, told, disk } = receiver();
   const bytes = snapshotOf(at(9));
   const sync = disk.sync.bind(disk);
-  disk.sync = () => Promise.reject(Object.assign(new Error('no room'), { code: 'ENOSPC' }));
+  disk.sync = () => Promise.reject(Object.assign(new Error('no space'), { code: 'ENOSPC' }));
   receiving.take(n2, chunk(at(9), bytes, [0, bytes.length]));
   await settled();
   expect(told.splice(0)).toEqual([
     [n2, 9, bytes.length],
-    ['abandoned', 9, 'DiskFull: no room'],
+    ['abandoned', 9, 'DiskFull: no space'],
   ]);
   expect(disk.files.size).toBe(0);
   disk.sync = sync;
@@ -185,11 +185,11 @@ test('where a sync finds the disk full a snapshot is given up, and can be receiv
   expect(told).toContainEqual(['received', 9]);
 });
 
-test('a sync that finds the disk full for one that was given up does not end the next', async () => {
+test('a late ENOSPC from an abandoned snapshot does not abort the next transfer', async () => {
   const { receiving, told, disk } = receiver();
   const sync = disk.sync.bind(disk);
   const gate = Promise.withResolvers<void>();
-  const full = Object.assign(new Error('no room'), { code: 'ENOSPC' });
+  const full = Object.assign(new Error('no space'), { code: 'ENOSPC' });
   disk.sync = () => gate.promise.then(() => Promise.reject(full));
   receiving.take(n2, chunk(at(9), snapshotOf(at(9), 'v'.repeat(2 * MEBIBYTE)), [0, MEBIBYTE]));
   disk.sync = sync;
@@ -206,7 +206,7 @@ test('a sync that finds the disk full for one that was given up does not end the
   ]);
 });
 
-test('a snapshot of what is committed by now is given up, or is as good as one that was taken here (§7)', async () => {
+test('once the commit index reaches an incoming snapshot, a partial one is abandoned and a complete one is stored (§7)', async () => {
   const { receiving, told } = receiver();
   const bytes = snapshotOf(at(9));
   receiving.settle(logIndex(100));
@@ -224,16 +224,16 @@ test('a snapshot of what is committed by now is given up, or is as good as one t
     [n2, 9, bytes.length],
     ['received', 9],
   ]);
-  expect(receiving.takeMachine(at(9)), 'nobody installs it').toBeUndefined();
+  expect(receiving.takeMachine(at(9)), 'the snapshot is not installed').toBeUndefined();
 });
 
-test('a follower is sent no more than its disk takes: the answer waits for a sync, for all that came', async () => {
+test('a follower delays its chunk response until fsync once 1 MiB is unsynced', async () => {
   const { receiving, told, disk } = receiver();
   const bytes = snapshotOf(at(9), 'v'.repeat(3 * MEBIBYTE));
   const gate = Promise.withResolvers<void>();
   disk.gate = gate.promise;
   receiving.take(n2, chunk(at(9), bytes, [0, MEBIBYTE - 1]));
-  expect(told.splice(0), 'so much may wait').toEqual([[n2, 9, MEBIBYTE - 1]]);
+  expect(told.splice(0), 'less than 1 MiB may stay unsynced').toEqual([[n2, 9, MEBIBYTE - 1]]);
   receiving.take(n2, chunk(at(9), bytes, [MEBIBYTE - 1, MEBIBYTE]));
   receiving.take(n2, chunk(at(9), bytes, [MEBIBYTE, MEBIBYTE + 5]));
   await settled();
@@ -248,13 +248,13 @@ test('a follower is sent no more than its disk takes: the answer waits for a syn
   receiving.take(n2, chunk(at(12), snapshotOf(at(12)), [0, 10]));
   again.resolve();
   await settled();
-  expect(told, 'nobody waits for the one that was given up').toEqual([
-    ['abandoned', 9, 'a snapshot of entry 12 takes its place'],
+  expect(told, 'no response is sent for the abandoned snapshot').toEqual([
+    ['abandoned', 9, 'superseded by a snapshot at index 12'],
     [n2, 12, 10],
   ]);
 });
 
-test('a disk that fails while it syncs is told of', async () => {
+test('a failed fsync of a received snapshot is reported as fatal', async () => {
   const { receiving, told, disk } = receiver();
   disk.failsNextSync = true;
   const bytes = snapshotOf(at(9), 'v'.repeat(2 * MEBIBYTE));

@@ -12,7 +12,7 @@ function put(key: string, value: string): Request {
   return { type: 'command', command: { type: 'put', key, value } };
 }
 
-test('a snapshot that one leader began is gone on with by the next, though each node names itself first', async () => {
+test('a new leader resumes the snapshot transfer of its predecessor, although their member orders differ', async () => {
   const events: SnapshotEvent[] = [];
   const ignore = (): void => {};
   const observer = (): DriverObserver => ({
@@ -28,7 +28,7 @@ test('a snapshot that one leader began is gone on with by the next, though each 
     observer,
     snapshots: { threshold: 50, trailing: 0, sliceBytes: 512, chunkBytes: 256, windowBytes: 256 },
   });
-  // As a node does it that is told of its peers.
+  // A real node also lists itself before its peers.
   const start = async (id: NodeId): Promise<void> => {
     const others = cluster.ids.filter((other) => other !== id);
     config.configuration = makeConfiguration([id, ...others]);
@@ -45,7 +45,7 @@ test('a snapshot that one leader began is gone on with by the next, though each 
     await cluster.pass(2 * MS);
   }
   await cluster.pass(200 * MS);
-  // The leader dies when half of the snapshot is there.
+  // The leader crashes when half of the snapshot has been sent.
   let chunks = 0;
   cluster.route = (_from, to, bytes, arrive) => {
     const isChunk = to === behind && bytes.length > 200;
@@ -58,10 +58,10 @@ test('a snapshot that one leader began is gone on with by the next, though each 
   await cluster.runUntil(() => cluster.driver(behind).status().snapshot.installed > 0);
   expect(events.filter(({ type }) => type === 'damaged')).toEqual([]);
   const begun = events.flatMap((event) => (event.type === 'sent' ? [event.offset] : []));
-  expect(Math.max(...begun), 'the second one goes on where the first one was').toBeGreaterThan(0);
+  expect(Math.max(...begun), 'the new leader resumes at a later offset').toBeGreaterThan(0);
 });
 
-test('a read at a node that is being sent a snapshot is refused at once (RATIS-2511)', async () => {
+test('a node that is receiving a snapshot rejects linearizable reads promptly (RATIS-2511)', async () => {
   const cluster = new TestDrivers(3, 'always', {
     snapshots: { threshold: 10, trailing: 0, chunkBytes: 64, windowBytes: 64 },
   });

@@ -11,10 +11,10 @@ const configuration = makeConfiguration([n2, n3]);
 
 const at = (index: number, of = 3): LogPosition => ({ index: logIndex(index), term: term(of) });
 
-/** A leader that sends chunks of 10 bytes, 30 at a time, and all that it did. */
+/** A sender with 10-byte chunks and a 30-byte window that records all its actions. */
 class Sender {
   nowNs = 0;
-  /** Takes no more for now. */
+  /** Makes `send` fail. */
   isFull = false;
   readonly disk = new MemoryDisk();
   readonly #done: unknown[] = [];
@@ -56,14 +56,14 @@ class Sender {
     });
   }
 
-  /** What it did since the last look. */
+  /** Returns the actions since the last call. */
   async did(): Promise<unknown[]> {
     await new Promise((resolve) => void setImmediate(resolve));
     return this.#done.splice(0);
   }
 }
 
-test('one chunk asks where a follower is; then so many are on the way as fit the window (§7)', async () => {
+test('the sender probes with one snapshot chunk and then fills its window (§7)', async () => {
   const sender = new Sender();
   sender.needs(sender.snapshot(9, 75), [n2, 0]);
   expect(await sender.did()).toEqual([
@@ -79,7 +79,7 @@ test('one chunk asks where a follower is; then so many are on the way as fit the
   sender.answer(n2, 20);
   expect(await sender.did()).toEqual([[n2, 9, 40, 50]]);
   sender.answer(n2, 20);
-  expect(await sender.did(), 'the same once more').toEqual([]);
+  expect(await sender.did(), 'a duplicate response frees no window').toEqual([]);
   sender.answer(n2, 50);
   expect(await sender.did()).toEqual([
     [n2, 9, 50, 60],
@@ -87,14 +87,14 @@ test('one chunk asks where a follower is; then so many are on the way as fit the
     [n2, 9, 70, 75, 'end'],
   ]);
   sender.answer(n2, 75);
-  expect(await sender.did(), 'it has all').toEqual([]);
+  expect(await sender.did(), 'the follower has all bytes').toEqual([]);
   sender.sending.onDisconnected(n2);
-  expect(await sender.did(), 'something must be sent to ask').toEqual([[n2, 9, 74, 75, 'end']]);
+  expect(await sender.did(), 'a probe carries at least one byte').toEqual([[n2, 9, 74, 75, 'end']]);
   sender.needs(undefined, [n2, 9]);
-  expect(sender.sending.isBusy, 'it has installed it').toBe(false);
+  expect(sender.sending.isBusy, 'the follower has installed the snapshot').toBe(false);
 });
 
-test('it goes on behind what the follower kept of an earlier attempt (§7)', async () => {
+test('a snapshot transfer resumes after the bytes that the follower already has (§7)', async () => {
   const sender = new Sender();
   sender.needs(sender.snapshot(9, 100), [n2, 0]);
   await sender.did();
@@ -105,7 +105,7 @@ test('it goes on behind what the follower kept of an earlier attempt (§7)', asy
     [n2, 9, 70, 80],
     [n2, 9, 80, 90],
   ]);
-  // More than there is cannot be had.
+  // An offset beyond the end of the snapshot is clamped.
   sender.answer(n2, 1000);
   expect(await sender.did()).toEqual([]);
   sender.needs(sender.snapshot(9, 100), [n3, 0]);
@@ -113,10 +113,10 @@ test('it goes on behind what the follower kept of an earlier attempt (§7)', asy
   sender.sending.onDisconnected(n3);
   await sender.did();
   sender.answer(n3, 1);
-  expect((await sender.did())[0], 'a single byte').toEqual(['begun', n3, 9, 1]);
+  expect((await sender.did())[0], 'a single retained byte counts as a resumed transfer').toEqual(['begun', n3, 9, 1]);
 });
 
-test('who says nothing is asked again, with one chunk, where it last was', async () => {
+test('the sender probes a silent follower with one chunk at its last acknowledged offset', async () => {
   const sender = new Sender();
   expect(sender.sending.deadlineNs).toBe(Infinity);
   sender.needs(sender.snapshot(9, 100), [n2, 0]);
@@ -125,14 +125,14 @@ test('who says nothing is asked again, with one chunk, where it last was', async
   sender.needs(sender.snapshot(9, 100), [n2, 0], [n3, 0]);
   sender.answer(n2, 10);
   await sender.did();
-  expect(sender.sending.deadlineNs, 'the first of the two').toBe(400 + RETRY_NS);
+  expect(sender.sending.deadlineNs, 'the earlier of the two deadlines applies').toBe(400 + RETRY_NS);
   sender.nowNs = 600;
   sender.answer(n2, 20);
   await sender.did();
   expect(sender.sending.deadlineNs).toBe(400 + RETRY_NS);
   sender.nowNs = 400 + RETRY_NS - 1;
   sender.sending.tick();
-  expect(await sender.did(), 'not yet').toEqual([]);
+  expect(await sender.did(), 'the retry is not due yet').toEqual([]);
   sender.nowNs += 1;
   sender.sending.tick();
   expect(await sender.did()).toEqual([
@@ -144,7 +144,7 @@ test('who says nothing is asked again, with one chunk, where it last was', async
   sender.sending.tick();
   expect(await sender.did()).toEqual([[n2, 9, 20, 30]]);
   sender.answer(n2, 20);
-  expect(await sender.did(), 'it was interrupted').toEqual([
+  expect(await sender.did(), 'the interrupted transfer is reported as resumed').toEqual([
     ['begun', n2, 9, 20],
     [n2, 9, 20, 30],
     [n2, 9, 30, 40],
@@ -152,7 +152,7 @@ test('who says nothing is asked again, with one chunk, where it last was', async
   ]);
 });
 
-test('a connection that broke, or an answer from before, is followed by one chunk that asks', async () => {
+test('a disconnect or a stale response makes the sender probe with one chunk', async () => {
   const sender = new Sender();
   sender.sending.onDisconnected(n2);
   sender.needs(sender.snapshot(9, 100), [n2, 0]);
@@ -168,14 +168,14 @@ test('a connection that broke, or an answer from before, is followed by one chun
   sender.answer(n2, 20);
   expect(await sender.did()).toEqual([[n2, 9, 40, 50]]);
   sender.answer(n2, 0);
-  expect(await sender.did(), 'it has lost what it had').toEqual([
+  expect(await sender.did(), 'the follower has lost its data').toEqual([
     [n2, 9, 0, 10],
     [n2, 9, 10, 20],
     [n2, 9, 20, 30],
   ]);
 });
 
-test('answers about another snapshot, or of who is sent none, change nothing', async () => {
+test('the sender ignores responses for another snapshot or from a follower without a transfer', async () => {
   const sender = new Sender();
   sender.needs(sender.snapshot(9, 100), [n2, 0]);
   await sender.did();
@@ -185,7 +185,7 @@ test('answers about another snapshot, or of who is sent none, change nothing', a
   expect(await sender.did()).toEqual([]);
 });
 
-test('a snapshot that a follower finds damaged, or that cannot be read, is sent to nobody any more', async () => {
+test('a corrupt or unreadable snapshot is reported as unusable and its transfer ends', async () => {
   const sender = new Sender();
   const snapshot = sender.snapshot(9, 100);
   sender.needs(snapshot, [n2, 0]);
@@ -194,7 +194,7 @@ test('a snapshot that a follower finds damaged, or that cannot be read, is sent 
   expect(await sender.did()).toEqual([['unusable', 's9']]);
   expect(sender.sending.isBusy).toBe(false);
 
-  // It is shorter than it was, and then gone.
+  // The file is first shorter than expected, and then missing.
   sender.needs({ ...snapshot, bytes: 200 }, [n2, 0]);
   await sender.did();
   sender.answer(n2, 100);
@@ -208,7 +208,7 @@ test('a snapshot that a follower finds damaged, or that cannot be read, is sent 
   expect(sender.sending.isBusy).toBe(false);
 });
 
-test('a connection that takes no more is left alone until it is asked again', async () => {
+test('the sender pauses on a full connection until the retry timer fires', async () => {
   const sender = new Sender();
   sender.needs(sender.snapshot(9, 100), [n2, 0]);
   await sender.did();
@@ -221,7 +221,7 @@ test('a connection that takes no more is left alone until it is asked again', as
   expect(await sender.did()).toEqual([[n2, 9, 10, 20]]);
 });
 
-test('a slow transfer goes on though there is a newer snapshot, which others are sent', async () => {
+test('a slow transfer continues with its snapshot while other followers get a newer one', async () => {
   const sender = new Sender();
   const older = sender.snapshot(9, 100);
   sender.needs(older, [n2, 0]);
@@ -234,21 +234,21 @@ test('a slow transfer goes on though there is a newer snapshot, which others are
     ['begun', n3, 12, 0],
     [n3, 12, 0, 10],
   ]);
-  expect(sender.sending.oldestIndex, 'the log is kept from there on').toBe(9);
+  expect(sender.sending.oldestIndex, 'the log is retained from the older snapshot on').toBe(9);
   expect(['s9', 's12', 's13'].map((name) => sender.sending.isInUse(name))).toEqual([
     true,
     true,
     false,
   ]);
   sender.needs(newer, [n3, 0]);
-  expect(sender.sending.isInUse('s9'), 'it needs none any more').toBe(false);
+  expect(sender.sending.isInUse('s9'), 'n2 no longer needs a snapshot').toBe(false);
   expect(sender.sending.oldestIndex).toBe(12);
   sender.needs(newer, [n2, 12]);
-  expect(sender.sending.isBusy, 'who has what it holds is sent nothing').toBe(false);
+  expect(sender.sending.isBusy, 'a follower that already has the last index is sent nothing').toBe(false);
   expect(sender.sending.oldestIndex).toBe(Infinity);
 });
 
-test('what is read while it is found out where the follower is, is not sent', async () => {
+test('a chunk is discarded if a response changes the offset while it is being read', async () => {
   const sender = new Sender();
   sender.needs(sender.snapshot(9, 100), [n2, 0]);
   sender.answer(n2, 80);
@@ -259,7 +259,7 @@ test('what is read while it is found out where the follower is, is not sent', as
   ]);
 });
 
-test('a snapshot that cannot be read ends no later transfer', async () => {
+test('a read error of an earlier transfer does not abort a later one', async () => {
   const sender = new Sender();
   const snapshot = sender.snapshot(9, 100);
   sender.needs({ ...snapshot, name: 'gone' }, [n2, 0]);
@@ -269,7 +269,7 @@ test('a snapshot that cannot be read ends no later transfer', async () => {
   expect(sender.sending.isInUse('s9')).toBe(true);
 });
 
-test('what was read for a follower that needs nothing any more is not sent', async () => {
+test('a chunk is not sent if the follower stopped needing the snapshot during the read', async () => {
   const sender = new Sender();
   sender.needs(sender.snapshot(9, 100), [n2, 0]);
   sender.needs(undefined);

@@ -10,49 +10,49 @@ import type { Disk } from './ports.ts';
 import type { StoredSnapshot } from './snapshot-files.ts';
 
 const CHUNK_BYTES = 64 * 1024;
-/** On the way to one follower at a time: what it acknowledges makes room for more. */
+/** The limit on unacknowledged snapshot bytes per follower. */
 const WINDOW_BYTES = 256 * 1024;
 
 export interface SendingParts {
   readonly disk: Disk;
   readonly chunkBytes: number | undefined;
   readonly windowBytes: number | undefined;
-  /** A follower that has said nothing for so long is sent again what it has not acknowledged. */
+  /** Unacknowledged data is resent after this time without a response. */
   readonly retryNs: number;
   readonly now: () => number;
-  /** @returns false when it certainly was not sent */
+  /** Returns false if the chunk was definitely not sent. */
   readonly send: (to: NodeId, chunk: InstallSnapshot) => boolean;
-  /** The first piece of a snapshot goes out, or a later one to a follower that has those before it. */
+  /** Called when a transfer starts, or resumes at `offset`. */
   readonly onBegun: (to: NodeId, last: LogPosition, offset: number) => void;
-  /** A follower found it damaged, or it cannot be read: it must not be sent any more. */
+  /** Called when a snapshot is unreadable or a follower reports it as corrupt. */
   readonly onUnusable: (snapshot: StoredSnapshot) => void;
 }
 
 interface Transfer {
   readonly to: NodeId;
   readonly snapshot: StoredSnapshot;
-  /** The follower has everything before this byte, as far as is known. */
+  /** The number of bytes that the follower has acknowledged. */
   acknowledged: number;
-  /** Everything before this byte was sent. */
+  /** The offset of the next chunk to send. */
   sent: number;
-  /** It has said how much of this snapshot it has. */
+  /** Whether the follower has reported its offset since the transfer started or was interrupted. */
   isAnswered: boolean;
   isReading: boolean;
-  /** It has not been answered at all. */
+  /** Whether the follower has never responded. */
   isNew: boolean;
-  /** What was on the way may be lost. */
+  /** Whether chunks in flight may have been lost. */
   isInterrupted: boolean;
   retryAtNs: number;
 }
 
 /**
- * Sends snapshots to followers whose next entries are compacted away: from the file, a few chunks at a
- * time, so that neither memory nor what else is sent suffers, and from where the follower is. Raft §7.
+ * Sends snapshots to followers whose next entries were compacted (§7). Chunks are read from the
+ * file within a small window, which bounds memory use and leaves bandwidth for other messages.
  */
 export class SnapshotSending {
   readonly #parts: SendingParts;
   readonly #transfers = new Map<NodeId, Transfer>();
-  /** As of the last step: what a chunk carries. */
+  /** The term as of the last step. */
   #term: Term | undefined;
 
   constructor(parts: SendingParts) {
@@ -60,16 +60,17 @@ export class SnapshotSending {
   }
 
   /**
-   * What a step said: who needs a snapshot now, if this node leads.
+   * Starts and stops transfers to match the followers that need a snapshot.
    *
-   * @param newest - undefined while there is none that may be sent
+   * @param newest - undefined if there is no usable snapshot
    */
   update(needs: readonly SnapshotNeed[], term: Term, newest: StoredSnapshot | undefined): void {
     this.#term = term;
     if (needs.length === 0 && this.#transfers.size === 0) return;
     for (const [to, { snapshot }] of this.#transfers) {
       const need = needs.find((one) => one.to === to);
-      // A transfer goes on though the snapshot was replaced: only so does a slow one ever end.
+      // A transfer continues even if a newer snapshot exists; otherwise a slow one might never
+      // finish.
       if (need === undefined || need.matchIndex >= snapshot.last.index) this.#transfers.delete(to);
     }
     if (newest === undefined) return;
@@ -91,7 +92,7 @@ export class SnapshotSending {
     }
   }
 
-  /** An answer in the current term. */
+  /** Handles a response of the current term. */
   onResponse(from: NodeId, { last, nextOffset, isDamaged }: SnapshotResponse): void {
     const transfer = this.#transfers.get(from);
     if (transfer === undefined || !isSame(transfer.snapshot.last, last)) return;
@@ -102,7 +103,7 @@ export class SnapshotSending {
     }
     const next = Math.min(nextOffset, transfer.snapshot.bytes);
     if (!transfer.isAnswered) {
-      // Where it goes on: behind what it kept of an earlier attempt, or again where it lost it.
+      // The first response sets the offset: the follower may have kept or lost earlier chunks.
       if (next > 0 && (transfer.isInterrupted || next > transfer.sent)) {
         this.#parts.onBegun(from, last, next);
       }
@@ -112,7 +113,7 @@ export class SnapshotSending {
       transfer.acknowledged = next;
       transfer.sent = next;
     } else if (next < transfer.acknowledged) {
-      // An answer that comes late; or the follower lost what it had, and will say so again.
+      // The response is stale, or the follower lost its data. A probe decides.
       return this.#ask(transfer);
     } else {
       transfer.acknowledged = next;
@@ -121,7 +122,6 @@ export class SnapshotSending {
     this.#pump(transfer);
   }
 
-  /** What was on the way may be lost. */
   onDisconnected(peer: NodeId): void {
     const transfer = this.#transfers.get(peer);
     if (transfer !== undefined) this.#ask(transfer);
@@ -138,7 +138,7 @@ export class SnapshotSending {
     return this.#transfers.size > 0;
   }
 
-  /** When `tick` is due; Infinity when nothing is sent. */
+  /** The time at which `tick` is due; Infinity if there is no transfer. */
   get deadlineNs(): number {
     let deadline = Infinity;
     for (const { retryAtNs } of this.#transfers.values()) {
@@ -147,13 +147,12 @@ export class SnapshotSending {
     return deadline;
   }
 
-  /** Of those that are being sent. */
   isInUse(name: string): boolean {
     for (const { snapshot } of this.#transfers.values()) if (snapshot.name === name) return true;
     return false;
   }
 
-  /** Where the log should go on being kept: behind it a follower will go on. */
+  /** The last index of the oldest snapshot being sent. Its follower will need the log after it. */
   get oldestIndex(): number {
     let oldest = Infinity;
     for (const { snapshot } of this.#transfers.values()) {
@@ -162,12 +161,12 @@ export class SnapshotSending {
     return oldest;
   }
 
-  /** Sends one chunk again: the answer says how far the follower is. */
+  /** Resends one chunk to learn the follower's offset. */
   #ask(transfer: Transfer): void {
     const { bytes } = transfer.snapshot;
     transfer.isAnswered = false;
     transfer.isInterrupted = true;
-    // Something must be sent, also where all of it arrived and nothing was heard since.
+    // At least one byte must be sent, even if everything was acknowledged.
     transfer.sent = Math.min(transfer.acknowledged, bytes - 1);
     transfer.retryAtNs = this.#parts.now() + this.#parts.retryNs;
     this.#pump(transfer);
@@ -178,7 +177,7 @@ export class SnapshotSending {
     const { snapshot, sent, acknowledged, isAnswered } = transfer;
     if (transfer.isReading || sent >= snapshot.bytes) return;
     const isFirst = sent <= acknowledged;
-    // Until it is known where the follower is, one chunk is enough to ask.
+    // Only one chunk is in flight until the follower's offset is known.
     if (!isFirst && (!isAnswered || sent - acknowledged >= windowBytes)) return;
     transfer.isReading = true;
     this.#parts.disk
@@ -191,7 +190,7 @@ export class SnapshotSending {
     transfer.isReading = false;
     const { to, snapshot, sent } = transfer;
     if (this.#transfers.get(to) !== transfer || this.#term === undefined) return;
-    // It was found out meanwhile where the follower is.
+    // A response changed the offset during the read.
     if (sent !== offset) return this.#pump(transfer);
     const { last, configuration, bytes } = snapshot;
     if (data.length === 0) return this.#giveUp(transfer);
@@ -206,13 +205,13 @@ export class SnapshotSending {
       data,
       done: end >= bytes,
     });
-    // The connection takes no more: later.
+    // The connection is full or down. The retry timer resumes the transfer.
     if (!isSent) return;
     transfer.sent = end;
     this.#pump(transfer);
   }
 
-  /** It cannot be read, or is shorter than it was. */
+  /** Aborts a transfer whose file is unreadable or shorter than expected. */
   #giveUp(transfer: Transfer): void {
     transfer.isReading = false;
     if (this.#transfers.get(transfer.to) === transfer) this.#transfers.delete(transfer.to);

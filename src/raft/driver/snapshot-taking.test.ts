@@ -6,10 +6,10 @@ import { machineWith, positionAt, SNAPSHOT_CONFIGURATION } from './testing/snaps
 const MEBIBYTE = 1024 * 1024;
 const MS = 1_000_000;
 
-/** A node that takes snapshots, on a clock that stands still unless it is moved. */
+/** A snapshot taker on a manual clock that records its callbacks. */
 class Taker {
   nowNs = 0;
-  /** Whoever writes to the state pays for a copy. */
+  /** Whether the state is still frozen, which makes writes copy tree nodes. */
   isFrozen = false;
   readonly disk = new MemoryDisk();
   readonly told: unknown[] = [];
@@ -37,7 +37,7 @@ class Taker {
     });
   }
 
-  /** Goes on until nothing is due any more. */
+  /** Runs slices until none is due. */
   async slices(): Promise<void> {
     while (this.taking.dueNs < Infinity) {
       this.nowNs = Math.max(this.nowNs, this.taking.dueNs);
@@ -49,7 +49,7 @@ class Taker {
 
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
-test('a snapshot is written in slices with pauses between them, and told of when it has its name', async () => {
+test('a snapshot is written in slices with pauses and reported after its rename', async () => {
   const taker = new Taker();
   taker.begin(9, 'v');
   expect(taker.taking).toMatchObject({ isBusy: true, dueNs: 0, slices: 0, sliceCpuNsMax: 0 });
@@ -57,22 +57,22 @@ test('a snapshot is written in slices with pauses between them, and told of when
   expect(taker.taking).toMatchObject({ dueNs: MS, slices: 1 });
   taker.nowNs = MS - 1;
   taker.taking.tick();
-  expect(taker.taking.slices, 'not before its time').toBe(1);
+  expect(taker.taking.slices, 'the next slice is not due yet').toBe(1);
   await taker.slices();
   expect(taker.told).toEqual(['wake', ['taken', 9]]);
   expect(taker.taking).toMatchObject({ isBusy: false, dueNs: Infinity });
   expect([...taker.disk.files.keys()]).toEqual(['snapshot-0000000000000009-0000000000000003.snap']);
 });
 
-test('one that nobody needs any more is given up, and its file goes; one that is about to be named is not', async () => {
+test('an abandoned snapshot is removed, but one that is being finalized cannot be abandoned', async () => {
   const taker = new Taker();
   taker.taking.abandon('there is none');
   taker.begin(9, 'v');
   taker.taking.tick();
-  taker.taking.abandon('a newer one was installed');
+  taker.taking.abandon('superseded');
   expect(taker.isFrozen).toBe(false);
   await settled();
-  expect(taker.told.splice(0)).toEqual(['wake', ['abandoned', 9, 'a newer one was installed']]);
+  expect(taker.told.splice(0)).toEqual(['wake', ['abandoned', 9, 'superseded']]);
   expect(taker.taking).toMatchObject({ isBusy: false, dueNs: Infinity });
   expect(taker.disk.files.size).toBe(0);
 
@@ -80,14 +80,14 @@ test('one that nobody needs any more is given up, and its file goes; one that is
   const gate = Promise.withResolvers<void>();
   taker.disk.gate = gate.promise;
   await taker.slices();
-  expect(taker.isFrozen, 'all is read').toBe(false);
+  expect(taker.isFrozen, 'the state has been read completely').toBe(false);
   taker.taking.abandon('too late');
   gate.resolve();
   await settled();
   expect(taker.told).toEqual(['wake', ['taken', 12]]);
 });
 
-test('on a full disk a snapshot is given up', async () => {
+test('a snapshot is abandoned when a write fails on a full disk', async () => {
   const taker = new Taker();
   taker.disk.append = () => {
     throw new Error('ENOSPC');
@@ -97,15 +97,15 @@ test('on a full disk a snapshot is given up', async () => {
   expect(taker.told).toEqual(['wake', ['abandoned', 9, 'Error: ENOSPC']]);
 });
 
-/** As the file system says it when it finds no room for what was written before. */
+/** Fails as fsync does on a file system with delayed allocation. */
 const noRoom = (code: string): Promise<never> =>
   Promise.reject(Object.assign(new Error(`${code}: fdatasync`), { code }));
 
 test.each([
-  ['ENOSPC', 'at its end', 'v'],
+  ['ENOSPC', 'at the end', 'v'],
   ['EDQUOT', 'halfway', 'v'.repeat(2 * MEBIBYTE)],
 ])(
-  'where a sync finds the disk full (%s) a snapshot is given up, its file goes, and the next one is taken: %s',
+  'a snapshot is abandoned and removed when fsync fails with %s %s, and the next one succeeds',
   async (code, _, value) => {
     const taker = new Taker();
     const sync = taker.disk.sync.bind(taker.disk);
@@ -127,7 +127,7 @@ test.each([
   },
 );
 
-test('any other failure of a sync is told of: the node stops', async () => {
+test('an fsync error other than a full disk is reported as fatal', async () => {
   const taker = new Taker();
   taker.disk.sync = () => noRoom('EIO');
   taker.begin(9, 'v');
@@ -135,7 +135,7 @@ test('any other failure of a sync is told of: the node stops', async () => {
   expect(taker.told).toEqual(['wake', ['failed', 'Error: EIO: fdatasync']]);
 });
 
-test('no more is written than the disk takes: the next slice waits for a sync', async () => {
+test('the next snapshot slice waits for fsync once 1 MiB is unsynced', async () => {
   const taker = new Taker();
   const gate = Promise.withResolvers<void>();
   taker.disk.gate = gate.promise;
@@ -148,13 +148,13 @@ test('no more is written than the disk takes: the next slice waits for a sync', 
   expect(taker.told.splice(0)).toEqual(['wake']);
   expect(taker.taking.dueNs).toBe(taker.nowNs + MS);
 
-  // The sync of one that was given up has nothing to say about the next.
-  taker.taking.abandon('a newer one was installed');
+  // The sync of an abandoned snapshot must not affect the next one.
+  taker.taking.abandon('superseded');
   const again = Promise.withResolvers<void>();
   taker.disk.gate = again.promise;
   taker.begin(12, 'v'.repeat(MEBIBYTE));
   await taker.slices();
-  taker.taking.abandon('a newer one was installed');
+  taker.taking.abandon('superseded');
   taker.nowNs += 5 * MS;
   taker.begin(15, 'v');
   taker.told.length = 0;
@@ -164,7 +164,7 @@ test('no more is written than the disk takes: the next slice waits for a sync', 
   expect(taker.taking.dueNs).toBe(taker.nowNs);
 });
 
-test('the file of one that was given up goes when the disk is done with it, unless the disk failed', async () => {
+test('the file of an abandoned snapshot is removed after its pending fsync, unless that fsync fails', async () => {
   for (const isFailing of [false, true]) {
     const taker = new Taker();
     const gate = Promise.withResolvers<void>();
@@ -172,25 +172,25 @@ test('the file of one that was given up goes when the disk is done with it, unle
     taker.disk.failsNextSync = isFailing;
     taker.begin(9, 'v'.repeat(MEBIBYTE));
     await taker.slices();
-    taker.taking.abandon('a newer one was installed');
+    taker.taking.abandon('superseded');
     await settled();
-    expect(taker.disk.files.size, 'it is being synced').toBe(1);
+    expect(taker.disk.files.size, 'the fsync is still running').toBe(1);
     gate.resolve();
     await settled();
-    expect(taker.disk.files.size, 'of a disk that failed nothing is touched').toBe(
+    expect(taker.disk.files.size, 'nothing is removed from a failed disk').toBe(
       isFailing ? 1 : 0,
     );
   }
 });
 
-test('a sync that finds the disk full for one that was given up does not end the next', async () => {
+test('a late ENOSPC from an abandoned snapshot does not abort the next snapshot', async () => {
   const taker = new Taker();
   const sync = taker.disk.sync.bind(taker.disk);
   const gate = Promise.withResolvers<void>();
   taker.disk.sync = () => gate.promise.then(() => noRoom('ENOSPC'));
   taker.begin(9, 'v'.repeat(MEBIBYTE));
   await taker.slices();
-  taker.taking.abandon('a newer one was installed');
+  taker.taking.abandon('superseded');
   taker.disk.sync = sync;
   taker.begin(12, 'v');
   taker.told.length = 0;
@@ -200,7 +200,7 @@ test('a sync that finds the disk full for one that was given up does not end the
   expect(taker.told).toEqual([['taken', 12]]);
 });
 
-test('a disk that fails is told of, while it is written and when it is to get its name', async () => {
+test('a failed intermediate or final fsync of a snapshot is reported as fatal', async () => {
   for (const value of ['v', 'v'.repeat(MEBIBYTE)]) {
     const taker = new Taker();
     taker.disk.failsNextSync = true;

@@ -4,12 +4,11 @@ import type { StoredSnapshot } from './snapshot-files.ts';
 import { partName, type SnapshotHead, snapshotName, SnapshotWriter } from './snapshot-format.ts';
 import { DiskFull, SnapshotPart } from './snapshot-part.ts';
 
-/** What one turn of the event loop encodes and writes: less than a millisecond of CPU. */
+/** The bytes encoded and written per event loop turn, which take less than 1 ms of CPU time. */
 const SLICE_BYTES = 32 * 1024;
 /**
- * Between two slices so many times what the last one took, and a millisecond at least: a snapshot may
- * take longer, but it never has more than a quarter of a processor. The kernel puts whoever works
- * without a pause behind others, heartbeats included.
+ * The pause after a slice, as a multiple of its duration. This limits snapshots to a quarter of a
+ * CPU; the kernel deprioritizes a process that never sleeps, which would delay heartbeats.
  */
 const PAUSE_SHARE = 3;
 const PAUSE_NS_MIN = 1_000_000;
@@ -17,15 +16,15 @@ const PAUSE_NS_MIN = 1_000_000;
 export interface TakingParts {
   readonly disk: Disk;
   readonly now: () => number;
-  /** CPU time of this thread, or what is next to it. */
+  /** Returns this thread's CPU time, or an approximation. */
   readonly cpuNs: () => number;
-  /** Has `tick` called soon: `dueNs` has come nearer. */
+  /** Requests a `tick` because `dueNs` has moved earlier. */
   readonly wake: () => void;
   readonly sliceBytes: number | undefined;
   readonly onTaken: (snapshot: StoredSnapshot) => void;
-  /** The disk is full, or nobody needs it any more. */
+  /** Called when the disk is full or the snapshot is no longer needed. */
   readonly onAbandoned: (head: SnapshotHead, why: string) => void;
-  /** The disk failed: the node must stop. */
+  /** Called after a disk failure; the node must stop. */
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -34,23 +33,23 @@ interface Job {
   readonly frozen: FrozenState;
   readonly writer: SnapshotWriter;
   readonly part: SnapshotPart;
-  /** All is written, and it gets its name: nothing takes that back. */
+  /** Whether the final sync and rename have started, after which the job cannot be abandoned. */
   isFinishing: boolean;
 }
 
 /**
- * Writes a frozen state to a file, a slice in each turn of the event loop, so that nothing else waits
- * for long: neither for the processor nor for the disk. One at a time.
+ * Writes one frozen state at a time to a snapshot file, in slices, so that other work never waits
+ * long for the CPU or the disk.
  */
 export class SnapshotTaking {
   readonly #parts: TakingParts;
   #job: Job | undefined;
   #files = 0;
-  /** When `tick` is due; Infinity when there is nothing to do. */
+  /** The time at which `tick` is due; Infinity when idle. */
   dueNs: number = Infinity;
   /**
-   * The longest slice so far: its CPU time, or how long it took, whichever says less. Some kernels count
-   * CPU time in ticks of several milliseconds, and other processes may come in between.
+   * The longest slice so far, as the lesser of CPU time and wall time. Some kernels count CPU time
+   * in ticks of several milliseconds, and wall time includes preemption.
    */
   sliceCpuNsMax = 0;
   slices = 0;
@@ -63,7 +62,7 @@ export class SnapshotTaking {
     return this.#job !== undefined;
   }
 
-  /** @param frozen - disposed when it is written, or not needed any more */
+  /** @param frozen - is disposed once it has been written or abandoned */
   begin(head: SnapshotHead, frozen: FrozenState): void {
     this.#files += 1;
     const part = new SnapshotPart(this.#parts.disk, partName('taken', this.#files));
@@ -73,7 +72,7 @@ export class SnapshotTaking {
     this.#parts.wake();
   }
 
-  /** One slice, if it is time for one. */
+  /** Writes the next slice if it is due. */
   tick(): void {
     const job = this.#job;
     if (job === undefined || this.#parts.now() < this.dueNs) return;
@@ -140,7 +139,7 @@ export class SnapshotTaking {
 
   #onSyncFailed(job: Job, error: unknown): void {
     if (!(error instanceof DiskFull)) return this.#parts.onFailure(error);
-    // Given up meanwhile for another reason.
+    // The job was already abandoned for another reason.
     if (this.#job !== job) return;
     job.isFinishing = false;
     this.abandon(String(error));

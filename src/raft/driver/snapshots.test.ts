@@ -35,14 +35,14 @@ function cluster(
 }
 
 async function put(drivers: TestDrivers, key: string, value: string): Promise<Answer | undefined> {
-  const leader = defined(drivers.leader, 'somebody leads');
+  const leader = defined(drivers.leader, 'the cluster must have a leader');
   return drivers.ask(leader, { type: 'command', command: { type: 'put', key, value } });
 }
 
 async function putMany(drivers: TestDrivers, from: number, to: number): Promise<void> {
   for (let i = from; i <= to; i++) {
     expect(await put(drivers, `k${i % 10}`, `v${i}`), `write ${i}`).toMatchObject({ type: 'ok' });
-    // Slices come with pauses between them.
+    // Time must pass because snapshot slices are separated by pauses.
     await drivers.pass(2 * MS);
   }
 }
@@ -58,7 +58,7 @@ function filesOf(drivers: TestDrivers, id: NodeId): string[] {
 
 const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(nodeId) as [NodeId, NodeId, NodeId];
 
-test('the log is compacted behind a snapshot, segments and older snapshots go', async () => {
+test('taking a snapshot compacts the log and removes old segments and snapshots', async () => {
   const { drivers } = cluster(1);
   await drivers.startAll();
   await drivers.elect();
@@ -75,7 +75,7 @@ test('the log is compacted behind a snapshot, segments and older snapshots go', 
   expect(drivers.fatal).toEqual([]);
 });
 
-test('a node starts on its snapshot and the log behind it', async () => {
+test('a node restarts from its snapshot and the log after it', async () => {
   const { drivers, events } = cluster(1);
   await drivers.startAll();
   await drivers.elect();
@@ -93,19 +93,19 @@ test('a node starts on its snapshot and the log behind it', async () => {
   }
   await putMany(drivers, 71, 140);
   await drivers.runUntil(() => !drivers.driver(n1).status().snapshot.isTaking);
-  // Restarts added segments, and compaction has removed those, too.
+  // Compaction has also removed the segments that the restarts added.
   expect(
     filesOf(drivers, n1).filter((name) => firstBatchOf(name) !== undefined).length,
   ).toBeLessThan(6);
 });
 
-test('a follower that was down for long catches up by a snapshot while writes go on', async () => {
+test('a follower that was down for a long time catches up by snapshot while writes continue', async () => {
   const { drivers, events } = cluster(3);
   await drivers.startAll();
   const leader = await drivers.elect();
   const follower = defined(
     [n1, n2, n3].find((id) => id !== leader),
-    'one follows',
+    'the cluster must have a follower',
   );
   drivers.crash(follower);
   await putMany(drivers, 1, 100);
@@ -124,13 +124,13 @@ test('a follower that was down for long catches up by a snapshot while writes go
   expect(drivers.fatal).toEqual([]);
 });
 
-test('a snapshot goes on where it was interrupted', async () => {
+test('a snapshot transfer completes although chunks are lost and reordered', async () => {
   const { drivers, events } = cluster(3);
   await drivers.startAll();
   const leader = await drivers.elect();
   const follower = defined(
     [n1, n2, n3].find((id) => id !== leader),
-    'one follows',
+    'the cluster must have a follower',
   );
   drivers.crash(follower);
   await putMany(drivers, 1, 100);
@@ -140,7 +140,7 @@ test('a snapshot goes on where it was interrupted', async () => {
     const isChunk = message.type === 'raft' && message.message.type === 'install-snapshot';
     if (to === follower && isChunk) {
       chunks += 1;
-      // Half of them are lost, and some come late, behind others.
+      // Half of the chunks are lost, and some are reordered.
       if (chunks % 2 === 0) return;
     }
     drivers.after(chunks % 3 === 0 ? 30 * MS : MS, arrive);
@@ -152,7 +152,7 @@ test('a snapshot goes on where it was interrupted', async () => {
   expect(events.get(follower)?.filter(({ type }) => type === 'damaged')).toEqual([]);
 });
 
-test('a damaged snapshot is not served: the one before takes its place if the log reaches back', async () => {
+test('recovery falls back from a corrupt snapshot to the previous one if the log reaches back to it', async () => {
   const { drivers, events } = cluster(1, {
     snapshots: { threshold: 20, trailing: 1000, sliceBytes: 64 },
   });
@@ -164,7 +164,7 @@ test('a damaged snapshot is not served: the one before takes its place if the lo
   const disk = defined(drivers.disks.get(n1), 'a disk');
   const newest = defined(
     filesOf(drivers, n1).findLast((name) => positionOf(name) !== undefined),
-    'it took one',
+    'a snapshot must have been taken',
   );
   disk.damage(newest, 30);
   await drivers.start(n1);
@@ -174,7 +174,7 @@ test('a damaged snapshot is not served: the one before takes its place if the lo
   for (let i = 61; i <= 70; i++) expect(await stale(drivers, n1, `k${i % 10}`)).toBe(`v${i}`);
 });
 
-test('a node whose log begins behind a damaged snapshot refuses to start, and says where', async () => {
+test('a node whose only usable snapshot is corrupt refuses to start and reports the byte offset', async () => {
   const { drivers } = cluster(1);
   await drivers.startAll();
   await drivers.elect();
@@ -185,11 +185,11 @@ test('a node whose log begins behind a damaged snapshot refuses to start, and sa
   for (const name of filesOf(drivers, n1))
     if (positionOf(name) !== undefined) disk.damage(name, 90);
   const before = filesOf(drivers, n1);
-  await expect(drivers.start(n1)).rejects.toThrow(/the log begins behind entry \d+.*snap at byte/);
-  expect(filesOf(drivers, n1), 'nothing was changed').toEqual(before);
+  await expect(drivers.start(n1)).rejects.toThrow(/entry \d+.*snap at byte/);
+  expect(filesOf(drivers, n1), 'the directory is unchanged').toEqual(before);
 });
 
-test('without any snapshot a log that begins later is refused', async () => {
+test('a node with a compacted log and no snapshot refuses to start', async () => {
   const { drivers } = cluster(1);
   await drivers.startAll();
   await drivers.elect();
@@ -199,5 +199,5 @@ test('without any snapshot a log that begins later is refused', async () => {
   const disk = defined(drivers.disks.get(n1), 'a disk');
   for (const name of filesOf(drivers, n1))
     if (positionOf(name) !== undefined) await disk.remove(name);
-  await expect(drivers.start(n1)).rejects.toThrow('no snapshot holds what was before');
+  await expect(drivers.start(n1)).rejects.toThrow('no snapshot');
 });

@@ -19,16 +19,20 @@ import { SnapshotReceiving } from './snapshot-receiving.ts';
 import { SnapshotSending } from './snapshot-sending.ts';
 import { SnapshotTaking } from './snapshot-taking.ts';
 
-/** What is tuned about snapshots. */
 export interface SnapshotSettings {
-  /** Entries that are applied between one snapshot and the next; Infinity: none is taken. */
+  /** The number of applied entries between snapshots; Infinity disables the limit. */
   readonly threshold: number;
-  /** Entries that the log keeps behind a snapshot, so that slow followers need none. */
+  /**
+   * The number of entries retained before a snapshot, so that slow followers can do without one.
+   */
   readonly trailing: number;
-  /** The same in bytes of entries; what is reached first counts. By default only entries do. */
+  /**
+   * Byte limits that apply in addition; whichever limit is reached first wins. Unlimited by
+   * default.
+   */
   readonly thresholdBytes?: number;
   readonly trailingBytes?: number;
-  /** Bytes that one turn encodes, that one message carries, and that are on the way to a follower. */
+  /** The bytes encoded per turn, sent per message, and in flight per follower. */
   readonly sliceBytes?: number;
   readonly chunkBytes?: number;
   readonly windowBytes?: number;
@@ -44,56 +48,55 @@ export interface SnapshotParts {
   readonly retryNs: number;
   readonly send: (to: NodeId, message: Message) => boolean;
   readonly enqueue: (input: Input) => void;
-  /** In force at an applied index. */
+  /** Returns the configuration in effect at an applied index. */
   readonly configurationAt: (index: LogIndex) => Configuration;
   readonly onFailure: (error: unknown) => void;
   readonly observer: (event: SnapshotEvent) => void;
 }
 
-/** For whoever watches a node. */
+/** The snapshot section of `/status`. */
 export interface SnapshotStatus {
-  /** The last position that the newest one holds; 0 where there is none. */
+  /** The last index of the newest snapshot; 0 if there is none. */
   readonly lastIndex: number;
   readonly bytes: number;
   readonly isTaking: boolean;
-  /** A leader's is on its way, and not all of it came. */
+  /** Whether a snapshot from the leader is partly received. */
   readonly isReceiving: boolean;
   readonly taken: number;
   readonly installed: number;
-  /** Slices of all that were taken, and the longest. */
+  /** The total number of slices written. */
   readonly slices: number;
   readonly sliceCpuNsMax: number;
 }
 
 /**
- * A snapshot that is being sent keeps the log behind it, so that its follower can go on there; but for a
- * slow one no more than so many times what is kept anyway.
+ * The log after a snapshot that is being sent is retained for its follower, up to this multiple of
+ * the normal retention.
  */
 const KEPT_FOR_SENDING = 4;
-/** One that was not taken to its end is tried again after this share of the threshold. */
+/** An abandoned snapshot is retried after the threshold divided by this number. */
 const RETRY_SHARE = 4;
 
-/** What is applied so far, and what came of it. */
 export interface AppliedState {
   readonly lastApplied: LogPosition;
   readonly machine: StateMachine;
 }
 
-/** All that a node does with snapshots: when one is taken, sent and installed, and what goes then. Raft §7. */
+/** Coordinates taking, sending, receiving and removing snapshots, and log compaction (§7). */
 export class Snapshots {
   readonly #parts: SnapshotParts;
   readonly #taking: SnapshotTaking;
   readonly #sending: SnapshotSending;
   readonly #receiving: SnapshotReceiving;
-  /** Whole and durable. */
+  /** The newest complete and durable snapshot. */
   #newest: StoredSnapshot | undefined;
-  /** All others, some of them damaged: each goes when it is of no use any more. */
+  /** Older or corrupt snapshots, which are removed once they are useless. */
   #others: SnapshotFile[];
-  /** A follower found it damaged, or it cannot be read: another one must be taken. */
+  /** A snapshot that is unreadable or was reported as corrupt, so a new one must be taken. */
   #refused: StoredSnapshot | undefined;
-  /** Where the stored log begins, durable. */
+  /** The durable base of the stored log. */
   #base: LogIndex;
-  /** None is taken before so much is applied: up to this entry, or so many bytes. */
+  /** The applied index that triggers the next snapshot; `#nextBytes` is the byte equivalent. */
   #nextIndex: number;
   #nextBytes: number;
   readonly #thresholdBytes: number;
@@ -112,7 +115,7 @@ export class Snapshots {
     this.#base = found.restored.base.index;
     this.#nextIndex = (found.snapshot?.last.index ?? 0) + settings.threshold;
     const { base, entries, snapshot = base } = found.restored;
-    // The others are applied again, and counted then.
+    // Entries after the snapshot are counted when they are applied again.
     this.#applied.add(entries.slice(0, snapshot.index - base.index));
     this.#thresholdBytes = settings.thresholdBytes ?? Infinity;
     this.#nextBytes = this.#applied.total + this.#thresholdBytes;
@@ -151,10 +154,10 @@ export class Snapshots {
     });
   }
 
-  /** The state of a snapshot that was received; the core has made room for it. */
+  /** Returns the state machine of a received snapshot that the core has installed. */
   install(last: LogPosition): StateMachine {
-    const machine = defined(this.#receiving.takeMachine(last), 'its state was received');
-    this.#taking.abandon('a newer one was installed');
+    const machine = defined(this.#receiving.takeMachine(last), 'an installed snapshot must have been received');
+    this.#taking.abandon('a newer snapshot was installed');
     this.#nextIndex = last.index + this.#parts.settings.threshold;
     this.#nextBytes = this.#applied.total + this.#thresholdBytes;
     this.#installed += 1;
@@ -162,7 +165,7 @@ export class Snapshots {
     return machine;
   }
 
-  /** After a step, when all that it committed is applied. */
+  /** Runs after each step, once its committed entries are applied. */
   turn(inputs: readonly Input[], ready: Ready, state: AppliedState): void {
     this.#term = ready.term;
     this.#applied.add(ready.committed);
@@ -184,12 +187,12 @@ export class Snapshots {
     }
   }
 
-  /** A leader's snapshot is on its way: nothing is applied before all of it came. */
+  /** Whether a snapshot from the leader is partly received. */
   get isReceiving(): boolean {
     return this.#receiving.isBusy;
   }
 
-  /** The record of where the log begins is durable. */
+  /** Called when a new log base is durable. */
   logChanged(base: LogIndex): void {
     this.#base = base;
     this.#applied.forget(base);
@@ -200,7 +203,6 @@ export class Snapshots {
     this.#sending.onDisconnected(peer);
   }
 
-  /** When `tick` is due. */
   get deadlineNs(): number {
     return Math.min(this.#sending.deadlineNs, this.#taking.dueNs);
   }
@@ -239,7 +241,7 @@ export class Snapshots {
     this.#taking.begin({ clusterId, last: lastApplied, configuration }, machine.freeze());
   }
 
-  /** SAFETY (Raft §7): only now may what it holds go from the log. */
+  /** SAFETY (Raft §7): entries may be compacted only now that the snapshot is durable. */
   #onTaken(snapshot: StoredSnapshot): void {
     const { settings, enqueue, observer } = this.#parts;
     const { last, bytes } = snapshot;
@@ -287,8 +289,8 @@ export class Snapshots {
   }
 
   /**
-   * What lies before the log's beginning is of no use, and of what does not only the newest: should that
-   * one be damaged. A file of a later position is left alone: one of its name may be about to be written.
+   * Removes older snapshots, except one fallback that the log reaches back to. A file with a later
+   * position is kept, because a new snapshot may be about to take its name.
    */
   #removeOld(): void {
     const newest = this.#newest?.last.index ?? 0;

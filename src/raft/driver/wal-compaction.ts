@@ -2,44 +2,45 @@ import { defined } from '../../lib/assert.ts';
 import type { LogIndex } from '../core/types.ts';
 import type { ReplayedBatch } from './wal-records.ts';
 
-/** What must be known of a segment to let it go. */
+/** The metadata that decides when a WAL segment can be removed. */
 export interface Segment {
   readonly name: string;
-  /** The highest index of its entries that may still count. */
+  /** The highest index of a live entry in the segment. */
   maxIndex: number;
-  /** The log can be read from here on. */
+  /** Whether the segment starts with a head, so that replay can start here. */
   readonly hasHead: boolean;
 }
 
-/** The segments of a log, oldest first; the last one is being written. */
+/** The segments of a WAL, oldest first. The last one is being written. */
 export class Segments {
   readonly #all: Segment[] = [];
-  /** The one with the last record that says where the log begins; undefined when there is none. */
+  /** The segment with the latest record of the log base, if any. */
   #withBase: Segment | undefined;
 
   get all(): readonly Segment[] {
     return this.#all;
   }
 
-  /** Of the one that is being written. */
+  /** Whether the current segment starts with a head. */
   get hasHead(): boolean {
     return this.#all.at(-1)?.hasHead === true;
   }
 
   /**
-   * @param found - what a recovery replayed
-   * @param current - where it goes on: a copy of the last batch stands there, whose old place does not count
+   * @param found - the segments that recovery replayed
+   * @param current - the segment to continue in; with `hasCopy` it starts with a copy of the last
+   *   batch
    */
   static goOn(found: readonly Segment[], current: string, hasCopy: boolean): Segments {
     const segments = new Segments();
     for (const segment of found) segments.#all.push({ ...segment });
     if (!hasCopy || segments.#all.at(-1)?.name === current) return segments;
-    const copied = defined(segments.#all.at(-1), 'a segment was copied from');
+    const copied = defined(segments.#all.at(-1), 'a copied batch must have a source segment');
     segments.#all.push({ name: current, maxIndex: copied.maxIndex, hasHead: false });
     return segments;
   }
 
-  /** A batch was written to, or found in, this segment. */
+  /** Records a batch that was written to, or replayed from, a segment. */
   wrote(name: string, batch: ReplayedBatch): void {
     let segment = this.#all.at(-1);
     if (segment?.name !== name) {
@@ -52,8 +53,8 @@ export class Segments {
   }
 
   /**
-   * Those that may go, oldest first; they are no part of the log any more. What is left begins with a head,
-   * and holds the last record that says where the log begins.
+   * Drops and returns the removable segments, oldest first. The remaining segments start with a
+   * head and include the latest record of the log base.
    */
   takeRemovable(base: LogIndex): readonly string[] {
     let end = 0;

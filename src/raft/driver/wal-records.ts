@@ -14,39 +14,38 @@ import {
 } from '../core/types.ts';
 import { readEntry, writeEntry } from './codec.ts';
 
-/** Whose log this is: a directory that belongs to another node is refused. */
+/** The owner of a WAL. A node refuses to start from another node's directory. */
 export interface WalIdentity {
   readonly clusterId: string;
   readonly node: NodeId;
 }
 
-/** What one call of `persist` makes durable, all together or nothing. */
+/** The records that one call of `persist` makes durable atomically. */
 export interface WalRecords {
   readonly hardState?: HardState | undefined;
-  /** The log begins behind this position from now on: a snapshot holds what was before. */
+  /** The new log base. A snapshot covers the entries up to it. */
   readonly base?: LogPosition | undefined;
-  /** The base is a new beginning: of what was stored before nothing counts, whatever its index. */
+  /** Whether all stored entries are discarded, including those after the base. */
   readonly isReplaced?: boolean;
-  /** In force at the stored log's base from now on. */
+  /** The configuration in effect at the log base. */
   readonly configuration?: Configuration | undefined;
-  /** Consecutive; the first one replaces the stored log from its index on. */
+  /** Consecutive entries, which replace the stored log from the first index on. */
   readonly entries?: readonly Entry[];
-  /** Whether the directory may be the second one of its node. See `Newcomer`. */
+  /** Whether the node may have lost an earlier directory. See `Newcomer`. */
   readonly isNewcomer?: boolean;
-  /** See `Restored`. */
+  /** The promised vote refusal period. See `RestoredState`. */
   readonly patienceNs?: number | undefined;
 }
 
-/** What a segment begins with, so that those before it can go. */
+/** The state at the start of a segment, which allows earlier segments to be removed. */
 export interface SegmentHead {
   readonly identity: WalIdentity;
   readonly hardState: HardState;
-  /** In force at the log's base, as far as it is known. */
+  /** The configuration in effect at the log base, if known. */
   readonly configuration: Configuration | undefined;
-  /** Where the log ended before this segment. */
+  /** The last log position before this segment. */
   readonly last: LogPosition;
   readonly isNewcomer: boolean;
-  /** See `Restored`. */
   readonly patienceNs: number | undefined;
 }
 
@@ -60,12 +59,12 @@ const RECORD_REPLACED_BY = 7;
 const RECORD_NEWCOMER = 8;
 const RECORD_PATIENCE = 9;
 
-/** Of an entry that is missing; no term is so high. */
+/** A placeholder for the term of an entry in a removed segment. No real term is this high. */
 const UNKNOWN_TERM = term(Number.MAX_SAFE_INTEGER);
 
 export const FRESH_HARD_STATE: HardState = { term: term(0), votedFor: undefined };
 
-/** What the first segment of all begins with; nothing is before it. */
+/** Writes the owner record, which starts the first segment and every segment head. */
 export function writeIdentity(writer: ByteWriter, { clusterId, node }: WalIdentity): void {
   writer.u8(RECORD_IDENTITY).text(clusterId).text(node);
 }
@@ -117,37 +116,37 @@ export function writeRecords(writer: ByteWriter, batch: readonly WalRecords[]): 
   }
 }
 
-/** The log can be read from here on: whose it is, and where it ended before, stands here. */
+/** Whether the batch starts with a segment head, so that replay can start here. */
 export function beginsWithHead(payload: Uint8Array): boolean {
   return payload[0] === RECORD_IDENTITY;
 }
 
-/** What a batch held that says how long its segment is needed. */
+/** The facts about a batch that decide how long its segment is needed. */
 export interface ReplayedBatch {
-  /** The highest index of its entries; 0 when it has none. */
+  /** The highest entry index; 0 if the batch has no entries. */
   readonly maxIndex: number;
-  /** It begins with whose log it is, and where that ended before: nothing before it is needed to read on. */
+  /** Whether replay can start at this batch. */
   readonly hasHead: boolean;
-  /** It says where the log begins. */
+  /** Whether the batch records a new log base. */
   readonly hasBase: boolean;
-  /** Entries in batches before it count no more. */
+  /** Whether the batch discards all earlier entries. */
   readonly isReplaced: boolean;
 }
 
-/** What a log holds, put together batch by batch. */
+/** The contents of a WAL, rebuilt by replaying its batches. */
 export class WalContents {
   identity: WalIdentity | undefined;
   hardState: HardState = FRESH_HARD_STATE;
   base: LogPosition = LOG_START;
   configuration: Configuration | undefined;
   entries: Entry[] = [];
-  /** Version 1 did not say, and nobody asked. */
+  /** Version 1 did not record this. */
   isNewcomer = false;
-  /** Older versions did not say. */
+  /** Older versions did not record this. */
   patienceNs: number | undefined;
   /**
-   * Segments before the first one are gone, and no record has said yet that a snapshot holds what they
-   * held: up to here it must.
+   * The last index in removed segments that no base record has yet shown to be covered by a
+   * snapshot.
    */
   missingUpTo: LogIndex = logIndex(0);
 
@@ -155,7 +154,7 @@ export class WalContents {
     return this.entries.at(-1) ?? this.base;
   }
 
-  /** @throws DecodeError when it does not go on with what was replayed before */
+  /** @throws DecodeError if the batch does not continue the batches replayed so far */
   replay(payload: Uint8Array): ReplayedBatch {
     const reader = new ByteReader(payload);
     const found = {
@@ -174,7 +173,7 @@ export class WalContents {
     return found;
   }
 
-  /** @returns the index of an entry, or 0 */
+  /** Returns the index if the record is an entry, and 0 otherwise. */
   #replayRecord(kind: number, reader: ByteReader): number {
     switch (kind) {
       case RECORD_IDENTITY:
@@ -212,41 +211,41 @@ export class WalContents {
         this.#goOnBehind(readPosition(reader));
         return 0;
       default:
-        throw new DecodeError(`record kind ${kind} is not known`);
+        throw new DecodeError(`unknown record kind ${kind}`);
     }
   }
 
   #replayEntry(entry: Entry): void {
     if (entry.index === 0)
-      throw new DecodeError('an entry has the index 0, behind which a log begins');
+      throw new DecodeError('invalid entry index 0');
     const at = entry.index - this.base.index - 1;
     if (at < 0 && this.missingUpTo > 0) {
-      // It replaced some of what is missing.
+      // The entry overwrote part of the missing range.
       this.missingUpTo = logIndex(entry.index - 1);
       this.base = entry.index === 1 ? LOG_START : { index: this.missingUpTo, term: UNKNOWN_TERM };
       this.entries = [entry];
       return;
     }
     if (at < 0) return;
-    if (at > this.entries.length) throw new DecodeError(`entry ${entry.index} leaves a gap`);
+    if (at > this.entries.length) throw new DecodeError(`entry ${entry.index} leaves a gap in the log`);
     if (at < this.entries.length) this.entries.length = at;
     this.entries.push(entry);
   }
 
   #replayBase(base: LogPosition): void {
-    // Of a compaction before one that took away what stood in front of this segment.
+    // This base is from an earlier compaction than the one that removed the preceding segments.
     if (base.index < this.base.index) return;
     const at = base.index - this.base.index;
     const found = at === 0 ? this.base : this.entries[at - 1];
     if (found?.term !== base.term && found?.term !== UNKNOWN_TERM) {
-      throw new DecodeError(`the log does not hold entry ${base.index} of term ${base.term}`);
+      throw new DecodeError(`the log does not contain entry ${base.index} of term ${base.term}`);
     }
     this.entries = this.entries.slice(at);
     this.base = base;
     this.missingUpTo = logIndex(0);
   }
 
-  /** Follows the identity and the hard state of a head, which say nothing of entries. */
+  /** Replays the position in a segment head, which must match the end of the log so far. */
   #goOnBehind(last: LogPosition): void {
     const isFirst = this.base.index === 0 && this.entries.length === 0 && last.index > 0;
     if (isFirst) {
@@ -254,8 +253,7 @@ export class WalContents {
       this.missingUpTo = last.index;
     } else if (!this.#endsWith(last)) {
       throw new DecodeError(
-        `it goes on behind entry ${last.index} of term ${last.term}, ` +
-          `but the log ends with entry ${this.last.index} of term ${this.last.term}`,
+        `the segment continues after entry ${last.index} of term ${last.term}, but the log ` + `ends with entry ${this.last.index} of term ${this.last.term}`,
       );
     }
   }

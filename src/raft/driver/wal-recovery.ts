@@ -10,24 +10,24 @@ import {
 } from './wal-segments.ts';
 import { SPARE } from './wal-spare.ts';
 
-/** Where the next batch goes. */
+/** The position at which the next batch is written. */
 export interface LogEnd {
   readonly nextNumber: number;
   readonly segment: string;
   readonly segmentBytes: number;
-  /** Its name is not durable yet. */
+  /** Whether the segment's name still needs a directory sync. */
   readonly segmentIsNew: boolean;
-  /** Of the batches to come. */
+  /** The salt for new batches. */
   readonly salt: number;
 }
 
-/** The beginning of a segment that has no name of its own yet. */
+/** The temporary name of a new segment during recovery. */
 const FRESH = 'wal-segment.new';
 
 /**
- * Reads the log of a directory; changes nothing.
+ * Reads the WAL of a directory without modifying it.
  *
- * @throws WalDamage when acknowledged data is damaged; what the disk throws
+ * @throws WalDamage if acknowledged data is corrupt; also disk errors
  */
 export async function readDirectory(
   disk: Disk,
@@ -41,24 +41,23 @@ export async function readDirectory(
 }
 
 /**
- * Makes sure that what was read is on the disk, and says where the log goes on.
+ * Makes the recovered tail of the WAL durable and returns the position at which writing continues.
  *
- * SAFETY: what is read may be in the page cache only, and no sync may ever write it: when the sync
- * of the process before failed, the kernel took the pages for clean and dropped the error with it
- * (Rebello et al., "Can Applications Recover from fsync Failures?", ATC 2020). With `fsync: always` it
- * is the last batch alone that can be such a ghost, since each is written after the one before it was
- * synced, name of the file included; in other modes it is what stands behind the last sync. So that is
- * written again, to a new file, under a new name: the log goes on in a new segment that begins with it.
- * The old file keeps its copy, which is superseded; nothing is cut off or written over, and so a crash
- * at any point leaves all that was there.
+ * SAFETY: recovered data may exist only in the page cache, and no later fsync may write it. After a
+ * failed fsync the kernel marks the pages clean and forgets the error (Rebello et al., "Can
+ * Applications Recover from fsync Failures?", ATC 2020). With `fsync: always` only the last batch
+ * can be affected, since each batch is written after the previous one and its file name are synced.
+ * In other modes everything after the last sync can be. That tail is therefore copied to a new
+ * segment, which supersedes the original. Nothing is truncated or overwritten, so a crash at any
+ * point loses nothing.
  *
- * @param salt - for a log that has none: a new one, or one of version 1
- * @throws what the disk throws; nothing is lost then, and another recovery may follow
+ * @param salt - used if the WAL has none because it is new or of version 1
+ * @throws disk errors, after which recovery can be retried without loss
  */
 export async function renewTail(disk: Disk, log: StoredLog, salt: number): Promise<LogEnd> {
   const { batches, nextNumber, leftovers, beforeGap } = log;
-  // SAFETY: none of their bytes was acknowledged. Should a crash undo a removal, they are leftovers
-  // again, wherever the log has gone on to meanwhile.
+  // SAFETY: no byte of these files was acknowledged. If a crash undoes a removal, the next recovery
+  // treats the file as a leftover again.
   for (const { name } of leftovers) await disk.remove(name);
   for (const { name } of beforeGap) await disk.remove(name);
   for (const name of await disk.list()) {
@@ -69,14 +68,14 @@ export async function renewTail(disk: Disk, log: StoredLog, salt: number): Promi
     const segment = segmentName(nextNumber);
     return { nextNumber, segment, segmentBytes: 0, segmentIsNew: true, salt };
   }
-  // What a killed process wrote without a sync, in modes other than `always`.
+  // In modes other than `always`, a killed process may have left unsynced writes.
   await disk.sync(last.file.name);
   const { first, bytes } = last.salt === 0 ? sealed(last, salt) : unsynced(batches, last);
   const segment = segmentName(first);
   disk.append(FRESH, bytes);
   await disk.sync(FRESH);
-  // SAFETY: the name appears with the batch whole behind it, and so stands for the log's end
-  // wherever the crash comes; when it replaces a segment, that one held nothing else that counts.
+  // SAFETY: the name appears only once the batch is durable, so the segment is a valid end of the
+  // log after any crash. A segment that it replaces held nothing else that is needed.
   await disk.rename(FRESH, segment);
   await disk.syncDirectory();
   return {
@@ -89,18 +88,21 @@ export async function renewTail(disk: Disk, log: StoredLog, salt: number): Promi
 }
 
 interface Tail {
-  /** The number of its first batch. */
+  /** The number of the first batch. */
   readonly first: number;
   readonly bytes: Uint8Array;
 }
 
-/** A log of version 1 goes on in the present one. */
+/** Re-encodes the last batch of a version 1 WAL in the current format. */
 function sealed({ number, payload }: StoredBatch, salt: number): Tail {
   const seal = { salt, synced: number };
   return { first: number, bytes: encodeBatch(number, (writer) => writer.raw(payload), seal) };
 }
 
-/** All of it stands in one file: a segment is synced before the next one is begun. */
+/**
+ * Returns the unsynced batches. They are all in one file, since a segment is synced before the next
+ * starts.
+ */
 function unsynced(batches: readonly StoredBatch[], last: StoredBatch): Tail {
   const first =
     batches.find(({ file, number }) => file === last.file && number > last.synced) ?? last;

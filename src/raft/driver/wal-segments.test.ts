@@ -4,7 +4,6 @@ import { nodeId } from '../core/types.ts';
 import { writeIdentity } from './wal-records.ts';
 import { batchAt, encodeBatch, readLog, type SegmentFile, segmentName } from './wal-segments.ts';
 
-/** A batch with a payload of its own. */
 const batch = (number: number, ...payload: readonly number[]): Uint8Array =>
   encodeBatch(number, (writer) => writer.raw(Uint8Array.of(...payload)));
 
@@ -21,13 +20,13 @@ const numbersOf = (files: readonly SegmentFile[]): readonly (readonly [string, n
 test.each([
   [1, undefined],
   [2, { salt: 2 ** 52 + 1, synced: 5 }],
-])('a batch of version %i is whole or none: whichever byte is damaged or missing', (_, seal) => {
+])('a version %i WAL batch is invalid if any byte is corrupt or missing', (_, seal) => {
   const bytes = encodeBatch(7, (writer) => writer.raw(Uint8Array.of(1, 0, 0)), seal);
   expect(batchAt(bytes, 0)).toEqual({
     number: 7,
     payload: Uint8Array.of(1, 0, 0),
     end: bytes.length,
-    // Version 1 had no salt, and synced each batch before anybody relied on it.
+    // Version 1 has no salt and counts as synced.
     ...(seal ?? { salt: 0, synced: 7 }),
   });
   expect(
@@ -36,7 +35,7 @@ test.each([
       0,
     )?.payload,
   ).toHaveLength(0);
-  expect(batchAt(bytes, 0, 3), 'of another log').toBeUndefined();
+  expect(batchAt(bytes, 0, 3), 'a batch with another salt is invalid').toBeUndefined();
   for (let at = 0; at < bytes.length; at++) {
     const damaged = bytes.with(at, (bytes[at] ?? 0) ^ 1);
     expect(batchAt(damaged, 0), `byte ${at}`).toBeUndefined();
@@ -47,14 +46,14 @@ test.each([
 test.each([
   [4, /version 3, kind 1/],
   [5, /version 1, kind 3/],
-])('a batch of another version is not taken for a damaged one: byte %i', (at, why) => {
+])('a WAL batch with an unknown format is reported as unsupported, not as torn (byte %i)', (at, why) => {
   const bytes = batch(7, 1);
   bytes[at] = 3;
   new DataView(bytes.buffer, bytes.byteOffset).setUint32(22, crc32c(bytes, 0, 22));
   expect(() => batchAt(bytes, 0)).toThrow(why);
 });
 
-test('a log is read in the order of its numbers, and a later segment takes over where it begins', () => {
+test('WAL batches are read in order, and a later segment supersedes earlier ones from its first batch', () => {
   expect(readLog([])).toMatchObject({ batches: [], nextNumber: 1, torn: [], leftovers: [] });
   const first = file(1, batch(1), batch(2), batch(3, 9));
   const second = file(3, batch(3), batch(4));
@@ -75,7 +74,7 @@ test('a log is read in the order of its numbers, and a later segment takes over 
   });
 });
 
-test('what was interrupted is left behind, and zeros are nothing that was written', () => {
+test('WAL recovery reports torn writes but not trailing zeros', () => {
   const torn = file(1, batch(1), Uint8Array.of(5, 0, 0));
   const begun = file(2, Uint8Array.of(0x47, 7, 0));
   const at = batch(1).length;
@@ -93,67 +92,67 @@ test('what was interrupted is left behind, and zeros are nothing that was writte
 test.each<[string, RegExp, readonly SegmentFile[]]>([
   [
     'a batch in the middle',
-    /batch 2 is damaged or missing, but the later batch 3 is whole/,
+    /batch 2 .* later batch 3 /,
     [file(1, batch(1), Uint8Array.of(1, 2, 3), batch(3))],
   ],
   [
     'the end of a segment',
-    /batch 2 is damaged or missing, but the later batch 3 is whole/,
+    /batch 2 .* later batch 3 /,
     [file(1, batch(1)), file(3, batch(3))],
   ],
   [
-    'a segment and the next one’s beginning',
-    /batch 2 is missing, but the log had gone on to wal-0000000000000003/,
+    'a segment and the start of the next one',
+    /batch 2 .* wal-0000000000000003/,
     [file(1, batch(1)), file(3, Uint8Array.of(1))],
   ],
   [
-    'one right behind its own first letter',
-    /the later batch 2 is whole/,
+    'a batch displaced by a partial magic number',
+    /later batch 2 /,
     [file(1, batch(1), Uint8Array.of(0x47), batch(2))],
   ],
   [
-    'more behind an old batch',
-    /the later batch 2 is whole/,
+    'a batch displaced by an old batch',
+    /later batch 2 /,
     [file(1, batch(1), Uint8Array.of(0x47), batch(1), batch(2))],
   ],
-])('acknowledged data that is gone is found out: %s', (_, why, files) => {
+])('WAL recovery detects the loss of acknowledged data: %s', (_, why, files) => {
   expect(() => readLog(files)).toThrow(why);
 });
 
-test('behind a gap the log may begin anew where a segment has a head: a snapshot may hold the rest (§7)', () => {
+test('WAL recovery restarts after a gap at a segment with a head (§7)', () => {
   const old = file(1, batch(1), batch(2));
   const later = file(5, headed(5), batch(6));
   const log = readLog([old, later]);
   expect(log.batches.map(({ number }) => number)).toEqual([5, 6]);
   expect(log).toMatchObject({ nextNumber: 7, beforeGap: [old] });
   expect(log.gap).toMatch(
-    /batch 3 is damaged or missing, but the later batch 5 is whole \(\S+5\.log at byte 0\)/,
+    /batch 3 .* later batch 5 .*\(\S+5\.log at byte 0\)/,
   );
 });
 
 const sealed = (number: number, synced: number, salt = 9): Uint8Array =>
   encodeBatch(number, (writer) => writer.u8(0), { salt, synced });
 
-test('a later batch proves that one is missing only where that one was synced before it', () => {
+test('a later WAL batch proves data loss only if it records that the missing batch was synced', () => {
   const torn = Uint8Array.of(1, 2, 3);
   const unsynced = file(1, sealed(1, 0), torn, sealed(3, 1), sealed(4, 1));
   expect(readLog([unsynced])).toMatchObject({ nextNumber: 2, batches: [{ number: 1 }] });
   expect(() => readLog([file(1, sealed(1, 0), torn, sealed(3, 1), sealed(4, 2))])).toThrow(
-    /batch 2 is damaged or missing, but the later batch 4 is whole/,
+    /batch 2 .* later batch 4 /,
   );
 });
 
-test('what a torn batch carries is none of the log: it has another salt, or none', () => {
+test('WAL recovery ignores batches with a different or no salt inside a torn batch', () => {
   const carried = Buffer.concat([sealed(7, 7, 8), batch(8)]);
   const first = file(1, sealed(1, 1));
   const torn = Uint8Array.of(0, ...carried, 0);
   expect(readLog([file(1, sealed(1, 1), torn)])).toMatchObject({ nextNumber: 2 });
-  // It was to be the first one of a segment.
+  // The torn batch is the first one of a segment.
   const begun = file(2, torn);
   expect(readLog([first, begun])).toMatchObject({ nextNumber: 2, leftovers: [begun] });
 });
 
-test('a header with a number that cannot be is passed over, too', () => {
+test('WAL recovery ignores a torn batch with an impossible batch number', () => {
   const forged = sealed(1, 1).slice();
   forged.fill(0xff, 6, 14);
   new DataView(forged.buffer).setUint32(22, crc32c(forged, 0, 22));
@@ -161,8 +160,8 @@ test('a header with a number that cannot be is passed over, too', () => {
   expect(readLog([file(1, sealed(1, 1), torn)])).toMatchObject({ nextNumber: 2 });
 });
 
-test('in a log of version 1 a torn batch is passed over as long as its header says it is', () => {
-  // Made before: all batches are written by one writer.
+test('WAL recovery skips a torn version 1 batch by the length in its header', () => {
+  // The inner batch is encoded first because all batches share one writer.
   const carried = batch(8);
   const carrying = encodeBatch(2, (writer) => writer.raw(carried).raw(new Uint8Array(20).fill(1)));
   const torn = carrying.subarray(0, -10);
@@ -171,6 +170,6 @@ test('in a log of version 1 a torn batch is passed over as long as its header sa
   expect(readLog([file(1, batch(1)), begun])).toMatchObject({ nextNumber: 2, leftovers: [begun] });
   const damaged = carrying.with(carrying.length - 1, 9);
   expect(() => readLog([file(1, batch(1), damaged, batch(3))])).toThrow(
-    /batch 2 is damaged or missing, but the later batch 3 is whole/,
+    /batch 2 .* later batch 3 /,
   );
 });

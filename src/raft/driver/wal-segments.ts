@@ -2,7 +2,7 @@ import { crc32c } from '../../lib/crc32c.ts';
 import { beginsWithHead } from './wal-records.ts';
 import { ByteReader, ByteWriter } from '../../lib/bytes.ts';
 
-/** Synced data is damaged, or is not this node's: the node must not start on it. */
+/** Synced data is corrupt or belongs to another node, so the node must not start. */
 export class WalDamage extends Error {
   override readonly name = 'WalDamage';
 }
@@ -10,18 +10,19 @@ export class WalDamage extends Error {
 /** "GWAL" */
 const MAGIC = 0x4757414c;
 const MAGIC_BYTES = Uint8Array.of(0x47, 0x57, 0x41, 0x4c);
-/** The payload alone. Nodes went on to write it until `Seal` came. */
+/** Version 1 batches have only a payload, without a `Seal`. */
 const VERSION_PLAIN = 1;
-/** The payload behind its seal, under one checksum. */
+/** Version 2 batches have a `Seal` and a payload under one checksum. */
 const VERSION_SEALED = 2;
 /** The only kind of batch so far: a sequence of records. */
 const KIND_RECORDS = 1;
 /**
- * magic 4, version 1, kind 1, number 8, payload length 4, payload checksum 4, header checksum 4. The same in
- * all versions: so each node knows a batch that it cannot read for what it is, and leaves it alone.
+ * Field sizes: magic 4, version 1, kind 1, number 8, payload length 4, payload checksum 4, header
+ * checksum 4. All versions share this header, so a node recognizes a newer batch and leaves it
+ * intact.
  */
 const HEADER_BYTES = 26;
-/** salt 8, synced 8 */
+/** Field sizes: salt 8, synced 8. */
 const SEAL_BYTES = 16;
 
 /** Segments are named by the number of their first batch. */
@@ -31,7 +32,7 @@ export function segmentName(firstBatch: number): string {
 
 const SEGMENT_NAME = /^wal-(\d{16})\.log$/;
 
-/** The number of a segment's first batch; undefined for the name of anything else. */
+/** Returns the number of a segment's first batch, or undefined for any other file name. */
 export function firstBatchOf(name: string): number | undefined {
   const digits = SEGMENT_NAME.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
@@ -43,25 +44,25 @@ const HEADER_CHECKSUM_AT = 22;
 
 const writer = ByteWriter.shared();
 
-/** What a batch says beside its records. */
+/** The metadata that precedes the records of a batch. */
 export interface Seal {
   /**
-   * The same in all batches of a log, and known to nobody else. A client chooses what a batch carries: if a
-   * write is torn, what looks like a batch inside of it must not pass for one. 0: of version 1, without.
+   * A secret shared by all batches of one WAL; 0 in version 1. Clients control the payload, so
+   * after a torn write a forged batch inside a value must not pass for a real one.
    */
   readonly salt: number;
   /**
-   * So far the log was synced before anybody could rely on this batch: up to its own number with
-   * `fsync: always`. What is missing behind that was never promised to survive a power failure.
+   * The last batch that was synced before this batch could be relied on; with `fsync: always`, this
+   * batch itself. Later batches were never promised to survive a power failure.
    */
   readonly synced: number;
 }
 
 /**
- * The bytes are the caller's for good.
+ * The caller owns the returned bytes.
  *
- * @param number - one more than the batch before; from 1
- * @param seal - without one it is a batch of version 1
+ * @param number - the batch number, counted from 1
+ * @param seal - if omitted, the batch is encoded as version 1
  */
 export function encodeBatch(
   number: number,
@@ -79,7 +80,7 @@ export function encodeBatch(
   return writer.take();
 }
 
-/** One write of the log. */
+/** One atomic write to the WAL. */
 export interface Batch extends Seal {
   readonly number: number;
   readonly payload: Uint8Array;
@@ -94,7 +95,7 @@ interface Header {
   readonly checksum: number;
 }
 
-/** As `u53` reads it, and whatever else stands there: a value can hold a header with any number. */
+/** Reads 64 bits without the range check of `u53`, since a forged header can hold any number. */
 function anyNumber(reader: ByteReader): number {
   return reader.u32() * 0x1_0000_0000 + reader.u32();
 }
@@ -115,17 +116,17 @@ function isKnown({ version, kind }: Header): boolean {
 }
 
 /**
- * The batch that begins at `at`, where one belongs; undefined when there is none, or it is not whole.
+ * Returns the batch at offset `at`, or undefined if there is no intact batch.
  *
- * @param salt - of the log; by default any
- * @throws WalDamage when it is of a later version
+ * @param salt - the expected salt; by default any
+ * @throws WalDamage if the batch has an unknown version or kind
  */
 export function batchAt(bytes: Uint8Array, at: number, salt?: number): Batch | undefined {
   const header = headerAt(bytes, at);
   if (header === undefined) return undefined;
   const { version, kind } = header;
   if (!isKnown(header)) {
-    throw new WalDamage(`a batch of version ${version}, kind ${kind} is not known to this node`);
+    throw new WalDamage(`unsupported WAL batch format: version ${version}, kind ${kind}`);
   }
   return wholeBatch(bytes, at, header, salt);
 }
@@ -141,62 +142,61 @@ function wholeBatch(
   const payloadAt = isSealed ? contentAt + SEAL_BYTES : contentAt;
   if (payloadAt > end || end > bytes.length) return undefined;
   const reader = new ByteReader(bytes, contentAt);
-  // What version 1 wrote was synced before it was relied on, or taken for it.
+  // A version 1 batch is assumed to have been synced before it was relied on.
   const seal = isSealed
     ? { salt: anyNumber(reader), synced: anyNumber(reader) }
     : { salt: 0, synced: number };
-  // Looked at first: a payload may hold thousands of headers that each claim megabytes.
+  // The salt is checked first: a payload may hold thousands of forged headers that each claim
+  // megabytes.
   if (salt !== undefined && seal.salt !== salt) return undefined;
   if (crc32c(bytes, contentAt, end) !== checksum) return undefined;
   return { number, payload: bytes.subarray(payloadAt, end), end, ...seal };
 }
 
-/** A file of the log, as it was read. */
 export interface SegmentFile {
   readonly name: string;
   readonly bytes: Uint8Array;
 }
 
-/** A batch of the log, and where it is: for errors, and for those who damage it on purpose. */
+/** A batch and its location, for error messages and for fault injection. */
 export interface StoredBatch extends Batch {
   readonly file: SegmentFile;
   readonly at: number;
 }
 
-/** Bytes that are no batch: a write that was interrupted, or a damaged end. */
+/** Trailing bytes that are not a valid batch, from a torn write or corruption. */
 export interface TornEnd {
   readonly file: string;
   readonly at: number;
   readonly bytes: number;
 }
 
-/** What the segments of a directory hold together. */
+/** The combined contents of the segments in a directory. */
 export interface StoredLog {
-  /** Numbered without a gap. */
+  /** The batches, with consecutive numbers. */
   readonly batches: readonly StoredBatch[];
-  /** The number of the batch that comes next. */
   readonly nextNumber: number;
-  /** What stands behind the end and is not the zeros of a prepared segment, by file; empty after a clean stop. */
+  /** The non-zero bytes after the last batch, by file. Empty after a clean shutdown. */
   readonly torn: readonly TornEnd[];
-  /** Files that hold nothing of the log: their first write was interrupted. */
+  /** Segment files without a valid batch, because their first write was interrupted. */
   readonly leftovers: readonly SegmentFile[];
   /**
-   * Segments in front of a gap. A removal that was not synced in the end may be undone long after those
-   * of later segments: so it is where what follows begins with a head, and a snapshot holds the rest.
+   * Segments before a gap. An unsynced removal can be undone long after later segments were
+   * removed. That is harmless if the segment after the gap has a head and a snapshot covers the
+   * rest.
    */
   readonly beforeGap: readonly SegmentFile[];
-  /** What stands behind the gap; undefined where there is none. */
+  /** The error message to report if no snapshot covers the gap; undefined without a gap. */
   readonly gap: string | undefined;
 }
 
 /**
- * Reads a log: the batches in their order up to the first that is not whole, which then was never
- * synced; a segment may end with zeros that it was prepared with. A segment takes over from the ones
- * before it at the batch it is named by; what stands there in an older segment is superseded, whole or
- * torn (recovery begins a new segment with a copy of what may not be durable).
+ * Reads the batches in order up to the first invalid one, which is then taken to be unsynced. A
+ * segment may end with preallocated zeros. Each segment supersedes older segments from its first
+ * batch number on, because recovery starts a new segment with a copy of the unsynced tail.
  *
- * @param files - in any order; names that are no segment's are ignored
- * @throws WalDamage when a whole batch behind the end says that the one that is missing was synced
+ * @param files - in any order; files that are not segments are ignored
+ * @throws WalDamage if a later batch proves that a missing batch had been synced
  */
 export function readLog(files: readonly SegmentFile[]): StoredLog {
   const named = saltedSegments(files);
@@ -242,16 +242,16 @@ export function readLog(files: readonly SegmentFile[]): StoredLog {
 
 interface Segment {
   readonly file: SegmentFile;
-  /** The number that it is named by. */
+  /** The batch number in the file name. */
   readonly first: number;
-  /** Of its batches; undefined: any. */
+  /** The expected salt; undefined accepts any. */
   readonly salt: number | undefined;
 }
 
 /**
- * SAFETY: no client ever chose what stands at the beginning of a file. One whose first batch is not whole has
- * the salt of the segment before it; where there is none, nothing of a client was ever written behind it, or
- * synced data is damaged.
+ * SAFETY: clients never control the start of a file, so the salt is read from there. A segment with
+ * a torn first batch inherits the salt of its predecessor. Without a predecessor, either no client
+ * data follows or synced data is corrupt.
  */
 function saltedSegments(files: readonly SegmentFile[]): readonly Segment[] {
   let salt: number | undefined;
@@ -279,12 +279,11 @@ function laterBatch(
   }: { readonly number: number; readonly file: SegmentFile; readonly at: number },
 ): string {
   return (
-    `batch ${missing} is damaged or missing, but the later batch ${number} is whole ` +
-    `(${file.name} at byte ${at}): acknowledged data was lost`
+    `batch ${missing} is corrupt or missing, but the later batch ${number} is intact ` + `(${file.name} at byte ${at}): acknowledged data was lost`
   );
 }
 
-/** Zeros at the end are those that a segment is prepared with: nobody wrote there. */
+/** Returns the number of bytes after `from`, not counting trailing preallocated zeros. */
 function writtenBehind(bytes: Uint8Array, from: number): number {
   let end = bytes.length;
   while (end > from && bytes[end - 1] === 0) end -= 1;
@@ -292,8 +291,8 @@ function writtenBehind(bytes: Uint8Array, from: number): number {
 }
 
 /**
- * A later batch proves that `next` was there when `next` was synced before it. An older one is what a recycled
- * or superseded file may hold.
+ * Throws if a later batch proves that batch `next` had been synced. Older batches are ignored,
+ * since a recycled or superseded file may contain them.
  */
 function refuseLaterBatch({ file, salt }: Segment, from: number, next: number): void {
   let found = batchFrom(file.bytes, behindTorn(file.bytes, from, next), salt);
@@ -307,8 +306,8 @@ function refuseLaterBatch({ file, salt }: Segment, from: number, next: number): 
 }
 
 /**
- * Where to look for what was written behind this batch. What one of version 1 carries may look like a batch
- * itself, and there is no salt to tell: where its header says how long it is, that is not looked at.
+ * Returns the offset at which to search for later batches. A torn version 1 batch is skipped by its
+ * header length, because without a salt its payload could pass for a batch.
  */
 function behindTorn(bytes: Uint8Array, at: number, number: number): number {
   const header = headerAt(bytes, at);
@@ -316,16 +315,18 @@ function behindTorn(bytes: Uint8Array, at: number, number: number): number {
   return wholeBatch(bytes, at, header, 0) === undefined ? header.end : at;
 }
 
-/** A segment is begun when all before it is synced: its mere name says so much, whatever it holds. */
+/**
+ * A segment is created only after all earlier batches are synced, so its name alone proves a loss.
+ */
 function refuseLaterName(name: string, next: number): void {
   const first = firstBatchOf(name) ?? 0;
   if (first <= next) return;
   throw new WalDamage(
-    `batch ${next} is missing, but the log had gone on to ${name}: acknowledged data was lost`,
+    `batch ${next} is missing, but the later segment ${name} exists: acknowledged data was lost`,
   );
 }
 
-/** The first whole batch at `from` or behind. What is not known may be anything: it is passed over. */
+/** Returns the first intact batch at or after `from`, skipping unknown formats. */
 function batchFrom(
   bytes: Uint8Array,
   from: number,

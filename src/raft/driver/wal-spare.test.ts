@@ -5,7 +5,7 @@ import { SPARE, SpareSegment } from './wal-spare.ts';
 const SEGMENT_BYTES = 1024 * 1024;
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
-test('one piece of zeros is on its way at a time, and no more are written than a segment has', async () => {
+test('preallocation writes one chunk of zeros at a time and stops at the segment size', async () => {
   const disk = new MemoryDisk();
   const spare = new SpareSegment(disk, SEGMENT_BYTES);
   const gate = Promise.withResolvers<void>();
@@ -19,7 +19,7 @@ test('one piece of zeros is on its way at a time, and no more are written than a
   expect(disk.files.get(SPARE)?.bytes).toHaveLength(SEGMENT_BYTES);
 });
 
-test('a disk that had no room for zeros is not asked again', async () => {
+test('preallocation is not retried after it fails', async () => {
   const disk = new MemoryDisk();
   let asked = 0;
   disk.allocate = async () => {

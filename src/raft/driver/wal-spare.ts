@@ -1,23 +1,26 @@
 import type { Disk } from './ports.ts';
 
-/** The next segment while it is prepared: no segment's name. */
+/** The file name of the next segment while it is being preallocated. */
 export const SPARE = 'wal-segment.spare';
 
-/** Zeros are written in such pieces, each synced: one large sync would hold up those of the log. */
+/**
+ * Zeros are written and synced in chunks of this size, because one large sync would stall the WAL.
+ */
 const PIECE_BYTES = 256 * 1024;
-/** Zeros for each byte of the log: the next segment is there when a third of this one is used. */
+/**
+ * Zeros written per WAL byte, so the next segment is ready when a third of the current one is used.
+ */
 const ZEROS_PER_BYTE = 3;
 
 /**
- * The next segment of the log, filled with zeros in the background, in proportion to what is written.
+ * Preallocates the next WAL segment with zeros in the background, in proportion to the write rate.
  *
- * A sync of bytes that take the place of durable zeros has no size of a file and no place on the disk to
- * write beside them: 0.19 instead of 0.30 ms, and 70 instead of 96 µs of CPU, with three nodes on one
- * disk (ext4). To fill a segment at the moment when it is needed would hold up every write that waits
- * by 200 ms.
+ * Overwriting durable zeros spares fsync the file size and block allocation updates: 0.19 instead
+ * of 0.30 ms, and 70 instead of 96 µs of CPU, with three nodes on one ext4 disk. Filling a segment
+ * on demand would stall all waiting writes for 200 ms.
  *
- * SAFETY: a file becomes a segment only when all of its zeros are durable; nothing else was ever in it,
- * so nothing old can come back from it. The first batch that is not whole ends the log, zeros or not.
+ * SAFETY: the file becomes a segment only when all its zeros are durable. It never held other data,
+ * so no old batch can reappear. The first invalid batch ends the log, zeros or not.
  */
 export class SpareSegment {
   readonly #disk: Disk;
@@ -27,7 +30,7 @@ export class SpareSegment {
   #isFilling = false;
   #hasFailed = false;
 
-  /** @param bytes - of a segment */
+  /** @param bytes - the segment size */
   constructor(disk: Disk, bytes: number) {
     this.#disk = disk;
     this.#bytes = bytes;
@@ -37,21 +40,17 @@ export class SpareSegment {
     return this.#filled >= this.#bytes && !this.#isFilling;
   }
 
-  /** So many bytes went to the log. */
+  /** Reports bytes written to the WAL, which drive the preallocation. */
   written(bytes: number): void {
     this.#owed = Math.min(this.#owed + bytes * ZEROS_PER_BYTE, this.#bytes);
     if (!this.#isFilling && !this.#hasFailed) void this.#fill();
   }
 
-  /**
-   * It is the segment of this name from now on, and the next one is begun.
-   *
-   * @throws what the disk throws
-   */
+  /** Renames the spare file to the given segment name and starts on the next spare. */
   async become(name: string): Promise<void> {
     this.#filled = 0;
     this.#owed = 0;
-    // Until it has its name, nothing may be written under the old one.
+    // Block preallocation under the old name until the rename is done.
     this.#isFilling = true;
     await this.#disk.rename(SPARE, name);
     this.#isFilling = false;
@@ -68,7 +67,7 @@ export class SpareSegment {
         this.#filled += piece;
       }
     } catch {
-      // The log does not need it, and what is wrong with the disk shows in the log's own writes, too.
+      // Preallocation is optional, and a real disk problem will also fail the WAL's own writes.
       this.#hasFailed = true;
     }
     this.#isFilling = false;

@@ -37,7 +37,7 @@ function entry(index: number, at: number, size = 3): Entry {
   return { index: logIndex(index), term: term(at), kind: 'command', data };
 }
 
-test('an empty directory becomes an empty log that belongs to this node', async () => {
+test('an empty directory becomes an empty WAL that no other node can open', async () => {
   const disk = new MemoryDisk();
   const { restored, tornBytes } = await Wal.open(disk, options());
   expect(restored).toEqual({
@@ -48,11 +48,11 @@ test('an empty directory becomes an empty log that belongs to this node', async 
   expect(tornBytes).toBe(0);
   const stranger = options({ identity: { clusterId: 'c', node: nodeId('n2') } });
   for (const found of [disk, disk.afterCrash()]) {
-    await expect(Wal.open(found, stranger)).rejects.toThrow(/belongs to node n1 of cluster c/);
+    await expect(Wal.open(found, stranger)).rejects.toThrow(/node n1 of cluster c/);
   }
 });
 
-test('what was called durable is there after a crash; hard state, entries and their clients', async () => {
+test('durable hard state and entries, with their session ids, survive a crash', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options());
   const withClient: Entry = { ...entry(2, 1), client: { id: 2 ** 40, sequence: 7 } };
@@ -63,7 +63,7 @@ test('what was called durable is there after a crash; hard state, entries and th
   expect(restored.entries).toEqual([entry(1, 1), withClient]);
 });
 
-test('an entry at an index that is there replaces it and all behind it', async () => {
+test('an entry written at an existing index replaces that entry and all later ones', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options());
   await persist(wal, { entries: [entry(1, 1), entry(2, 1), entry(3, 1)] });
@@ -72,7 +72,7 @@ test('an entry at an index that is there replaces it and all behind it', async (
   expect(restored.entries).toEqual([entry(1, 1), entry(2, 2)]);
 });
 
-test('the log may begin behind any position (a snapshot holds the rest)', async () => {
+test('the WAL restores a log whose base was replaced by a later position', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options());
   await persist(wal, { entries: logOf(1, 1, 2) });
@@ -83,21 +83,21 @@ test('the log may begin behind any position (a snapshot holds the rest)', async 
   expect(restored).toMatchObject({ base: { index: 100, term: 5 }, entries: [entry(101, 5)] });
 });
 
-test('group commit: what arrives while a sync is under way shares the next batch and sync', async () => {
+test('records that arrive during an fsync share the next batch and its fsync', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options());
   const gate = Promise.withResolvers<void>();
   disk.gate = gate.promise;
   const before = disk.syncs;
   const all = [1, 2, 3, 4, 5].map((index) => persist(wal, { entries: [entry(index, 1)] }));
-  expect(disk.syncs - before, 'the next batch waits for the last to be synced').toBe(1);
+  expect(disk.syncs - before, 'the next batch waits for the previous fsync').toBe(1);
   gate.resolve();
   await Promise.all(all);
   expect(disk.syncs - before).toBe(2);
   expect(wal.batches).toBe(3);
 });
 
-test('nothing is called durable before its sync is done, nor after a sync that failed', async () => {
+test('the WAL acknowledges and writes nothing after a failed fsync', async () => {
   const disk = new MemoryDisk();
   const failures: unknown[] = [];
   const { wal } = await Wal.open(disk, options({ onFailure: (error) => failures.push(error) }));
@@ -110,12 +110,12 @@ test('nothing is called durable before its sync is done, nor after a sync that f
   const { syncs } = disk;
   wal.persist({ entries: [entry(3, 1)] }, () => (durable += 1));
   await new Promise(setImmediate);
-  expect(durable, 'a failed sync is final').toBe(0);
-  expect(disk.syncs, 'nothing is written any more').toBe(syncs);
+  expect(durable, 'no write is acknowledged').toBe(0);
+  expect(disk.syncs, 'nothing is written after the failure').toBe(syncs);
   expect(failures).toHaveLength(1);
 });
 
-test('a sync that failed while a batch was on its way ends both: nothing is written or durable after it', async () => {
+test('a failed interval fsync also fails a batch that is in progress', async () => {
   const failures: string[] = [];
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(
@@ -128,7 +128,7 @@ test('a sync that failed while a batch was on its way ends both: nothing is writ
   );
   const before = disk.files.size;
   let isDurable = false;
-  // The kernel tells of an error once: whoever syncs next hears that all is well.
+  // The kernel reports an error only once, so the next fsync succeeds.
   const { promise: rotates, resolve: goOn } = Promise.withResolvers<void>();
   disk.failsNextSync = true;
   const failing = wal.syncNow();
@@ -143,7 +143,7 @@ test('a sync that failed while a batch was on its way ends both: nothing is writ
   expect(disk.files.size).toBe(before);
 });
 
-test('fsync=never calls durable what a power failure loses', async () => {
+test('with fsync=never a power failure loses acknowledged entries', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ fsync: 'never' }));
   await persist(wal, { entries: [entry(1, 1)] });
@@ -151,7 +151,7 @@ test('fsync=never calls durable what a power failure loses', async () => {
   expect(restored.entries).toEqual([]);
 });
 
-test('fsync=interval keeps what was synced, across segments', async () => {
+test('with fsync=interval synced entries survive a crash, across segments', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ fsync: 'interval', segmentBytesMax: 200 }));
   for (let i = 1; i <= 20; i++) {
@@ -163,7 +163,7 @@ test('fsync=interval keeps what was synced, across segments', async () => {
   expect(restored.entries).toHaveLength(20);
 });
 
-test('the name of a segment that is begun while another one’s is synced is synced as well', async () => {
+test('a segment created during a directory sync gets its own directory sync', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ fsync: 'interval', segmentBytesMax: 1 }));
   await persist(wal, { entries: [entry(1, 1)] });
@@ -171,7 +171,7 @@ test('the name of a segment that is begun while another one’s is synced is syn
   const { promise: isSynced, resolve: goOn } = Promise.withResolvers<void>();
   const { promise: isBegun, resolve: begin } = Promise.withResolvers<void>();
   disk.syncDirectory = async () => {
-    // What is there when it begins.
+    // The sync covers only the files that exist when it starts.
     await sync();
     begin();
     await isSynced;
@@ -187,7 +187,7 @@ test('the name of a segment that is begun while another one’s is synced is syn
   expect(restored.entries).toHaveLength(2);
 });
 
-test('any torn tail is left behind, and the log goes on without it', async () => {
+test('WAL recovery discards a torn tail of any length and continues writing', async () => {
   await fc.assert(
     fc.asyncProperty(fc.nat(), fc.integer({ min: 1, max: 40 }), async (cut, size) => {
       const disk = new MemoryDisk();
@@ -208,7 +208,7 @@ test('any torn tail is left behind, and the log goes on without it', async () =>
   );
 });
 
-test('a damaged bit with a valid later batch behind it is refused, wherever it is', async () => {
+test('WAL recovery fails on any flipped bit that is followed by an intact batch', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options());
   for (let i = 1; i <= 5; i++) await persist(wal, { entries: [entry(i, 1, 20)] });
@@ -219,11 +219,11 @@ test('a damaged bit with a valid later batch behind it is refused, wherever it i
     const damaged = disk.afterCrash();
     damaged.damage(FIRST, random.integer(0, Math.floor(size - lastBatch * 1.5)));
     await expect(Wal.open(damaged, options())).rejects.toThrow(WalDamage);
-    await expect(Wal.open(damaged, options())).rejects.toThrow(/later batch \d+ is whole/);
+    await expect(Wal.open(damaged, options())).rejects.toThrow(/later batch \d+ /);
   }
 });
 
-test('a missing segment is refused; segments follow each other', async () => {
+test('WAL recovery fails if any segment but the last is missing', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 200 }));
   for (let i = 1; i <= 20; i++) await persist(wal, { entries: [entry(i, 1, 50)] });
@@ -240,17 +240,17 @@ test('a missing segment is refused; segments follow each other', async () => {
   }
 });
 
-test('the batch that is missing is named, also where it held the first entry alone', async () => {
+test('WAL recovery names a missing batch even if it held only the first entry', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 1 }));
   for (let index = 1; index <= 3; index++) await persist(wal, { entries: [entry(index, 1)] });
   await disk.remove(segmentName(2));
   await expect(Wal.open(disk, options())).rejects.toThrow(
-    /^batch 2 is damaged or missing, but the later batch 3 is whole/,
+    /^batch 2 .* later batch 3 /,
   );
 });
 
-test('a segment that was begun and holds nothing whole is gone after a start', async () => {
+test('WAL recovery removes a segment that contains no intact batch', async () => {
   const disk = new MemoryDisk();
   const written: unknown[] = [];
   const onWritten = (...batch: unknown[]): void => void written.push(batch);
@@ -261,7 +261,7 @@ test('a segment that was begun and holds nothing whole is gone after a start', a
   expect([...disk.files.keys()]).toEqual([FIRST]);
 });
 
-test('an old batch in a recycled file does not come back', async () => {
+test('WAL recovery ignores an old batch in a recycled file', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options());
   await persist(wal, { entries: [entry(1, 1)] });
@@ -275,7 +275,7 @@ test('an old batch in a recycled file does not come back', async () => {
   expect(tornBytes).toBeGreaterThan(0);
 });
 
-test('what a killed process left in the page cache is synced before it is relied on', async () => {
+test('WAL recovery syncs the data that a killed process left in the page cache', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ fsync: 'never' }));
   await persist(wal, { entries: [entry(1, 1)] });
@@ -286,7 +286,7 @@ test('what a killed process left in the page cache is synced before it is relied
   expect(restored.entries).toEqual([entry(1, 1), entry(2, 1), entry(3, 1)]);
 });
 
-test('a log of version 1 is synced as well, and goes on in the present one', async () => {
+test('WAL recovery syncs a version 1 log and continues it in the current format', async () => {
   const disk = new MemoryDisk();
   const identity = { clusterId: 'c', node: n1 };
   for (const index of [1, 2]) {
@@ -308,20 +308,20 @@ test('a log of version 1 is synced as well, and goes on in the present one', asy
   expect(restored.entries).toEqual([entry(1, 1), entry(2, 1), entry(3, 1)]);
 });
 
-test('what was not synced is written anew: no sync may ever have written it (Rebello et al. 2020)', async () => {
+test('WAL recovery copies unsynced batches to a new file instead of trusting fsync (Rebello et al. 2020)', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ fsync: 'never' }));
   await persist(wal, { entries: [entry(1, 1)] });
   await persist(wal, { entries: [entry(2, 1)] });
   const sync = disk.sync.bind(disk);
-  // The kernel takes its pages for clean, since it told of the error once.
+  // After reporting an error once, the kernel treats the file's pages as clean.
   disk.sync = async (name) => (name === FIRST ? undefined : sync(name));
   await Wal.open(disk, options());
   const { restored } = await Wal.open(disk.afterCrash(), options());
   expect(restored.entries).toEqual([entry(1, 1), entry(2, 1)]);
 });
 
-test('random writes, crashes and torn tails: all that was durable is there, in order', async () => {
+test('all durable entries survive random crashes with torn tails', async () => {
   for (let seed = 1; seed <= 60; seed++) {
     const random = makeRandom(seed);
     let disk = new MemoryDisk();
@@ -345,23 +345,23 @@ test('random writes, crashes and torn tails: all that was durable is there, in o
   }
 });
 
-test('the next segment is filled with zeros beforehand, and begun when it is whole', async () => {
+test('the WAL preallocates the next segment and switches to it once it is ready', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 2000 }));
   let index = 0;
   while (!disk.files.has(SPARE)) await persist(wal, { entries: [entry(++index, 1, 100)] });
   const written = disk.files.get(FIRST)?.bytes.length ?? 0;
-  expect(written, 'long before this one is full').toBeLessThan(1000);
+  expect(written, 'preallocation starts long before the segment is full').toBeLessThan(1000);
   await persist(wal, { entries: [entry(++index, 1, 100)] });
   expect(disk.files.has(SPARE)).toBe(false);
   const [, second = ''] = [...disk.files.keys()].toSorted();
-  expect(disk.files.get(second)?.bytes, 'a batch takes the place of zeros').toHaveLength(2000);
+  expect(disk.files.get(second)?.bytes, 'a batch overwrites zeros without growing the file').toHaveLength(2000);
   const { restored, tornBytes } = await Wal.open(disk.afterCrash(), options());
   expect(restored.entries).toHaveLength(index);
-  expect(tornBytes, 'zeros are nothing that was interrupted').toBe(0);
+  expect(tornBytes, 'preallocated zeros do not count as torn bytes').toBe(0);
 });
 
-test('what tears in front of zeros is left behind; nothing is called damaged', async () => {
+test('a torn write in a preallocated segment is discarded, not reported as corruption', async () => {
   for (let cut = 1; cut < 120; cut += 7) {
     const disk = new MemoryDisk();
     const { wal } = await Wal.open(disk, options({ segmentBytesMax: 600 }));
@@ -378,7 +378,7 @@ test('what tears in front of zeros is left behind; nothing is called damaged', a
   }
 });
 
-test('a disk on which no segment can be prepared is written to as before', async () => {
+test('the WAL keeps working when preallocation fails', async () => {
   const disk = new MemoryDisk();
   disk.allocate = () => Promise.reject(new Error('ENOSPC'));
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 500 }));
@@ -387,7 +387,7 @@ test('a disk on which no segment can be prepared is written to as before', async
   expect(restored.entries).toHaveLength(20);
 });
 
-test('a segment that was prepared and not begun is gone at the next start', async () => {
+test('WAL recovery removes an unused preallocated segment', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 100_000 }));
   for (let index = 1; index <= 5; index++) {
@@ -399,7 +399,7 @@ test('a segment that was prepared and not begun is gone at the next start', asyn
   expect(disk.files.has(SPARE)).toBe(false);
 });
 
-test('a removed segment that comes back behind a gap does no harm where a snapshot holds the rest (§7)', async () => {
+test('a removed segment that reappears before a gap is harmless if a snapshot covers the gap (§7)', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 60 }));
   for (let index = 1; index <= 3; index++) await persist(wal, { entries: [entry(index, 1)] });
@@ -410,17 +410,17 @@ test('a removed segment that comes back behind a gap does no harm where a snapsh
   wal.removeBehind(logIndex(5));
   while (disk.files.has(segmentName(4))) await new Promise(setImmediate);
   expect(wal.segments).toBeLessThan(segments);
-  // Its removal was lost with a sync that failed, and the page cache has forgotten what it showed.
+  // The removal was lost in a failed sync, and the page cache that showed it is gone.
   disk.append(FIRST, old);
   await disk.sync(FIRST);
   await disk.syncDirectory();
   const crashed = disk.afterCrash();
   const { restored } = await Wal.open(crashed, options());
   expect(restored).toMatchObject({ base: { index: 5, term: 1 }, entries: [entry(6, 1)] });
-  expect(crashed.files.has(FIRST), 'it goes again').toBe(false);
+  expect(crashed.files.has(FIRST), 'the segment is removed again').toBe(false);
 });
 
-test('each segment begins with all that those before it said, so that they can go (§7)', async () => {
+test('each segment head repeats the persistent state, so earlier segments can be removed (§7)', async () => {
   const disk = new MemoryDisk();
   const configuration = makeConfiguration([n1]);
   const removed: string[] = [];
@@ -440,7 +440,7 @@ test('each segment begins with all that those before it said, so that they can g
   await persist(wal, { base: { index: logIndex(2), term: term(2) }, configuration: later });
   wal.removeBehind(logIndex(2));
   while (removed.length < 2) await new Promise(setImmediate);
-  expect(removed, 'the oldest first').toEqual([segmentName(1), segmentName(2)]);
+  expect(removed, 'segments are removed oldest first').toEqual([segmentName(1), segmentName(2)]);
   expect(wal.segments).toBe(2);
   await persist(wal, { entries: [entry(4, 2)] });
   await persist(wal, { entries: [entry(5, 2)] });
@@ -455,24 +455,24 @@ test('each segment begins with all that those before it said, so that they can g
     base: { index: 4, term: 2 },
     entries: [entry(5, 2)],
   });
-  expect(next.isNewcomer, 'nobody has said that it is not').toBe(true);
+  expect(next.isNewcomer, 'the newcomer flag was never cleared').toBe(true);
 });
 
-test('a start writes only what the log does not say yet', async () => {
+test('opening the WAL writes only the records that it lacks', async () => {
   const disk = new MemoryDisk();
   const batchesAt = async (patienceNs?: number): Promise<number> => {
     const more = patienceNs === undefined ? {} : { patienceNs };
     return (await Wal.open(disk, options(more))).wal.batches;
   };
-  expect(await batchesAt(), 'whose it is').toBe(1);
+  expect(await batchesAt(), 'the owner record is written').toBe(1);
   expect(await batchesAt()).toBe(0);
-  expect(await batchesAt(1), 'a greater patience').toBe(1);
+  expect(await batchesAt(1), 'a longer vote refusal period is written').toBe(1);
   expect(await batchesAt(1)).toBe(0);
   expect(await batchesAt(3)).toBe(1);
-  expect(await batchesAt(2), 'somebody may count on the greater one').toBe(0);
+  expect(await batchesAt(2), 'a lease may still rely on the longer period').toBe(0);
 });
 
-test('where a log begins later says nothing of where it ends (§7)', async () => {
+test('moving the log base does not change the last position in a segment head (§7)', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 1 }));
   const base = (index: number): WalRecords => ({ base: { index: logIndex(index), term: term(1) } });
@@ -486,7 +486,7 @@ test('where a log begins later says nothing of where it ends (§7)', async () =>
   expect(restored).toMatchObject({ base: { index: 3, term: 1 }, entries: [entry(4, 1)] });
 });
 
-test('a log that is replaced begins its next segment behind the new base (§7)', async () => {
+test('after the log is replaced, the next segment head continues from the new base (§7)', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 1 }));
   await persist(wal, { entries: logOf(1, 1, 1, 1, 1) });
@@ -498,7 +498,7 @@ test('a log that is replaced begins its next segment behind the new base (§7)',
   expect(restored).toMatchObject({ base: { index: 3, term: 2 }, entries: [entry(4, 2)] });
 });
 
-test('what a cluster begins with is stored with whose log it is, also in a log from before that was', async () => {
+test('the initial configuration is stored once, even in an older WAL that lacks it', async () => {
   const configuration = makeConfiguration([n1, nodeId('n2')]);
   const disk = new MemoryDisk();
   await Wal.open(disk, options());
@@ -509,7 +509,7 @@ test('what a cluster begins with is stored with whose log it is, also in a log f
   expect(restored.configuration).toEqual(configuration);
 });
 
-test('where the log begins is synced before anything goes, also where other writes are not (§7)', async () => {
+test('the log base is synced before segments are removed, even with fsync=never (§7)', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ fsync: 'never', segmentBytesMax: 1 }));
   for (let index = 1; index <= 3; index++) await persist(wal, { entries: [entry(index, 1)] });
@@ -520,7 +520,7 @@ test('where the log begins is synced before anything goes, also where other writ
   expect(restored).toMatchObject({ base: { index: 2, term: 1 }, entries: [entry(3, 1)] });
 });
 
-test('on a disk that failed nothing is removed any more', async () => {
+test('the WAL removes no segment after a disk failure', async () => {
   const disk = new MemoryDisk();
   const failures: unknown[] = [];
   const onFailure = (error: unknown): void => void failures.push(error);
@@ -531,7 +531,7 @@ test('on a disk that failed nothing is removed any more', async () => {
   await Promise.all([wal.syncNow(), wal.syncNow()]);
   const { syncs } = disk;
   await wal.syncNow();
-  expect(disk.syncs, 'a second try would lie').toBe(syncs);
+  expect(disk.syncs, 'a failed fsync is not retried').toBe(syncs);
   const names = [...disk.files.keys()];
   wal.removeBehind(logIndex(2));
   for (let i = 0; i < 9; i++) await new Promise(setImmediate);
@@ -539,15 +539,15 @@ test('on a disk that failed nothing is removed any more', async () => {
   expect(failures).toHaveLength(1);
 });
 
-test('a compaction begins a segment when the present one is half full, or has no head (§7)', async () => {
+test('a compaction starts a new segment if the current one is half full or has no head (§7)', async () => {
   const disk = new MemoryDisk();
-  // Without a sync for each batch no segment is prepared, which would be begun as soon as it is there.
+  // With fsync=never no segment is preallocated, which would cause an early switch.
   const large = options({ segmentBytesMax: 100_000, fsync: 'never' });
   const { wal } = await Wal.open(disk, large);
   const base = (index: number): WalRecords => ({ base: { index: logIndex(index), term: term(1) } });
   await persist(wal, { entries: [entry(1, 1, 100), entry(2, 1, 100), entry(3, 1, 30_000)] });
   await persist(wal, base(1));
-  expect(wal.segments, 'it is short').toBe(1);
+  expect(wal.segments, 'the segment is less than half full').toBe(1);
   await persist(wal, { entries: [entry(4, 1, 30_000)] });
   await persist(wal, { entries: [entry(5, 1, 10)] });
   expect(wal.segments, 'nothing was compacted').toBe(1);
@@ -558,10 +558,10 @@ test('a compaction begins a segment when the present one is half full, or has no
   const again = await Wal.open(disk, large);
   const { segments } = again.wal;
   await persist(again.wal, base(3));
-  expect(again.wal.segments, 'it began with a copy').toBe(segments + 1);
+  expect(again.wal.segments, 'the recovered segment has no head').toBe(segments + 1);
 });
 
-test('segments go one by one, each for good before the next (§7)', async () => {
+test('each segment removal is synced before the next one (§7)', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 1 }));
   for (let index = 1; index <= 3; index++) await persist(wal, { entries: [entry(index, 1)] });
@@ -574,7 +574,7 @@ test('segments go one by one, each for good before the next (§7)', async () => 
   expect(done.slice(0, 4)).toEqual([segmentName(1), 'sync', segmentName(2), 'sync']);
 });
 
-test('a log that does not say whose it is, or what nobody knows, is refused with its place', async () => {
+test('WAL recovery rejects a log without an owner record or with an unknown record kind', async () => {
   const holds = async (write: (writer: ByteWriter) => void): Promise<unknown> => {
     const disk = new MemoryDisk();
     disk.append(FIRST, encodeBatch(1, write));
@@ -582,8 +582,8 @@ test('a log that does not say whose it is, or what nobody knows, is refused with
   };
   await expect(
     holds((writer) => writeRecords(writer, [{ entries: [entry(1, 1)] }])),
-  ).rejects.toThrow(/the log does not say whose it is/);
+  ).rejects.toThrow(/owner/);
   await expect(holds((writer) => void writer.u8(10))).rejects.toThrow(
-    new WalDamage(`${FIRST} at byte 0: record kind 10 is not known`),
+    new WalDamage(`${FIRST} at byte 0: unknown record kind 10`),
   );
 });

@@ -34,69 +34,67 @@ export type { WalIdentity, WalRecords } from './wal-records.ts';
 export const SEGMENT_BYTES_MAX: number = 8 * 1024 * 1024;
 
 /**
- * A compaction begins a new segment when the present one has one part in so many of its size: most of the
- * zeros of a prepared one are used then, and the next one is ready.
+ * A compaction starts a new segment if the current one is at least 1/N full. By then most of its
+ * preallocated zeros are used and the next segment is ready.
  */
 const COMPACTED_SHARE = 2;
 
 /**
- * `always`: durable before it is called durable. `interval`: written, and synced now and then by the
- * owner calling `syncNow`. `never`: left to the operating system. The last two lose acknowledged
- * writes in a power failure.
+ * `always` syncs each batch before acknowledging it. `interval` relies on the owner calling
+ * `syncNow`. `never` leaves it to the OS. The last two lose acknowledged writes in a power failure.
  */
 export type FsyncMode = 'always' | 'interval' | 'never';
 
-/** For `WalOptions.salt`. */
 export function drawSalt(random: Random): number {
   return random.integer(1, 2 ** 21 - 1) * 2 ** 32 + random.integer(0, 2 ** 32 - 1);
 }
 
 export interface WalOptions {
   readonly identity: WalIdentity;
-  /** What a cluster begins with: made durable with the identity, and never looked at again. */
+  /** The initial configuration. It is stored once and ignored on later starts. */
   readonly configuration?: Configuration;
-  /** How long this node will tell leaders that it refuses votes; by default it tells nobody. */
+  /** The vote refusal period that this node will promise to leaders; none by default. */
   readonly patienceNs?: number;
   readonly fsync: FsyncMode;
-  /** Marks the batches of a new log as its own; nobody can guess it. See `Seal`. */
+  /** An unguessable value that marks the batches of a new WAL. See `Seal`. */
   readonly salt: number;
   readonly segmentBytesMax?: number;
-  /** Called once when the disk failed; nothing is written any more. */
+  /** Called once after a disk failure. Nothing is written afterwards. */
   readonly onFailure: (error: unknown) => void;
-  /** Told of each batch as it is written, before it is synced. See `DriverObserver`. */
+  /** Called when a batch has been written but not yet synced. */
   readonly onWritten?: (file: string, end: number, records: readonly WalRecords[]) => void;
-  /** A segment is gone, since a snapshot holds what it held. */
+  /** Called when a segment that a snapshot covers has been removed. */
   readonly onRemoved?: (name: string) => void;
 }
 
-/** What goes to the disk together, and who is told when it is durable. */
+/** The records of one group commit, and the callbacks that wait for it. */
 interface Batch {
   readonly records: WalRecords[];
   readonly done: (() => void)[];
 }
 
-/** What is not synced is done as soon as it is written. */
+/** A write that needs no sync completes immediately. */
 const WRITTEN: Promise<void> = Promise.resolve();
 
 /**
- * The write-ahead log: hard state and entries in numbered, checksummed batches.
+ * The write-ahead log, which stores the hard state and entries in numbered, checksummed batches.
  *
- * Group commit: one batch and one sync for everything that arrived while the last one was under
- * way. SAFETY: a batch says how far the log was synced before it; with `fsync: always` that is all before
- * it. So a valid batch behind a damaged one may mean that synced data was damaged, which is refused; any
- * other tail was never promised to survive a power failure, and may go.
+ * Group commit: all records that arrive during one write share the next batch and its fsync.
+ * SAFETY: each batch records how far the log was synced before it. A valid batch after a corrupt
+ * one can thus prove that synced data was lost, and recovery then fails. Any other invalid tail was
+ * never promised to survive a power failure and is discarded.
  */
 export class Wal {
   readonly #disk: Disk;
   readonly #options: WalOptions;
   #number: number;
   readonly #salt: number;
-  /** All batches up to this one are durable; counted in modes other than `always` only. */
+  /** The number of the last durable batch. Used only in modes other than `always`. */
   #synced: number;
   #segment: string;
   #segmentBytes: number;
   #segmentIsNew: boolean;
-  /** What stands in the log so far: a new segment begins with it. */
+  /** The current persistent state, which is repeated in the head of each new segment. */
   #hardState: HardState;
   #last: LogPosition;
   #configuration: Configuration | undefined;
@@ -104,14 +102,14 @@ export class Wal {
   #patienceNs: number | undefined;
   readonly #segments: Segments;
   #removing: Promise<void> = Promise.resolve();
-  /** It was filled with zeros before it was begun. */
+  /** Whether the current segment was preallocated. */
   #segmentIsPrepared = false;
   readonly #segmentBytesMax: number;
   readonly #spare: SpareSegment;
   #waiting: Batch = { records: [], done: [] };
   #isWriting = false;
   #hasFailed = false;
-  /** Batches written so far, each with at most one sync: what group commit saves shows here. */
+  /** The number of batches written, which shows the effect of group commit. */
   batches = 0;
 
   private constructor(disk: Disk, options: WalOptions, end: LogEnd, stored: StoredWal) {
@@ -134,11 +132,11 @@ export class Wal {
   }
 
   /**
-   * Reads the log, leaves a torn tail behind, and makes durable what it found: it may have been in
-   * the page cache only.
+   * Recovers the WAL: discards a torn tail and makes the rest durable, since it may be only in the
+   * page cache.
    *
-   * @throws WalDamage when synced data is damaged, or the directory belongs to another node; what
-   *   the disk throws, and then another call may follow
+   * @throws WalDamage if synced data is corrupt or belongs to another node; also disk errors, after
+   *   which the call can be retried
    */
   static async open(
     disk: Disk,
@@ -156,9 +154,8 @@ export class Wal {
   }
 
   /**
-   * The second half of `open`: only now the directory is changed, and one that is refused stays as it is.
-   *
-   * @throws what the disk throws
+   * The second half of `open`, and the first to modify the directory, so a rejected one stays
+   * intact.
    */
   static async resume(disk: Disk, options: WalOptions, stored: StoredWal): Promise<Wal> {
     const wal = new Wal(disk, options, await renewTail(disk, stored.log, options.salt), stored);
@@ -167,7 +164,7 @@ export class Wal {
     const first: WalRecords = {
       ...(isNew ? { isNewcomer: true } : {}),
       ...(configuration === undefined ? { configuration: options.configuration } : {}),
-      // SAFETY (thesis §6.4.1): stored before any leader is told.
+      // SAFETY (thesis §6.4.1): a longer period must be durable before it is promised to a leader.
       ...((options.patienceNs ?? 0) > patienceNs ? { patienceNs: options.patienceNs } : {}),
     };
     const isComplete = Object.values(first).every((record) => record === undefined);
@@ -175,7 +172,7 @@ export class Wal {
     return wal;
   }
 
-  /** @param done - called when the records, and all before them, are durable */
+  /** @param done - called when these records and all earlier ones are durable */
   persist(records: WalRecords, done: () => void): void {
     if (this.#hasFailed) return;
     this.#waiting.records.push(records);
@@ -183,27 +180,25 @@ export class Wal {
     if (!this.#isWriting) this.#writeWaiting();
   }
 
-  /** True while something that was handed over is not durable yet. */
+  /** Whether a write is in progress. */
   get isBusy(): boolean {
     return this.#isWriting;
   }
 
   /**
-   * Removes segments of which nothing is needed any more, in the background: all of their entries are at
-   * or before `base`.
+   * Removes, in the background, the segments whose entries are all at or before `base`.
    *
-   * SAFETY (Raft §7): to be called when a snapshot that holds these entries is durable, and so is the
-   * record that says that the log begins behind `base`.
+   * SAFETY (Raft §7): call this only after the snapshot and the record of the new base are durable.
    */
   removeBehind(base: LogIndex): void {
     const run = async (): Promise<void> => {
-      // In modes other than `always` the record may have been written only.
+      // In modes other than `always` the base record may not be synced yet.
       if (this.#options.fsync !== 'always') await this.syncNow();
       for (const name of this.#segments.takeRemovable(base)) {
         if (this.#hasFailed) return;
         await this.#disk.remove(name);
-        // SAFETY: one by one, the oldest first. A crash may undo any removal that is not synced, and a
-        // log with a gap would be taken for damaged.
+        // SAFETY: each removal is synced, oldest first. A crash can undo an unsynced removal, and
+        // the resulting gap would look like corruption.
         await this.#disk.syncDirectory();
         this.#options.onRemoved?.(name);
       }
@@ -211,17 +206,17 @@ export class Wal {
     this.#removing = this.#removing.then(run).catch((error: unknown) => this.#fail(error));
   }
 
-  /** Its node began with an empty directory, and nothing has been stored since that says more. */
+  /** Whether the node started with an empty directory and is still restricted in voting. */
   get isNewcomer(): boolean {
     return this.#isNewcomer;
   }
 
-  /** Segments of the log; for whoever watches its size. */
+  /** The number of segments. */
   get segments(): number {
     return this.#segments.all.length;
   }
 
-  /** For `interval`: syncs what was written. */
+  /** Syncs all writes so far; used by `fsync: 'interval'`. */
   async syncNow(): Promise<void> {
     if (this.#hasFailed) return;
     const last = this.#number - 1;
@@ -241,11 +236,13 @@ export class Wal {
   async #syncName(segment: string, syncing: Promise<void>): Promise<void> {
     await syncing;
     await this.#disk.syncDirectory();
-    // Another one may have been begun meanwhile.
+    // A new segment may have been started in the meantime.
     if (this.#segment === segment) this.#segmentIsNew = false;
   }
 
-  /** Stores what the log does not say yet: it is empty, or older than that, or a setting has changed. */
+  /**
+   * Writes the startup records that the WAL lacks because it is new, is old, or a setting changed.
+   */
   async #begin(isEmpty: boolean, first: WalRecords): Promise<void> {
     this.#append((writer) => {
       if (isEmpty) writeIdentity(writer, this.#options.identity);
@@ -258,10 +255,8 @@ export class Wal {
   }
 
   /**
-   * Writes what waits as one batch, and when it is durable what came meanwhile as the next.
-   *
-   * Callbacks instead of `await`: a batch is on the way of every write, and costs one reaction to one
-   * promise, that of the disk.
+   * Writes the waiting records as one batch. It uses callbacks instead of `await` because this is
+   * the hot path of every write: one batch costs one promise reaction.
    */
   #writeWaiting(): void {
     const batch = this.#waiting;
@@ -274,19 +269,19 @@ export class Wal {
   }
 
   #onWritten(batch: Batch): void {
-    // SAFETY: `syncNow` may have failed meanwhile, and the kernel tells of an error only once.
+    // SAFETY: `syncNow` may have failed in the meantime, and the kernel reports an error only once.
     if (this.#hasFailed) return;
     try {
       for (const done of batch.done) done();
     } catch (error) {
       return this.#fail(error);
     }
-    // SAFETY: the next batch is written only now, when the one before it is synced.
+    // SAFETY: the next batch is written only after the previous one is synced.
     if (this.#waiting.done.length > 0) this.#writeWaiting();
     else this.#isWriting = false;
   }
 
-  /** Never throws: a disk that fails at once fails as one that fails later. */
+  /** Turns synchronous disk errors into rejections. */
   #write(batch: Batch): Promise<void> {
     try {
       return this.#beginsSegment(batch) ? this.#writeNextSegment(batch) : this.#writeBatch(batch);
@@ -296,8 +291,8 @@ export class Wal {
   }
 
   /**
-   * Where the log begins is written to a segment with a head, and one that is not long: so those before it
-   * can go soon, and what a start has to read stays short.
+   * A base record goes to a short segment with a head, so that earlier segments can be removed soon
+   * and recovery has little to read.
    */
   #beginsSegment({ records }: Batch): boolean {
     if (this.#isSegmentDone()) return true;
@@ -305,20 +300,20 @@ export class Wal {
     return !this.#segments.hasHead || this.#segmentBytes >= this.#segmentBytesMax / COMPACTED_SHARE;
   }
 
-  /** A segment without zeros is left as soon as there is one with. */
+  /** A segment that was not preallocated ends as soon as a preallocated one is ready. */
   #isSegmentDone(): boolean {
     if (this.#segmentBytes >= this.#segmentBytesMax) return true;
     return !this.#segmentIsPrepared && this.#spare.isReady;
   }
 
   async #writeNextSegment(batch: Batch): Promise<void> {
-    // SAFETY: the old segment is complete on disk before a batch stands behind it.
+    // SAFETY: the old segment must be durable before a batch is written to the next one.
     await this.#syncSegment();
     this.#synced = this.#number - 1;
     const segment = segmentName(this.#number);
     this.#segmentIsPrepared = this.#spare.isReady;
     if (this.#segmentIsPrepared) await this.#spare.become(segment);
-    // SAFETY: `syncNow` may have failed meanwhile: nothing is written any more.
+    // SAFETY: `syncNow` may have failed in the meantime, after which nothing may be written.
     if (this.#hasFailed) return;
     this.#segment = segment;
     this.#segmentBytes = 0;
@@ -344,7 +339,8 @@ export class Wal {
     this.#segments.wrote(this.#segment, { ...this.#note(batch.records), hasHead });
     this.#options.onWritten?.(this.#segment, this.#segmentBytes, batch.records);
     if (this.#options.fsync === 'always') return this.#syncSegment();
-    // SAFETY: after a power failure everywhere a cluster of newcomers that have entries would elect nobody.
+    // SAFETY: this record is always synced. Otherwise a cluster-wide power failure could leave only
+    // newcomers with non-empty logs, which cannot elect a leader.
     const isSettled = batch.records.some(({ isNewcomer }) => isNewcomer === false);
     return isSettled ? this.#syncSegment() : WRITTEN;
   }
@@ -356,7 +352,7 @@ export class Wal {
     this.#number += 1;
     this.#segmentBytes += bytes.length;
     this.batches += 1;
-    // Without a sync for each batch there is nothing to gain.
+    // Preallocation pays off only when every batch is synced.
     if (this.#options.fsync === 'always') this.#spare.written(bytes.length);
   }
 
@@ -384,7 +380,10 @@ export class Wal {
     return found;
   }
 
-  /** A failed sync is final: the kernel may have dropped the pages, a second try would lie. */
+  /**
+   * A failed fsync is fatal: the kernel may have dropped the pages, so a retry would falsely
+   * succeed.
+   */
   #fail(error: unknown): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
@@ -394,12 +393,12 @@ export class Wal {
   }
 }
 
-/** What a directory holds; nothing was changed to find out. */
+/** The contents of a data directory, read without modifying it. */
 export interface StoredWal {
-  /** All files of the directory. */
+  /** The names of all files in the directory. */
   readonly names: readonly string[];
   readonly restored: Restored;
-  /** Bytes at the end that are no batch: a write that was interrupted. */
+  /** The number of trailing bytes from torn writes. */
   readonly tornBytes: number;
   readonly log: StoredLog;
   readonly contents: WalContents;
@@ -407,10 +406,9 @@ export interface StoredWal {
 }
 
 /**
- * Reads the log of a directory; changes nothing.
+ * Reads and replays the WAL of a directory without modifying it.
  *
- * @throws WalDamage when synced data is damaged, or the directory belongs to another node; what the
- *   disk throws
+ * @throws WalDamage if synced data is corrupt or belongs to another node; also disk errors
  */
 export async function readWal(
   disk: Disk,
@@ -423,22 +421,20 @@ export async function readWal(
   const { names, log } = await readDirectory(disk);
   const contents = new WalContents();
   const segments = new Segments();
-  // A crash may have come when the oldest segments were being removed, one by one: what is left of those
-  // in front of a head went with them.
+  // A crash can interrupt the removal of old segments. Batches before the first head are obsolete.
   const head = log.batches.findIndex(({ payload }) => beginsWithHead(payload));
   for (const [at, batch] of log.batches.entries()) {
     segments.wrote(batch.file.name, at < head ? USELESS : replay(contents, batch));
   }
   if (contents.identity !== undefined) checkIdentity(contents.identity, identity, isOwn);
   else if (log.batches.length > 0) {
-    throw new WalDamage('the first segment is missing: the log does not say whose it is');
+    throw new WalDamage('the first segment is missing: the log has no owner record');
   }
   const { hardState, base, configuration = first, entries, missingUpTo, patienceNs } = contents;
   if (missingUpTo > 0 && log.gap !== undefined) throw new WalDamage(log.gap);
   if (missingUpTo > 0) {
     throw new WalDamage(
-      `the log begins behind entry ${missingUpTo}, and nothing says that a snapshot holds ` +
-        `what was before: segments in front of ${log.batches[0]?.file.name} are missing`,
+      `the log starts after entry ${missingUpTo}, but no snapshot is recorded for the earlier ` + `entries: segments before ${log.batches[0]?.file.name} are missing`,
     );
   }
   return {
@@ -463,7 +459,7 @@ function replay(contents: WalContents, { payload, file, at }: StoredBatch): Repl
   try {
     return contents.replay(payload);
   } catch (cause) {
-    // The checksum was right: this was written so, by another version or by a bug.
+    // The checksum matches, so another version or a bug wrote these bytes.
     if (!(cause instanceof DecodeError)) throw cause;
     throw new WalDamage(`${file.name} at byte ${at}: ${cause.message}`, { cause });
   }

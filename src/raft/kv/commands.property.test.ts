@@ -27,7 +27,7 @@ const result: fc.Arbitrary<Result> = fc.oneof(
   }),
 );
 
-test('a command survives its encoding', () => {
+test('a command round-trips through its encoding', () => {
   fc.assert(
     fc.property(commands(ANYTHING), (command) => {
       expect(decodeCommand(encodeCommand(command))).toEqual(command);
@@ -35,7 +35,7 @@ test('a command survives its encoding', () => {
   );
 });
 
-test('so does one with its stamp, and what an answer holds', () => {
+test('a timestamped command and a result round-trip through their encodings', () => {
   fc.assert(
     fc.property(stamped(ANYTHING), result, (one, its) => {
       expect(decodeStamped(encodeStamped(one))).toEqual(one);
@@ -46,7 +46,7 @@ test('so does one with its stamp, and what an answer holds', () => {
   );
 });
 
-test('an entry from before there were stamps is read, as of time 0', () => {
+test('an entry of the old format without a timestamp decodes with time 0', () => {
   fc.assert(
     fc.property(commands(ANYTHING), (command) => {
       const read = decodeStamped(encodeCommand(command));
@@ -57,7 +57,7 @@ test('an entry from before there were stamps is read, as of time 0', () => {
   expect(decodeStamped(put).command).toEqual({ type: 'put', key: 'k', value: 'v' });
 });
 
-test('damaged commands are refused, never misread beyond their end', () => {
+test('a command that is truncated or has trailing bytes is rejected', () => {
   fc.assert(
     fc.property(stamped(ANYTHING), fc.nat(), (one, cut) => {
       for (const bytes of [encodeStamped(one), encodeCommand(one.command)]) {
@@ -68,7 +68,7 @@ test('damaged commands are refused, never misread beyond their end', () => {
   );
 });
 
-test('any bytes are a command or refused as damaged, at no more cost than their length', () => {
+test('decoding arbitrary bytes returns a command or throws only DecodeError', () => {
   const anyBytes = fc.oneof(
     fc.uint8Array(),
     fc
@@ -89,7 +89,7 @@ test('any bytes are a command or refused as damaged, at no more cost than their 
   );
 });
 
-test('what is nested without end is refused', () => {
+test('decoding rejects an excessively nested value', () => {
   const writer = new ByteWriter();
   for (let depth = 0; depth < 100_000; depth++) writer.u8(6).u32(1);
   expect(() => readDatum(new ByteReader(writer.finish()))).toThrow(DecodeError);

@@ -5,51 +5,51 @@ import { readInteger, readValue, type Value, writeInteger, writeValue } from './
 
 export { readValue, type Value, writeValue } from './value.ts';
 
-/**
- * What the log carries. Values, sets, queues and locks are apart: the same key may name one of each.
- */
+/** A state machine command. Values, sets, queues and locks have separate key spaces. */
 export type Command =
   | { readonly type: 'put'; readonly key: string; readonly value: string }
   | { readonly type: 'delete'; readonly key: string }
-  /** Sets `to` if the value is `from`; a `from` of null wants the key absent, a `to` of null deletes it. */
+  /** Sets the value to `to` if it equals `from`. In both, null means an absent key. */
   | { readonly type: 'cas'; readonly key: string; readonly from: Value; readonly to: Value }
-  /** Of a value that is a decimal integer, or absent, which counts as 0; answers with the sum. */
+  /** Adds to a decimal integer value and returns the sum. An absent key counts as 0. */
   | { readonly type: 'incr'; readonly key: string; readonly by: number }
-  /** At the end of the value; absent counts as empty. Answers with the length, in UTF-16 units. */
+  /** Appends to the value and returns its length in UTF-16 units. An absent key counts as empty. */
   | { readonly type: 'append'; readonly key: string; readonly value: string }
   | Transaction
-  /** Applied where it was not inside. */
+  /** Not applied if the set already contains the element. */
   | { readonly type: 'set-add'; readonly key: string; readonly element: string }
-  /** Applied where it was inside. */
+  /** Not applied if the set does not contain the element. */
   | { readonly type: 'set-remove'; readonly key: string; readonly element: string }
   | { readonly type: 'enqueue'; readonly key: string; readonly element: string }
-  /** Answers with the oldest element; null, and not applied, where there is none. */
+  /** Returns the oldest element. On an empty queue it returns null and is not applied. */
   | { readonly type: 'dequeue'; readonly key: string }
-  /** Answers with a fencing token greater than all before; null, and not applied, where it is held. */
+  /**
+   * Returns a new, higher fencing token. If the lock is held it returns null and is not applied.
+   */
   | {
       readonly type: 'acquire';
       readonly key: string;
-      /** For people who ask who holds it; it opens nothing. */
+      /** A label shown to readers of the lock. It grants no rights. */
       readonly owner: string;
       readonly ttlMs: number;
     }
-  /** Holds the lock for `ttlMs` from now on; not applied unless the token holds it. */
+  /** Resets the lock's TTL. Not applied unless `token` holds the lock. */
   | {
       readonly type: 'renew';
       readonly key: string;
       readonly token: number;
       readonly ttlMs: number;
     }
-  /** Not applied unless the token holds it. */
+  /** Not applied unless `token` holds the lock. */
   | { readonly type: 'release'; readonly key: string; readonly token: number }
-  /** Answers with the session's id. It ends when nothing is heard of it for `expiryMs`. */
+  /** Returns the session id. The session expires after `expiryMs` without activity. */
   | { readonly type: 'open-session'; readonly expiryMs: number }
-  /** A sign of life; not applied where the session is over. */
+  /** A keep-alive. Not applied if the session has expired. */
   | { readonly type: 'keep-session'; readonly id: number }
-  /** Not applied where the session is over. */
+  /** Not applied if the session has expired. */
   | { readonly type: 'close-session'; readonly id: number };
 
-/** The numbers of the encoding: only ever add to the end. */
+/** The position in this list is the encoded type, so only append to it. */
 const TYPES = [
   'put',
   'delete',
@@ -71,13 +71,12 @@ const TYPES = [
 
 const writer = ByteWriter.shared();
 
-/** The bytes are the caller's for good. */
+/** The caller owns the returned bytes. */
 export function encodeCommand(command: Command): Uint8Array {
   writeCommand(writer.begin(), command);
   return writer.take();
 }
 
-/** @throws DecodeError */
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes);
   const command = readCommand(reader);
@@ -133,10 +132,9 @@ export function writeCommand(to: ByteWriter, command: Command): void {
   }
 }
 
-/** @throws DecodeError */
 export function readCommand(reader: ByteReader): Command {
   const type = TYPES[reader.u8()];
-  if (type === undefined) throw new DecodeError('the command is not known');
+  if (type === undefined) throw new DecodeError('unknown command type');
   switch (type) {
     case 'put':
     case 'append':

@@ -1,11 +1,11 @@
 import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
 
-/** What an answer holds: JSON whose numbers are safe integers. */
+/** A response value: JSON whose numbers are safe integers. */
 export type Datum =
   null | string | boolean | number | readonly Datum[] | { readonly [name: string]: Datum };
 
 const TAG = { null: 0, text: 1, natural: 2, negative: 3, no: 4, yes: 5, list: 6, record: 7 };
-/** Deeper than anything that is written, and far from the end of the stack. */
+/** The nesting limit, which is above that of any real value and prevents a stack overflow. */
 const DEPTH_MAX = 8;
 
 export function writeDatum(writer: ByteWriter, datum: Datum): void {
@@ -24,9 +24,8 @@ export function writeDatum(writer: ByteWriter, datum: Datum): void {
   }
 }
 
-/** @throws DecodeError */
 export function readDatum(reader: ByteReader, depth: number = 0): Datum {
-  if (depth > DEPTH_MAX) throw new DecodeError('a datum is too deep');
+  if (depth > DEPTH_MAX) throw new DecodeError('the value is nested too deeply');
   const tag = reader.u8();
   switch (tag) {
     case TAG.null:
@@ -42,7 +41,7 @@ export function readDatum(reader: ByteReader, depth: number = 0): Datum {
       return tag === TAG.yes;
     case TAG.list: {
       const list: Datum[] = [];
-      // The count is a claim: missing bytes throw before it costs anything.
+      // The count is untrusted, so nothing is preallocated; reading past the end throws.
       for (let left = reader.u32(); left > 0; left--) list.push(readDatum(reader, depth + 1));
       return list;
     }
@@ -54,11 +53,11 @@ export function readDatum(reader: ByteReader, depth: number = 0): Datum {
       return Object.fromEntries(fields);
     }
     default:
-      throw new DecodeError(`${tag} is no kind of datum`);
+      throw new DecodeError(`unknown value tag ${tag}`);
   }
 }
 
-/** About how much memory it takes, in UTF-16 units. */
+/** Returns the approximate size of a value in UTF-16 units. */
 export function unitsOf(datum: Datum): number {
   if (typeof datum === 'string') return datum.length;
   if (typeof datum !== 'object' || datum === null) return 1;

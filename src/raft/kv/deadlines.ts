@@ -1,16 +1,18 @@
 import { orderedNumber, PRESENT, Table } from './table.ts';
 
-/** Things that are cleared away in one go: each costs at most what a session's answers cost. */
+/**
+ * The most expiry checks per command. Each costs at most the removal of one session's responses.
+ */
 const CLEARED_MAX = 4;
 
 /**
- * When to look at what may have expired. It decides nothing: what is past its own deadline is over,
- * cleared away or not. Each command clears away a few, so that none pays for all.
+ * A queue of times at which to garbage-collect locks and sessions. It does not decide expiry: an
+ * object past its deadline is expired even if not yet removed. Each command handles a few items.
  */
 export class Deadlines {
   readonly table: Table<true> = new Table(PRESENT);
 
-  /** @param what - names it; the caller remembers when it will be looked at */
+  /** @param what - identifies the object; the caller must remember `atMs` in order to remove it */
   add(atMs: number, what: string): void {
     this.table.set(orderedNumber(atMs) + what, true);
   }
@@ -20,9 +22,9 @@ export class Deadlines {
   }
 
   /**
-   * Looks at what is due, a few at most.
+   * Checks a bounded number of due items.
    *
-   * @param look - clears it away, or adds it again at a later time
+   * @param check - removes the object, or schedules it again for a later time
    */
   clear(nowMs: number, look: (what: string) => void): void {
     const now = orderedNumber(nowMs);
@@ -38,7 +40,7 @@ export class Deadlines {
   }
 }
 
-/** Times end at 2^53: what a broken clock would put beyond is never over. */
+/** Adds a duration to a time, saturating at the largest safe integer. */
 export function later(nowMs: number, byMs: number): number {
   return Math.min(nowMs + byMs, Number.MAX_SAFE_INTEGER);
 }

@@ -3,12 +3,12 @@ import type { Command } from './commands.ts';
 import { StateMachine } from './state-machine.ts';
 import { decodeStamped, encodeStamped } from './stamped-command.ts';
 
-// Nodes of one version read the logs and the snapshots of those before it.
+// These formats must stay compatible with the logs and snapshots of older versions.
 
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const bytesOf = (hex: string): Uint8Array => Buffer.from(hex, 'hex');
 
-/** As they were written, in the order in which they are applied below. */
+/** Commands with their encodings, in the order in which the state test below applies them. */
 const COMMANDS: readonly [Command, string][] = [
   [{ type: 'put', key: 'k', value: 'ü' }, '81000000020000000000000000016b00000002c3bc'],
   [{ type: 'delete', key: 'gone' }, '8100000002000000000100000004676f6e65'],
@@ -57,20 +57,20 @@ const COMMANDS: readonly [Command, string][] = [
   [{ type: 'close-session', id: 2 ** 40 }, '8100000002000000000f0000010000000000'],
 ];
 
-test.each(COMMANDS)('an entry is this, byte for byte: %j', (command, hex) => {
+test.each(COMMANDS)('a command encodes to its expected bytes: %j', (command, hex) => {
   const stamped = { timeMs: 2 ** 33, acknowledged: 0, command };
   expect(hexOf(encodeStamped(stamped))).toBe(hex);
   expect(decodeStamped(bytesOf(hex))).toEqual(stamped);
 });
 
-test('an entry of a session says what its client has the answers to', () => {
+test('a session command encodes the sequence number that its client has acknowledged', () => {
   const stamped = { timeMs: 7, acknowledged: 5, command: { type: 'dequeue', key: 'q' } } as const;
   const hex = '8200000000000000070000000000000005090000000171';
   expect(hexOf(encodeStamped(stamped))).toBe(hex);
   expect(decodeStamped(bytesOf(hex))).toEqual(stamped);
 });
 
-/** The state after these commands and two writes of session 16, one of which it refused. */
+/** The state after these commands and two writes of session 16, one of which was rejected. */
 const STATE =
   '000100000000000007d001000000016b0000000376777901000000016e0000000130020000000173' +
   '000000000000000100000000000000020300000004313a7366040000000171000000000000000100' +
@@ -82,7 +82,7 @@ const STATE =
   '177468652076616c7565206973206e6f20696e7465676572090000000d3030303030303030346e30' +
   '6c6c09000000173030303030303031623276733030303030303030303067ff000000000000000c';
 
-test('a frozen state is this, byte for byte, and is read', () => {
+test('the state machine encodes to its expected bytes and is restored from them', () => {
   const machine = new StateMachine();
   for (const [i, [command]] of COMMANDS.entries()) {
     const data = encodeStamped({ timeMs: 1000 + i, acknowledged: 0, command });
@@ -109,7 +109,7 @@ test('a frozen state is this, byte for byte, and is read', () => {
     command: { type: 'delete', key: 'n' },
   });
   const client = { id: 16, sequence: 3 };
-  expect(restored.apply({ index: 21, data: again, client }), 'the first answer').toMatchObject({
+  expect(restored.apply({ index: 21, data: again, client }), 'the cached response is returned').toMatchObject({
     isRepeated: true,
     result: { type: 'done', applied: true, value: 0 },
   });

@@ -2,30 +2,29 @@ import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import type { FrozenRows, Rows } from './table.ts';
 
 /**
- * The state as it was when it was frozen, encoded piece by piece while commands go on being applied
- * (copy on write). The bytes depend on the state alone: not on how the stream is cut, nor on what is
- * applied meanwhile, nor on whether the state was ever restored from such bytes.
+ * A copy-on-write view of the state, encoded in chunks while commands continue to be applied. The
+ * bytes depend only on the state, not on chunk sizes, later commands or an earlier restore.
  */
 export interface FrozenState extends Disposable {
   /**
-   * @returns about `bytesMax` more bytes, in whole rows, at least one; undefined when all were given.
-   *   Costs CPU in proportion to what it returns. The bytes are the caller's for good.
+   * Returns about `bytesMax` more bytes as one or more complete rows, or undefined at the end. The
+   * cost is proportional to the result, which the caller owns.
    */
   next(bytesMax: number): Uint8Array | undefined;
 }
 
 const VERSION = 1;
-/** The last row goes beyond what was asked for: without room for it all would be copied once more. */
+/** Headroom for the row that exceeds `bytesMax`, which avoids growing and copying the buffer. */
 const LAST_ROW_BYTES = 256;
-/** A writer grows; what it begins with must not depend on a wish alone. */
+/** The limit on the initial buffer size, since `bytesMax` may be huge. */
 const CAPACITY_MAX = 1024 * 1024;
-/** The first byte of a row; in between, the number of its table, from 1. */
+/** The tag bytes of the first and last rows. Other rows start with their table number, from 1. */
 const FIRST_ROW = 0;
 const LAST_ROW = 255;
 
-/** @param tables - always the same ones in the same order: their places are their numbers */
+/** @param tables - always in the same order, since the position is the encoded table number */
 export function freeze(timeMs: number, tables: readonly Rows[]): FrozenState {
-  // Frozen now, all of them: they are read later.
+  // All tables are frozen now, although they are read later.
   let frozen: readonly FrozenRows[] | undefined = tables.map((table) => table.freezeRows());
   let [at, rows, isBegun] = [0, 0, false];
   return {
@@ -52,9 +51,9 @@ export function freeze(timeMs: number, tables: readonly Rows[]): FrozenState {
 }
 
 /**
- * Fills tables with the rows of a frozen state, piece by piece.
+ * Fills tables from the chunks of a frozen state.
  *
- * @param tables - empty, the same ones in the same order
+ * @param tables - empty tables in the order that `freeze` was given
  */
 export class Restoring {
   readonly #tables: readonly Rows[];
@@ -67,11 +66,10 @@ export class Restoring {
     this.#tables = tables;
   }
 
-  /** @throws DecodeError */
   push(piece: Uint8Array): void {
     const reader = new ByteReader(piece);
     while (reader.remaining > 0) {
-      if (this.#isWhole) throw new DecodeError('the state goes on behind its end');
+      if (this.#isWhole) throw new DecodeError('unexpected data after the end of the state');
       const kind = reader.u8();
       if (this.#timeMs === undefined) this.#timeMs = readFirst(reader, kind);
       else if (kind === LAST_ROW) this.#readLast(reader);
@@ -79,18 +77,18 @@ export class Restoring {
     }
   }
 
-  /** @returns the log time @throws DecodeError when something is missing */
+  /** Returns the log time. Throws a DecodeError if the state is incomplete. */
   finish(): number {
     if (this.#timeMs === undefined || !this.#isWhole) {
-      throw new DecodeError('the state ends before its end');
+      throw new DecodeError('the state is truncated');
     }
     return this.#timeMs;
   }
 
   #readRow(reader: ByteReader, table: number): void {
     const rows = this.#tables[table - 1];
-    if (rows === undefined) throw new DecodeError(`rows of kind ${table} are not known`);
-    if (table < this.#table) throw new DecodeError('rows of the state are out of order');
+    if (rows === undefined) throw new DecodeError(`unknown table number ${table}`);
+    if (table < this.#table) throw new DecodeError('state rows are out of order');
     this.#table = table;
     this.#rows += 1;
     rows.restoreRow(reader);
@@ -99,14 +97,14 @@ export class Restoring {
   #readLast(reader: ByteReader): void {
     const rows = reader.u53();
     if (rows !== this.#rows)
-      throw new DecodeError(`${this.#rows} rows, where ${rows} were written`);
+      throw new DecodeError(`expected ${rows} state rows, found ${this.#rows}`);
     this.#isWhole = true;
   }
 }
 
 function readFirst(reader: ByteReader, kind: number): number {
-  if (kind !== FIRST_ROW) throw new DecodeError('the state does not begin with its first row');
+  if (kind !== FIRST_ROW) throw new DecodeError('the state has no header row');
   const version = reader.u8();
-  if (version !== VERSION) throw new DecodeError(`version ${version} of the state is not known`);
+  if (version !== VERSION) throw new DecodeError(`unknown state format version ${version}`);
   return reader.u53();
 }

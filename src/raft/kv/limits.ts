@@ -1,27 +1,27 @@
 /**
- * What a client may ask for at most. Those that the state machine looks at itself (the last four)
- * decide results: nodes that differ in them would go apart.
+ * Request limits. The state machine enforces the last four itself, so replicas with different
+ * values would diverge.
  */
 
-/** Bytes of UTF-8; of names of lock owners too. */
+/** The limit for keys and lock owner names, in UTF-8 bytes. */
 export const KEY_BYTES_MAX = 512;
-/** Bytes of UTF-8; of elements of sets and queues too. */
+/** The limit for values and for set and queue elements, in UTF-8 bytes. */
 export const VALUE_BYTES_MAX: number = 256 * 1024;
-/** Compares, and operations in each branch. */
+/** The limit on the comparisons of a transaction, and on the operations in each branch. */
 export const TXN_LENGTH_MAX = 128;
-/** How long a lock or a session may outlive its last sign of life. */
+/** The longest TTL of a lock or a session. */
 export const EXPIRY_MS_MAX: number = 24 * 60 * 60 * 1000;
 
-/** UTF-16 units of a value that grew by appending; counted without looking at its text. */
+/** The limit for a value that grows by appends, in UTF-16 units because these are free to count. */
 export const APPENDED_UNITS_MAX: number = VALUE_BYTES_MAX;
-/** UTF-16 units that one transaction answers with. */
+/** The limit on the size of a transaction's response, in UTF-16 units. */
 export const TXN_ANSWER_UNITS_MAX: number = 1024 * 1024;
-/** A read answers with all of a set at once. */
+/** Sets are limited because a read returns all elements at once. */
 export const SET_MAX: { readonly elements: number; readonly units: number } = {
   elements: 65_536,
   units: 1024 * 1024,
 };
-/** Answers that are kept for the retries of one session. */
+/** The limit on the responses that one session caches for retries. */
 export const SESSION_ANSWERS_MAX: { readonly count: number; readonly units: number } = {
   count: 256,
   units: 1024 * 1024,

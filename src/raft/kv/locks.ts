@@ -7,9 +7,12 @@ import { type RowCodec, Table } from './table.ts';
 interface Lock {
   readonly token: number;
   readonly owner: string;
-  /** It is free from this log time on. */
+  /** The log time at which the lock expires. */
   readonly deadlineMs: number;
-  /** When it is looked at: at its deadline, or at one that was put off since. */
+  /**
+   * The time of the lock's entry in the expiry queue, which a renewal may have left before the
+   * deadline.
+   */
   readonly lookMs: number;
 }
 
@@ -25,12 +28,12 @@ const LOCK: RowCodec<Lock> = {
 };
 
 /**
- * Locks with fencing tokens: the index of the entry that granted it, so that each grant's is greater
- * than all before, of any lock. A lock that expired may still be believed in by its holder; what it
- * protects is safe if it refuses tokens below the greatest it saw.
+ * Locks with fencing tokens. A token is the log index of the grant, so it exceeds all earlier
+ * tokens. A holder may not know that its lock has expired; the protected resource is safe if it
+ * rejects tokens lower than the highest it has seen.
  *
- * Expiry goes by log time, the same on every replica. Where the leader's clock jumps, a lock may
- * expire early (or late), never twice granted with one token.
+ * Expiry uses log time, which is the same on every replica. A clock jump on the leader can make a
+ * lock expire early or late, but never duplicates a token.
  */
 export class Locks {
   readonly table: Table<Lock> = new Table(LOCK);
@@ -42,7 +45,7 @@ export class Locks {
     this.#rules = rules;
   }
 
-  /** @param index - of the entry that asks */
+  /** @param index - the log index of the acquire command */
   acquire(
     key: string,
     lock: { readonly owner: string; readonly ttlMs: number },
@@ -66,7 +69,7 @@ export class Locks {
     const lock = this.#heldBy(key, token, nowMs);
     if (lock === undefined) return NOT_APPLIED;
     const deadlineMs = later(nowMs, ttlMs);
-    // Put off: looked at when it would have ended. Brought forward: sooner.
+    // A later deadline keeps the scheduled expiry check; an earlier one moves it forward.
     const lookMs = Math.min(lock.lookMs, deadlineMs);
     if (lookMs !== lock.lookMs) {
       this.#deadlines.remove(lock.lookMs, nameOf(key));
@@ -84,14 +87,14 @@ export class Locks {
     return APPLIED;
   }
 
-  /** Null where it is free; else who holds it. */
+  /** Returns the holder, or null if the lock is free. */
   read(key: string, nowMs: number): Datum {
     const lock = this.table.get(key);
     if (lock === undefined || lock.deadlineMs <= nowMs) return null;
     return { owner: lock.owner, token: lock.token, leftMs: lock.deadlineMs - nowMs };
   }
 
-  /** @returns whether it was cleared away */
+  /** Removes an expired lock and returns true, or reschedules its check. */
   look(key: string, nowMs: number): boolean {
     const lock = this.table.get(key);
     if (lock === undefined) return false;
@@ -109,7 +112,7 @@ export class Locks {
   }
 }
 
-/** Among the deadlines. */
+/** The prefix of lock names in the expiry queue. */
 export const LOCK_MARK = 'l';
 
 function nameOf(key: string): string {

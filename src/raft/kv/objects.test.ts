@@ -5,7 +5,7 @@ import type { Result } from './result.ts';
 import { encodeStamped } from './stamped-command.ts';
 import { StateMachine } from './state-machine.ts';
 
-/** Applies commands one after the other at a log time. */
+/** Returns a state machine and a function that applies one command at a given log time. */
 function log() {
   const machine = new StateMachine();
   let index = 0;
@@ -20,7 +20,7 @@ const CONFLICT = { type: 'refused', reason: 'conflict' };
 const MISSED = { type: 'done', applied: false, value: null };
 const DONE = { type: 'done', applied: true, value: null };
 
-test('put, delete and cas do what they say; null means absent', () => {
+test('put, delete and cas update a value, with null meaning absent', () => {
   const { machine, apply } = log();
   expect(machine.read('a')).toBeNull();
   expect(apply({ type: 'cas', key: 'a', from: null, to: '1' })).toEqual(DONE);
@@ -36,7 +36,7 @@ test('put, delete and cas do what they say; null means absent', () => {
 });
 
 test.each(['x', '', ' 1', '1 ', '01', '-0', '1.0', '1e3', '0x1', '9007199254740992', 'NaN'])(
-  'nothing is added to "%s", which is no integer as incr writes them',
+  'incr rejects the value "%s", which is not a canonical safe integer',
   (value) => {
     const { machine, apply } = log();
     apply({ type: 'put', key: 'n', value });
@@ -45,7 +45,7 @@ test.each(['x', '', ' 1', '1 ', '01', '-0', '1.0', '1e3', '0x1', '90071992547409
   },
 );
 
-test('a sum beyond the safe integers is refused, and nothing wraps', () => {
+test('incr rejects a sum outside the safe integer range', () => {
   const { machine, apply } = log();
   const { MAX_SAFE_INTEGER: max } = Number;
   expect(apply({ type: 'incr', key: 'n', by: max })).toMatchObject({ value: max });
@@ -55,7 +55,7 @@ test('a sum beyond the safe integers is refused, and nothing wraps', () => {
   expect(apply({ type: 'incr', key: 'm', by: -1 })).toMatchObject(CONFLICT);
 });
 
-test('what is appended stays within the limit, or is not appended', () => {
+test('append is rejected if the value would exceed the size limit', () => {
   const { machine, apply } = log();
   const half = 'é'.repeat(APPENDED_UNITS_MAX / 2);
   expect(apply({ type: 'append', key: 'k', value: half })).toMatchObject({ value: half.length });
@@ -64,7 +64,7 @@ test('what is appended stays within the limit, or is not appended', () => {
   expect(machine.read('k')).toBe(half + half);
 });
 
-test('a transaction does one branch, all at one index, each operation seeing those before', () => {
+test('a transaction runs one branch atomically, and each operation sees the earlier ones', () => {
   const { machine, apply } = log();
   const txn = {
     type: 'txn',
@@ -85,10 +85,10 @@ test('a transaction does one branch, all at one index, each operation seeing tho
   const first = [null, 7, '7', 1, null, null];
   expect(apply(txn)).toEqual({ type: 'done', applied: true, value: first });
   expect(machine.read('a')).toBeNull();
-  expect(apply(txn), 'b is x now').toEqual({ type: 'done', applied: false, value: ['x'] });
+  expect(apply(txn), 'the comparison on b now fails').toEqual({ type: 'done', applied: false, value: ['x'] });
 });
 
-test('a transaction of which one operation is refused does nothing at all', () => {
+test('a transaction has no effect if one of its operations is rejected', () => {
   const { machine, apply } = log();
   apply({ type: 'put', key: 'word', value: 'x' });
   const success = [
@@ -101,7 +101,7 @@ test('a transaction of which one operation is refused does nothing at all', () =
   expect([machine.read('a'), machine.read('word')]).toEqual([null, 'x']);
 });
 
-test('a transaction that would answer with too much is refused', () => {
+test('a transaction is rejected if its response would be too large', () => {
   const { apply } = log();
   apply({ type: 'put', key: 'k', value: 'x'.repeat(TXN_ANSWER_UNITS_MAX / 2) });
   const get = { type: 'get', key: 'k' } as const;
@@ -115,24 +115,24 @@ test('a transaction that would answer with too much is refused', () => {
   expect(apply(txn(get, get, get))).toMatchObject(CONFLICT);
 });
 
-test('an element is in a set once; a read has all of them in order; a full set takes no more', () => {
+test('a set has no duplicates, is read in sorted order, and rejects additions when full', () => {
   const { machine, apply } = log();
   const add = (element: string) => apply({ type: 'set-add', key: 's', element });
   for (const element of ['b', 'a', '']) expect(add(element)).toEqual(DONE);
   expect(add('a')).toEqual(MISSED);
   expect(machine.read('s', 'set')).toEqual(['', 'a', 'b']);
-  expect(machine.read('', 'set'), 'another set').toEqual([]);
+  expect(machine.read('', 'set'), 'another set is unaffected').toEqual([]);
   expect(apply({ type: 'set-remove', key: 's', element: 'a' })).toEqual(DONE);
   expect(apply({ type: 'set-remove', key: 's', element: 'a' })).toEqual(MISSED);
   expect(add('x'.repeat(SET_MAX.units))).toMatchObject(CONFLICT);
   for (let i = 2; i < SET_MAX.elements; i++) add(String(i));
   expect(add('one more')).toMatchObject(CONFLICT);
-  expect(add('b'), 'it is inside').toEqual(MISSED);
+  expect(add('b'), 'the element is already in the set').toEqual(MISSED);
   apply({ type: 'set-remove', key: 's', element: 'b' });
   expect(add('one more')).toEqual(DONE);
 });
 
-test('first in, first out; an empty queue answers null, and leaves nothing behind', () => {
+test('a queue is FIFO, returns null when empty, and then occupies no rows', () => {
   const { machine, apply } = log();
   const dequeue = (key: string) => apply({ type: 'dequeue', key });
   expect(dequeue('q')).toEqual(MISSED);
@@ -149,20 +149,20 @@ test('first in, first out; an empty queue answers null, and leaves nothing behin
 
 const acquire = (ttlMs: number): Command => ({ type: 'acquire', key: 'l', owner: 'me', ttlMs });
 
-test('a lock is one holder’s until it is released or its time is over by the log', () => {
+test('a lock has one holder until it is released or expires in log time', () => {
   const { machine, apply } = log();
   expect(apply(acquire(100), 10)).toMatchObject({ applied: true, value: 1 });
   expect(machine.read('l', 'lock')).toEqual({ owner: 'me', token: 1, leftMs: 100 });
-  expect(apply(acquire(100), 109), 'its holder cannot either').toEqual(MISSED);
-  expect(apply({ type: 'release', key: 'l', token: 2 }, 109), 'not his token').toEqual(MISSED);
+  expect(apply(acquire(100), 109), 'a lock is not reentrant').toEqual(MISSED);
+  expect(apply({ type: 'release', key: 'l', token: 2 }, 109), 'the token does not hold the lock').toEqual(MISSED);
   expect(apply(acquire(100), 110)).toMatchObject({ applied: true, value: 4 });
-  expect(apply({ type: 'release', key: 'l', token: 1 }, 111), 'too late').toEqual(MISSED);
+  expect(apply({ type: 'release', key: 'l', token: 1 }, 111), 'the token has expired').toEqual(MISSED);
   expect(apply({ type: 'release', key: 'l', token: 4 }, 111)).toEqual(DONE);
   expect(machine.read('l', 'lock')).toBeNull();
   expect(apply(acquire(1), 111)).toMatchObject({ value: 7 });
 });
 
-test('a renewal counts from now, longer or shorter; what is over cannot be renewed', () => {
+test('a renewal resets the TTL to a longer or shorter time, and an expired lock cannot be renewed', () => {
   const { machine, apply } = log();
   const renew = (ttlMs: number): Command => ({ type: 'renew', key: 'l', token: 1, ttlMs });
   apply(acquire(100), 0);
@@ -174,7 +174,7 @@ test('a renewal counts from now, longer or shorter; what is over cannot be renew
   expect(apply(acquire(1), 159)).toMatchObject({ applied: true });
 });
 
-test('locks that nobody released are cleared away, those that were renewed are not', () => {
+test('expired locks are garbage-collected, and renewed locks are not', () => {
   const { machine, apply } = log();
   for (const key of ['a', 'b', 'c']) {
     apply({ type: 'acquire', key, owner: '', ttlMs: 100 });
@@ -187,7 +187,7 @@ test('locks that nobody released are cleared away, those that were renewed are n
   expect(machine.size).toBe(0);
 });
 
-test('values, sets, queues and locks of one name are apart', () => {
+test('a value, a set, a queue and a lock with the same key are independent', () => {
   const { machine, apply } = log();
   apply({ type: 'put', key: 'k', value: 'v' });
   apply({ type: 'set-add', key: 'k', element: 'e' });

@@ -2,7 +2,7 @@ import { defined } from '../../lib/assert.ts';
 import { applied, APPLIED, NOT_APPLIED, type Result } from './result.ts';
 import { orderedNumber, type RowCodec, rowsPrefix, Table, TEXT } from './table.ts';
 
-/** Where a queue that is not empty begins, and the place behind its last element. */
+/** The position of the first element of a non-empty queue, and the position after its last. */
 interface QueueEnds {
   readonly head: number;
   readonly tail: number;
@@ -15,7 +15,7 @@ const ENDS: RowCodec<QueueEnds> = {
 
 const EMPTY: QueueEnds = { head: 0, tail: 0 };
 
-/** First in, first out; one row for each element. An empty queue is as one that never was. */
+/** FIFO queues with one row per element. An empty queue has no rows. */
 export class Queues {
   readonly ends: Table<QueueEnds> = new Table(ENDS);
   readonly elements: Table<string> = new Table(TEXT);
@@ -31,7 +31,7 @@ export class Queues {
     const ends = this.ends.get(key);
     if (ends === undefined) return NOT_APPLIED;
     const row = rowOf(key, ends.head);
-    const element = defined(this.elements.get(row), 'a queue has all from its head to its tail');
+    const element = defined(this.elements.get(row), 'a queue must have every element between its head and tail');
     this.elements.delete(row);
     const head = ends.head + 1;
     if (head === ends.tail) this.ends.delete(key);

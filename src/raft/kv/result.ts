@@ -2,20 +2,20 @@ import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.t
 import { type Datum, readDatum, writeDatum } from './datum.ts';
 
 /**
- * Why a command was refused by the state that it found: `conflict`, what it wants cannot be done to
- * what is there; `session`, it belongs to a session that is over, unknown, or past that number.
+ * Why the state machine rejected a command. `conflict`: the command is invalid for the current
+ * value. `session`: the session is expired or unknown, or has discarded that sequence number.
  */
 export type RefusalReason = 'conflict' | 'session';
 
-/** What a command did, the same on every replica. */
+/** The result of a command, which is the same on every replica. */
 export type Result =
   | {
       readonly type: 'done';
-      /** False where the command is for a condition that did not hold; it changed nothing then. */
+      /** False if the command's condition did not hold. */
       readonly applied: boolean;
       readonly value: Datum;
     }
-  /** It changed nothing. */
+  /** The command had no effect. */
   | { readonly type: 'refused'; readonly reason: RefusalReason; readonly error: string };
 
 export const APPLIED: Result = { type: 'done', applied: true, value: null };
@@ -42,13 +42,12 @@ export function writeResult(writer: ByteWriter, result: Result): void {
   }
 }
 
-/** @throws DecodeError */
 export function readResult(reader: ByteReader): Result {
   const form = reader.u8();
   if (form === FORM.refused) {
     return { type: 'refused', reason: readReason(reader), error: reader.text() };
   }
-  if (form > FORM.refused) throw new DecodeError(`${form} is no form of a result`);
+  if (form > FORM.refused) throw new DecodeError(`unknown result type ${form}`);
   return { type: 'done', applied: form === FORM.applied, value: readDatum(reader) };
 }
 
@@ -56,9 +55,8 @@ export function writeReason(writer: ByteWriter, reason: RefusalReason): void {
   writer.u8(REASONS.indexOf(reason));
 }
 
-/** @throws DecodeError */
 export function readReason(reader: ByteReader): RefusalReason {
   const reason = REASONS[reader.u8()];
-  if (reason === undefined) throw new DecodeError('the reason of a refusal is not known');
+  if (reason === undefined) throw new DecodeError('unknown rejection reason');
   return reason;
 }

@@ -8,7 +8,7 @@ import { type Applied, StateMachine } from './state-machine.ts';
 const INCR: Command = { type: 'incr', key: 'n', by: 1 };
 const OVER = { type: 'refused', reason: 'session' };
 
-/** A machine whose entries are given one by one; time stands still unless it is said. */
+/** Applies entries one by one at a log time that the test sets. */
 class Log {
   readonly machine = new StateMachine();
   timeMs = 0;
@@ -37,13 +37,13 @@ function done(value: number): Result {
   return { type: 'done', applied: true, value };
 }
 
-test('a session is known by the index of the entry that opened it (thesis §6.3)', () => {
+test('a session id is the log index of the entry that opened the session (thesis §6.3)', () => {
   const log = new Log();
   expect(log.open()).toBe(1);
   expect(log.open()).toBe(2);
 });
 
-test('a number takes effect once and answers its first answer, however often it comes (thesis §6.3)', () => {
+test('a retried sequence number takes effect once and returns the original response (thesis §6.3)', () => {
   const log = new Log();
   const id = log.open();
   expect(log.apply(INCR, { id, sequence: 1 })).toMatchObject({ result: done(1) });
@@ -55,10 +55,10 @@ test('a number takes effect once and answers its first answer, however often it 
     });
   }
   expect(log.machine.read('n')).toBe('2');
-  expect(log.apply(INCR).result, 'without a session each entry counts').toEqual(done(3));
+  expect(log.apply(INCR).result, 'a command without a session is not deduplicated').toEqual(done(3));
 });
 
-test('a refusal is an answer, too: what became possible since does not happen (thesis §6.3)', () => {
+test('a retry of a rejected write is rejected again, even if it could now succeed (thesis §6.3)', () => {
   const log = new Log();
   const id = log.open();
   log.apply({ type: 'put', key: 'n', value: 'x' });
@@ -68,7 +68,7 @@ test('a refusal is an answer, too: what became possible since does not happen (t
   expect(log.machine.read('n')).toBeNull();
 });
 
-test('several numbers may be in flight, in any order', () => {
+test('a session accepts sequence numbers in any order', () => {
   const log = new Log();
   const id = log.open();
   for (const [i, sequence] of [5, 2, 9, 3].entries()) {
@@ -77,14 +77,14 @@ test('several numbers may be in flight, in any order', () => {
   expect(log.apply(INCR, { id, sequence: 2 }).result).toEqual(done(2));
 });
 
-test('sessions do not share numbers', () => {
+test('each session has its own sequence numbers', () => {
   const log = new Log();
   const [a, b] = [log.open(), log.open()];
   expect(log.apply(INCR, { id: a, sequence: 1 }).result).toEqual(done(1));
   expect(log.apply(INCR, { id: b, sequence: 1 }).result).toEqual(done(2));
 });
 
-test('what the client has the answers to is forgotten, and refused from then on', () => {
+test('a session discards acknowledged responses and rejects their sequence numbers', () => {
   const log = new Log();
   const id = log.open();
   for (const sequence of [1, 2, 3]) log.apply(INCR, { id, sequence });
@@ -96,7 +96,7 @@ test('what the client has the answers to is forgotten, and refused from then on'
   expect(log.machine.read('n')).toBe('4');
 });
 
-test('of a client that acknowledges nothing the newest answers are kept, and no more', () => {
+test('a session without acknowledgements caches only its newest responses', () => {
   const log = new Log();
   const id = log.open();
   const { count } = SESSION_ANSWERS_MAX;
@@ -106,7 +106,7 @@ test('of a client that acknowledges nothing the newest answers are kept, and no 
   expect(log.machine.read('n')).toBe(String(count + 1));
 });
 
-test('large answers count for more: they are kept up to a size, the newest always', () => {
+test('a session evicts cached responses by size but always keeps the newest', () => {
   const log = new Log();
   const id = log.open();
   const value = 'x'.repeat(SESSION_ANSWERS_MAX.units * 0.7);
@@ -118,23 +118,23 @@ test('large answers count for more: they are kept up to a size, the newest alway
   expect(log.apply(INCR, { id, sequence: 2 }).isRepeated).toBe(true);
 });
 
-test('a write of a session that is over is an error and no second write (thesis §6.3)', () => {
+test('a write in an expired session is rejected instead of being applied again (thesis §6.3)', () => {
   const log = new Log();
   const id = log.open(1000);
   log.apply(INCR, { id, sequence: 1 });
   log.timeMs = 999;
-  expect(log.apply(INCR, { id, sequence: 2 }).result, 'a sign of life').toEqual(done(2));
+  expect(log.apply(INCR, { id, sequence: 2 }).result, 'a write refreshes the session').toEqual(done(2));
   log.timeMs = 1998;
-  expect(log.apply(INCR, { id, sequence: 1 }).isRepeated, 'and another').toBe(true);
+  expect(log.apply(INCR, { id, sequence: 1 }).isRepeated, 'a retry refreshes the session too').toBe(true);
   log.timeMs = 2998;
   for (const sequence of [1, 2, 3]) {
     expect(log.apply(INCR, { id, sequence }).result).toMatchObject(OVER);
   }
-  expect(log.apply(INCR, { id: 777, sequence: 1 }).result, 'it never was').toMatchObject(OVER);
+  expect(log.apply(INCR, { id: 777, sequence: 1 }).result, 'the session never existed').toMatchObject(OVER);
   expect(log.machine.read('n')).toBe('2');
 });
 
-test('a session lives on by a sign of life alone, and ends when it is closed', () => {
+test('a keep-alive extends a session, and closing ends it', () => {
   const log = new Log();
   const id = log.open(1000);
   log.timeMs = 900;
@@ -148,7 +148,7 @@ test('a session lives on by a sign of life alone, and ends when it is closed', (
   }
 });
 
-test('time is the latest that any entry told: a leader whose clock is behind takes nothing back', () => {
+test('an entry with an earlier timestamp does not move log time backwards', () => {
   const log = new Log();
   const id = log.open(1000);
   log.timeMs = 5000;
@@ -158,7 +158,7 @@ test('time is the latest that any entry told: a leader whose clock is behind tak
   expect(log.apply(INCR, { id, sequence: 1 }).result).toMatchObject(OVER);
 });
 
-test('a clock that jumps to the end of numbers harms nobody', () => {
+test('sessions and snapshots still work at the largest possible log time', () => {
   const log = new Log();
   log.timeMs = Number.MAX_SAFE_INTEGER;
   const id = log.open(EXPIRY_MS_MAX);
@@ -171,7 +171,7 @@ test('a clock that jumps to the end of numbers harms nobody', () => {
   expect(restoring.finish().timeMs).toBe(Number.MAX_SAFE_INTEGER);
 });
 
-test('sessions that are over are cleared away a few at a time, with all their answers', () => {
+test('expired sessions and their responses are garbage-collected a few per command', () => {
   const log = new Log();
   const ids = Array.from({ length: 10 }, () => log.open(100));
   for (const id of ids) for (let s = 0; s < 5; s++) log.apply(INCR, { id, sequence: s });
@@ -183,5 +183,5 @@ test('sessions that are over are cleared away a few at a time, with all their an
     using frozen = log.machine.freeze();
     return frozen.next(1_000_000)?.length ?? 0;
   })();
-  expect(bytes, 'one value is all that is left').toBeLessThan(50);
+  expect(bytes, 'only one value remains in the state').toBeLessThan(50);
 });

@@ -7,13 +7,16 @@ import { orderedNumber, type RowCodec, Table } from './table.ts';
 
 interface Session {
   readonly expiryMs: number;
-  /** It is over from this log time on. */
+  /** The log time at which the session expires. */
   readonly deadlineMs: number;
-  /** When it is looked at: at its deadline, or at one that was put off since. */
+  /**
+   * The time of the session's entry in the expiry queue, which activity may have left before the
+   * deadline.
+   */
   readonly lookMs: number;
-  /** Answers to numbers below are not kept any more: such a number is refused. */
+  /** Lower sequence numbers are rejected, because their responses were discarded. */
   readonly floor: number;
-  /** Answers that are kept, and about their size. */
+  /** The number of cached responses; `units` is their approximate size. */
   readonly answers: number;
   readonly units: number;
 }
@@ -33,24 +36,23 @@ const SESSION: RowCodec<Session> = {
 
 const RESULT: RowCodec<Result> = { write: writeResult, read: readResult };
 
-/** Which write of which session. */
+/** Identifies a write by its session id and sequence number. */
 export interface SessionWrite {
   readonly id: number;
   readonly sequence: number;
 }
 
 /**
- * Sessions of clients (thesis §6.3): a write that carries a session and a number takes effect once,
- * and every entry with that number answers what the first one did, refusals too.
+ * Client sessions (thesis §6.3). A write with a session and a sequence number takes effect once,
+ * and every retry gets the original response, even a rejection.
  *
- * Several numbers of a session may be in flight, in any order. Answers are kept until the client says
- * that it has them (all below a number), and of those that it says nothing about, the newest ones up
- * to a limit: a number below what is kept is refused and never takes effect. A refusal speaks of that
- * entry alone: an earlier one with its number may have taken effect.
+ * Several sequence numbers may be in flight, in any order. Responses are cached until the client
+ * acknowledges them or a size limit evicts the oldest. A number below the cache is rejected,
+ * although an earlier entry with that number may have taken effect.
  */
 export class Sessions {
   readonly table: Table<Session> = new Table(SESSION);
-  /** By session and number. */
+  /** The cached responses, keyed by session id and sequence number. */
   readonly answers: Table<Result> = new Table(RESULT);
   readonly #deadlines: Deadlines;
   readonly #rules: StateRules;
@@ -60,7 +62,7 @@ export class Sessions {
     this.#rules = rules;
   }
 
-  /** @param id - the index of the entry that opens it */
+  /** @param id - the log index of the entry that opens the session */
   open(id: number, expiryMs: number, nowMs: number): Result {
     const deadlineMs = later(nowMs, expiryMs);
     const session = { expiryMs, deadlineMs, lookMs: deadlineMs, floor: 0, answers: 0, units: 0 };
@@ -85,10 +87,10 @@ export class Sessions {
   }
 
   /**
-   * Before a write of a session is applied; a sign of life, whatever comes of it.
+   * Runs before a session write is applied, and refreshes the session's deadline.
    *
-   * @param acknowledged - the client has the answers to all numbers below
-   * @returns the answer, where the write must not be applied; undefined where it must
+   * @param acknowledged - the client has the responses to all lower sequence numbers
+   * @returns the response if the write must not be applied; otherwise undefined
    */
   begin(
     { id, sequence }: SessionWrite,
@@ -109,7 +111,7 @@ export class Sessions {
     return result === undefined ? undefined : { result, isRepeated: true };
   }
 
-  /** After a write of a session was applied. */
+  /** Caches the result of a session write. */
   end({ id, sequence }: SessionWrite, result: Result): void {
     const session = this.table.get(orderedNumber(id));
     // A write may have closed its own session.
@@ -123,7 +125,7 @@ export class Sessions {
     return this.table.size;
   }
 
-  /** @returns whether it was cleared away */
+  /** Removes an expired session and returns true, or reschedules its check. */
   look(id: number, nowMs: number): boolean {
     const session = this.table.get(orderedNumber(id));
     if (session === undefined) return false;
@@ -158,7 +160,7 @@ export class Sessions {
     return kept;
   }
 
-  /** Keeps the newest answer, however large. */
+  /** Evicts the oldest responses until the limits hold. The newest is kept, however large. */
   #dropMost(id: number, session: Session): void {
     let kept = session;
     const { count, units } = SESSION_ANSWERS_MAX;
@@ -179,7 +181,7 @@ export class Sessions {
     };
   }
 
-  /** The answer to the lowest number. */
+  /** Returns the cached response with the lowest sequence number. */
   #first(id: number): Kept | undefined {
     const prefix = orderedNumber(id);
     const rows = this.answers.cursor(prefix);
@@ -202,14 +204,14 @@ interface Kept {
   readonly result: Result;
 }
 
-/** Among the deadlines. */
+/** The prefix of session names in the expiry queue. */
 export const SESSION_MARK = 's';
 
 function nameOf(id: number): string {
   return SESSION_MARK + orderedNumber(id);
 }
 
-/** @param name - as it stands among the deadlines, without its mark */
+/** Parses a session id from its name in the expiry queue, without the prefix. */
 export function sessionOf(name: string): number {
   return Number.parseInt(name, 36);
 }
@@ -222,7 +224,7 @@ function refused(error: string): { readonly result: Result; readonly isRepeated:
   return { result: { type: 'refused', reason: 'session', error }, isRepeated: false };
 }
 
-/** About, in UTF-16 units, with what each answer costs beside its value. */
+/** Returns the approximate size of a cached response in UTF-16 units, including overhead. */
 function sizeOf(result: Result): number {
   return 32 + (result.type === 'done' ? unitsOf(result.value) : result.error.length);
 }

@@ -2,7 +2,7 @@ import { SET_MAX } from './limits.ts';
 import { APPLIED, conflict, NOT_APPLIED, type Result } from './result.ts';
 import { PRESENT, type RowCodec, rowsPrefix, Table } from './table.ts';
 
-/** How large a set is that is not empty. */
+/** The size of a non-empty set. */
 interface SetSize {
   readonly elements: number;
   readonly units: number;
@@ -15,7 +15,7 @@ const SIZE: RowCodec<SetSize> = {
 
 const EMPTY: SetSize = { elements: 0, units: 0 };
 
-/** Sets by key; one row for each element. An empty set is as one that never was. */
+/** Sets with one row per element. An empty set has no rows. */
 export class Sets {
   readonly sizes: Table<SetSize> = new Table(SIZE);
   readonly elements: Table<true> = new Table(PRESENT);
@@ -38,7 +38,7 @@ export class Sets {
     return APPLIED;
   }
 
-  /** In the order of the elements' UTF-16 units. */
+  /** Returns the elements in UTF-16 code unit order. */
   read(key: string): readonly string[] {
     const elements: string[] = [];
     const prefix = rowsPrefix(key);

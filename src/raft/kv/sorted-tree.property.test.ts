@@ -13,7 +13,7 @@ function rowsOf(cursor: Cursor<number>, max = Infinity): Rows {
 const sorted = (map: ReadonlyMap<string, number>): Rows =>
   [...map].sort(([a], [b]) => (a < b ? -1 : 1));
 
-/** Keys in order, in reverse, and all over the place; stretches of them written or deleted. */
+/** A run of ascending, descending or scattered keys that are all written or all deleted. */
 const stretch = fc.record({
   isDelete: fc.boolean(),
   from: fc.nat(3000),
@@ -22,7 +22,7 @@ const stretch = fc.record({
 });
 const keyOf = (number: number): string => `${((number % 3000) + 3000) % 3000}`;
 
-test('a tree is a map in the order of its keys, and frozen rows stay as they were', () => {
+test('SortedTree behaves like a sorted Map, and frozen cursors are unaffected by later changes', () => {
   fc.assert(
     fc.property(fc.array(stretch, { maxLength: 30 }), fc.nat(50), (stretches, read) => {
       const tree = new SortedTree<number>();
@@ -37,7 +37,7 @@ test('a tree is a map in the order of its keys, and frozen rows stay as they wer
           const wasThere = isDelete ? tree.delete(key) : tree.set(key, value);
           expect(wasThere).toBe(isDelete ? map.delete(key) : undefined);
           if (!isDelete) map.set(key, value++);
-          // What was frozen is read in bits, while the tree goes on.
+          // The frozen cursors are read incrementally while the tree changes.
           if (i % 50 === 0) for (const f of frozen) f.seen.push(...rowsOf(f.cursor, read));
         }
         expect(tree.size).toBe(map.size);
@@ -57,7 +57,7 @@ test('a tree is a map in the order of its keys, and frozen rows stay as they wer
   );
 });
 
-test('any texts are keys, the empty one and parts of surrogate pairs too', () => {
+test('SortedTree accepts any Unicode string as a key, including the empty string', () => {
   fc.assert(
     fc.property(fc.array(fc.string({ unit: 'binary', maxLength: 5 })), (keys) => {
       const tree = new SortedTree<number>();

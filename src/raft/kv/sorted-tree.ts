@@ -1,12 +1,14 @@
 import { assert, defined } from '../../lib/assert.ts';
 
-/** Rows in a leaf, children of a branch: a change of one row copies at most so many, per level. */
+/**
+ * The most rows per leaf or children per branch, which bounds the copying per level for one change.
+ */
 const FANOUT_MAX = 64;
-/** Neighbours that became small are made one, unless it would soon be split again. */
+/** Small siblings are merged only up to this size, so that they are not split again soon. */
 const MERGED_MAX = 48;
 const SMALL = 16;
 
-/** Who may write into a node. A frozen tree and the live one share nodes that belong to neither. */
+/** Identifies the tree version that may modify a node in place. Freezing replaces the owner. */
 type Owner = object;
 
 interface Leaf<V> {
@@ -19,7 +21,7 @@ interface Leaf<V> {
 interface Branch<V> {
   readonly isLeaf: false;
   readonly owner: Owner;
-  /** No key below `children[i]` is less than `keys[i]`; the first says nothing. */
+  /** `keys[i]` is a lower bound of the keys in `children[i]`. `keys[0]` is unused. */
   readonly keys: string[];
   readonly children: Node<V>[];
 }
@@ -27,11 +29,10 @@ interface Branch<V> {
 type Node<V> = Leaf<V> | Branch<V>;
 
 /**
- * A map from texts to values in the order of the texts (by UTF-16 code units, as `<` has it), which
- * can be frozen at any time at no cost: what was frozen keeps its nodes, and the live tree copies a
- * node before it first changes it (a B+ tree with path copying).
+ * A sorted map with string keys (in UTF-16 code unit order) that can be frozen in constant time. It
+ * is a B+ tree with path copying: the live tree copies a shared node before changing it.
  *
- * The order is the keys' own, so that two replicas iterate alike however they came to their rows.
+ * Iteration order depends only on the keys, so all replicas iterate alike.
  */
 export class SortedTree<V> {
   #owner: Owner = {};
@@ -54,13 +55,13 @@ export class SortedTree<V> {
     this.#root = root;
     const split = this.#put(root, key, value);
     if (split === undefined) return;
-    const keys = ['', defined(split.keys[0], 'half of a node')];
+    const keys = ['', defined(split.keys[0], 'a split node must not be empty')];
     this.#root = { isLeaf: false, owner: this.#owner, keys, children: [root, split] };
   }
 
-  /** @returns whether it was there */
+  /** Returns whether the key was present. */
   delete(key: string): boolean {
-    // What is not there must not cost a copy.
+    // Deleting an absent key must not copy any node.
     if (this.get(key) === undefined) return false;
     let root = this.#own(this.#root);
     this.#remove(root, key);
@@ -70,12 +71,14 @@ export class SortedTree<V> {
     return true;
   }
 
-  /** The rows from the first key that is not less than `from`; void once the tree changes. */
+  /**
+   * Iterates from the first key that is at least `from`. Changing the tree invalidates the cursor.
+   */
   cursor(from: string = ''): Cursor<V> {
     return new Cursor(this.#root, from);
   }
 
-  /** The rows as they are now, whatever happens to the tree from now on. */
+  /** Returns a cursor over the current rows that later changes do not affect. */
   freeze(): Cursor<V> {
     this.#owner = {};
     return new Cursor(this.#root, '');
@@ -96,7 +99,7 @@ export class SortedTree<V> {
     return child;
   }
 
-  /** @returns the upper half of the node, where it had to be split */
+  /** Returns the upper half of the node if it had to be split. */
   #put(node: Node<V>, key: string, value: V): Node<V> | undefined {
     if (node.isLeaf) {
       const at = placeOf(node.keys, key);
@@ -111,7 +114,7 @@ export class SortedTree<V> {
       const at = childOf(node, key);
       const split = this.#put(this.#ownChild(node, at), key, value);
       if (split === undefined) return undefined;
-      insert(node.keys, at + 1, defined(split.keys[0], 'half of a node'));
+      insert(node.keys, at + 1, defined(split.keys[0], 'a split node must not be empty'));
       insert(node.children, at + 1, split);
     }
     return node.keys.length > FANOUT_MAX ? this.#split(node, key) : undefined;
@@ -119,7 +122,7 @@ export class SortedTree<V> {
 
   #split(node: Node<V>, key: string): Node<V> {
     const { length } = node.keys;
-    // Rows that come in order leave full nodes behind.
+    // Sequential inserts split at the end, which leaves full nodes behind.
     const isLast = node.isLeaf && node.keys[length - 1] === key;
     const at = isLast ? length - 1 : length >>> 1;
     const [owner, keys] = [this.#owner, node.keys.splice(at)];
@@ -146,7 +149,7 @@ export class SortedTree<V> {
     else if (node.children.length > 1) this.#merge(node, at);
   }
 
-  /** Makes one of the child and its right neighbour, if they are few together. */
+  /** Merges the child with its right sibling if the result is small enough. */
   #merge(branch: Branch<V>, at: number): void {
     const right = childAt(branch, at + 1);
     if (childAt(branch, at).keys.length + right.keys.length > MERGED_MAX) return;
@@ -155,8 +158,8 @@ export class SortedTree<V> {
       left.keys.push(...right.keys);
       left.values.push(...right.values);
     } else {
-      assert(!left.isLeaf && !right.isLeaf, 'neighbours are of one level');
-      // The first key of a branch says nothing: its parent knows better.
+      assert(!left.isLeaf && !right.isLeaf, 'siblings must be on the same level');
+      // The first key of a branch is unused, so the separator comes from the parent.
       left.keys.push(branch.keys[at + 1] ?? '', ...right.keys.slice(1));
       left.children.push(...right.children);
     }
@@ -165,13 +168,13 @@ export class SortedTree<V> {
   }
 }
 
-/** Goes along rows in their order: `next`, then `key` and `value`. */
+/** Iterates over rows in key order: call `next`, then read `key` and `value`. */
 export class Cursor<V> {
   key = '';
   #value: V | undefined;
   #leaf: Leaf<V>;
   #at: number;
-  /** The branches above, the root first, and which child of each is being read. */
+  /** The path from the root, with the current child index of each branch. */
   readonly #above: { readonly branch: Branch<V>; at: number }[] = [];
 
   constructor(root: Node<V>, from: string) {
@@ -186,10 +189,10 @@ export class Cursor<V> {
   }
 
   get value(): V {
-    return defined(this.#value, 'a row, since `next` said so');
+    return defined(this.#value, '`value` requires a successful call of `next`');
   }
 
-  /** @returns false behind the last row */
+  /** Returns false after the last row. */
   next(): boolean {
     this.#at += 1;
     if (this.#at >= this.#leaf.keys.length && !this.#nextLeaf()) return false;
@@ -198,7 +201,7 @@ export class Cursor<V> {
     return true;
   }
 
-  /** No leaf but a lone root is ever empty. */
+  /** Relies on the invariant that only a root leaf can be empty. */
   #nextLeaf(): boolean {
     let level = this.#above.length - 1;
     for (; level >= 0; level--) {
@@ -224,10 +227,10 @@ export class Cursor<V> {
 }
 
 function childAt<V>(branch: Branch<V>, at: number): Node<V> {
-  return defined(branch.children[at], 'a branch has children');
+  return defined(branch.children[at], 'the child index must be within the branch');
 }
 
-/** Below which child the key stands, or would have to. */
+/** Returns the index of the child whose range contains the key. */
 function childOf({ keys }: Branch<unknown>, key: string): number {
   let low = 1;
   let high = keys.length;
@@ -239,7 +242,7 @@ function childOf({ keys }: Branch<unknown>, key: string): number {
   return low - 1;
 }
 
-/** The first place whose key is not less. */
+/** Returns the index of the first key that is at least `key`. */
 function placeOf(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;

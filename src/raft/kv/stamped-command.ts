@@ -1,28 +1,28 @@
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { type Command, decodeCommand, readCommand, writeCommand } from './commands.ts';
 
-/** What an entry of the log holds: a command, and what its leader and its client say beside it. */
+/** The data of a command entry: the command, its timestamp and the client's acknowledgement. */
 export interface StampedCommand {
   /**
-   * The leader's log time, in milliseconds since the cluster began: as far as the leader knows, and
-   * without the time in which nobody was there to count. Locks and sessions expire by it alone.
+   * The leader's log time in milliseconds since the cluster started, excluding downtime of all
+   * nodes. Locks and sessions expire only by this time.
    */
   readonly timeMs: number;
-  /** The session's client has the answers to all numbers below. */
+  /** The session's client has the responses to all lower sequence numbers. */
   readonly acknowledged: number;
   readonly command: Command;
 }
 
 /**
- * The first byte. A command without a stamp begins with its type, which stays below: entries of
- * before there were stamps are read for ever.
+ * The tag bytes of timestamped commands. Old entries without a timestamp start with their command
+ * type, which is below 0x80, and must stay readable.
  */
 const STAMPED = 0x81;
 const STAMPED_AND_ACKNOWLEDGED = 0x82;
 
 const writer = ByteWriter.shared();
 
-/** The bytes are the caller's for good. */
+/** The caller owns the returned bytes. */
 export function encodeStamped({ timeMs, acknowledged, command }: StampedCommand): Uint8Array {
   if (acknowledged === 0) writer.begin().u8(STAMPED).u53(timeMs);
   else writer.begin().u8(STAMPED_AND_ACKNOWLEDGED).u53(timeMs).u53(acknowledged);
@@ -30,12 +30,11 @@ export function encodeStamped({ timeMs, acknowledged, command }: StampedCommand)
   return writer.take();
 }
 
-/** @throws DecodeError */
 export function decodeStamped(bytes: Uint8Array): StampedCommand {
   const first = bytes[0] ?? 0;
   if (first < 0x80) return { timeMs: 0, acknowledged: 0, command: decodeCommand(bytes) };
   if (first !== STAMPED && first !== STAMPED_AND_ACKNOWLEDGED) {
-    throw new DecodeError(`a command of form ${first} is not known`);
+    throw new DecodeError(`unknown command format ${first}`);
   }
   const reader = new ByteReader(bytes, 1);
   const timeMs = reader.u53();

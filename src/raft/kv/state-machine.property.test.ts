@@ -9,7 +9,7 @@ import { NaiveMachine } from './testing/naive-machine.ts';
 
 const KEYS = ['a', 'b', '1:a', ''] as const;
 
-/** One entry of a log. Times go forward mostly; sessions and tokens are indexes of entries before. */
+/** A generated log entry. Times mostly increase; session ids and tokens are earlier indexes. */
 interface Step extends StampedCommand {
   readonly client: { readonly id: number; readonly sequence: number } | undefined;
 }
@@ -19,7 +19,7 @@ const step: fc.Arbitrary<Step> = fc.record({
   acknowledged: fc.oneof(fc.constant(0), fc.nat(4)),
   command: fc.oneof(
     commands(FEW),
-    // Ids and tokens are what meets least often.
+    // Extra sessions and locks, because random ids and tokens rarely match otherwise.
     fc.record({
       type: fc.constant('open-session' as const),
       expiryMs: fc.integer({ min: 20, max: 90 }),
@@ -70,7 +70,7 @@ function restore(pieces: Iterable<Uint8Array>): StateMachine {
   return restoring.finish();
 }
 
-test('the machine does what a naive one does: answers, reads, expiry, sessions', () => {
+test('the state machine matches a naive reference model in results, reads, expiry and sessions', () => {
   fc.assert(
     fc.property(log, (steps) => {
       const machine = new StateMachine();
@@ -88,7 +88,7 @@ test('the machine does what a naive one does: answers, reads, expiry, sessions',
   );
 });
 
-test('a machine restored from a frozen one goes on as that did when it was frozen', () => {
+test('a state machine restored from a frozen state behaves like the original', () => {
   fc.assert(
     fc.property(log, fc.nat(120), fc.integer({ min: 1, max: 200 }), (steps, at, bytesMax) => {
       const machine = new StateMachine();
@@ -98,24 +98,24 @@ test('a machine restored from a frozen one goes on as that did when it was froze
       const pieces: Uint8Array[] = [];
       const rest = steps.slice(at);
       const results = rest.map((one, i) => {
-        // What was frozen is read in bits, while commands go on.
+        // The frozen state is read incrementally while commands are applied.
         const piece = i % 3 === 0 ? frozen.next(bytesMax) : undefined;
         if (piece !== undefined) pieces.push(piece);
         return apply(machine, at + i + 1, one);
       });
       pieces.push(...piecesOf(frozen, bytesMax));
-      expect(hexOf(pieces), 'neither the cuts nor what was applied meanwhile shows').toBe(expected);
+      expect(hexOf(pieces), 'chunk sizes and later commands do not affect the bytes').toBe(expected);
       const restored = restore(pieces);
       expect(bytesOf(restored)).toBe(expected);
       const again = rest.map((one, i) => apply(restored, at + i + 1, one));
       expect(again).toEqual(results);
-      expect(bytesOf(restored), 'they stay the same from then on').toBe(bytesOf(machine));
+      expect(bytesOf(restored), 'the two state machines stay identical').toBe(bytesOf(machine));
     }),
     { numRuns: 300 },
   );
 });
 
-test('a state that is cut off, damaged in its order or goes on behind its end is refused', () => {
+test('a frozen state that is truncated, reordered or has trailing data is rejected', () => {
   fc.assert(
     fc.property(log, fc.nat(), (steps, cut) => {
       const machine = new StateMachine();
@@ -135,7 +135,7 @@ test('a state that is cut off, damaged in its order or goes on behind its end is
   );
 });
 
-test('freezing and taking a piece cost no walk over the state', () => {
+test('a frozen state is returned in chunks of about the requested size', () => {
   const machine = new StateMachine();
   for (let i = 1; i <= 20_000; i++) {
     apply(machine, i, {
@@ -148,12 +148,12 @@ test('freezing and taking a piece cost no walk over the state', () => {
   using frozen = machine.freeze();
   const sizes = Array.from(piecesOf(frozen, 4096), (piece) => piece.length);
   expect(sizes.length).toBeGreaterThan(50);
-  // Whole rows: at most one row beyond.
+  // A chunk exceeds the limit by at most one row.
   expect(Math.max(...sizes)).toBeLessThan(4096 + 32);
   expect(frozen.next(4096)).toBeUndefined();
 });
 
-test('a frozen state that was disposed of gives nothing more', () => {
+test('a disposed frozen state returns no more chunks', () => {
   const machine = new StateMachine();
   const frozen = machine.freeze();
   frozen[Symbol.dispose]();

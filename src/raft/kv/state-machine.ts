@@ -15,35 +15,35 @@ import { operate, Values } from './values.ts';
 
 export type { FrozenState } from './frozen-state.ts';
 
-/** A command where it stands in the log; the `Entry` of the core is one. */
+/** The part of a log entry that the state machine needs. */
 export interface CommandEntry {
   readonly index: number;
   readonly client?: SessionWrite;
-  /** A `StampedCommand`. */
+  /** An encoded `StampedCommand`. */
   readonly data: Uint8Array;
 }
 
-/** What an entry did, the same on every replica. */
+/** The outcome of applying an entry, which is the same on every replica. */
 export interface Applied {
   readonly result: Result;
-  /** An entry before this one had its session and number: that one's result, and nothing was done. */
+  /** Whether the entry is a retry, which had no effect and returns the original result. */
   readonly isRepeated: boolean;
-  /** Cleared away at this entry, since their time was over. */
+  /** The numbers of expired sessions and locks that were removed at this entry. */
   readonly expired: { readonly sessions: number; readonly locks: number };
 }
 
-/** What can be asked of a key. */
+/** The object types that a read can address. */
 export const READS = ['value', 'set', 'queue', 'lock'] as const;
 export type ReadOf = (typeof READS)[number];
 
 const NOTHING_EXPIRED: Applied['expired'] = { sessions: 0, locks: 0 };
 
 /**
- * The replicated state: the same entries in the same order give the same state everywhere.
+ * The replicated key-value store. The same entries in the same order give the same state.
  *
- * Log time is the greatest that any entry carried, so it never runs backwards; entries alone let it
- * go on. What expires by it may expire early where a leader's clock jumped, and late where there was
- * no leader: sessions and locks are safe without it, and time only bounds how long they are kept.
+ * Log time is the highest timestamp of any applied entry, so it never decreases. Sessions and locks
+ * may expire early after a clock jump, or late while there is no leader. Their safety does not
+ * depend on time, which only bounds how long they are kept.
  */
 export class StateMachine {
   readonly #values = new Values();
@@ -59,7 +59,7 @@ export class StateMachine {
     this.#sessions = new Sessions(this.#deadlines, rules);
   }
 
-  /** @throws DecodeError for an entry that this version cannot know: the state must not go on */
+  /** @throws DecodeError if this version cannot decode the entry; the node must then stop */
   apply({ index, client, data }: CommandEntry): Applied {
     const { timeMs, acknowledged, command } = decodeStamped(data);
     if (timeMs > this.#timeMs) this.#timeMs = timeMs;
@@ -74,7 +74,7 @@ export class StateMachine {
     return { result, isRepeated: false, expired };
   }
 
-  /** A key's value; a set's elements, in order; a queue's length; who holds a lock, by log time. */
+  /** Returns a key's value, a set's sorted elements, a queue's length or a lock's holder. */
   read(key: string, of: ReadOf = 'value'): Datum {
     switch (of) {
       case 'value':
@@ -90,12 +90,12 @@ export class StateMachine {
     }
   }
 
-  /** Milliseconds since the cluster began, as far as entries told. */
+  /** The log time in milliseconds. */
   get timeMs(): number {
     return this.#timeMs;
   }
 
-  /** Rows of every kind. */
+  /** The total number of values, set and queue elements, locks and sessions. */
   get size(): number {
     return (
       this.#values.table.size +
@@ -106,16 +106,16 @@ export class StateMachine {
     );
   }
 
-  /** Takes no time; what is frozen keeps the nodes that change since, until it is disposed. */
+  /** Runs in constant time. The frozen state retains replaced tree nodes until it is disposed. */
   freeze(): FrozenState {
     return freeze(this.#timeMs, this.#tables());
   }
 
-  /** Builds a machine from the pieces of a frozen state, in order, however the stream was cut into rows. */
+  /** Builds a state machine from the chunks of a frozen state, in order and split at any rows. */
   static restoring(rules?: StateRules): {
-    /** Costs CPU in proportion to the piece. @throws DecodeError */
+    /** Takes time proportional to the chunk. Throws a DecodeError for invalid rows. */
     push(piece: Uint8Array): void;
-    /** @throws DecodeError when something is missing */
+    /** @throws DecodeError if the state is incomplete */
     finish(): StateMachine;
   } {
     const machine = new StateMachine(rules);
@@ -129,7 +129,7 @@ export class StateMachine {
     };
   }
 
-  /** Their places are their numbers in the encoding: only ever add to the end. */
+  /** The position in this list is the encoded table number, so only append to it. */
   #tables(): readonly Rows[] {
     return [
       this.#values.table,

@@ -1,8 +1,8 @@
 import type { Result } from './result.ts';
 
 /**
- * What keeps sessions and locks safe, each rule one small function. The state machine takes them as an
- * object, so that the suite can replace one (a *defect*) and show that it finds out what breaks.
+ * The safety rules of sessions and locks as small functions. The state machine receives them as an
+ * object, so that a planted defect can replace one rule.
  */
 export interface StateRules {
   readonly refusesUnknownSession: typeof refusesUnknownSession;
@@ -14,19 +14,22 @@ export interface StateRules {
 }
 
 /**
- * Nobody knows any more whether a write of a session that is over took effect before, so it must not now:
- * the client is told, and has to find out. Thesis §6.3.
+ * A write in an expired session must be rejected, because it is no longer known whether it already
+ * took effect (thesis §6.3).
  */
 export function refusesUnknownSession(): boolean {
   return true;
 }
 
-/** A number that took effect before is answered as it was, and does nothing. Thesis §6.3. */
+/** A retried sequence number gets its original response and has no effect (thesis §6.3). */
 export function keptAnswer(first: Result | undefined): Result | undefined {
   return first;
 }
 
-/** Whether the answers to this number are forgotten: then it must not take effect, perhaps again. Thesis §6.3. */
+/**
+ * Whether the response to this sequence number was discarded, so the write must not be applied
+ * (thesis §6.3).
+ */
 export function isPastNumber(write: {
   readonly sequence: number;
   readonly floor: number;
@@ -34,16 +37,16 @@ export function isPastNumber(write: {
   return write.sequence < write.floor;
 }
 
-/** A lock is granted when nobody holds it, or its time is over by the log's. Chubby (Burrows 2006) §2.8. */
+/** A lock is granted if it is free or has expired in log time (Chubby, Burrows 2006, §2.8). */
 export function mayAcquire(lock: {
-  /** Of who holds it; undefined when nobody does. */
+  /** The current holder's deadline; undefined if the lock is free. */
   readonly deadlineMs: number | undefined;
   readonly nowMs: number;
 }): boolean {
   return lock.deadlineMs === undefined || lock.deadlineMs <= lock.nowMs;
 }
 
-/** Who may renew a lock, or give it back: its holder, for as long as it is. Chubby (Burrows 2006) §2.4. */
+/** Only the holder of an unexpired lock may renew or release it (Chubby, Burrows 2006, §2.4). */
 export function isHolder(lock: {
   readonly token: number;
   readonly asked: number;
@@ -53,17 +56,19 @@ export function isHolder(lock: {
   return lock.token === lock.asked && lock.deadlineMs > lock.nowMs;
 }
 
-/** Greater with each grant, so that what is protected can refuse an older holder. Chubby (Burrows 2006) §2.4. */
+/**
+ * Tokens increase with each grant, so that a resource can reject an older holder (Chubby, §2.4).
+ */
 export function fencingToken(grant: {
-  /** Of the entry that asks. */
+  /** The log index of the acquire command. */
   readonly index: number;
-  /** Of the grant before, while it is remembered. */
+  /** The previous token of this lock, if its row still exists. */
   readonly before: number | undefined;
 }): number {
   return grant.index;
 }
 
-/** Sessions as the thesis has them, and locks with fencing tokens. */
+/** The correct rules, without any planted defect. */
 export const STATE_RULES: StateRules = {
   refusesUnknownSession,
   keptAnswer,

@@ -3,24 +3,23 @@ import { SortedTree } from './sorted-tree.ts';
 
 export interface RowCodec<V> {
   readonly write: (writer: ByteWriter, value: V) => void;
-  /** @throws DecodeError */
   readonly read: (reader: ByteReader) => V;
 }
 
 /** The rows of a table as they were when it was frozen. */
 export interface FrozenRows {
-  /** Writes the next row, behind the number of its kind. @returns false when there is none */
+  /** Writes the next row, prefixed with its table number. Returns false at the end. */
   write(writer: ByteWriter, kind: number): boolean;
 }
 
-/** What the encoding of the state sees of a table, whatever its values are. */
+/** The view of a table that the state encoding needs, independent of the value type. */
 export interface Rows {
   freezeRows(): FrozenRows;
-  /** Reads a row that was written after all that were restored before. @throws DecodeError */
+  /** Restores the next row. Throws a DecodeError unless keys are ascending. */
   restoreRow(reader: ByteReader): void;
 }
 
-/** Rows of one kind. */
+/** A sorted table whose rows can be frozen and restored. */
 export class Table<V> extends SortedTree<V> implements Rows {
   readonly #codec: RowCodec<V>;
   #lastRestored: string | undefined;
@@ -45,7 +44,7 @@ export class Table<V> extends SortedTree<V> implements Rows {
   restoreRow(reader: ByteReader): void {
     const key = reader.text();
     if (this.#lastRestored !== undefined && key <= this.#lastRestored) {
-      throw new DecodeError('rows of the state are out of order');
+      throw new DecodeError('state rows are out of order');
     }
     this.#lastRestored = key;
     this.set(key, this.#codec.read(reader));
@@ -57,15 +56,15 @@ export const TEXT: RowCodec<string> = {
   read: (reader) => reader.text(),
 };
 
-/** For tables whose keys say it all. */
+/** The codec for tables that have only keys. */
 export const PRESENT: RowCodec<true> = { write() {}, read: () => true };
 
-/** As a part of a key: numbers are ordered as texts then. */
+/** Encodes a number for use in a key, so that string order equals numeric order. */
 export function orderedNumber(value: number): string {
   return value.toString(36).padStart(11, '0');
 }
 
-/** Begins the keys of all rows of one object, and of no other's. */
+/** Returns the row key prefix of one object. The length prevents collisions between objects. */
 export function rowsPrefix(key: string): string {
   return `${key.length}:${key}`;
 }

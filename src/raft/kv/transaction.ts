@@ -2,14 +2,14 @@ import { assertNever } from '../../lib/assert.ts';
 import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { readInteger, readValue, type Value, writeInteger, writeValue } from './value.ts';
 
-/** Holds where the value is (or is not) this one; null: absent. */
+/** A transaction condition on a key's value; null means absent. */
 export interface Compare {
   readonly key: string;
   readonly is: '=' | '!=';
   readonly value: Value;
 }
 
-/** What a transaction does; each sees what those before it did. */
+/** An operation in a transaction. It sees the effects of the earlier operations. */
 export type Operation =
   | { readonly type: 'get'; readonly key: string }
   | { readonly type: 'put'; readonly key: string; readonly value: string }
@@ -18,9 +18,9 @@ export type Operation =
   | { readonly type: 'append'; readonly key: string; readonly value: string };
 
 /**
- * Does `success` if all compares hold, else `failure`; applied tells which. All of it happens at one
- * index of the log, or nothing where one of its operations is refused. Answers with a list: what each
- * operation answers on its own, null for a put and a delete.
+ * Runs `success` if all comparisons hold and `failure` otherwise; `applied` reports which. The
+ * branch is atomic and has no effect if an operation is rejected. The result lists each operation's
+ * result.
  */
 export interface Transaction {
   readonly type: 'txn';
@@ -38,7 +38,7 @@ const TYPES = [
   'append',
 ] as const satisfies readonly Operation['type'][];
 
-/** Without the type, which is the command's. */
+/** The caller writes the command type. */
 export function writeTransaction(
   writer: ByteWriter,
   { compares, success, failure }: Transaction,
@@ -51,13 +51,12 @@ export function writeTransaction(
   writeOperations(writer, failure);
 }
 
-/** @throws DecodeError */
 export function readTransaction(reader: ByteReader): Transaction {
   const compares: Compare[] = [];
   for (let left = reader.u32(); left > 0; left--) {
     const key = reader.text();
     const is = RELATIONS[reader.u8()];
-    if (is === undefined) throw new DecodeError('the relation is not known');
+    if (is === undefined) throw new DecodeError('unknown comparison operator');
     compares.push({ key, is, value: readValue(reader) });
   }
   const success = readOperations(reader);
@@ -93,7 +92,7 @@ function readOperations(reader: ByteReader): Operation[] {
 
 function readOperation(reader: ByteReader): Operation {
   const type = TYPES[reader.u8()];
-  if (type === undefined) throw new DecodeError('the operation of a transaction is not known');
+  if (type === undefined) throw new DecodeError('unknown transaction operation');
   const key = reader.text();
   switch (type) {
     case 'get':

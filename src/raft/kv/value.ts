@@ -1,6 +1,6 @@
 import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
 
-/** Values are UTF-8 strings; `null` stands for an absent key. */
+/** A string value; `null` means an absent key. */
 export type Value = string | null;
 
 export function writeValue(writer: ByteWriter, value: Value): void {
@@ -8,23 +8,21 @@ export function writeValue(writer: ByteWriter, value: Value): void {
   else writer.u8(1).text(value);
 }
 
-/** @throws DecodeError */
 export function readValue(reader: ByteReader): Value {
   const flag = reader.u8();
-  if (flag > 1) throw new DecodeError(`${flag} does not tell whether a value is there`);
+  if (flag > 1) throw new DecodeError(`invalid value presence flag ${flag}`);
   return flag === 0 ? null : reader.text();
 }
 
-/** A safe integer of either sign. */
+/** Writes a signed safe integer. */
 export function writeInteger(writer: ByteWriter, value: number): void {
   writer.u8(value < 0 ? 1 : 0).u53(Math.abs(value));
 }
 
-/** @throws DecodeError */
 export function readInteger(reader: ByteReader): number {
   const sign = reader.u8();
-  if (sign > 1) throw new DecodeError(`${sign} is no sign`);
+  if (sign > 1) throw new DecodeError(`invalid sign byte ${sign}`);
   const magnitude = reader.u53();
-  // Never -0, which no text stands for.
+  // Subtraction avoids -0, which has no canonical string form.
   return sign === 0 ? magnitude : 0 - magnitude;
 }

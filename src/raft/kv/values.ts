@@ -6,13 +6,12 @@ import { Table, TEXT } from './table.ts';
 import type { Compare, Operation, Transaction } from './transaction.ts';
 import type { Value } from './value.ts';
 
-/** Reads and writes values: of the table, or of a transaction that may come to nothing. */
+/** Value storage: either the table or the write buffer of a transaction. */
 interface Store {
   read(key: string): Value;
   write(key: string, value: Value): void;
 }
 
-/** Values by key. */
 export class Values implements Store {
   readonly table: Table<string> = new Table(TEXT);
 
@@ -74,7 +73,7 @@ export function operate(store: Store, operation: Operation): Result {
 function increment(store: Store, key: string, by: number): Result {
   const text = store.read(key) ?? '0';
   const number = Number(text);
-  // The text of an integer, as `String` writes it: no spaces, no leading zeros, no -0.
+  // Only canonical integers are accepted: no spaces, no leading zeros, no -0.
   if (!Number.isSafeInteger(number) || String(number) !== text) {
     return conflict('the value is no integer');
   }
@@ -92,7 +91,7 @@ function append(store: Store, key: string, tail: string): Result {
   return applied(length);
 }
 
-/** What a transaction wrote so far, over what is there. */
+/** Buffers the writes of a transaction on top of the stored values. */
 class Draft implements Store {
   readonly #below: Store;
   readonly #written = new Map<string, Value>();

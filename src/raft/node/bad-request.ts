@@ -1,7 +1,7 @@
-/** A request that cannot be meant: refused before anything was done. */
+/** An invalid HTTP request, rejected before it had any effect. */
 export class BadRequest extends Error {
   readonly status: number;
-  /** Methods that the path takes: every 405 tells them (RFC 9110 §15.5.6). */
+  /** The value of the `Allow` header, which every 405 response needs (RFC 9110 §15.5.6). */
   readonly allow: string | undefined;
 
   constructor(status: number, message: string, allow?: string) {
@@ -11,10 +11,10 @@ export class BadRequest extends Error {
   }
 }
 
-/** What a path may take. `HEAD` is taken wherever `GET` is. */
+/** The supported HTTP methods. `HEAD` is allowed wherever `GET` is. */
 export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
 
 export function notForThisPath(method: string, taken: readonly Method[]): BadRequest {
   const allow = taken.map((each) => (each === 'GET' ? 'GET, HEAD' : each)).join(', ');
-  return new BadRequest(405, `${method} is not for this path`, allow);
+  return new BadRequest(405, `method ${method} is not allowed for this path`, allow);
 }

@@ -18,7 +18,6 @@ interface Timer {
   readonly run: () => void;
 }
 
-/** What differs from the usual. */
 export interface TestDriversOptions {
   readonly rules?: Rules;
   readonly config?: Partial<CoreConfig>;
@@ -29,19 +28,21 @@ export interface TestDriversOptions {
   readonly driver?: Pick<DriverOptions, 'batchDelayNs' | 'followers' | 'onRejected'>;
 }
 
-/** Drivers on a clock that jumps to whatever is due next; messages pass in the turn they are sent. */
+/**
+ * A cluster of drivers on a simulated clock that jumps to the next timer. Messages have no delay.
+ */
 export class TestDrivers {
   nowNs = 0;
   readonly disks: Map<NodeId, MemoryDisk> = new Map();
   readonly drivers: Map<NodeId, Driver> = new Map();
   readonly fatal: unknown[] = [];
-  /** Whether what `from` sends to `to` arrives. */
+  /** Decides whether a message is delivered. */
   isOpen: (from: NodeId, to: NodeId) => boolean = () => true;
-  /** Whether `from` is connected to `to` at all: if not, it knows that it did not send. */
+  /** Decides whether a connection exists. Without one, `send` returns false. */
   isConnected: (from: NodeId, to: NodeId) => boolean = () => true;
-  /** Sees every message as it is sent. */
+  /** Observes every message that is sent. */
   tap: (from: NodeId, to: NodeId, bytes: Uint8Array) => void = () => {};
-  /** Lets a message arrive: at once, later, twice, or never. */
+  /** Schedules a message by calling `arrive` now, later, twice or never. */
   route: (from: NodeId, to: NodeId, bytes: Uint8Array, arrive: () => void) => void = (
     _from,
     _to,
@@ -91,7 +92,7 @@ export class TestDrivers {
       changeTimeoutNs: 20_000 * MS,
       rules: this.#options.rules ?? PAPER_RULES,
       random: makeRandom(`${id}/${this.#lives++}`),
-      disk: defined(this.disks.get(id), 'a disk for each'),
+      disk: defined(this.disks.get(id), 'every node must have a disk'),
       network: { send: (to, bytes) => this.#send(id, to, bytes) },
       scheduler: this.#scheduler(id),
       onFatal: (error) => this.fatal.push(error),
@@ -105,12 +106,12 @@ export class TestDrivers {
     this.drivers.set(id, driver);
   }
 
-  /** Loses what was not synced, but for what `survives`. */
+  /** Stops the node and drops its unsynced data, except what `survives` returns. */
   crash(id: NodeId, survives?: (unsynced: Uint8Array) => Uint8Array): void {
     this.driver(id).stop();
     this.drivers.delete(id);
     this.#timers.delete(id);
-    this.disks.set(id, defined(this.disks.get(id), 'a disk for each').afterCrash(survives));
+    this.disks.set(id, defined(this.disks.get(id), 'every node must have a disk').afterCrash(survives));
   }
 
   driver(id: NodeId): Driver {
@@ -126,14 +127,14 @@ export class TestDrivers {
 
   async elect(): Promise<NodeId> {
     await this.runUntil(() => this.leader !== undefined);
-    // Everybody knows, and the term's first entry is committed.
+    // Wait until every node has applied the term's first entry.
     await this.runUntil(() =>
       [...this.drivers.values()].every((driver) => driver.status().lastApplied > 0),
     );
     return defined(this.leader, 'elected');
   }
 
-  /** Undefined while there is no answer within `limitNs` of simulated time. */
+  /** Submits a request and returns its response, or undefined after `limitNs` of simulated time. */
   async ask(
     id: NodeId,
     request: Request,
@@ -151,19 +152,19 @@ export class TestDrivers {
       const tasks = this.#tasks;
       this.#tasks = [];
       for (const task of tasks) task();
-      // Disks answer in microtasks and are as fast as that.
+      // The in-memory disks complete their operations in microtasks.
       await new Promise(setImmediate);
       if (this.#tasks.length > 0) continue;
       if (isDone()) return;
       const next = this.#takeEarliest();
-      if (next === undefined) throw new Error('nothing is due any more');
+      if (next === undefined) throw new Error('the condition cannot become true: no timer is pending');
       this.nowNs = Math.max(this.nowNs, next.atNs);
       next.run();
     }
-    throw new Error('it did not come to that');
+    throw new Error('the condition did not hold within 100,000 rounds');
   }
 
-  /** Calls `run` when so much time has passed. */
+  /** Calls `run` after `ns` of simulated time. */
   after(ns: number, run: () => void): void {
     this.#events.add({ atNs: this.nowNs + ns, run });
   }

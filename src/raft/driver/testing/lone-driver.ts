@@ -11,26 +11,24 @@ import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../peer-
 import type { Answer, Request } from '../requests.ts';
 import { MemoryDisk } from './memory-disk.ts';
 
-/** What differs from the usual. */
 type LoneOptions = Partial<Omit<DriverOptions, 'config'>> & {
   readonly config?: Partial<CoreConfig>;
 };
 
-/** One driver, `n1` of three, whose peers are the test; time passes when the test says so. */
+/** A single driver, `n1` of three, with a manual clock. The test plays its peers. */
 export class LoneDriver {
   nowNs = 0;
   readonly disk: MemoryDisk;
-  /** To whom, and what; a test empties it. */
+  /** The messages sent so far. Tests clear this list. */
   readonly sent: (readonly [to: NodeId, message: PeerMessage])[] = [];
   readonly fatal: unknown[] = [];
   readonly configurations: Configuration[] = [];
-  /** How often what was sent had to leave at once. */
+  /** The number of calls to `Network.flush`. */
   flushes = 0;
-  /** Requests that the next turn finds, as it says. */
+  /** Returns the number of client requests queued for the next turn. */
   waiting: () => number = () => 0;
-  /** Whether messages leave. */
   isConnected = true;
-  /** Whether its peers are as new as itself. */
+  /** Whether the peers can decode `patienceNs`. */
   readsPatience = true;
   #driver: Driver | undefined;
   #tasks: (() => void)[] = [];
@@ -95,10 +93,10 @@ export class LoneDriver {
   }
 
   get driver(): Driver {
-    return defined(this.#driver, 'it has started');
+    return defined(this.#driver, 'the driver must have started');
   }
 
-  /** Turns of the event loop until nothing is left to do now. */
+  /** Runs event loop turns until the driver is idle. */
   async settle(): Promise<void> {
     for (let idle = 0; idle < 3; idle++) {
       const tasks = this.#tasks.splice(0);
@@ -108,7 +106,7 @@ export class LoneDriver {
     }
   }
 
-  /** So much time passes; timers run when they are due. */
+  /** Advances the clock and runs the timers that become due. */
   async pass(ns: number): Promise<void> {
     const until = this.nowNs + ns;
     while (this.#timer !== undefined && this.#timer.atNs <= until) {
@@ -132,7 +130,7 @@ export class LoneDriver {
     await this.receive(from, ...messages.map((message) => ({ type: 'raft', message }) as const));
   }
 
-  /** What was sent to this node since the last look, but for what Raft says. */
+  /** Clears `sent` and returns its non-Raft messages to the given node. */
   told(name: string): readonly PeerMessage[] {
     const all = this.sent
       .splice(0)
@@ -140,7 +138,7 @@ export class LoneDriver {
     return all.filter(({ type }) => type !== 'raft');
   }
 
-  /** Leads term 1, in which n2 has its first entry. */
+  /** Wins term 1 and commits the no-op entry with the acknowledgement of n2. */
   async lead(): Promise<void> {
     await this.pass(ELECTION_NS.maxNs);
     await this.raft('n2', vote(1, true, true));
@@ -149,7 +147,7 @@ export class LoneDriver {
     this.sent.length = 0;
   }
 
-  /** Answers are gathered in the list that is returned. */
+  /** Submits the requests and returns a list that collects their responses. */
   ask(...requests: readonly Request[]): Answer[] {
     const answers: Answer[] = [];
     for (const request of requests) this.driver.submit(request, (answer) => answers.push(answer));

@@ -3,23 +3,22 @@ import type { Disk } from '../ports.ts';
 
 interface File {
   bytes: Uint8Array;
-  /** Where the next append goes; zeros may follow. */
+  /** The offset of the next append. Preallocated zeros may follow. */
   end: number;
-  /** How many of them survive a crash. */
+  /** The number of bytes that survive a crash. */
   synced: number;
-  /** So long the file is after a crash, zeros behind what survives of the rest. */
+  /** The durably preallocated length, to which a crash pads the file with zeros. */
   zeroed: number;
-  /** The name itself survives a crash. */
+  /** Whether the file name survives a crash. */
   isLinked: boolean;
 }
 
-/** A disk in memory that knows what a crash would lose. */
+/** An in-memory disk that tracks which data a power failure would lose. */
 export class MemoryDisk implements Disk {
   readonly files: Map<string, File> = new Map();
   syncs = 0;
-  /** The next sync rejects. */
   failsNextSync = false;
-  /** Syncs wait for this before they complete. */
+  /** Syncs complete only after this promise resolves. */
   gate: Promise<void> = Promise.resolve();
 
   async list(): Promise<readonly string[]> {
@@ -78,9 +77,9 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * What is there after a power failure.
+   * Returns the disk as it would be after a power failure.
    *
-   * @param survives - of a file's unsynced bytes, those that reached the disk all the same
+   * @param survives - selects the unsynced bytes of a file that reached the disk anyway
    */
   afterCrash(survives: (unsynced: Uint8Array) => Uint8Array = () => new Uint8Array(0)): MemoryDisk {
     const disk = new MemoryDisk();
@@ -99,7 +98,7 @@ export class MemoryDisk implements Disk {
   /** Flips one bit. */
   damage(name: string, at: number): void {
     const { bytes } = this.#file(name);
-    bytes[at] = defined(bytes[at], `${name} has a byte ${at}`) ^ 1;
+    bytes[at] = defined(bytes[at], `${name} must have a byte at offset ${at}`) ^ 1;
   }
 
   #open(name: string): File {
@@ -115,6 +114,6 @@ export class MemoryDisk implements Disk {
   }
 
   #file(name: string): File {
-    return defined(this.files.get(name), `there is no file ${name}`);
+    return defined(this.files.get(name), `no such file: ${name}`);
   }
 }

@@ -11,14 +11,14 @@ import { encodeStamped } from '../../kv/stamped-command.ts';
 import { StateMachine } from '../../kv/state-machine.ts';
 import { SnapshotWriter } from '../snapshot-format.ts';
 
-/** In force in all of these snapshots, of cluster `c`. */
+/** The configuration of all test snapshots, which belong to cluster `c`. */
 export const SNAPSHOT_CONFIGURATION: Configuration = makeConfiguration(['n1', 'n2'].map(nodeId));
 
 export function positionAt(index: number, of = 3): LogPosition {
   return { index: logIndex(index), term: term(of) };
 }
 
-/** A state in which `k` is this, written at that log time. */
+/** Returns a state machine in which `k` was set to `value` at the given log time. */
 export function machineWith(value: string, timeMs = 0): StateMachine {
   const machine = new StateMachine();
   const command = { type: 'put', key: 'k', value } as const;
@@ -27,7 +27,7 @@ export function machineWith(value: string, timeMs = 0): StateMachine {
   return machine;
 }
 
-/** The bytes of a whole snapshot of that state. */
+/** Returns the bytes of a snapshot in which `k` has the given value. */
 export function snapshotOf(last: LogPosition, value = 'v', timeMs = 0): Uint8Array {
   using frozen = machineWith(value, timeMs).freeze();
   const writer = new SnapshotWriter();
@@ -39,7 +39,7 @@ export function snapshotOf(last: LogPosition, value = 'v', timeMs = 0): Uint8Arr
   return Uint8Array.from(Buffer.concat([...pieces, writer.end()]));
 }
 
-/** All of it in one message, by a leader of the term of its last entry unless told of another one. */
+/** Returns a complete snapshot in one message, by default from the leader of its last term. */
 export function wholeSnapshot(
   last: LogPosition,
   value?: string,

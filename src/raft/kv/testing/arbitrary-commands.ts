@@ -3,12 +3,12 @@ import type { Command } from '../commands.ts';
 import type { StampedCommand } from '../stamped-command.ts';
 import type { Operation } from '../transaction.ts';
 
-/** Few names and small numbers, so that commands meet; or anything that can be written. */
+/** Generators for command fields: `FEW` makes commands collide, `ANYTHING` covers all encodings. */
 export interface Choices {
   readonly key: fc.Arbitrary<string>;
   readonly value: fc.Arbitrary<string>;
   readonly integer: fc.Arbitrary<number>;
-  /** Tokens, ids, times. */
+  /** Generates tokens, ids and times. */
   readonly natural: fc.Arbitrary<number>;
 }
 

@@ -14,7 +14,7 @@ export interface NaiveSession {
 
 const CONFLICT = 'conflict';
 
-/** What the state machine says it does, with nothing kept back: no sharing, no limits, no clearing. */
+/** A reference model of the state machine, without copy-on-write, limits or garbage collection. */
 export class NaiveMachine {
   values: Map<string, string> = new Map();
   readonly sets: Map<string, Set<string>> = new Map();
@@ -24,7 +24,7 @@ export class NaiveMachine {
   timeMs = 0;
   #index = 0;
 
-  /** @returns the result; of a refusal only its reason */
+  /** Returns the result; a rejection has an empty error message. */
   apply(
     index: number,
     { timeMs, acknowledged, command }: StampedCommand,
