@@ -26,7 +26,7 @@ async function open(
   return { clients, port, url: `http://127.0.0.1:${port}` };
 }
 
-/** Connects, sends that, and gives what came back until the end of the connection. */
+/** Sends raw bytes and returns everything received until the connection closes. */
 async function exchange(port: number, bytes: string): Promise<string> {
   const socket = net.connect(port, '127.0.0.1');
   let received = '';
@@ -46,7 +46,7 @@ test.each([
   [`Basic ${TOKEN}`, 401],
   [`Bearer ${TOKEN}`, 200],
   [`bearer  ${TOKEN}`, 200],
-])('where a token is asked for, "Authorization: %s" is answered %d', async (header, status) => {
+])('a server that requires a token responds to "Authorization: %s" with status %d', async (header, status) => {
   const { url, clients } = await open({ token: new SharedToken(TOKEN) });
   const headers = new Headers(header === undefined ? {} : { authorization: header });
   const response = await fetch(`${url}/kv/a`, { headers });
@@ -57,7 +57,7 @@ test.each([
   );
 });
 
-test('whether the node lives is told without a token, and nothing else', async () => {
+test('only /healthz is served without a token', async () => {
   const { url } = await open({ token: new SharedToken(TOKEN) });
   expect((await fetch(`${url}/healthz`)).status).toBe(200);
   for (const path of ['/metrics', '/config', '/status', '/healthz/../kv/a', '//healthz']) {
@@ -65,7 +65,7 @@ test('whether the node lives is told without a token, and nothing else', async (
   }
 });
 
-test('a request too many is refused at once and for certain; those that wait are served', async () => {
+test('a request beyond maxPendingRequests gets a definite 503, and the pending ones are still served', async () => {
   const waiting: http.ServerResponse[] = [];
   const { url, clients } = await open({ maxPendingRequests: 2 }, (_request, response) => {
     waiting.push(response);
@@ -82,10 +82,10 @@ test('a request too many is refused at once and for certain; those that wait are
 });
 
 test.each([
-  ['nothing at all', ''],
-  ['half a head', 'GET / HTTP/1.1\r\nhost: x\r\n'],
-  ['a head and half a body', 'POST / HTTP/1.1\r\nhost: x\r\ncontent-length: 9\r\n\r\nab'],
-])('who sends %s loses the connection, and others are served', async (_what, bytes) => {
+  ['nothing', ''],
+  ['incomplete headers', 'GET / HTTP/1.1\r\nhost: x\r\n'],
+  ['an incomplete body', 'POST / HTTP/1.1\r\nhost: x\r\ncontent-length: 9\r\n\r\nab'],
+])('a client that sends %s is disconnected while other clients are served', async (_what, bytes) => {
   const { port, url, clients } = await open(
     { headTimeoutMs: 50, requestTimeoutMs: 100 },
     (request, response) => {
@@ -95,7 +95,7 @@ test.each([
     },
   );
   const { headersTimeout, requestTimeout } = clients.server;
-  // Nobody is late yet: on a busy machine that could be who is to be served.
+  // The timeouts are disabled at first, because on a busy machine they could hit the valid client.
   Object.assign(clients.server, { headersTimeout: 0, requestTimeout: 0 });
   const slow = Array.from({ length: 50 }, () => exchange(port, bytes));
   expect((await fetch(url)).status).toBe(200);
@@ -103,7 +103,7 @@ test.each([
   for (const received of await Promise.all(slow)) expect(received).not.toContain('200 OK');
 });
 
-test('connections beyond the limit are closed and counted', async () => {
+test('connections beyond maxClientConnections are closed and counted', async () => {
   const { port, clients } = await open({ maxClientConnections: 3 });
   const sockets = Array.from({ length: 3 }, () => net.connect(port, '127.0.0.1'));
   await Promise.all(sockets.map((socket) => once(socket, 'connect')));
@@ -115,7 +115,7 @@ test('connections beyond the limit are closed and counted', async () => {
 test.each([
   ['NONSENSE\r\n\r\n', /^HTTP\/1.1 400 /],
   [`GET / HTTP/1.1\r\nhost: x\r\nlong: ${'x'.repeat(20_000)}\r\n\r\n`, /^HTTP\/1.1 431 /],
-])('what is no HTTP is answered so, and counted (%#)', async (bytes, answer) => {
+])('a malformed HTTP request gets a definite 4xx response and is counted (%#)', async (bytes, answer) => {
   const { port, clients } = await open();
   const received = await exchange(port, bytes);
   expect(received).toMatch(answer);
@@ -123,14 +123,14 @@ test.each([
   expect(clients.counts.malformed).toBe(1);
 });
 
-test('nonsense behind a request that waits is not taken for its answer', async () => {
+test('malformed bytes after a pending request close the connection without a misleading response', async () => {
   const { port, clients } = await open({}, () => {});
   const head = 'PUT /kv/a HTTP/1.1\r\nhost: x\r\ncontent-length: 0\r\n\r\n';
   expect(await exchange(port, `${head}NONSENSE\r\n\r\n`)).toBe('');
   expect(clients.counts.malformed).toBe(1);
 });
 
-test('who waits for an answer keeps the connection, however long that takes', async () => {
+test('the idle timeout does not close a connection that waits for a response', async () => {
   const asked = Promise.withResolvers<http.ServerResponse>();
   const { url, clients } = await open({}, (_request, response) => asked.resolve(response));
   clients.server.timeout = 20;
@@ -144,7 +144,7 @@ test('who waits for an answer keeps the connection, however long that takes', as
   expect((await answered).status).toBe(200);
 });
 
-test('who does not read its answer loses the connection', async () => {
+test('the idle timeout closes a connection whose client does not read the response', async () => {
   const asked = Promise.withResolvers<http.ServerResponse>();
   const { port, clients } = await open({}, (_request, response) => asked.resolve(response));
   clients.server.timeout = 20;

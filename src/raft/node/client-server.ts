@@ -4,26 +4,26 @@ import type net from 'node:net';
 import { demandCertificate, type TlsIdentity } from './tls-identity.ts';
 import type { SharedToken } from './token.ts';
 
-/** What clients may not do, and how much of the rest. */
+/** Authentication and limits for client connections. */
 export interface ClientServerOptions {
   /** Clients must present it as `Authorization: Bearer TOKEN`. */
   readonly token?: SharedToken | undefined;
-  /** Clients must have a certificate of the authority. */
+  /** Clients must present a certificate signed by this CA. */
   readonly tls?: TlsIdentity | undefined;
   readonly maxClientConnections: number;
   readonly maxPendingRequests: number;
-  /** How long the head of a request may take, and all of it. */
+  /** The time limits for receiving the request headers and the whole request. */
   readonly headTimeoutMs?: number;
   readonly requestTimeoutMs?: number;
 }
 
-/** What was refused before it reached the API. */
+/** Counts of requests and connections that were rejected before they reached the API. */
 export interface ClientCounts {
-  /** No HTTP, or not in time. */
+  /** Invalid or timed-out HTTP requests. */
   malformed: number;
-  /** Without the token, or without a certificate that convinces. */
+  /** Requests without a valid token or certificate. */
   unauthorized: number;
-  /** Beyond `maxPendingRequests`. */
+  /** Requests beyond `maxPendingRequests`. */
   overloaded: number;
   /** Connections beyond `maxClientConnections`. */
   dropped: number;
@@ -31,22 +31,22 @@ export interface ClientCounts {
 
 const HEAD_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
-/** Clients keep one connection; it must not be closed under a request that is just being sent. */
+/** The idle timeout is long so that a connection is rarely closed just as a client reuses it. */
 const KEEP_ALIVE_MS = 120_000;
 const HEAD_BYTES_MAX = 16 * 1024;
-/** Answers without knowing who asks: whether the process lives is no secret. */
+/** The liveness probe needs no token, since it reveals nothing secret. */
 const OPEN_PATH = '/healthz';
 
 /**
- * The listener for clients: who may ask at all, how many at a time, and how long they may take to say
- * what they want. Who sends slowly, or nothing, or what is no HTTP, loses its own connection.
+ * The HTTP server for clients, which enforces authentication, concurrency limits and timeouts. A
+ * slow, silent or malformed client loses only its own connection.
  */
 export class ClientServer {
   readonly server: http.Server;
   readonly counts: ClientCounts = { malformed: 0, unauthorized: 0, overloaded: 0, dropped: 0 };
   readonly #options: ClientServerOptions;
   #pending = 0;
-  /** Requests of a connection whose answers have not left yet. */
+  /** The pending responses of each connection. */
   readonly #unanswered = new WeakMap<net.Socket, Set<http.ServerResponse>>();
 
   constructor(options: ClientServerOptions, api: http.RequestListener) {
@@ -70,7 +70,7 @@ export class ClientServer {
             { ...limits, ...demandCertificate(options.tls), handshakeTimeout: headersTimeout },
             listener,
           );
-    // Also who does not read its answers is idle; who waits for this node is not, however long that takes.
+    // A client that does not read its responses is idle. One that waits for this node is not.
     this.server.timeout = KEEP_ALIVE_MS;
     this.server.on('timeout', (socket) => {
       const waiting = [...(this.#unanswered.get(socket) ?? [])];
@@ -84,7 +84,7 @@ export class ClientServer {
     });
   }
 
-  /** Requests that are not answered yet. */
+  /** The number of requests that await a response. */
   get pending(): number {
     return this.#pending;
   }
@@ -107,12 +107,12 @@ export class ClientServer {
       if (!token.matchesHeader(request.headers.authorization)) {
         this.counts.unauthorized += 1;
         response.setHeader('www-authenticate', 'Bearer');
-        return refuse(request, response, 401, 'this node asks for a token');
+        return refuse(request, response, 401, 'missing or invalid bearer token');
       }
     }
     if (this.#pending > maxPendingRequests) {
       this.counts.overloaded += 1;
-      return refuse(request, response, 503, 'too many requests wait for their answer');
+      return refuse(request, response, 503, 'too many pending requests');
     }
     api(request, response);
   }
@@ -120,10 +120,10 @@ export class ClientServer {
   #onMalformed(error: NodeJS.ErrnoException, socket: net.Socket): void {
     if (error.code === 'ECONNRESET') return void socket.destroy();
     this.counts.malformed += 1;
-    // SAFETY: what is written now would be taken for the answer to the oldest request that waits.
+    // SAFETY: an error response would be mistaken for the response to the oldest pending request.
     if (!socket.writable || (this.#unanswered.get(socket)?.size ?? 0) > 0)
       return void socket.destroy();
-    const body = JSON.stringify({ error: `no HTTP request: ${error.message}`, definite: true });
+    const body = JSON.stringify({ error: `malformed HTTP request: ${error.message}`, definite: true });
     socket.end(
       `HTTP/1.1 ${statusOf(error)}\r\nconnection: close\r\ncontent-type: application/json\r\n` +
         `content-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
@@ -131,7 +131,7 @@ export class ClientServer {
   }
 }
 
-/** Refused before anything was done; the rest of the body is not read, so the connection ends. */
+/** Rejects a request without reading its body, so a connection with a body must be closed. */
 function refuse(
   request: http.IncomingMessage,
   response: http.ServerResponse,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { UserError } from '../../lib/user-error.ts';
 import { parseTunables, remarksOn, TUNABLES } from './config.ts';
 
-test('the defaults: 100 ms, 1000 to 2000 ms, 64 entries', () => {
+test('the node defaults to 100 ms heartbeats, a 1–2 s election timeout and 64 entries per append', () => {
   expect(parseTunables({})).toMatchObject({
     heartbeatIntervalNs: 100_000_000,
     electionTimeout: { minNs: 1_000_000_000, maxNs: 2_000_000_000 },
@@ -12,11 +12,11 @@ test('the defaults: 100 ms, 1000 to 2000 ms, 64 entries', () => {
   });
 });
 
-test('every tunable has a default that its own form accepts', () => {
+test('the default of every node setting is a valid value', () => {
   for (const { fallback, parse, name } of TUNABLES) expect(parse(fallback), name).toBeDefined();
 });
 
-test('settings take the place of defaults', () => {
+test('given settings override the defaults', () => {
   const tunables = parseTunables({
     'raft.electionTimeout': '150..300ms',
     'raft.heartbeatInterval': '50ms',
@@ -29,37 +29,36 @@ test('settings take the place of defaults', () => {
   });
 });
 
-test('a drift is a share of the time that passes', () => {
+test('raft.leaseDrift accepts percent and ppm', () => {
   const ppmOf = (drift: string): number =>
     parseTunables({ 'raft.leaseDrift': drift }).leaseDriftPpm;
   expect([ppmOf('500ppm'), ppmOf('1%'), ppmOf('0.05%'), ppmOf('0ppm')]).toEqual([500, 1e4, 500, 0]);
 });
 
 test.each([
-  [{ 'raft.electionTimeot': '1s' }, /electionTimeot is not known/],
-  [{ 'raft.heartbeatInterval': '100' }, /not a value/],
-  [{ 'raft.electionTimeout': '2000..1000ms' }, /not a value/],
-  [{ 'raft.maxEntriesPerAppend': '0' }, /not a value/],
-  [{ 'raft.fsync': 'sometimes' }, /not a value/],
-  [{ 'raft.preVote': 'on' }, /not a value/],
-  [{ 'raft.leaseDrift': '51%' }, /not a value/],
-  [{ 'raft.leaseDrift': '0.01' }, /not a value/],
-  [{ 'raft.readMode': 'lease', 'raft.checkQuorum': 'false' }, /does not go with/],
-])('%o is refused with what it should be', (settings, message) => {
+  [{ 'raft.electionTimeot': '1s' }, 'GONG-E051'],
+  [{ 'raft.heartbeatInterval': '100' }, 'GONG-E052'],
+  [{ 'raft.electionTimeout': '2000..1000ms' }, 'GONG-E052'],
+  [{ 'raft.maxEntriesPerAppend': '0' }, 'GONG-E052'],
+  [{ 'raft.fsync': 'sometimes' }, 'GONG-E052'],
+  [{ 'raft.preVote': 'on' }, 'GONG-E052'],
+  [{ 'raft.leaseDrift': '51%' }, 'GONG-E052'],
+  [{ 'raft.leaseDrift': '0.01' }, 'GONG-E052'],
+  [{ 'raft.readMode': 'lease', 'raft.checkQuorum': 'false' }, 'GONG-E066'],
+])('the settings %o are rejected with %s', (settings, code) => {
   expect(() => parseTunables(settings)).toThrow(UserError);
-  expect(() => parseTunables(settings)).toThrow(message);
+  expect(() => parseTunables(settings)).toThrow(expect.objectContaining({ code }));
 });
 
 const remarks = (settings: Readonly<Record<string, string>>) => remarksOn(parseTunables(settings));
 
-test('the defaults call for no remark', () => {
+test('the default settings cause no warning', () => {
   expect(remarks({})).toEqual([]);
 });
 
-test('the election timeout of the paper is taken with the default heartbeat (Raft §9.3)', () => {
+test('a 150–300 ms election timeout causes a warning unless the heartbeat interval is shortened (Raft §9.3)', () => {
   expect(remarks({ 'raft.electionTimeout': '150..300ms' })).toEqual([
-    'raft.electionTimeout begins at 150 ms, less than two heartbeats (one every 100 ms): ' +
-      'followers may depose a healthy leader',
+    'the minimum raft.electionTimeout (150 ms) is less than two heartbeat intervals (100 ms ' + 'each): followers may depose a healthy leader',
   ]);
   expect(
     remarks({ 'raft.electionTimeout': '150..300ms', 'raft.heartbeatInterval': '50ms' }),
@@ -67,8 +66,8 @@ test('the election timeout of the paper is taken with the default heartbeat (Raf
 });
 
 test.each([
-  [{ 'raft.maxBodyBytes': '1KiB' }, /longest values are refused/],
-  [{ 'raft.batchDelay': '1s' }, /time out before they are appended/],
-])('%o is taken, and remarked on', (settings, remark) => {
+  [{ 'raft.maxBodyBytes': '1KiB' }, /raft\.maxBodyBytes.*raft\.maxValueBytes/],
+  [{ 'raft.batchDelay': '1s' }, /raft\.batchDelay.*raft\.requestTimeout/],
+])('the settings %o are accepted with a warning', (settings, remark) => {
   expect(remarks(settings)).toEqual([expect.stringMatching(remark)]);
 });

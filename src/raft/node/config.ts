@@ -13,7 +13,7 @@ import {
   TRUE_OR_FALSE,
 } from '../../lib/setting-forms.ts';
 
-/** Everything about the node that people tune, with units in the names. */
+/** The parsed settings of a node. Field names end with their unit. */
 export interface Tunables {
   readonly heartbeatIntervalNs: number;
   readonly electionTimeout: { readonly minNs: number; readonly maxNs: number };
@@ -43,10 +43,10 @@ export interface Tunables {
 }
 
 /**
- * What Node is started with to run a node. Requests leave much garbage; with the default size of the
- * young generation most of it is held until the old one is collected: 50 000 writes of 200 bytes and a
- * follower that catches up by a snapshot took the leader to 300 to 340 MB, so to 176 and 188 MB. With half
- * of it a write at 64 connections takes more CPU on three nodes: 42.6 instead of 39.6 µs, 50.7 instead of 43.3.
+ * The Node.js flags for a node process. With the default young generation size, 50,000 writes of
+ * 200 bytes and a snapshot transfer took the leader to 300–340 MB; with this size, to 176–188 MB.
+ * Half this size costs more CPU per write at 64 connections on three nodes: 42.6 instead of 39.6
+ * µs, and 50.7 instead of 43.3 µs.
  */
 export const RUNTIME_FLAGS: readonly string[] = ['--max-semi-space-size=8'];
 
@@ -59,19 +59,19 @@ interface Tunable<K extends keyof Tunables> extends Form<Tunables[K]> {
   readonly meaning: string;
 }
 
-/** What a node does with a client's request that is its leader's to serve. */
+/** The ways in which a follower can handle a request that needs the leader. */
 export const FOLLOWER_MODES = ['forward', 'redirect'] as const;
 export type FollowerMode = (typeof FOLLOWER_MODES)[number];
 
 type AnyTunable = { [K in keyof Tunables]: Tunable<K> }[keyof Tunables];
 
-/** The schema: one row per tunable, `--set NAME=VALUE`. */
+/** The definition of each setting that `--set NAME=VALUE` accepts. */
 export const TUNABLES: readonly AnyTunable[] = [
   {
     name: 'raft.heartbeatInterval',
     field: 'heartbeatIntervalNs',
     fallback: '100ms',
-    meaning: 'how often an idle leader lets its followers hear from it',
+    meaning: 'the interval between heartbeats of an idle leader',
     ...duration('1ms', '10s'),
   },
   {
@@ -79,28 +79,28 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'electionTimeout',
     fallback: '1000..2000ms',
     meaning:
-      'how long a follower waits for its leader, and a candidate for votes; random each time',
+      'the range of the random time after which a follower or candidate starts an election',
     ...durationRange('10ms', '60s'),
   },
   {
     name: 'raft.maxEntriesPerAppend',
     field: 'maxEntriesPerAppend',
     fallback: '64',
-    meaning: 'log entries in one AppendEntries',
+    meaning: 'the maximum number of log entries per AppendEntries message',
     ...integer(1, 65_536),
   },
   {
     name: 'raft.maxBytesPerAppend',
     field: 'maxBytesPerAppend',
     fallback: '1MiB',
-    meaning: 'bytes of log entries in one AppendEntries; a longer entry goes alone',
+    meaning: 'the maximum size of the entries in one AppendEntries message; a larger entry is sent alone',
     ...size('1KiB', '8MiB'),
   },
   {
     name: 'raft.maxInflightAppends',
     field: 'maxInflightAppends',
     fallback: '16',
-    meaning: 'AppendEntries with entries on the way to one follower at a time',
+    meaning: 'the maximum number of unacknowledged AppendEntries messages per follower',
     ...integer(1, 4096),
   },
   {
@@ -108,7 +108,7 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'batchDelayNs',
     fallback: '0ms',
     meaning:
-      'how long a leader waits for more writes before it appends one; the disk gathers them anyway',
+      'how long a leader waits to batch more writes; group commit batches them even without a delay',
     ...duration('0ms', '1s'),
   },
   {
@@ -116,21 +116,21 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'fsync',
     fallback: 'always',
     meaning:
-      'when the disk is synced. always: before anything is acknowledged; with the others a power failure loses writes',
+      'when the log is synced to disk. always: before every acknowledgement; the other modes ' + 'lose writes in a power failure',
     ...oneOf(FSYNC_MODES),
   },
   {
     name: 'raft.fsyncInterval',
     field: 'fsyncIntervalNs',
     fallback: '100ms',
-    meaning: 'how often raft.fsync=interval syncs',
+    meaning: 'the interval between syncs with raft.fsync=interval',
     ...duration('1ms', '60s'),
   },
   {
     name: 'raft.snapshotThreshold',
     field: 'snapshotThreshold',
     fallback: '10000',
-    meaning: 'entries that are applied between one snapshot of the state and the next',
+    meaning: 'the number of applied entries that triggers a snapshot',
     ...integer(100, 1_000_000_000),
   },
   {
@@ -138,8 +138,7 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'snapshotTrailing',
     fallback: '20000',
     meaning:
-      'entries that the log keeps behind a snapshot: a slow follower then needs no snapshot, and a node ' +
-      'whose newest snapshot is damaged can start from the one before',
+      'the number of log entries retained before a snapshot, so that a slow follower needs no ' + 'snapshot and a node can fall back from a corrupt snapshot to the previous one',
     ...integer(0, 1_000_000_000),
   },
   {
@@ -147,8 +146,7 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'snapshotThresholdBytes',
     fallback: '16MiB',
     meaning:
-      'bytes of entries that are applied between one snapshot and the next, where they are reached before ' +
-      'raft.snapshotThreshold; a node holds its log in memory',
+      'the size of applied entries that triggers a snapshot before raft.snapshotThreshold is ' + 'reached; the log is held in memory',
     ...size('64KiB', '1024GiB'),
   },
   {
@@ -156,22 +154,21 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'snapshotTrailingBytes',
     fallback: '24MiB',
     meaning:
-      'bytes of entries that the log keeps behind a snapshot, where they are reached before ' +
-      'raft.snapshotTrailing',
+      'the maximum size of the log entries that raft.snapshotTrailing retains',
     ...size('0B', '1024GiB'),
   },
   {
     name: 'raft.readMode',
     field: 'readMode',
     fallback: 'linearizable',
-    meaning: 'consistency of reads that do not say which they want',
+    meaning: 'the consistency of reads that do not specify one',
     ...oneOf(CONSISTENCIES),
   },
   {
     name: 'raft.requestTimeout',
     field: 'requestTimeoutNs',
     fallback: '1s',
-    meaning: 'how long a request waits before the node answers that its outcome is unknown',
+    meaning: 'how long a request waits before the node reports its outcome as unknown',
     ...duration('10ms', '60s'),
   },
   {
@@ -179,8 +176,7 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'preVote',
     fallback: 'true',
     meaning:
-      'a node stands for election only when a majority says that it could win; without that, a node ' +
-      'that was cut off forces an election when it comes back',
+      'whether a node starts an election only if a majority would vote for it (PreVote); ' + 'without this, a partitioned node forces an election when it rejoins',
     ...TRUE_OR_FALSE,
   },
   {
@@ -188,8 +184,7 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'checkQuorum',
     fallback: 'true',
     meaning:
-      'a leader that hears no quorum steps down, and a node that hears a leader votes for nobody else; ' +
-      'leases need it. The same on all nodes',
+      'whether a leader steps down without a quorum and a follower in contact with a leader ' + 'rejects votes (CheckQuorum); leases require it, and it must be the same on all nodes',
     ...TRUE_OR_FALSE,
   },
   {
@@ -197,8 +192,7 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'leaseDriftPpm',
     fallback: '1%',
     meaning:
-      'how far the rate of any clock may be off; leases are shorter by that share, and lease reads are ' +
-      'linearizable only while no clock is worse',
+      'the maximum clock drift; leases are shortened accordingly, and lease reads are ' + 'linearizable only while all clocks stay within it',
     ...partsPerMillion(500_000),
   },
   {
@@ -206,14 +200,14 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'changeTimeoutNs',
     fallback: '60s',
     meaning:
-      'how long a change of the membership waits for its answer; new members have half of it to catch up',
+      'the timeout of a membership change; new members have half of it to catch up',
     ...duration('100ms', '1h'),
   },
   {
     name: 'raft.sessionExpiry',
     field: 'sessionExpiryNs',
     fallback: '60s',
-    meaning: 'how long a session outlives the last write with it, in the time that the log counts',
+    meaning: 'how long a session lasts after its last write, measured in log time',
     ...duration('1s', '24h'),
   },
   {
@@ -221,50 +215,50 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'followers',
     fallback: 'forward',
     meaning:
-      'what a follower does with a request for its leader: hand it on, or answer 307 with its address',
+      'how a follower handles a request for the leader: forward it, or redirect with status 307',
     ...oneOf(FOLLOWER_MODES),
   },
   {
     name: 'raft.maxKeyBytes',
     field: 'maxKeyBytes',
     fallback: '512B',
-    meaning: 'the longest key, in bytes of UTF-8; a longer one is answered 400',
+    meaning: 'the maximum key size in UTF-8 bytes; a longer key gets status 400',
     ...size('1B', '512B'),
   },
   {
     name: 'raft.maxValueBytes',
     field: 'maxValueBytes',
     fallback: '256KiB',
-    meaning: 'the longest value, in bytes of UTF-8; a longer one is answered 413',
+    meaning: 'the maximum value size in UTF-8 bytes; a longer value gets status 413',
     ...size('1B', '256KiB'),
   },
   {
     name: 'raft.maxBodyBytes',
     field: 'maxBodyBytes',
     fallback: '4MiB',
-    meaning: 'the longest body of a request; JSON may need six bytes for one byte of a value',
+    meaning: 'the maximum size of a request body; JSON escaping can take six bytes per byte of a value',
     ...size('1KiB', '8MiB'),
   },
   {
     name: 'raft.maxPendingRequests',
     field: 'maxPendingRequests',
     fallback: '10000',
-    meaning: 'requests of clients that wait for their answer; one more is answered 503 at once',
+    meaning: 'the maximum number of pending client requests; further requests get status 503',
     ...integer(1, 1_000_000),
   },
   {
     name: 'raft.maxClientConnections',
     field: 'maxClientConnections',
     fallback: '4096',
-    meaning: 'connections of clients at a time; one more is closed at once',
+    meaning: 'the maximum number of client connections; further connections are closed',
     ...integer(1, 65_536),
   },
 ];
 
 /**
- * Settings by name over the defaults.
+ * Parses settings given by name and fills in the defaults.
  *
- * @throws UserError (`usage`) for an unknown name, a value not of its form, or values that do not go together
+ * @throws UserError (`usage`) for an unknown name, an invalid value or conflicting values
  */
 export function parseTunables(settings: Readonly<Record<string, string>>): Tunables {
   for (const name of Object.keys(settings)) {
@@ -272,8 +266,8 @@ export function parseTunables(settings: Readonly<Record<string, string>>): Tunab
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E051',
-      what: `setting ${name} is not known`,
-      why: `the raft target knows ${TUNABLES.map((tunable) => tunable.name).join(', ')}`,
+      what: `unknown setting ${name}`,
+      why: `the raft target has the settings ${TUNABLES.map((tunable) => tunable.name).join(', ')}`,
       fix: 'correct the name after --set',
     });
   }
@@ -308,20 +302,20 @@ export function parseTunables(settings: Readonly<Record<string, string>>): Tunab
   return tunables;
 }
 
-/** What contradicts each other. What is only unwise is a remark: `remarksOn`. */
+/** Rejects conflicting settings. Merely unwise ones get a warning from `settingWarnings`. */
 function checkTogether(tunables: Tunables): void {
   if (tunables.readMode === 'lease' && !tunables.checkQuorum) {
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E066',
-      what: 'raft.readMode=lease does not go with raft.checkQuorum=false',
-      why: 'a lease is built on voters that refuse to depose a leader they hear',
+      what: 'raft.readMode=lease conflicts with raft.checkQuorum=false',
+      why: 'leases rely on CheckQuorum, which makes followers reject votes while they have a leader',
       fix: 'leave raft.checkQuorum on, or set raft.readMode=linearizable',
     });
   }
 }
 
-/** Settings that are possible and seldom meant, each in a sentence. Nothing is refused for them. */
+/** Returns a warning for each combination of settings that is valid but probably unintended. */
 export function remarksOn(tunables: Tunables): readonly string[] {
   const { electionTimeout, heartbeatIntervalNs, maxBodyBytes, maxValueBytes } = tunables;
   const { batchDelayNs, requestTimeoutNs } = tunables;
@@ -329,25 +323,23 @@ export function remarksOn(tunables: Tunables): readonly string[] {
   if (electionTimeout.minNs < 2 * heartbeatIntervalNs) {
     const [least, beat] = [electionTimeout.minNs, heartbeatIntervalNs].map(formatDuration);
     remarks.push(
-      `raft.electionTimeout begins at ${least}, less than two heartbeats (one every ${beat}): ` +
-        'followers may depose a healthy leader',
+      `the minimum raft.electionTimeout (${least}) is less than two heartbeat intervals ` + `(${beat} each): followers may depose a healthy leader`,
     );
   }
   if (maxBodyBytes < maxValueBytes) {
     remarks.push(
-      `raft.maxBodyBytes (${maxBodyBytes}) is less than raft.maxValueBytes (${maxValueBytes}): ` +
-        'the longest values are refused',
+      `raft.maxBodyBytes (${maxBodyBytes}) is less than raft.maxValueBytes ` + `(${maxValueBytes}): the largest values will be rejected`,
     );
   }
   if (batchDelayNs >= requestTimeoutNs) {
     remarks.push(
-      'raft.batchDelay is as long as raft.requestTimeout: writes may time out before they are appended',
+      'raft.batchDelay is not shorter than raft.requestTimeout: writes may time out before ' + 'they are appended',
     );
   }
   return remarks;
 }
 
-/** Every tunable by name with the text that counts. @throws UserError as `parseTunables` */
+/** Returns the effective string of every setting, by name. Throws like `parseNodeSettings`. */
 export function resolveSettings(
   settings: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> {
@@ -361,7 +353,7 @@ function value<K extends keyof Tunables>(
   settings: Readonly<Record<string, string>>,
   field: K,
 ): Tunables[K] {
-  // The row's field is K, so its parser gives a Tunables[K]: the compiler cannot follow the find.
+  // The compiler cannot infer that the row with field K has the matching parser.
   const tunable = TUNABLES.find((row) => row.field === field) as unknown as Tunable<K>;
   const text = settings[tunable.name] ?? tunable.fallback;
   const parsed = tunable.parse(text);
@@ -369,8 +361,8 @@ function value<K extends keyof Tunables>(
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E052',
-    what: `${tunable.name}=${text} is not a value of this setting`,
-    why: `it takes ${tunable.form}; it is ${tunable.meaning}`,
+    what: `invalid setting ${tunable.name}=${text}`,
+    why: `expected ${tunable.form}; the setting is ${tunable.meaning}`,
     fix: `for example --set ${tunable.name}=${tunable.fallback}`,
   });
 }

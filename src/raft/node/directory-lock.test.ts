@@ -19,10 +19,10 @@ function temporaryDirectory(): string {
 }
 
 test.each([
-  ['of the usual length', []],
-  ['longer than the name of a socket', ['a'.repeat(150)]],
-  ['longer than SQLite opens', ['a'.repeat(200), 'b'.repeat(200), 'c'.repeat(200)]],
-])('a directory has one owner at a time, where its path is %s', async (_, names) => {
+  ['short', []],
+  ['longer than a socket name allows', ['a'.repeat(150)]],
+  ['longer than SQLite allows', ['a'.repeat(200), 'b'.repeat(200), 'c'.repeat(200)]],
+])('a directory can be locked only once at a time when its path is %s', async (_, names) => {
   const directory = path.join(temporaryDirectory(), ...names);
   const lock = await lockDirectory(directory);
   await expect(lockDirectory(directory)).rejects.toThrow(DirectoryInUse);
@@ -30,9 +30,9 @@ test.each([
   using _again = await lockDirectory(directory);
 });
 
-test('a second node on a directory says so and ends with 75; the first goes on, and a crash frees it', async () => {
+test('a second node on a locked directory exits with code 75, and a crash of the first releases the lock', async () => {
   await using nodes = await NodeProcesses.start(['n1']);
-  const first = defined(nodes.nodes.get('n1'), 'it was started');
+  const first = defined(nodes.nodes.get('n1'), 'the node must have started');
   const put = async (): Promise<number> => {
     const init = { method: 'PUT', body: '{"value":"v"}' };
     return (await fetch(`http://127.0.0.1:${first.clientPort}/kv/k`, init)).status;
@@ -50,7 +50,7 @@ test('a second node on a directory says so and ends with 75; the first goes on, 
     ],
     { encoding: 'utf8' },
   );
-  expect(second.stderr).toMatch(/another process runs on .*n1; .*--data-dir/);
+  expect(second.stderr).toMatch(/another process .*n1; .*--data-dir/);
   expect(second.status).toBe(75);
   expect(await put()).toBe(200);
   const ended = once(first.child, 'exit');

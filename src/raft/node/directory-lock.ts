@@ -4,26 +4,25 @@ import net from 'node:net';
 import path from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 
-/** Another process writes to the directory. */
+/** Another process has locked the data directory. */
 export class DirectoryInUse extends Error {
   override readonly name = 'DirectoryInUse';
 }
 
-/** Empty for good: only the lock on it counts. Older nodes pass over it. */
+/** The file stays empty; only its lock matters. Older versions ignore it. */
 const LOCK_FILE = 'owner.lock';
-/** SQLite opens no file whose real path is longer. */
+/** SQLite cannot open a file with a longer real path. */
 const LOCK_PATH_BYTES_MAX = 500;
-/** SQLITE_BUSY */
+/** The error code `SQLITE_BUSY`. */
 const BUSY = 5;
 
 /**
- * Makes this process the owner of a directory until the lock is disposed or the process ends, however it
- * ends. Creates the directory when it is absent.
+ * Locks a directory, creating it if necessary, until the lock is disposed or the process ends.
  *
- * Node has no `flock`, but SQLite, which comes with it, locks files as the kernel offers it (`fcntl`): that
- * holds between containers that share a volume, and leaves nothing behind after a crash.
+ * Node.js has no `flock`, but its bundled SQLite takes `fcntl` locks. They work across containers
+ * that share a volume and leave no stale lock after a crash.
  *
- * @throws DirectoryInUse; what the file system throws
+ * @throws DirectoryInUse; also file system errors
  */
 export async function lockDirectory(directory: string): Promise<Disposable> {
   fs.mkdirSync(directory, { recursive: true });
@@ -40,7 +39,9 @@ export async function lockDirectory(directory: string): Promise<Disposable> {
   return { [Symbol.dispose]: () => database.close() };
 }
 
-/** A name that the kernel takes back when the process ends. Only Linux has such names. */
+/**
+ * Locks with an abstract Unix socket, which the kernel releases when the process ends. Linux only.
+ */
 async function lockByName(directory: string): Promise<Disposable> {
   const { dev, ino } = fs.statSync(directory);
   const server = net.createServer((socket) => socket.destroy());
@@ -56,5 +57,5 @@ async function lockByName(directory: string): Promise<Disposable> {
 }
 
 function inUse(directory: string, cause: unknown): DirectoryInUse {
-  return new DirectoryInUse(`another process runs on ${directory}`, { cause });
+  return new DirectoryInUse(`another process is using ${directory}`, { cause });
 }

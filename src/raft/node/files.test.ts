@@ -13,9 +13,9 @@ afterAll(() => fs.rmSync(root, { recursive: true }));
 
 test.each([
   ['a directory', openDirectory],
-  ['one that keeps unsynced bytes in memory', openVolatileDirectory],
+  ['a volatile directory', openVolatileDirectory],
 ])(
-  '%s: what is appended after a rename goes to the file that has the name now',
+  'in %s, an append after a rename goes to the renamed file',
   async (name, open) => {
     const directory = path.join(root, name);
     fs.mkdirSync(directory);
@@ -38,10 +38,10 @@ test.each([
 );
 
 test.each([
-  ['zeros in a directory', openDirectory],
-  ['zeros in one that keeps unsynced bytes in memory', openVolatileDirectory],
+  ['a real disk', openDirectory],
+  ['a volatile disk', openVolatileDirectory],
 ])(
-  '%s: an append takes their place, also after a rename, and goes on behind them',
+  'on %s, appends overwrite preallocated zeros and then extend the file, even after a rename',
   async (name, open) => {
     const directory = path.join(root, name);
     fs.mkdirSync(directory);
@@ -60,7 +60,7 @@ test.each([
     await disk.sync('log');
     expect(fs.statSync(path.join(directory, 'log')).size).toBe(100_014);
     await disk.syncDirectory();
-    // Whoever opens it anew cannot tell zeros from what was appended.
+    // After reopening, preallocated zeros count as data.
     const again = open(directory);
     again.append('log', Buffer.from('end'));
     await again.sync('log');
@@ -68,7 +68,7 @@ test.each([
   },
 );
 
-test('a volatile directory forgets bytes and names that were not synced', async () => {
+test('a volatile directory loses unsynced bytes and file names when it is reopened', async () => {
   const directory = path.join(root, 'volatile');
   const disk = openVolatileDirectory(directory);
   disk.append('kept', Buffer.from('synced'));

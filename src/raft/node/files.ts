@@ -6,20 +6,19 @@ import type { Disk } from '../driver/ports.ts';
 const fdatasync = promisify(fs.fdatasync);
 const write = promisify(fs.write);
 
-/** Never written to. */
 const ZEROS = new Uint8Array(64 * 1024);
 
 interface OpenFile {
   readonly descriptor: number;
-  /** Where the next append goes. */
+  /** The offset of the next append. */
   end: number;
-  /** With the zeros behind it. */
+  /** The file size, including preallocated zeros. */
   size: number;
 }
 
 /**
- * A directory as a Disk. Appends are written at once (`writeSync` costs less than a round through
- * the thread pool); syncs go through the pool, so that the event loop runs on meanwhile.
+ * Opens a directory as a `Disk`. Appends are synchronous, since `writeSync` is cheaper than the
+ * thread pool. Syncs use the pool, so that they do not block the event loop.
  */
 export function openDirectory(directory: string): Disk & Disposable {
   fs.mkdirSync(directory, { recursive: true });
@@ -78,7 +77,7 @@ export function openDirectory(directory: string): Disk & Disposable {
     },
     sync: (name) => fdatasync(open(name).descriptor),
     async rename(from, to) {
-      // What is appended to that name next belongs to the new file, behind what it holds.
+      // Later appends to this name must go to the renamed file.
       close(to);
       await fs.promises.rename(path.join(directory, from), path.join(directory, to));
       const file = files.get(from);

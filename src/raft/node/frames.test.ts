@@ -9,7 +9,7 @@ import {
   FrameReader,
 } from './frames.ts';
 
-test('frames survive any cutting of the stream', () => {
+test('frames are decoded however the stream is split into chunks', () => {
   fc.assert(
     fc.property(
       fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 8 }),
@@ -31,7 +31,7 @@ test('frames survive any cutting of the stream', () => {
   );
 });
 
-/** What a reader makes of it; nothing when it refuses. */
+/** Returns the decoded frames, or none if the stream is rejected. */
 function framesOf(bytes: Uint8Array): readonly unknown[] {
   try {
     return [...new FrameReader().push(bytes)];
@@ -41,7 +41,7 @@ function framesOf(bytes: Uint8Array): readonly unknown[] {
   }
 }
 
-test('a flipped bit is never read as a frame', () => {
+test('a frame with any flipped bit is never delivered', () => {
   const whole = encodeFrame(
     'message',
     Uint8Array.from({ length: 30 }, (_, i) => i),
@@ -53,7 +53,7 @@ test('a flipped bit is never read as a frame', () => {
   }
 });
 
-test('a claim of a huge frame is refused before anything is kept', () => {
+test('a frame over the size limit is rejected by its header', () => {
   const claim = new Uint8Array(10);
   new DataView(claim.buffer).setUint32(0, FRAME_BYTES_MAX + 1);
   expect(() => [...new FrameReader().push(claim)]).toThrow(DecodeError);
@@ -64,7 +64,7 @@ test('a claim of a huge frame is refused before anything is kept', () => {
   );
 });
 
-test('a handshake says which cluster, who dials, and whom', () => {
+test('a handshake round-trips through its frame', () => {
   const handshake = {
     clusterId: 'c',
     from: 'n1',
@@ -77,7 +77,7 @@ test('a handshake says which cluster, who dials, and whom', () => {
   expect(decodeHandshake(frame?.payload ?? new Uint8Array(0))).toEqual(handshake);
 });
 
-test('what is allowed after a frame counts for the next one, also of the same chunk', () => {
+test('a raised size limit applies to the next frame, even within the same chunk', () => {
   const reader = new FrameReader(20);
   const stream = Buffer.concat([
     encodeFrame('handshake', new Uint8Array(4)),

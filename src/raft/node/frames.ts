@@ -1,11 +1,11 @@
 import { crc32c } from '../../lib/crc32c.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 
-/** Version of the peer protocol: nodes of different versions do not talk. */
+/** The peer protocol version. Nodes reject frames of any other version. */
 const VERSION = 3;
-/** length 4 (of what follows the checksum), checksum 4, version 1, kind 1 */
+/** Field sizes: length 4 (of the bytes after the checksum), checksum 4, version 1, kind 1. */
 const HEADER_BYTES = 10;
-/** Far above the largest append; a larger claim is a broken or a foreign stream. */
+/** Far above the largest append; a larger length means a corrupt or foreign stream. */
 export const FRAME_BYTES_MAX: number = 16 * 1024 * 1024;
 
 export type FrameKind = 'handshake' | 'message';
@@ -18,7 +18,7 @@ export interface Frame {
 
 const writer = ByteWriter.shared();
 
-/** The bytes are the caller's for good. */
+/** The caller owns the returned bytes. */
 export function encodeFrame(kind: FrameKind, payload: Uint8Array): Uint8Array {
   writer
     .begin()
@@ -30,36 +30,36 @@ export function encodeFrame(kind: FrameKind, payload: Uint8Array): Uint8Array {
   return writer.patchU32(4, crc32c(writer.finish(), 8)).take();
 }
 
-/** Cuts a stream of bytes into frames. */
+/** Splits a byte stream into frames. */
 export class FrameReader {
-  /** What has come of frames that are not complete, in pieces: they are joined once, when they are. */
+  /** The chunks of an incomplete frame, which are concatenated only once it is complete. */
   #pieces: Uint8Array[] = [];
   #size = 0;
-  /** With fewer bytes there is nothing new to see. */
+  /** The number of buffered bytes needed before parsing can make progress. */
   #needed = HEADER_BYTES;
   #bytesMax: number;
 
-  /** @param bytesMax - a larger frame is refused by its header, before anything of it is kept */
+  /** @param bytesMax - a larger frame is rejected by its header, before it is buffered */
   constructor(bytesMax: number = FRAME_BYTES_MAX) {
     this.#bytesMax = bytesMax;
   }
 
-  /** From the next frame on. */
+  /** Changes the size limit from the next frame on. */
   allow(bytesMax: number): void {
     this.#bytesMax = bytesMax;
   }
 
   /**
-   * One frame after the other: what was learnt from one counts for how the next is read.
+   * Yields the complete frames lazily, so that handling one can change the limit for the next.
+   * Payloads are valid until the next call.
    *
-   * @returns the frames that are complete now; their payloads are valid until the next call
-   * @throws DecodeError when the stream is not one of frames: nothing more can be read from it
+   * @throws DecodeError if the stream is invalid, after which the reader is unusable
    */
   *push(chunk: Uint8Array): Generator<Frame, void, void> {
     this.#pieces.push(chunk);
     this.#size += chunk.length;
     if (this.#size < this.#needed) {
-      // A copy, so that the chunk can go: it may be a view of a larger block.
+      // Copy the chunk, since it may be a view that retains a larger buffer.
       this.#pieces[this.#pieces.length - 1] = new Uint8Array(chunk);
       return;
     }
@@ -81,35 +81,37 @@ export class FrameReader {
     this.#size = rest.length;
   }
 
-  /** Of the whole frame, by its header. */
+  /** Returns the total frame size from its header. */
   #sizeAt(bytes: Uint8Array, at: number): number {
     const length = new ByteReader(bytes, at).u32();
-    if (length < 2 || length > this.#bytesMax) throw new DecodeError(`a frame of ${length} bytes`);
+    if (length < 2 || length > this.#bytesMax) throw new DecodeError(`invalid frame length ${length}`);
     return length + 8;
   }
 }
 
 function frameAt(bytes: Uint8Array, at: number, end: number): Frame {
   const header = new ByteReader(bytes, at + 4);
-  if (crc32c(bytes, at + 8, end) !== header.u32()) throw new DecodeError('a frame is damaged');
+  if (crc32c(bytes, at + 8, end) !== header.u32()) throw new DecodeError('frame checksum mismatch');
   const version = header.u8();
-  if (version !== VERSION) throw new DecodeError(`protocol version ${version} is not known`);
+  if (version !== VERSION) throw new DecodeError(`unsupported peer protocol version ${version}`);
   const kind = KINDS[header.u8()];
-  if (kind === undefined) throw new DecodeError('the frame kind is not known');
+  if (kind === undefined) throw new DecodeError('unknown frame kind');
   return { kind, payload: bytes.subarray(at + HEADER_BYTES, end) };
 }
 
-/** A first frame that claims more is refused: nobody has said yet who they are. */
+/** The size limit for the first frame, whose sender is not yet authenticated. */
 export const HANDSHAKE_BYTES_MAX = 4096;
 
-/** The first frame on a connection: which cluster, who dials, and whom it means to reach. */
+/**
+ * The first frame on a connection, which names the cluster, the sender and the intended receiver.
+ */
 export interface Handshake {
   readonly clusterId: string;
   readonly from: string;
   readonly to: string;
-  /** Where clients reach who dials; empty when that is not told. */
+  /** The sender's client URL; empty if unknown. */
   readonly clientUrl: string;
-  /** Empty when there is none. */
+  /** The shared token; empty if there is none. */
   readonly token: string;
 }
 
@@ -120,7 +122,6 @@ export function encodeHandshake(handshake: Handshake): Uint8Array {
   return encodeFrame('handshake', writer.finish());
 }
 
-/** @throws DecodeError */
 export function decodeHandshake(payload: Uint8Array): Handshake {
   const reader = new ByteReader(payload);
   const handshake = {

@@ -19,7 +19,7 @@ let url = '';
 
 const CLIENT_URLS: ReadonlyMap<string, string> = new Map([
   ['n2', 'http://n2:7002'],
-  // Of nodes that listen everywhere, and were not told where clients reach them.
+  // These nodes listen on a wildcard address and have no --client-url.
   ['n4', 'http://0.0.0.0:7004'],
   ['n5', 'http://[::]:7005'],
 ]);
@@ -66,7 +66,7 @@ async function ask(method: string, path: string, body?: string, session?: string
   return { status: response.status, body: await response.json() };
 }
 
-test('each path and method is one request to the driver', async () => {
+test('each key-value and transfer endpoint submits one request to the driver', async () => {
   answer = {
     type: 'ok',
     value: 'v',
@@ -96,7 +96,7 @@ test('each path and method is one request to the driver', async () => {
   expect(submitted).toMatchObject([{ command: { type: 'cas', from: null, to: 'y' } }]);
 });
 
-test('the members of the cluster are read and changed under /cluster', async () => {
+test('/cluster/members reads and changes the cluster membership', async () => {
   expect(await ask('GET', '/cluster/members')).toMatchObject({ body: { voters: ['n1'] } });
   const changed = await ask('POST', '/cluster/members', '{"voters":["n1","n2"]}');
   expect(changed).toEqual({ status: 200, body: { voters: ['n1', 'n2'], index: 2 } });
@@ -150,19 +150,19 @@ test.each<[string, string, string | undefined, object]>([
   ['POST', '/sessions', undefined, { type: 'open-session', expiryMs: 60_000 }],
   ['POST', '/sessions/12', undefined, { type: 'keep-session', id: 12 }],
   ['DELETE', '/sessions/12', undefined, { type: 'close-session', id: 12 }],
-])('%s %s %s is one command', async (method, path, body, command) => {
+])('%s %s with the body %s submits the matching command', async (method, path, body, command) => {
   await ask(method, path, body);
   expect(submitted).toEqual([{ type: 'command', command }]);
 });
 
-test('sets, queues and locks are read as values are', async () => {
+test('GET on a set, a queue or a lock submits a read with the requested consistency', async () => {
   for (const of of ['set', 'queue', 'lock']) {
     await ask('GET', `/${of}/a?consistency=stale`);
     expect(submitted).toEqual([{ type: 'read', of, key: 'a', consistency: 'stale' }]);
   }
 });
 
-test('a write names its session and its number, and what its client has the answers to', async () => {
+test('the gong-session header carries the session id, sequence number and acknowledgement', async () => {
   await ask('PUT', '/kv/a', '{"value":"x"}', '7/3');
   expect(submitted).toMatchObject([{ session: { id: 7, sequence: 3, acknowledged: 0 } }]);
   await ask('POST', '/queue/a/dequeue', undefined, '7/4/2');
@@ -173,7 +173,7 @@ test('a write names its session and its number, and what its client has the answ
   }
 });
 
-test('what the state machine refuses is told from what this node cannot serve', async () => {
+test('a conflict gets status 409 and an expired session gets status 410', async () => {
   answer = { type: 'refused', error: 'the value is no integer', reason: 'conflict' };
   const refused = await ask('POST', '/kv/a/incr', '{}');
   expect(refused).toEqual({
@@ -184,7 +184,7 @@ test('what the state machine refuses is told from what this node cannot serve', 
   expect((await ask('DELETE', '/kv/a', undefined, '7/3')).status).toBe(410);
 });
 
-test('an answer says whether what did not succeed certainly did not happen', async () => {
+test('an error response is definite for a rejection and not definite for an unknown outcome', async () => {
   answer = { type: 'refused', error: 'no leader' };
   expect(await ask('GET', '/kv/a')).toEqual({
     status: 503,
@@ -244,7 +244,7 @@ test.each([
   ['DELETE', '/sessions/99999999999999999', undefined, 404],
   ['GET', '/status/x', undefined, 404],
 ])(
-  '%s %s is refused for certain and reaches no driver (%#)',
+  'the invalid request %s %s gets a definite error and does not reach the driver (%#)',
   async (method, path, body, status) => {
     const result = await ask(method, path, body);
     expect(result).toMatchObject({ status, body: { definite: true } });
@@ -253,7 +253,7 @@ test.each([
 );
 
 test.each(['//', '//x:y', 'http://[', '*', '/kv/%', '/kv/a%00%zz'])(
-  'the request target %s is answered, and the node lives',
+  'the malformed request target %s gets a definite 400 or 404',
   async (target) => {
     const { port } = new URL(url);
     const socket = net.connect(Number(port), '127.0.0.1');
@@ -266,7 +266,7 @@ test.each(['//', '//x:y', 'http://[', '*', '/kv/%', '/kv/a%00%zz'])(
   },
 );
 
-test('a client that goes away in the middle of a body harms nobody', async () => {
+test('a client that disconnects in the middle of a body does not affect the node', async () => {
   submitted = [];
   const { port } = new URL(url);
   const socket = net.connect(Number(port), '127.0.0.1');
@@ -279,7 +279,7 @@ test('a client that goes away in the middle of a body harms nobody', async () =>
   expect(submitted).toEqual([]);
 });
 
-test('a request that is for another node names it: 307 where its address is known, else 503', async () => {
+test('a redirect to the leader is a 307 if its URL is known, and otherwise a 503 that names it', async () => {
   const { port } = new URL(url);
   const get = async (leader: string) => {
     answer = { type: 'refused', error: `${leader} leads`, leader: nodeId(leader) };
@@ -304,7 +304,7 @@ test('a request that is for another node names it: 307 where its address is know
 });
 
 test.each(['/healthz', '/status', '/config', '/metrics', '/kv/a', '/lock/a', '/cluster/members'])(
-  'HEAD %s is answered as GET is, without a body (RFC 9110 §9.3.2)',
+  'HEAD %s returns the headers of GET without a body (RFC 9110 §9.3.2)',
   async (path) => {
     answer = {
       type: 'ok',
@@ -337,14 +337,14 @@ test.each([
   ['OPTIONS', '/lock/a', 'GET, HEAD'],
   ['GET', '/sessions', 'POST'],
   ['GET', '/sessions/7', 'POST, DELETE'],
-])('%s %s is answered 405, with what the path takes: %s (RFC 9110 §15.5.6)', async (...row) => {
+])('%s %s gets status 405 with the header Allow: %s (RFC 9110 §15.5.6)', async (...row) => {
   const [method, path, allow] = row;
   const response = await fetch(url + path, { method });
   expect([response.status, response.headers.get('allow')]).toEqual([405, allow]);
   await response.text();
 });
 
-test('a value that is not UTF-8 is refused, and not stored as another one', async () => {
+test('a body that is not valid UTF-8 is rejected', async () => {
   submitted = [];
   const body = Buffer.concat([
     Buffer.from('{"value":"'),
@@ -353,11 +353,11 @@ test('a value that is not UTF-8 is refused, and not stored as another one', asyn
   ]);
   const response = await fetch(`${url}/kv/a`, { method: 'PUT', body });
   expect(response.status).toBe(400);
-  expect(await response.json()).toEqual({ error: 'the body is not UTF-8', definite: true });
+  expect(await response.json()).toEqual({ error: expect.stringContaining('UTF-8'), definite: true });
   expect(submitted).toEqual([]);
 });
 
-test('what the node says of itself is asked by GET', async () => {
+test('/config and /metrics respond to GET, and /config rejects POST', async () => {
   expect((await ask('GET', '/config')).body).toEqual({ settings: {} });
   const metrics = await fetch(`${url}/metrics`);
   expect(metrics.headers.get('content-type')).toBe('text/plain');
@@ -368,13 +368,13 @@ test('what the node says of itself is asked by GET', async () => {
   });
 });
 
-/** A request whose body comes in these pieces, of a length that nobody says beforehand. */
+/** Sends a PUT whose body has chunked transfer encoding. */
 async function askInPieces(pieces: readonly string[]): Promise<string> {
   submitted = [];
   const socket = net.connect(Number(new URL(url).port), '127.0.0.1');
   let response = '';
   socket.on('data', (chunk: Buffer) => (response += chunk.toString()));
-  // The node may be done with the connection before everything was sent.
+  // The node may close the connection before the whole body is sent.
   socket.on('error', () => {});
   const closed = new Promise((resolve) => socket.on('close', resolve));
   socket.write(
@@ -390,7 +390,7 @@ async function askInPieces(pieces: readonly string[]): Promise<string> {
 }
 
 test.each(['', 'content-length: 0\r\n'])(
-  'a request that lacks its body is refused (%j)',
+  'a request without its required body is rejected (%j)',
   async (head) => {
     submitted = [];
     const socket = net.connect(Number(new URL(url).port), '127.0.0.1');
@@ -402,16 +402,16 @@ test.each(['', 'content-length: 0\r\n'])(
   },
 );
 
-test('a body may come in any pieces', async () => {
+test('a chunked request body is reassembled', async () => {
   answer = { type: 'refused', error: 'not now' };
   await askInPieces(['{"va', 'lue":"', 'ä', 'b"}']);
   expect(submitted).toMatchObject([{ command: { type: 'put', key: 'a', value: 'äb' } }]);
 });
 
-test('a body that says nothing of its length is refused when it gets too long, and reaches no driver', async () => {
+test('a chunked body over the size limit is rejected and does not reach the driver', async () => {
   const piece = 'x'.repeat(1024 * 1024);
   const response = await askInPieces(['{"value":"', piece, piece, piece, piece, piece, '"}']);
-  // The connection is reset under a client that goes on sending, and the answer may be lost with it.
+  // The connection is reset while the client is still sending, which may drop the response.
   expect(response).toMatch(/^(HTTP\/1.1 413 [^]*"definite":true[^]*)?$/);
   expect(submitted).toEqual([]);
   expect((await ask('GET', '/healthz')).status).toBe(200);

@@ -12,27 +12,26 @@ import { ROUTES, type RouteOptions } from './routes/index.ts';
 
 export type { ApiLimits } from './fields.ts';
 
-/** What the API asks of the driver. */
+/** The driver methods that the API uses. */
 export type Store = Pick<Driver, 'submit'> & ClusterControl;
 
-/** What the API knows of its node beside the store. */
 export interface ApiOptions {
   readonly readMode: Consistency;
   readonly limits: ApiLimits;
-  /** Of sessions that are opened here. */
+  /** The expiry time of sessions opened through this node. */
   readonly sessionExpiryMs: number;
-  /** Bodies of `GET /status` and `GET /config`. */
+  /** Return the bodies of `GET /status` and `GET /config`. */
   readonly status: () => object;
   readonly config: () => object;
-  /** Body of `GET /metrics`, and its type. */
+  /** Returns the body and content type of `GET /metrics`. */
   readonly metrics: () => Promise<{ readonly type: string; readonly text: string }>;
-  /** Where clients reach a node, if it has said so. */
+  /** Returns the client URL that a node has announced, if any. */
   readonly clientUrlOf: (node: NodeId) => string | undefined;
 }
 
 /**
- * The node's API for clients. Every answer says whether an operation that did not succeed
- * certainly did not happen (`"definite":true`) or may have.
+ * The node's HTTP API. Every error response states whether the operation definitely had no effect
+ * (`"definite":true`) or may have had one.
  */
 export function makeApi(store: Store, options: ApiOptions): http.RequestListener {
   const { readMode, limits, sessionExpiryMs } = options;
@@ -54,7 +53,7 @@ interface Api {
   readonly bodies: JsonBodies;
 }
 
-/** @throws BadRequest, where that is known before anything was read */
+/** @throws BadRequest if the request is invalid before its body is read */
 function answer(
   { store, options, routing, bodies }: Api,
   request: http.IncomingMessage,
@@ -62,14 +61,14 @@ function answer(
 ): void {
   const target = parseTarget(request.url ?? '/');
   const { name, rest, query } = target;
-  // Node leaves the body out of what answers a HEAD.
+  // Node.js omits the body of a response to HEAD.
   const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'the method');
   const refused = (error: unknown): void => refuse(request, response, error);
   if (PAGES.has(name)) {
     answerOfNode(options, target, method, response).catch(refused);
     return;
   }
-  // A transfer is a request like any other: followers forward it.
+  // A leadership transfer is an ordinary request, which followers forward.
   if (name === 'cluster' && rest !== 'transfer') {
     answerOfCluster({ control: store, bodies, request, method, rest }).then(
       ({ status, body }) => reply(response, status, body),
@@ -80,7 +79,7 @@ function answer(
   const route = ROUTES.get(name);
   if (route === undefined) {
     const names = [...ROUTES.keys(), 'cluster', 'status', 'config', 'metrics', 'healthz'];
-    throw new BadRequest(404, `the path begins with one of /${names.join(', /')}`);
+    throw new BadRequest(404, `unknown path; it must start with one of /${names.join(', /')}`);
   }
   const done = (result: Answer): void => replyWith(options, target, response, result);
   const asked = route({ options: routing, request, method, rest, query });
@@ -104,20 +103,20 @@ function refuse(
     const message = error instanceof Error ? error.message : String(error);
     return reply(response, 500, { error: message, definite: false });
   }
-  // What is left of the body is not read: the connection cannot be used again.
+  // The rest of the body is not read, so the connection cannot be reused.
   if (!request.complete) response.setHeader('connection', 'close');
   if (error.allow !== undefined) response.setHeader('allow', error.allow);
   reply(response, error.status, { error: error.message, definite: true });
 }
 
-/** What this node says of itself. */
+/** Serves `/status`, `/healthz`, `/config` and `/metrics`. */
 async function answerOfNode(
   options: ApiOptions,
   { name, rest }: Target,
   method: string,
   response: http.ServerResponse,
 ): Promise<void> {
-  if (rest !== '') throw new BadRequest(404, `the path is /${name}`);
+  if (rest !== '') throw new BadRequest(404, `unknown path; expected /${name}`);
   if (method !== 'GET') throw notForThisPath(method, ['GET']);
   if (name === 'status') reply(response, 200, options.status());
   else if (name === 'healthz') reply(response, 200, { ok: true });
@@ -149,18 +148,18 @@ function replyWith(
   }
   const body = { error: result.error, definite, leader };
   const at = options.clientUrlOf(leader);
-  // Without an address the client is to look for the leader itself.
+  // Without a usable URL the client has to find the leader itself.
   if (at === undefined || isEverywhere(at)) return reply(response, 503, body);
   response.setHeader('location', at + path + query);
   reply(response, 307, body);
 }
 
-/** True for where a node listens on all addresses of its machine: for a client that is its own machine. */
+/** Whether the URL has a wildcard host, which a client would resolve to its own machine. */
 function isEverywhere(url: string): boolean {
   return /^(0\.0\.0\.0|\[::\])$/.test(URL.parse(url)?.hostname ?? '');
 }
 
-/** Who is refused by the state need not come again; who is refused by this node may ask another. */
+/** A state machine rejection (4xx) is final, while a 503 can be retried on another node. */
 function statusOf(reason: RefusalReason | undefined): number {
   switch (reason) {
     case undefined:
@@ -183,32 +182,33 @@ function reply(response: http.ServerResponse, status: number, body: object): voi
   response.end(text);
 }
 
-/** A request target taken apart: `/kv/a/cas?x` is `kv`, `a/cas` and `?x`. */
+/**
+ * A parsed request target: `/kv/a/cas?x` has the name `kv`, the rest `a/cas` and the query `?x`.
+ */
 interface Target {
   readonly path: string;
   readonly name: string;
   readonly rest: string;
-  /** With its question mark; empty when there is none. */
+  /** The query with its question mark; empty if there is none. */
   readonly query: string;
 }
 
-/** @throws BadRequest */
 function parseTarget(target: string): Target {
-  // A URL costs as much as all the rest of a small request: only what is more than a path becomes one.
+  // `new URL` costs as much as the rest of a small request, so simple paths bypass it.
   if (!isPlain(target)) return parseUrl(target);
   const mark = target.indexOf('?');
   return mark < 0 ? split(target, '') : split(target.slice(0, mark), target.slice(mark));
 }
 
-/** A path and a query that a URL would leave as they are. */
+/** Whether URL parsing would leave the path and query unchanged. */
 function isPlain(target: string): boolean {
   return /^\/(?!\/)[\w\-~%/?=&]*$/.test(target);
 }
 
-/** `//` and its like are no URLs, though HTTP lets them through. */
+/** Targets such as `//` pass the HTTP parser but are not valid URLs. */
 function parseUrl(target: string): Target {
   const url = URL.canParse(target, 'http://node') ? new URL(target, 'http://node') : undefined;
-  if (url === undefined) throw new BadRequest(400, 'the request target is no URL');
+  if (url === undefined) throw new BadRequest(400, 'the request target is not a valid URL');
   return split(url.pathname, url.search);
 }
 

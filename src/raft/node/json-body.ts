@@ -1,15 +1,15 @@
 import type { IncomingMessage } from 'node:http';
 import { BadRequest } from './bad-request.ts';
 
-/** Bodies that are being read take so much together; what is beyond is refused. */
+/** The limit on the total size of all bodies being read at the same time. */
 const BODIES_BYTES_MAX = 256 * 1024 * 1024;
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
-/** Reads the bodies of requests, each up to a limit, and all of them up to another. */
+/** Reads JSON request bodies, with a size limit per body and one for all bodies together. */
 export class JsonBodies {
   readonly #bytesMax: number;
-  /** Of bodies that are being read now. */
+  /** The total size of the bodies being read. */
   #bytes = 0;
 
   constructor(bytesMax: number) {
@@ -17,11 +17,11 @@ export class JsonBodies {
   }
 
   /**
-   * Gives the object in a request's body to `done`, or says to `refuse` that it is too large, cut off, or
-   * no object; what is left of it is not read then. One of them is called, once.
+   * Calls either `done` with the body's JSON object, or `refuse` if the body is too large,
+   * truncated or invalid. The rest of a rejected body is not read.
    *
-   * Events instead of `for await`: an iterator over a stream costs 4 µs of the 15 µs that node:http
-   * takes for a small PUT. No promise either: every write comes by here.
+   * Every write passes through here, so it avoids promises and `for await`: a stream iterator costs
+   * 4 µs of the 15 µs that node:http needs for a small PUT.
    */
   read(
     request: IncomingMessage,
@@ -29,11 +29,11 @@ export class JsonBodies {
     refuse: (why: BadRequest) => void,
   ): void {
     const bytesMax = this.#bytesMax;
-    // Said beforehand, it can be answered before anything is read.
+    // A declared length allows rejecting the body without reading it.
     if (Number(request.headers['content-length']) > bytesMax) {
-      return refuse(new BadRequest(413, `the body is over ${bytesMax} bytes`));
+      return refuse(new BadRequest(413, `the body is larger than ${bytesMax} bytes`));
     }
-    // Most bodies come in one piece, which is then not copied.
+    // Most bodies arrive in one chunk, which is then not copied.
     let whole: Buffer | undefined;
     let more: Buffer[] | undefined;
     let size = 0;
@@ -52,8 +52,8 @@ export class JsonBodies {
         request.pause();
         return end(
           size > bytesMax
-            ? new BadRequest(413, `the body is over ${bytesMax} bytes`)
-            : new BadRequest(503, 'too many bodies are being read'),
+            ? new BadRequest(413, `the body is larger than ${bytesMax} bytes`)
+            : new BadRequest(503, 'too much request data is being received'),
         );
       }
       if (whole === undefined) whole = chunk;
@@ -68,7 +68,7 @@ export class JsonBodies {
       if (body instanceof BadRequest) refuse(body);
       else done(body);
     });
-    request.on('error', () => end(new BadRequest(400, 'the body was cut off')));
+    request.on('error', () => end(new BadRequest(400, 'the body is truncated')));
   }
 }
 
@@ -77,15 +77,15 @@ function parseObject(bytes: Buffer): object | BadRequest {
   try {
     text = utf8.decode(bytes);
   } catch {
-    // Anything else would be stored as something else than was sent.
-    return new BadRequest(400, 'the body is not UTF-8');
+    // Lossy decoding would store a different value than the client sent.
+    return new BadRequest(400, 'the body is not valid UTF-8');
   }
   let body: unknown;
   try {
     body = JSON.parse(text);
   } catch {
-    return new BadRequest(400, 'the body is not JSON');
+    return new BadRequest(400, 'the body is not valid JSON');
   }
   if (typeof body === 'object' && body !== null) return body;
-  return new BadRequest(400, 'the body is no object');
+  return new BadRequest(400, 'the body must be a JSON object');
 }

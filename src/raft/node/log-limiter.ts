@@ -1,7 +1,7 @@
 const WINDOW_MS = 10_000;
 const LINES_MAX = 20;
 
-/** Lines that others can cause as often as they like: beyond some in a while they are counted only. */
+/** Rate-limits log lines that remote parties can trigger. Excess lines are only counted. */
 export class LogLimiter {
   readonly #log: (line: string) => void;
   readonly #now: () => number;
@@ -18,7 +18,7 @@ export class LogLimiter {
   line(text: string): void {
     const now = this.#now();
     if (now >= this.#windowEndMs) {
-      if (this.#left > 0) this.#log(`and ${this.#left} more of the like`);
+      if (this.#left > 0) this.#log(`${this.#left} similar messages were suppressed`);
       this.#windowEndMs = now + WINDOW_MS;
       this.#lines = 0;
       this.#left = 0;

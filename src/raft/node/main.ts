@@ -1,4 +1,4 @@
-// The production node. It has no switch for defects: they have an entry of their own.
+// The production entry point. It cannot enable planted defects, which have their own entry point.
 process.on('uncaughtException', (error) => {
   process.stderr.write(`stopped by a bug: ${error.stack ?? error.message}\n`);
   process.exit(70);

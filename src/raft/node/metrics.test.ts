@@ -6,14 +6,14 @@ import { NodeMetrics } from './metrics.ts';
 
 type Samples = ReadonlyMap<string, number>;
 
-/** The text format of Prometheus, version 0.0.4: `name{label="value",…} number` and comments. */
+/** Parses the Prometheus text format, version 0.0.4. */
 function parse(text: string): Samples {
   const samples = new Map<string, number>();
   for (const line of text.split('\n')) {
     if (line === '' || /^# (HELP|TYPE) [a-z0-9_:]+ /.test(line)) continue;
     const match =
       /^([a-z0-9_:]+(?:\{(?:[a-zA-Z_]+="[^"\\]*",?)*\})?) (-?[0-9.e+-]+|\+Inf|Nan)$/.exec(line);
-    samples.set(defined(match?.[1], `no sample: ${line}`), Number(match?.[2]));
+    samples.set(defined(match?.[1], `invalid sample line: ${line}`), Number(match?.[2]));
   }
   return samples;
 }
@@ -47,14 +47,14 @@ async function clusterWithMetrics() {
     });
   }
   const scrape = async (id: NodeId): Promise<Samples> => {
-    const { type, text } = await defined(metrics.get(id), 'one for each').scrape();
+    const { type, text } = await defined(metrics.get(id), 'every node must have metrics').scrape();
     expect(type).toMatch(/^text\/plain; version=0\.0\.4/);
     return parse(text);
   };
   return { drivers, scrape };
 }
 
-test('the metrics of a leader tell its term, role, log, elections, writes, reads and queues', async () => {
+test('the metrics of a leader report its term, role, log, elections, writes, reads and queues', async () => {
   const { drivers, scrape } = await clusterWithMetrics();
   const leader = await drivers.elect();
   for (let i = 0; i < 5; i++) {
@@ -88,16 +88,16 @@ test('the metrics of a leader tell its term, role, log, elections, writes, reads
     'gong_raft_clients_refused_total{reason="malformed"}': 3,
     gong_raft_peer_connections: 2,
   });
-  // Of both kinds together: which is which Linux estimates, and a while may all be called system time.
+  // Only the total is reliable: Linux estimates the split between user and system time.
   expect(samples.get('process_cpu_seconds_total')).toBeGreaterThan(0);
 });
 
-test('who follows counts the leader that it follows, and no election of its own', async () => {
+test('the metrics of a follower count one leader change and no election won', async () => {
   const { drivers, scrape } = await clusterWithMetrics();
   const leader = await drivers.elect();
   const follower = defined(
     drivers.ids.find((id) => id !== leader),
-    'of three',
+    'the cluster must have a follower',
   );
   const samples = await scrape(follower);
   expect(samples.get('gong_raft_elections_total{event="won"}')).toBe(0);
@@ -105,7 +105,7 @@ test('who follows counts the leader that it follows, and no election of its own'
   expect(samples.get('gong_raft_append_seconds_count')).toBe(0);
 });
 
-test('what is counted elsewhere does not grow by being looked at', async () => {
+test('scraping does not change the values of the metrics', async () => {
   const { drivers, scrape } = await clusterWithMetrics();
   const leader = await drivers.elect();
   const [first, second] = [await scrape(leader), await scrape(leader)];
@@ -114,10 +114,10 @@ test('what is counted elsewhere does not grow by being looked at', async () => {
   expect(own(first).length).toBeGreaterThan(40);
 });
 
-test('each sync of the disk is timed, and one that fails fails', async () => {
+test('the fsync histogram counts successful syncs, and a failed sync still rejects', async () => {
   const metrics = new NodeMetrics();
   const drivers = new TestDrivers(1);
-  const disk = defined([...drivers.disks.values()][0], 'of one');
+  const disk = defined([...drivers.disks.values()][0], 'the node must have a disk');
   const timed = metrics.timed({
     list: () => disk.list(),
     read: (name) => disk.read(name),

@@ -5,7 +5,7 @@ import type { Disk, DriverObserver } from '../driver/ports.ts';
 import type { ClientCounts } from './client-server.ts';
 import type { Transport } from './transport.ts';
 
-/** What is counted elsewhere, and looked at when somebody asks. */
+/** The components whose counters are read at scrape time. */
 export interface MetricSources {
   readonly status: () => DriverStatus;
   readonly peers: Pick<Transport, 'connections' | 'queuedBytes'>;
@@ -13,18 +13,18 @@ export interface MetricSources {
 }
 
 const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
-/** Seconds: from a disk that only pretends to one that is in trouble. */
+/** Bucket bounds in seconds, from a disk that ignores fsync to one that is failing. */
 const FSYNC_BUCKETS = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.1, 0.5, 2];
 const APPEND_BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5];
-/** From 1 ms to 10 s, each a quarter longer than the one before: fine enough for quantiles. */
+/** Bucket bounds from 1 ms to 10 s in steps of 25 %, which is fine enough for quantiles. */
 const GAP_BUCKETS = Array.from({ length: 42 }, (_, i) =>
   Number((0.001 * 1.25 ** i).toPrecision(3)),
 );
 const BATCH_BUCKETS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 1024];
 
 /**
- * The node's metrics for Prometheus. What happens often costs an increment where it happens; the rest
- * is read off when `scrape` is called. Per step and per sync of the disk there is one clock reading.
+ * The node's Prometheus metrics. Frequent events cost one increment, and everything else is read at
+ * scrape time. Each step and each fsync reads the clock.
  */
 export class NodeMetrics {
   readonly #registry = new Registry();
@@ -32,45 +32,44 @@ export class NodeMetrics {
   readonly #append: Histogram;
   readonly #batch: Histogram;
   readonly #leaderGap: Histogram;
-  /** When this node, as a follower, heard its leader last; undefined when it had none. */
+  /** The time of this follower's last leader contact; undefined without a leader. */
   #leaderHeardMs: number | undefined;
   #elections = { started: 0, won: 0 };
   #leaderChanges = 0;
   #last: Pick<Ready, 'role' | 'term' | 'leader'> | undefined;
-  /** Own entries that are not committed yet: the last of each step, and when it was appended. */
+  /** The last index and the append time of each step's uncommitted proposals. */
   #appended: { readonly index: LogIndex; readonly atMs: number }[] = [];
 
   constructor() {
     const registers = [this.#registry];
     this.#fsync = new Histogram({
       name: 'gong_raft_fsync_seconds',
-      help: 'how long the disk took to make a file durable',
+      help: 'the duration of fsync calls',
       buckets: FSYNC_BUCKETS,
       registers,
     });
     this.#append = new Histogram({
       name: 'gong_raft_append_seconds',
-      help: 'from the append of entries to the log of their leader until they were committed',
+      help: 'the time from appending entries on the leader to committing them',
       buckets: APPEND_BUCKETS,
       registers,
     });
     this.#batch = new Histogram({
       name: 'gong_raft_batch_entries',
-      help: 'log entries in one write to the disk',
+      help: 'the number of log entries per WAL write',
       buckets: BATCH_BUCKETS,
       registers,
     });
     this.#leaderGap = new Histogram({
       name: 'gong_raft_leader_gap_seconds',
-      help: 'at a follower: between one sign of life of its leader and the next',
+      help: 'the time between consecutive messages from the leader, measured on followers',
       buckets: GAP_BUCKETS,
       registers,
     });
-    // Its timer for the delay of the event loop would wake the node a hundred times a second.
+    // The default event loop monitor would wake the node 100 times per second.
     collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: 100 });
   }
 
-  /** For the driver. */
   readonly observer: DriverObserver = {
     restored() {},
     applied() {},
@@ -86,7 +85,7 @@ export class NodeMetrics {
     },
   };
 
-  /** The same disk, and each sync is timed. */
+  /** Wraps a disk so that each sync is timed. */
   timed(disk: Disk): Disk {
     return {
       ...disk,
@@ -98,14 +97,14 @@ export class NodeMetrics {
     };
   }
 
-  /** Call it once, when there is something to look at. */
+  /** Registers the metrics that are read at scrape time. Call it once. */
   read(sources: MetricSources): void {
     this.#readLog(sources);
     this.#readQueues(sources);
     this.#readRequests(sources);
   }
 
-  /** Of the node's own metrics. */
+  /** The names of the `gong_` metrics. */
   get names(): readonly string[] {
     return this.#registry
       .getMetricsAsArray()
@@ -153,7 +152,7 @@ export class NodeMetrics {
   }
 
   #observeCommitted(ready: Ready): void {
-    // What another leader makes of them is not this one's to time.
+    // Entries that a later leader commits are not timed here.
     if (ready.role !== 'leader') this.#appended = [];
     for (let oldest = this.#appended[0]; oldest !== undefined; oldest = this.#appended[0]) {
       if (oldest.index > ready.commitIndex) return;
@@ -164,63 +163,63 @@ export class NodeMetrics {
 
   #readLog({ status }: MetricSources): void {
     this.#gauge('term', 'the current term', () => status().term);
-    this.#gauge('commit_index', 'the last entry known to be committed', () => status().commitIndex);
-    this.#gauge('applied_index', 'the last entry applied here', () => status().lastApplied);
-    this.#gauge('log_first_index', 'the first entry in the log', () => status().log.firstIndex);
-    this.#gauge('log_last_index', 'the last entry in the log', () => status().log.lastIndex);
-    this.#gauges('role', '1 for the role that this node has', 'role', () =>
+    this.#gauge('commit_index', 'the index of the last entry known to be committed', () => status().commitIndex);
+    this.#gauge('applied_index', 'the index of the last applied entry', () => status().lastApplied);
+    this.#gauge('log_first_index', 'the index of the first entry in the log', () => status().log.firstIndex);
+    this.#gauge('log_last_index', 'the index of the last entry in the log', () => status().log.lastIndex);
+    this.#gauges('role', '1 for the current role of this node', 'role', () =>
       Object.fromEntries(ROLES.map((role) => [role, Number(status().role === role)])),
     );
-    this.#counters('elections_total', 'elections of this node', 'event', () => this.#elections);
+    this.#counters('elections_total', 'the elections that this node started and won', 'event', () => this.#elections);
     this.#counter(
       'leader_changes_total',
-      'leaders that this node has followed or been',
+      'the number of leader changes that this node has seen',
       () => this.#leaderChanges,
     );
-    this.#counter('wal_batches_total', 'writes to the disk', () => status().walBatches);
-    this.#gauge('wal_segments', 'files of the log', () => status().walSegments);
+    this.#counter('wal_batches_total', 'the number of WAL writes', () => status().walBatches);
+    this.#gauge('wal_segments', 'the number of WAL segment files', () => status().walSegments);
     this.#readSnapshots(status);
   }
 
   #readSnapshots(status: MetricSources['status']): void {
-    this.#gauge('snapshot_index', 'the last entry that the newest snapshot holds', () => {
+    this.#gauge('snapshot_index', 'the last log index of the newest snapshot', () => {
       return status().snapshot.lastIndex;
     });
-    this.#gauge('snapshot_bytes', 'size of the newest snapshot', () => status().snapshot.bytes);
-    this.#gauge('snapshot_slice_cpu_seconds_max', 'CPU of the longest slice of a snapshot', () => {
+    this.#gauge('snapshot_bytes', 'the size of the newest snapshot', () => status().snapshot.bytes);
+    this.#gauge('snapshot_slice_cpu_seconds_max', 'the longest CPU time of one snapshot slice', () => {
       return status().snapshot.sliceCpuNsMax / 1e9;
     });
-    this.#counters('snapshots_total', 'snapshots of this node', 'event', () => {
+    this.#counters('snapshots_total', 'the snapshots taken and installed', 'event', () => {
       const { taken, installed } = status().snapshot;
       return { taken, installed };
     });
   }
 
   #readQueues({ status, peers, clients }: MetricSources): void {
-    this.#gauges('queue_length', 'what waits, by where', 'queue', () => {
+    this.#gauges('queue_length', 'the length of each internal queue', 'queue', () => {
       const { queues, pending } = status();
       return { ...queues, requests: pending, http: clients.pending };
     });
-    this.#gauges('peer_queue_bytes', 'bytes that a peer has not taken yet', 'peer', () =>
+    this.#gauges('peer_queue_bytes', 'the bytes queued for sending to each peer', 'peer', () =>
       Object.fromEntries<number>(peers.queuedBytes),
     );
-    this.#gauge('peer_connections', 'connections of peers to this node', () => {
+    this.#gauge('peer_connections', 'the number of open incoming peer connections', () => {
       return peers.connections.open;
     });
     this.#counters(
       'peer_connections_closed_total',
-      'connections of peers, or strangers, that this node closed',
+      'the incoming peer connections that this node closed, by reason',
       'reason',
       () => peers.connections.closed,
     );
   }
 
   #readRequests({ status, clients }: MetricSources): void {
-    this.#counters('requests_total', 'requests of clients', 'outcome', () => status().requests);
-    this.#counters('reads_total', 'reads taken by this node', 'mode', () => status().reads);
+    this.#counters('requests_total', 'client requests by outcome', 'outcome', () => status().requests);
+    this.#counters('reads_total', 'reads handled by this node, by consistency', 'mode', () => status().reads);
     this.#counters(
       'clients_refused_total',
-      'what clients were refused before it reached the store',
+      'client requests and connections rejected before they reached the store',
       'reason',
       () => ({ ...clients.counts }),
     );
@@ -255,7 +254,7 @@ export class NodeMetrics {
     });
   }
 
-  /** Counted elsewhere: it is set anew each time, and only grows. */
+  /** Exports a count that is maintained elsewhere by resetting the counter at each scrape. */
   #counter(name: string, help: string, read: () => number): void {
     const registers = [this.#registry];
     const counter: Counter = new Counter({

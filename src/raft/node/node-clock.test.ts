@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { makeNodeClock } from './node-clock.ts';
 
-/** A machine whose clocks are made up: nobody can suspend the one that runs the tests. */
+/** Returns fake machine clocks, since a test cannot suspend the real machine. */
 function machine() {
   let [monotonic, wall, boot, looks] = [5_000, 1_700_000_000_000, 90_000, 0];
   return {
@@ -26,7 +26,7 @@ function machine() {
   };
 }
 
-test('the time in which the machine was suspended has passed for its node, and for its lease', () => {
+test('the node clock includes the time in which the machine was suspended', () => {
   const { clocks, runs, sleeps } = machine();
   const now = makeNodeClock(clocks);
   const start = now();
@@ -39,7 +39,7 @@ test('the time in which the machine was suspended has passed for its node, and f
   expect(now() - start).toBe(3_130e6);
 });
 
-test('a wall clock that is set, forwards or back, makes no time pass, and none come back', () => {
+test('setting the wall clock forward or back does not affect the node clock', () => {
   const { clocks, runs, isSet, looks } = machine();
   const now = makeNodeClock(clocks);
   const start = now();
@@ -51,10 +51,10 @@ test('a wall clock that is set, forwards or back, makes no time pass, and none c
   const looked = looks();
   runs(1_000);
   expect(now() - start).toBe(1_003e6);
-  expect(looks(), 'what costs something is asked only when the wall clock jumped').toBe(looked);
+  expect(looks(), 'the uptime is read only after a wall clock jump').toBe(looked);
 });
 
-test('the clocks of this machine go on', async () => {
+test('the node clock advances on the real machine', async () => {
   const now = makeNodeClock();
   const start = now();
   await new Promise((resolve) => setTimeout(resolve, 2));

@@ -1,33 +1,33 @@
 import { uptime } from 'node:os';
 
-/** Clocks of a machine, each from an origin of its own. */
+/** The clocks of a machine, each with its own origin. */
 export interface MachineClocks {
-  /** Stands still while the machine is suspended, on Linux at least (`CLOCK_MONOTONIC`). */
+  /** `CLOCK_MONOTONIC`, which on Linux stops while the machine is suspended. */
   readonly monotonicMs: () => number;
-  /** May be set to anything at any time. Right after a suspension it has jumped by its length. */
+  /** The wall clock, which can be set at any time and jumps forward after a suspend. */
   readonly wallMs: () => number;
-  /** Goes on while the machine is suspended, and is never set. Costs the reading of a file. */
+  /** The uptime, which includes suspended time and is never set. Reading it costs a file read. */
   readonly sinceBootMs: () => number;
 }
 
 const MACHINE: MachineClocks = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
-  // macOS' monotonic clock counts it by itself, and what tells the time since its start there does so in seconds.
+  // On macOS the monotonic clock includes suspended time, and the uptime has only whole seconds.
   sinceBootMs: () => (process.platform === 'linux' ? uptime() * 1000 : performance.now()),
 };
 
-/** Above what the clocks' steps of 10 ms and 1 ms make of nothing; no machine wakes up as soon as that. */
+/** The shortest detectable suspend. It exceeds the rounding noise of the 10 ms and 1 ms clocks. */
 const SUSPENSION_MS_MIN = 50;
 
 /**
- * Nanoseconds that never run backwards, and count the time in which the machine was suspended.
+ * Returns a monotonic clock in nanoseconds that includes time in which the machine was suspended.
  *
- * SAFETY (thesis §6.4.1): others elect a new leader while the machine of the old one sleeps. By a clock that slept
- * with it, its lease would still hold when it wakes up, and it would answer reads with old values.
+ * SAFETY (thesis §6.4.1): the other nodes elect a new leader while the old one is suspended. If its
+ * clock stopped too, its lease would still hold on wakeup and it would serve stale reads.
  *
- * The wall clock only says when to look: whatever it says, no time is counted that did not pass. A virtual machine
- * that its host has stopped has no clock that went on. No lease is safe there.
+ * A wall clock jump only triggers a check of the uptime, so setting it never adds time. A virtual
+ * machine paused by its host has no clock that kept running, so leases are unsafe there.
  */
 export function makeNodeClock(clocks: MachineClocks = MACHINE): () => number {
   const { monotonicMs, wallMs, sinceBootMs } = clocks;

@@ -32,7 +32,7 @@ interface Status {
   readonly leader?: string;
 }
 
-/** Asks every node until each knows the same leader. */
+/** Polls the nodes until all report the same leader. */
 async function leaderOf(nodes: NodeProcesses, headers: Record<string, string>): Promise<string> {
   for (;;) {
     const leaders = await Promise.all(
@@ -48,11 +48,11 @@ async function leaderOf(nodes: NodeProcesses, headers: Record<string, string>): 
   }
 }
 
-test('a cluster with a token serves who presents it, redirects to the leader, and says what it runs with', async () => {
+test('a cluster with a token authenticates clients, redirects to the leader and reports its config and metrics', async () => {
   const tokenFile = temporaryFile('token', `${TOKEN}\n`);
   const configFile = temporaryFile('node.json', '{"raft.followers": "redirect"}');
-  // Who leads is to lead to the end, and to answer, also where the machine has no time for it for a
-  // while: nobody else stands, and it does not step down.
+  // These settings keep n1 the leader even on an overloaded machine: no other node campaigns, and
+  // n1 never steps down.
   const nodes = await up((id) => [
     `--token-file=${tokenFile}`,
     `--config=${configFile}`,
@@ -66,7 +66,7 @@ test('a cluster with a token serves who presents it, redirects to the leader, an
     `http://127.0.0.1:${defined(nodes.nodes.get(id), 'it was started').clientPort}`;
   const follower = defined(
     IDS.find((id) => id !== leader),
-    'of three',
+    'the cluster must have a follower',
   );
   const put = (id: string, more: RequestInit) =>
     fetch(`${urlOf(id)}/kv/k?x=1`, { method: 'PUT', body: '{"value":"v"}', ...more });
@@ -102,14 +102,14 @@ test('a cluster with a token serves who presents it, redirects to the leader, an
   expect(said + JSON.stringify(config) + metrics).not.toContain(TOKEN);
 });
 
-test('a cluster with certificates elects over TLS and serves clients that have one', async () => {
+test('a cluster with certificates elects a leader over TLS and serves only clients with a valid certificate', async () => {
   const nodes = await NodeProcesses.start(['n1', 'n2'], (id) => [
     `--tls-cert=${certificateFile(`${id}.pem`)}`,
     `--tls-key=${certificateFile(`${id}.key`)}`,
     `--tls-ca=${certificateFile('ca.pem')}`,
   ]);
   onTestFinished(() => nodes[Symbol.asyncDispose]());
-  const { clientPort } = defined(nodes.nodes.get('n1'), 'it was started');
+  const { clientPort } = defined(nodes.nodes.get('n1'), 'the node must have started');
   const ask = (options: https.RequestOptions): Promise<number | string> =>
     new Promise((resolve) => {
       const request = https.request(
@@ -134,13 +134,13 @@ test('a cluster with certificates elects over TLS and serves clients that have o
 });
 
 test.each([
-  [['--host=0.0.0.0'], /needs --token-file/],
-  [['--tls-cert=absent.pem'], /all of --tls-cert, --tls-key and --tls-ca/],
-  [['--token-file=absent'], /token file absent cannot be read/],
-  [['--config=absent.json'], /settings file absent.json cannot be read/],
-  [['--set=raft.fsync=maybe'], /raft.fsync=maybe is not a value/],
-  [['--client-url=elsewhere'], /--client-url takes a URL/],
-])('a node that is asked for %s does not start, and says why', (more, why) => {
+  [['--host=0.0.0.0'], /0\.0\.0\.0 .*--token-file/],
+  [['--tls-cert=absent.pem'], /--tls-cert, --tls-key and --tls-ca/],
+  [['--token-file=absent'], /token file absent .*ENOENT/],
+  [['--config=absent.json'], /settings file absent.json .*ENOENT/],
+  [['--set=raft.fsync=maybe'], /raft.fsync=maybe/],
+  [['--client-url=elsewhere'], /--client-url .*elsewhere/],
+])('a node started with the invalid flags %s exits with a usage error', (more, why) => {
   const directory = path.dirname(temporaryFile('x', ''));
   const { status, stderr } = spawnSync(
     process.execPath,

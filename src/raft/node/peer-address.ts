@@ -1,4 +1,3 @@
-/** Where a node listens for its peers. */
 export interface HostAndPort {
   readonly host: string;
   readonly port: number;
@@ -6,7 +5,9 @@ export interface HostAndPort {
 
 const ADDRESS_LENGTH_MAX = 260;
 
-/** `HOST:PORT`; an IPv6 host may stand in brackets. Undefined when it is none. */
+/**
+ * Parses `HOST:PORT`, where an IPv6 host may be in brackets. Returns undefined if it is invalid.
+ */
 export function parseAddress(text: string): HostAndPort | undefined {
   const match = /^(?:\[([^\]]+)\]|([^\s[\]]+)):(\d{1,5})$/.exec(text);
   const host = match?.[1] ?? match?.[2];

@@ -7,19 +7,18 @@ import { LogLimiter } from './log-limiter.ts';
 import { demandCertificate, type TlsIdentity, whyNotNode } from './tls-identity.ts';
 import type { SharedToken } from './token.ts';
 
-/** Why this node closed a connection that a peer, or somebody else, had made to it. */
+/** The reasons for which this node closes an incoming peer connection. */
 export const CLOSE_REASONS = [
-  /** Bytes that are no frames, or a message that cannot be read. */
+  /** An invalid frame or message. */
   'malformed',
-  /** Of another cluster, for another node, or of one that is not known here. */
+  /** A handshake for another cluster or node, or from an unaccepted node. */
   'foreign',
-  /** Without the token, or with a certificate of somebody else. */
+  /** A missing or wrong token or certificate. */
   'unauthorized',
-  /** It did not say in time who it is. */
   'handshake-timeout',
-  /** Too many at a time. */
+  /** Too many connections. */
   'crowded',
-  /** What it sent contradicts what is committed here. */
+  /** A message that contradicts a committed entry. */
   'contradiction',
 ] as const;
 export type CloseReason = (typeof CLOSE_REASONS)[number];
@@ -29,28 +28,27 @@ export interface PeerListenerOptions {
   readonly id: NodeId;
   readonly host: string;
   readonly port: number;
-  /** Peers must present it. */
+  /** The shared token that peers must present. */
   readonly token?: SharedToken | undefined;
-  /** Peers must have a certificate in their name. */
+  /** Peers must present a certificate for their node id. */
   readonly tls?: TlsIdentity | undefined;
-  /** How long a connection may take to say who it is. */
   readonly handshakeTimeoutMs?: number;
-  /** @throws DecodeError: the connection is closed */
+  /** @throws DecodeError, which closes the connection */
   readonly onMessage: (from: NodeId, bytes: Uint8Array) => void;
   readonly log: (line: string) => void;
 }
 
 const HANDSHAKE_TIMEOUT_MS = 5000;
-/** A peer hears within this time that what it sent has arrived: one byte, whatever came. */
+/** The maximum delay before received data is acknowledged with a one-byte receipt. */
 const RECEIPT_MS = 200;
 /**
- * What this node understands: 0 is commit c8fea27, and 1 reads how patient a peer is (`AppendResponse`).
- * Peers of all versions take any byte for a receipt.
+ * The receipt's value is a feature level: 0 is commit c8fea27, and 1 can decode
+ * `AppendResponse.patienceNs`. All versions accept any byte as a receipt.
  */
 const RECEIPT = Uint8Array.of(1);
-/** Connections that have not said yet who they are; the oldest one gives way. */
+/** The limit on connections without a handshake. The oldest one is closed to make room. */
 const STRANGERS_MAX = 64;
-/** A peer that dials again is not made to wait for the end of its old connection. */
+/** A peer may have several connections, so that it can reconnect before its old one is closed. */
 const CONNECTIONS_PER_PEER_MAX = 4;
 
 class Refused extends Error {
@@ -67,17 +65,16 @@ interface Stranger {
 }
 
 /**
- * Accepts the connections on which peers send. Whoever connects is a stranger with little room and
- * little time until a handshake says who it is, of which cluster, and proves it; a malformed stream
- * ends its own connection and nothing else.
+ * Accepts the connections on which peers send. Until a valid handshake, a connection has tight size
+ * and time limits. A malformed stream closes only its own connection.
  */
 export class PeerListener implements AsyncDisposable {
   readonly #options: PeerListenerOptions;
   readonly #server: net.Server;
   readonly #sockets = new Set<net.Socket>();
-  /** By where they come from: a TLS socket and the one beneath it have that in common. */
+  /** Keyed by remote address, which a TLS socket shares with its underlying socket. */
   readonly #strangers = new Map<string, Stranger>();
-  /** Oldest first. */
+  /** The connections of each peer, oldest first. */
   readonly #ofPeer = new Map<NodeId, net.Socket[]>();
   readonly #isKnown: (id: string) => NodeId | undefined;
   readonly #onClientUrl: (id: NodeId, url: string) => void;
@@ -93,8 +90,8 @@ export class PeerListener implements AsyncDisposable {
   };
 
   /**
-   * @param isKnown - the peer of that name; undefined when this node does not talk to it
-   * @param onClientUrl - told where clients reach a peer
+   * @param isKnown - returns the id of an acceptable peer, or undefined
+   * @param onClientUrl - called with the client URL that a peer announces
    */
   constructor(
     options: PeerListenerOptions,
@@ -114,11 +111,11 @@ export class PeerListener implements AsyncDisposable {
     this.#server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: tls.TLSSocket) => {
       socket.destroy();
       const why = whyRefused(error, socket);
-      if (why !== undefined) this.#count('unauthorized', `refused a TLS connection: ${why}`);
+      if (why !== undefined) this.#count('unauthorized', `rejected a TLS connection: ${why}`);
     });
   }
 
-  /** Rejects when the port is taken. */
+  /** Rejects if the port is in use. */
   async listen(): Promise<void> {
     const server = this.#server;
     const listening = Promise.withResolvers<void>();
@@ -131,7 +128,7 @@ export class PeerListener implements AsyncDisposable {
     await listening.promise;
   }
 
-  /** Connections of peers that have said who they are. */
+  /** The number of open connections that have completed the handshake. */
   get connected(): number {
     let count = 0;
     for (const sockets of this.#ofPeer.values()) {
@@ -140,12 +137,12 @@ export class PeerListener implements AsyncDisposable {
     return count;
   }
 
-  /** Whether there is room for a peer of that name: so many have connected at most, or it has already. */
+  /** Whether the peer is already connected or fewer than `peersMax` peers are. */
   mayTake(peer: NodeId, peersMax: number): boolean {
     return this.#ofPeer.has(peer) || this.#ofPeer.size < peersMax;
   }
 
-  /** Ends what this peer has connected; it may dial again. */
+  /** Closes all connections from this peer, which may reconnect. */
   closeFrom(peer: NodeId, reason: CloseReason, why: string): void {
     for (const socket of this.#ofPeer.get(peer)?.slice() ?? []) {
       this.#close(socket, new Refused(reason, why), peer);
@@ -160,12 +157,14 @@ export class PeerListener implements AsyncDisposable {
     await closed.promise;
   }
 
-  /** Before TLS, where there is any: also who never says a word takes a place only for a while. */
+  /**
+   * Starts the handshake timer before TLS, so that a silent connection cannot hold a slot forever.
+   */
   #admit(socket: net.Socket): void {
     const address = addressOf(socket);
     const timeoutMs = this.#options.handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS;
     const timer = setTimeout(
-      () => this.#close(socket, new Refused('handshake-timeout', 'it does not say who it is')),
+      () => this.#close(socket, new Refused('handshake-timeout', 'the handshake timed out')),
       timeoutMs,
     );
     this.#strangers.set(address, { socket, timer });
@@ -177,7 +176,7 @@ export class PeerListener implements AsyncDisposable {
     });
     const [oldest] = this.#strangers;
     if (this.#strangers.size > STRANGERS_MAX && oldest !== undefined) {
-      this.#close(oldest[1].socket, new Refused('crowded', 'too many do not say who they are'));
+      this.#close(oldest[1].socket, new Refused('crowded', 'too many connections are waiting for a handshake'));
       this.#introduced(oldest[0]);
     }
   }
@@ -201,17 +200,17 @@ export class PeerListener implements AsyncDisposable {
       try {
         for (const { kind, payload } of frames.push(chunk)) {
           if (from !== undefined && kind === 'message') this.#options.onMessage(from, payload);
-          else if (from !== undefined) throw new DecodeError('a second handshake');
-          else if (kind !== 'handshake') throw new DecodeError('the first frame is no handshake');
+          else if (from !== undefined) throw new DecodeError('unexpected second handshake');
+          else if (kind !== 'handshake') throw new DecodeError('the first frame is not a handshake');
           else {
             from = this.#checkHandshake(socket, payload);
             frames.allow(FRAME_BYTES_MAX);
             this.#introduced(address);
             this.#welcome(from, socket);
-            // At once, since it says what this node understands.
+            // The first receipt is sent immediately because it announces this node's feature level.
             socket.write(RECEIPT);
           }
-          // What was closed meanwhile is not listened to any more.
+          // Handling the frame may have closed the connection.
           if (socket.destroyed) return;
         }
         if (from !== undefined) receipt ??= setTimeout(acknowledge, RECEIPT_MS);
@@ -225,15 +224,15 @@ export class PeerListener implements AsyncDisposable {
   #checkHandshake(socket: net.Socket, payload: Uint8Array): NodeId {
     const { clusterId, from, to, clientUrl, token } = decodeHandshake(payload);
     const options = this.#options;
-    // First of all: who has no token learns nothing, not even by being let in or not.
+    // The token is checked first, so that an unauthenticated peer learns nothing about the cluster.
     if (options.token !== undefined && !options.token.matches(token)) {
-      throw new Refused('unauthorized', 'it does not present the token');
+      throw new Refused('unauthorized', 'missing or invalid token');
     }
     if (clusterId !== options.clusterId) {
-      throw new Refused('foreign', `it is of another cluster, ${JSON.stringify(clusterId)}`);
+      throw new Refused('foreign', `the peer belongs to another cluster, ${JSON.stringify(clusterId)}`);
     }
     if (to !== options.id) {
-      throw new Refused('foreign', `it looks for ${JSON.stringify(to)}, this is ${options.id}`);
+      throw new Refused('foreign', `the peer expected node ${JSON.stringify(to)}, but this is ${options.id}`);
     }
     const peer = this.#isKnown(from);
     if (peer === undefined) {
@@ -259,7 +258,7 @@ export class PeerListener implements AsyncDisposable {
     const [oldest] = sockets;
     if (sockets.length <= CONNECTIONS_PER_PEER_MAX || oldest === undefined) return;
     sockets.shift();
-    this.#close(oldest, new Refused('crowded', 'it has many younger connections'), peer);
+    this.#close(oldest, new Refused('crowded', 'the peer has too many newer connections'), peer);
   }
 
   #close(socket: net.Socket, error: unknown, from?: string): void {
@@ -281,12 +280,12 @@ function addressOf(socket: net.Socket): string {
   return `${socket.remoteAddress ?? 'somewhere'}:${socket.remotePort ?? 0}`;
 }
 
-/** Undefined when nobody was refused: what was closed on either side is counted where that was done. */
+/** Returns why TLS rejected a connection, or undefined if it was merely closed. */
 function whyRefused(error: NodeJS.ErrnoException, socket: tls.TLSSocket): string | undefined {
-  // A certificate that does not convince ends the socket, and the error says only that it ended.
+  // An untrusted certificate closes the socket, and the error then reports only the reset.
   if (error.code !== 'ECONNRESET') return error.message;
-  // The types promise an Error; it is null as long as nothing was wrong, and then a code.
+  // Despite its declared type, `authorizationError` is null or an error code.
   const refusal: unknown = socket.authorizationError;
   if (refusal === undefined || refusal === null) return undefined;
-  return typeof refusal === 'string' ? refusal : 'the certificate does not convince';
+  return typeof refusal === 'string' ? refusal : 'the certificate is not trusted';
 }

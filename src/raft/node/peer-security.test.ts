@@ -13,7 +13,7 @@ import { Transport, type TransportOptions } from './transport.ts';
 const TOKEN = 'correct-horse-battery-staple';
 const text = (value: string) => new TextEncoder().encode(value);
 
-/** In turns of the event loop: what is awaited is nobody's to tell. */
+/** Polls once per event loop turn, since the transport has no events to await. */
 async function until(isDone: () => boolean): Promise<void> {
   while (!isDone()) await new Promise(setImmediate);
 }
@@ -53,7 +53,7 @@ const handshake = (different: Partial<Handshake> = {}) =>
     ...different,
   });
 
-/** Sends that and waits for the end of the connection. */
+/** Sends raw bytes and waits until the connection closes. */
 async function sendRaw(port: number, bytes: Uint8Array): Promise<void> {
   const socket = net.connect(port, '127.0.0.1');
   socket.on('error', () => {});
@@ -66,7 +66,7 @@ async function sendUntilTaken(transport: Transport, to: string, value: string): 
   while (!transport.send(nodeId(to), text(value))) await new Promise(setImmediate);
 }
 
-/** Two nodes that know each other: n2 dials n1. */
+/** Returns two nodes that know each other; n2 connects to n1. */
 async function pair(first: Partial<TransportOptions>, second: Partial<TransportOptions>) {
   const n1 = await open('n1', { peers: [peer('n2')], ...first });
   const n2 = await open('n2', { peers: [peer('n1', n1.options.port)], ...second });
@@ -74,7 +74,7 @@ async function pair(first: Partial<TransportOptions>, second: Partial<TransportO
   return { n1, n2 };
 }
 
-test('a peer that is silent behind its certificate is dialled anew, and harms nobody', async () => {
+test('a node reconnects to a peer that completes the TLS handshake but sends no receipt', async () => {
   let accepted = 0;
   const server = tls.createServer({ ...identity('n1') }, (socket) => {
     accepted++;
@@ -96,7 +96,7 @@ test.each<[string, Partial<TransportOptions>]>([
   ['the token', { token: new SharedToken(TOKEN) }],
   ['certificates', {}],
   ['both', { token: new SharedToken(TOKEN) }],
-])('peers that have %s talk to each other', async (what, options) => {
+])('peers that authenticate with %s can exchange messages', async (what, options) => {
   const isTls = what !== 'the token';
   const { n1, n2 } = await pair(
     { ...options, ...(isTls ? { tls: identity('n1') } : {}) },
@@ -112,27 +112,27 @@ test.each<[string, Partial<TransportOptions>]>([
 test.each<[string, Partial<TransportOptions>, Partial<TransportOptions>]>([
   ['no token', { token: new SharedToken(TOKEN) }, {}],
   [
-    'another token',
+    'a wrong token',
     { token: new SharedToken(TOKEN) },
     { token: new SharedToken(`${TOKEN.slice(0, -1)}x`) },
   ],
   ['no TLS', { tls: identity('n1') }, {}],
-  ['the certificate of a client', { tls: identity('n1') }, { tls: identity('client') }],
+  ['a client certificate', { tls: identity('n1') }, { tls: identity('client') }],
   [
-    'a certificate of a foreign authority',
+    'a certificate from another CA',
     { tls: identity('n1') },
     { tls: identity('foreign-n2') },
   ],
-])('a peer with %s is not let in, and that is counted', async (_name, first, second) => {
+])('a peer with %s is rejected and counted as unauthorized', async (_name, first, second) => {
   const { n1 } = await pair(first, second);
   await until(() => n1.transport.connections.closed.unauthorized > 0);
-  expect(n1.lines.join()).toMatch(/closed the connection from|refused a TLS/);
+  expect(n1.lines.join()).toMatch(/closed the connection from|rejected a TLS/);
   expect(n1.lines.join()).not.toContain(TOKEN);
   expect(n1.received).toEqual([]);
   expect(n1.transport.connections.open).toBe(0);
 });
 
-test('who dials demands the certificate of the node that it means, wherever it is', async () => {
+test('a connecting node rejects a peer whose certificate does not name the expected node', async () => {
   const imposter = await open('n1', { peers: [peer('n2')], tls: identity('client') });
   const n2 = await open('n2', {
     peers: [peer('n1', imposter.options.port)],
@@ -154,7 +154,7 @@ test.each<[CloseReason, Uint8Array]>([
   ['foreign', handshake({ clusterId: 'another' })],
   ['foreign', handshake({ from: 'n1' })],
   ['foreign', handshake({ to: 'n9' })],
-])('what is %s is closed and counted, and the node goes on (%#)', async (reason, bytes) => {
+])('an invalid peer connection is closed and counted as %s (%#)', async (reason, bytes) => {
   const n1 = await open('n1', { peers: [peer('n2')] });
   await sendRaw(n1.options.port, bytes);
   expect(n1.transport.connections.closed).toMatchObject({ [reason]: 1 });
@@ -162,16 +162,16 @@ test.each<[CloseReason, Uint8Array]>([
 });
 
 test.each([
-  ['in the clear', {}],
-  ['over TLS', { tls: identity('n1') }],
-])('who says nothing takes a place only for a while: %s', async (_name, options) => {
+  ['without TLS', {}],
+  ['with TLS', { tls: identity('n1') }],
+])('a silent peer connection is closed after the handshake timeout %s', async (_name, options) => {
   const n1 = await open('n1', { ...options, handshakeTimeoutMs: 20 });
   await sendRaw(n1.options.port, new Uint8Array(0));
   expect(n1.transport.connections.closed['handshake-timeout']).toBe(1);
 });
 
-test('of many who do not say who they are the oldest gives way, and a peer gets through', async () => {
-  // None of them is to leave because its time is over.
+test('a flood of connections without a handshake evicts the oldest and does not block real peers', async () => {
+  // The long timeout ensures that connections are closed only by eviction.
   const { n1, n2 } = await pair({ handshakeTimeoutMs: 600_000 }, {});
   await sendUntilTaken(n2.transport, 'n1', '1');
   const strangers = Array.from({ length: 200 }, () => {
@@ -193,7 +193,7 @@ test('of many who do not say who they are the oldest gives way, and a peer gets 
   expect(n1.lines.length).toBeLessThan(30);
 });
 
-test('a peer that dials again and again keeps its youngest connections', async () => {
+test('a peer that reconnects repeatedly keeps only its newest connections', async () => {
   const n1 = await open('n1', { peers: [peer('n2')] });
   const sockets: net.Socket[] = [];
   onTestFinished(() => {
@@ -209,11 +209,11 @@ test('a peer that dials again and again keeps its youngest connections', async (
   expect(n1.transport.connections).toMatchObject({ open: 4, closed: { crowded: 6 } });
 });
 
-test('a connection whose peer contradicted what is committed is closed', async () => {
+test('closeFrom closes the connections of a peer and logs the reason', async () => {
   const { n1, n2 } = await pair({}, {});
   await sendUntilTaken(n2.transport, 'n1', '1');
   await until(() => n1.received.length === 1);
-  n1.transport.closeFrom(nodeId('n2'), 'contradiction', 'its entry 1 is another one');
+  n1.transport.closeFrom(nodeId('n2'), 'contradiction', 'entry 1 conflicts');
   expect(n1.transport.connections).toMatchObject({ open: 0, closed: { contradiction: 1 } });
-  expect(n1.lines.join()).toMatch(/from n2: its entry 1/);
+  expect(n1.lines.join()).toMatch(/from n2: entry 1/);
 });

@@ -18,7 +18,7 @@ async function turnsOf(waiting: () => number): Promise<number> {
   return turns;
 }
 
-test('a step waits while more requests arrive for it, and not for ever; without any not at all', async () => {
+test('a step is deferred for a bounded number of turns while requests keep arriving', async () => {
   const alone = await turnsOf(() => 1);
   expect(alone - (await turnsOf(() => 0))).toBe(1);
   let arrived = 0;
@@ -29,7 +29,7 @@ test('a step waits while more requests arrive for it, and not for ever; without 
   expect(many - alone).toBe(5);
 });
 
-test('a timer that was put off rings once, for what was asked last and not before its time', async () => {
+test('only the last wakeAt call fires, and not before its time', async () => {
   using scheduler = makeScheduler();
   const rung: string[] = [];
   const { promise, resolve } = Promise.withResolvers<number>();
@@ -45,7 +45,7 @@ test('a timer that was put off rings once, for what was asked last and not befor
   expect(rung).toEqual(['third']);
 });
 
-test('a timer that was taken back never rings, and the next one does', async () => {
+test('a cancelled timer never fires, and a later one still does', async () => {
   using scheduler = makeScheduler();
   let isRung = false;
   scheduler.wakeAt(scheduler.now() + 1e6, () => (isRung = true));

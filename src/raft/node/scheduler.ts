@@ -2,22 +2,21 @@ import type { Scheduler } from '../driver/ports.ts';
 import { makeNodeClock } from './node-clock.ts';
 
 /**
- * So many turns of the event loop a step waits at most while more and more requests arrive for it: those
- * of many clients that were answered together come back together, a few in each turn. What peers and the
- * disk say does not wait: without that, a write at one connection took 9 % more of CPU and of time.
+ * A step is deferred for at most this many event loop turns while client requests keep arriving,
+ * since clients that were answered together return a few per turn. Peer and disk inputs never defer
+ * a step; if they did, a write at one connection would take 9 % more CPU and time.
  *
- * At 64 connections on a busy machine 29 writes share a sync; 19 did on a quiet one without. In a trial
- * of the idea alone it was 42, and a write cost 41 instead of 49 µs of CPU on three nodes. At one
- * connection it costs one turn in which nothing happens, some microseconds.
+ * At 64 connections, 29 writes share an fsync on a busy machine, against 19 on an idle one without
+ * deferral. In an isolated trial 42 did, and a write cost 41 instead of 49 µs of CPU on three
+ * nodes. At one connection the cost is one empty turn, a few microseconds.
  */
 const GATHER_TURNS_MAX = 6;
 
 /**
- * The event loop as a Scheduler.
+ * Returns a `Scheduler` on the Node.js event loop.
  *
- * A timer that is due is handed on only after the sockets were read once more: a process that was
- * stopped and continued has its timers due before it has read what arrived meanwhile, and would
- * start an election against a leader that it could hear.
+ * A due timer runs only after the sockets have been polled once more. Otherwise a process that was
+ * paused would start an election before reading the heartbeats that had arrived in the meantime.
  */
 export function makeScheduler(): Scheduler & Disposable {
   const now = makeNodeClock();
@@ -43,8 +42,8 @@ export function makeScheduler(): Scheduler & Disposable {
     wakeAt(atNs, run) {
       if (atNs === Infinity) wanted = undefined;
       else if (wanted?.atNs !== atNs) wanted = { atNs, run };
-      // A timer that rings too early looks again: a busy leader puts its next heartbeat off in every
-      // turn, and would set 10 000 timers in a second of which not one ever rings.
+      // A timer that fires early is simply rearmed. A busy leader postpones its heartbeat in every
+      // turn and would otherwise set 10,000 timers per second that never fire.
       if (atNs < timerAtNs) setTimer(atNs);
     },
     soon(run, waiting) {

@@ -43,12 +43,12 @@ test.each([
   ['fe80::1', false],
   ['::ffff:10.0.0.1', false],
   ['localhost.example.com', false],
-])('%s is of this machine only: %s', (host, is) => {
+])('isLoopback(%s) is %s', (host, is) => {
   expect(isLoopback(host)).toBe(is);
 });
 
-test('beyond this machine a node wants a token, certificates, or to be told that it may be open', () => {
-  expect(refusalOf({ host: '0.0.0.0' })).toMatch(/needs --token-file.*could read, write and vote/);
+test('a node on a non-loopback address requires a token, TLS or --insecure', () => {
+  expect(refusalOf({ host: '0.0.0.0' })).toMatch(/0\.0\.0\.0 .*--token-file/);
   expect(refusalOf({ host: '0.0.0.0', insecure: true })).toBe('accepted');
   const file = tokenFile('0123456789abcdef\n');
   expect(refusalOf({ host: '0.0.0.0', tokenFile: file })).toBe('accepted');
@@ -61,20 +61,20 @@ test('beyond this machine a node wants a token, certificates, or to be told that
 });
 
 test.each([
-  [' ', /holds no token/],
-  ['two words of a token', /holds no token/],
-  ['ümläute-sind-kein-ascii', /holds no token/],
-  ['0123456789abcde', /short token.*at least 16/],
-])('the token file %o is refused, and what it holds is not told', (text, why) => {
+  [' ', /printable ASCII/],
+  ['two words of a token', /printable ASCII/],
+  ['ümläute-sind-kein-ascii', /printable ASCII/],
+  ['0123456789abcde', /at least 16/],
+])('a token file containing %o is rejected without revealing its contents', (text, why) => {
   const refusal = refusalOf({ tokenFile: tokenFile(text) });
   expect(refusal).toMatch(why);
   expect(refusal.split(' ')).not.toContain(text);
 });
 
-test('certificates that do not belong together are refused', () => {
+test('a mismatched or unreadable TLS key is rejected', () => {
   const files = { tlsCert: certificateFile('n1.pem'), tlsCa: certificateFile('ca.pem') };
   expect(refusalOf({ ...files, tlsKey: certificateFile('n2.key') })).toMatch(
-    /do not make an identity; .*mismatch/,
+    /n2\.key.*mismatch/,
   );
-  expect(refusalOf({ ...files, tlsKey: certificateFile('absent.key') })).toMatch(/cannot be read/);
+  expect(refusalOf({ ...files, tlsKey: certificateFile('absent.key') })).toMatch(/absent\.key.*ENOENT/);
 });

@@ -3,27 +3,27 @@ import { UserError } from '../../lib/user-error.ts';
 import { readTlsIdentity, type TlsIdentity } from './tls-identity.ts';
 import { readTokenFile, type SharedToken } from './token.ts';
 
-/** Whom a node listens to. */
+/** The credentials with which a node authenticates peers and clients. */
 export interface Security {
   readonly token: SharedToken | undefined;
   readonly tls: TlsIdentity | undefined;
 }
 
-/** What was asked for on the command line. */
 export interface SecurityFlags {
   readonly host: string;
   readonly tokenFile?: string | undefined;
   readonly tlsCert?: string | undefined;
   readonly tlsKey?: string | undefined;
   readonly tlsCa?: string | undefined;
-  /** Listens beyond this machine without any of it. */
+  /** Allows listening on a non-loopback address without a token or TLS. */
   readonly insecure: boolean;
 }
 
 /**
- * Reads secrets from their files.
+ * Reads the token and TLS files.
  *
- * @throws UserError (`usage`): a file is no good, or the node would be open to everybody on a network
+ * @throws UserError (`usage`) if a file is invalid or the node would be unauthenticated on a
+ *   network
  */
 export function readSecurity(flags: SecurityFlags): Security {
   const token = flags.tokenFile === undefined ? undefined : readTokenFile(flags.tokenFile);
@@ -34,14 +34,14 @@ export function readSecurity(flags: SecurityFlags): Security {
       kind: 'usage',
       code: 'GONG-E060',
       what: `a node that listens on ${flags.host} needs --token-file or --tls-cert, --tls-key, --tls-ca`,
-      why: 'whoever reaches its ports could read, write and vote',
-      fix: 'name one of them, or pass --insecure where the network itself is closed',
+      why: 'anyone who can reach its ports could read, write and vote',
+      fix: 'configure a token or TLS, or pass --insecure if the network is trusted',
     });
   }
   return { token, tls };
 }
 
-/** An address that only this machine reaches; a name other than `localhost` may be anything. */
+/** Whether only this machine can reach the host. Names other than `localhost` are not resolved. */
 export function isLoopback(host: string): boolean {
   switch (isIP(host)) {
     case 4:

@@ -4,10 +4,10 @@ import { UserError } from '../../lib/user-error.ts';
 import type { GivenSetting } from './settings.ts';
 
 /**
- * Reads settings from a JSON file (comments are allowed): one object, `"raft.NAME"` to a text, a
- * whole number, or true and false.
+ * Reads settings from a JSON file, which may have comments. It holds one object that maps
+ * `"raft.NAME"` to a string, an integer or a boolean.
  *
- * @throws UserError (`usage`) that names the file, the line, the key, and why
+ * @throws UserError (`usage`) that names the file, line and key
  */
 export function readSettingsFile(path: string): readonly GivenSetting[] {
   let text: string;
@@ -20,17 +20,17 @@ export function readSettingsFile(path: string): readonly GivenSetting[] {
   try {
     document = parse(text, { mode: 'jsonc' });
   } catch (cause) {
-    throw refused(path, 'is not JSON', cause instanceof Error ? cause.message : '', cause);
+    throw refused(path, 'is not valid JSON', cause instanceof Error ? cause.message : '', cause);
   }
   if (document.body.type !== 'Object') {
-    throw refused(path, 'holds no object', 'settings are "raft.NAME": "VALUE" in one object');
+    throw refused(path, 'does not contain an object', 'the file must be one object of "raft.NAME": "VALUE" pairs');
   }
   const given = new Map<string, GivenSetting>();
   for (const member of document.body.members) {
     const setting = settingOf(path, member);
     if (given.has(setting.name)) {
       const line = member.loc.start.line;
-      throw refused(path, `says ${setting.name} twice`, `the second time in line ${line}`);
+      throw refused(path, `sets ${setting.name} twice`, `the second occurrence is on line ${line}`);
     }
     given.set(setting.name, setting);
   }
@@ -52,8 +52,8 @@ function settingOf(path: string, { name: key, value, loc }: MemberNode): GivenSe
   }
   throw refused(
     path,
-    `gives ${name} a value of no known kind (line ${line})`,
-    'a value is a text, a whole number, true or false',
+    `has a value of an unsupported type for ${name} (line ${line})`,
+    'a value must be a string, an integer, true or false',
   );
 }
 

@@ -18,7 +18,7 @@ function file(text: string | Buffer): string {
   return name;
 }
 
-/** What a user is told. */
+/** Returns the error that the sources cause, as one string. */
 function refusalOf(sources: Partial<Parameters<typeof gatherSettings>[0]>): string {
   try {
     gatherSettings({ environment: {}, flags: [], ...sources });
@@ -29,7 +29,7 @@ function refusalOf(sources: Partial<Parameters<typeof gatherSettings>[0]>): stri
   return 'accepted';
 }
 
-test('--set wins over the environment, that over the file, that over the default', () => {
+test('settings take precedence in the order --set, environment, file, default', () => {
   const name = file(`{
     // slower than the network
     "raft.heartbeatInterval": "60ms",
@@ -57,7 +57,7 @@ test('--set wins over the environment, that over the file, that over the default
   });
 });
 
-test('every setting has a variable of its own, is described and is in the help', () => {
+test('every setting has a unique environment variable and appears in /config and --help', () => {
   expect(variableOf('raft.heartbeatInterval')).toBe('GONG_RAFT_HEARTBEAT_INTERVAL');
   const variables = TUNABLES.map(({ name }) => variableOf(name));
   expect(new Set(variables).size).toBe(TUNABLES.length);
@@ -72,42 +72,42 @@ test('every setting has a variable of its own, is described and is in the help',
   }
 });
 
-test('a wrong value names its source and what it should be', () => {
+test('the error for an invalid setting names its source and the valid values', () => {
   const name = file('{\n "raft.maxInflightAppends": "many"}');
   expect(refusalOf({ file: name })).toMatch(
-    /usage: raft.maxInflightAppends=many .*node.json, line 2.*whole number from 1 to 4096/,
+    /usage: .*raft.maxInflightAppends=many .*node.json, line 2.* 1 to 4096/,
   );
   expect(refusalOf({ environment: { GONG_RAFT_FSYNC: 'maybe' } })).toMatch(
     /raft.fsync=maybe .*environment GONG_RAFT_FSYNC.*always, interval, never/,
   );
   expect(refusalOf({ flags: [['raft.nonsense', '1']] })).toMatch(
-    /raft.nonsense is not known \(--set\)/,
+    /raft.nonsense \(--set\)/,
   );
 });
 
-test('what a later source replaces must be valid as well', () => {
+test('an invalid setting is rejected even if a later source overrides it', () => {
   const name = file('{"raft.fsync": "maybe"}');
   expect(refusalOf({ file: name, flags: [['raft.fsync', 'always']] })).toMatch(/node.json, line 1/);
 });
 
-test('a variable with the prefix of settings that names none is a typing error', () => {
+test('an unknown GONG_RAFT_ environment variable is rejected', () => {
   expect(refusalOf({ environment: { GONG_RAFT_HEARTBEAT: '1s' } })).toMatch(
-    /GONG_RAFT_HEARTBEAT, which is no setting; .*GONG_RAFT_HEARTBEAT_INTERVAL/,
+    /GONG_RAFT_HEARTBEAT .*GONG_RAFT_HEARTBEAT_INTERVAL/,
   );
 });
 
 test.each([
-  ['{', /is not JSON/],
-  ['[]', /holds no object/],
-  ['{"raft.fsync": "never", "raft.fsync": "always"}', /says raft.fsync twice/],
-  ['{"raft.fsync": null}', /raft.fsync a value of no known kind \(line 1\)/],
-  ['{"raft.fsync": {"mode": "never"}}', /no known kind/],
-  ['{"raft.readMode": "lease", "raft.checkQuorum": false}', /does not go with/],
+  ['{', /valid JSON/],
+  ['[]', /an object/],
+  ['{"raft.fsync": "never", "raft.fsync": "always"}', /raft.fsync twice/],
+  ['{"raft.fsync": null}', /unsupported type for raft.fsync \(line 1\)/],
+  ['{"raft.fsync": {"mode": "never"}}', /unsupported type/],
+  ['{"raft.readMode": "lease", "raft.checkQuorum": false}', /raft.readMode=lease .*raft.checkQuorum=false/],
 ])('the settings file %s is refused', (text, why) => {
   expect(refusalOf({ file: file(text) })).toMatch(why);
 });
 
-test('a settings file may have a byte-order mark, CRLF line ends and UTF-16', () => {
+test('a settings file may have a byte-order mark, CRLF line endings and UTF-16 encoding', () => {
   const text = '\uFEFF{\r\n"raft.fsync": "never"\r\n}\r\n';
   const utf16 = (): Buffer => Buffer.from(text, 'utf16le');
   for (const saved of [text, utf16(), utf16().swap16()]) {
@@ -116,8 +116,8 @@ test('a settings file may have a byte-order mark, CRLF line ends and UTF-16', ()
   }
 });
 
-test('a settings file that is not there is named', () => {
+test('the error for a missing settings file names the file', () => {
   expect(refusalOf({ file: path.join(directory, 'absent.json') })).toMatch(
-    /absent.json cannot be read; .*ENOENT/,
+    /absent.json .*ENOENT/,
   );
 });

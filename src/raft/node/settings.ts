@@ -3,7 +3,6 @@ import { UserError } from '../../lib/user-error.ts';
 import { parseTunables, resolveSettings, TUNABLES, type Tunables } from './config.ts';
 import { readSettingsFile } from './settings-file.ts';
 
-/** Where the text of a setting came from. */
 export type SettingSource =
   | { readonly type: 'default' }
   | { readonly type: 'file'; readonly path: string; readonly line: number }
@@ -16,27 +15,26 @@ export interface GivenSetting {
   readonly source: SettingSource;
 }
 
-/** What a node runs with, and who said so. */
+/** The effective settings of a node and their sources. */
 export interface Settings {
   readonly tunables: Tunables;
-  /** By name, all of them, in the order of `TUNABLES`. */
+  /** Every setting by name, in the order of `SETTING_DEFINITIONS`. */
   readonly resolved: ReadonlyMap<string, Omit<GivenSetting, 'name'>>;
 }
 
 const VARIABLE_PREFIX = 'GONG_RAFT_';
 
-/** `raft.heartbeatInterval` is `GONG_RAFT_HEARTBEAT_INTERVAL`. */
+/** Maps `raft.heartbeatInterval` to `GONG_RAFT_HEARTBEAT_INTERVAL`. */
 export function variableOf(name: string): string {
   const word = name.replace(/^raft\./, '');
   return VARIABLE_PREFIX + word.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase();
 }
 
 /**
- * Settings from all their sources; a later one wins: default, file, environment, `--set`. What an
- * earlier one says must be valid all the same: it may come to count any day.
+ * Merges settings in increasing precedence: default, file, environment, `--set`. Overridden values
+ * must be valid too, since they take effect when the override is removed.
  *
- * @param sources.file - path of a JSON file, read here
- * @throws UserError (`usage`) that names the source, the setting, and what it takes
+ * @throws UserError (`usage`) that names the source, the setting and its valid values
  */
 export function gatherSettings(sources: {
   readonly file?: string | undefined;
@@ -70,8 +68,8 @@ function ofEnvironment(
       throw new UserError({
         kind: 'usage',
         code: 'GONG-E051',
-        what: `the environment sets ${variable}, which is no setting`,
-        why: `variables that begin with ${VARIABLE_PREFIX} are ${TUNABLES.map((tunable) => variableOf(tunable.name)).join(', ')}`,
+        what: `the environment variable ${variable} is not a known setting`,
+        why: `the known variables are ${TUNABLES.map((tunable) => variableOf(tunable.name)).join(', ')}`,
         fix: `correct the name, or unset ${variable}`,
       });
     }
@@ -86,8 +84,8 @@ function checkAlone({ name, text, source }: GivenSetting): void {
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E051',
-      what: `setting ${name} is not known (${describeSource(source)})`,
-      why: `a node knows ${TUNABLES.map((row) => row.name).join(', ')}`,
+      what: `unknown setting ${name} (${describeSource(source)})`,
+      why: `a node has the settings ${TUNABLES.map((row) => row.name).join(', ')}`,
       fix: 'correct the name',
     });
   }
@@ -95,13 +93,16 @@ function checkAlone({ name, text, source }: GivenSetting): void {
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E052',
-    what: `${name}=${text} is not a value of this setting (${describeSource(source)})`,
-    why: `it takes ${tunable.form}; it is ${tunable.meaning}`,
+    what: `invalid setting ${name}=${text} (${describeSource(source)})`,
+    why: `expected ${tunable.form}; the setting is ${tunable.meaning}`,
     fix: `for example ${tunable.fallback}`,
   });
 }
 
-/** `file node.json, line 3`, `environment GONG_RAFT_FSYNC`, `--set`, `default`. */
+/**
+ * Formats a source as `file node.json, line 3`, `environment GONG_RAFT_FSYNC`, `--set` or
+ * `default`.
+ */
 export function describeSource(source: SettingSource): string {
   switch (source.type) {
     case 'default':
@@ -117,7 +118,7 @@ export function describeSource(source: SettingSource): string {
   }
 }
 
-/** The body of `GET /config`: each setting by name. */
+/** Returns the `settings` object of `GET /config`. */
 export function describeSettings(settings: Settings): Readonly<Record<string, object>> {
   return Object.fromEntries(
     TUNABLES.map(({ name, fallback, form, meaning }) => {
@@ -131,7 +132,7 @@ export function describeSettings(settings: Settings): Readonly<Record<string, ob
   );
 }
 
-/** One paragraph per setting, for `--help`. */
+/** Returns one paragraph per setting for `--help`. */
 export function settingsHelp(): string {
   return TUNABLES.map(
     ({ name, fallback, form, meaning }) =>

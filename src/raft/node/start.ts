@@ -23,7 +23,7 @@ import { readSecurity, type Security } from './security.ts';
 import { describeSettings, gatherSettings, type Settings, settingsHelp } from './settings.ts';
 import { type PeerAddress, SILENCE_MS_MAX, Transport } from './transport.ts';
 
-/** How a node ends when it cannot go on. 1 is never used: it is what Node gives by accident. */
+/** The exit codes of a node. 1 is avoided because Node.js uses it for any uncaught error. */
 export const NODE_EXIT = {
   ok: 0,
   usage: 64,
@@ -34,12 +34,12 @@ export const NODE_EXIT = {
   directoryInUse: 75,
 } as const;
 
-/** What an entry may replace: defects do, the production entry does not. */
+/** The components that a planted defect can replace. */
 export interface NodeParts {
   readonly rules: Rules;
   readonly stateRules: StateRules;
   readonly openDisk: (directory: string) => Disk;
-  /** Between the node and its peers. */
+  /** Wraps the network between the node and its peers. */
   readonly wrapNetwork: (network: Network) => Network;
 }
 
@@ -52,19 +52,19 @@ export const PRODUCTION: NodeParts = {
 
 const USAGE = `gong raft node
   --id n1 --cluster-id NAME --data-dir DIR --host 127.0.0.1 --client-port N --peer-port N
-  --peer ID=HOST:PORT (one for each other node: where it is, whatever others say)
-  --initial n1,n2,n3 (who votes at the first start of the cluster; by default this node and all peers)
-  --join (this node starts empty, and waits until a cluster takes it in: POST /cluster/members there)
-      both count at the first start only: from then on the node's data says who the members are
-  --client-url URL (where clients reach this node, if not at HOST:CLIENT-PORT)
-  --token-file FILE (peers and clients must present what it holds)
-  --tls-cert FILE --tls-key FILE --tls-ca FILE (peers and clients must have a certificate of that
-      authority; a node's names its id as a DNS name)
-  --insecure (listen beyond this machine without a token and without TLS)
-  --set raft.NAME=VALUE (any setting; wins)   --config FILE (JSON of settings)
-  --stop-with-stdin (end when standard input closes)`;
+  --peer ID=HOST:PORT (once per other node; overrides the address in the cluster configuration)
+  --initial n1,n2,n3 (the initial voters; default: this node and all peers)
+  --join (start empty and wait to be added with POST /cluster/members on the existing cluster)
+      --initial and --join apply only at the first start; later the stored membership is used
+  --client-url URL (the URL advertised to clients; default: HOST:CLIENT-PORT)
+  --token-file FILE (require peers and clients to present the token in FILE)
+  --tls-cert FILE --tls-key FILE --tls-ca FILE (require peers and clients to present a certificate
+      signed by this CA; a node certificate must have the node id as a DNS name)
+  --insecure (allow a non-loopback address without a token or TLS)
+  --set raft.NAME=VALUE (override a setting)   --config FILE (read settings from a JSON file)
+  --stop-with-stdin (exit when standard input closes)`;
 
-/** Prints what a person can act on, and ends the process. */
+/** Prints an error message and exits. */
 function quit(code: number, message: string): never {
   process.stderr.write(`${message}\n`);
   process.exit(code);
@@ -78,7 +78,7 @@ interface Arguments {
   readonly clientPort: number;
   readonly peerPort: number;
   readonly peers: readonly PeerAddress[];
-  /** What the node begins with, when its directory is empty. */
+  /** The configuration to use if the data directory is empty. */
   readonly initial: Configuration;
   readonly settings: Settings;
   readonly stopWithStdin: boolean;
@@ -117,7 +117,7 @@ function parseArguments(argv: readonly string[]): Arguments {
   }
   const { id } = values;
   const dataDir = values['data-dir'];
-  if (id === undefined || dataDir === undefined) throw new Error('--id and --data-dir are needed');
+  if (id === undefined || dataDir === undefined) throw new Error('--id and --data-dir are required');
   const security = readSecurity({
     host: values.host,
     tokenFile: values['token-file'],
@@ -153,51 +153,51 @@ function parseArguments(argv: readonly string[]): Arguments {
 function parseUrl(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol)) {
-    throw new Error(`--client-url takes a URL such as http://10.0.0.1:7001, not ${text}`);
+    throw new Error(`--client-url must be a URL such as http://10.0.0.1:7001, not ${text}`);
   }
   return url.origin;
 }
 
 function parsePort(name: string, text: string | undefined): number {
   const port = Number(text);
-  if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new Error(`${name} takes a port`);
+  if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new Error(`${name} must be a port number from 1 to 65535`);
   return port;
 }
 
 function parsePeer(text: string): PeerAddress {
   const at = text.indexOf('=');
   const address = parseAddress(text.slice(at + 1));
-  if (at < 1 || address === undefined) throw new Error(`--peer takes ID=HOST:PORT, not ${text}`);
+  if (at < 1 || address === undefined) throw new Error(`--peer must be ID=HOST:PORT, not ${text}`);
   return { id: nodeId(text.slice(0, at)), ...address };
 }
 
-/** Who votes at the very first start; nobody, where the node is to join. */
+/** Returns the initial voters, which are none if the node is to join an existing cluster. */
 function parseInitial(
   id: NodeId,
   peers: readonly PeerAddress[],
   given: { readonly initial?: string | undefined; readonly join: boolean },
 ): Configuration {
   if (given.join) {
-    if (given.initial !== undefined) throw new Error('--join and --initial exclude each other');
+    if (given.initial !== undefined) throw new Error('--join and --initial are mutually exclusive');
     return NO_CONFIGURATION;
   }
   const known = [id, ...peers.map((peer) => peer.id)];
   if (given.initial === undefined) return makeConfiguration(known);
   const names = given.initial.split(',').map(nodeId);
   const stranger = names.find((name) => !known.includes(name));
-  if (stranger !== undefined) throw new Error(`--initial names ${stranger}: no --peer says where`);
-  if (!names.includes(id)) throw new Error(`${id} is not among --initial: it joins with --join`);
+  if (stranger !== undefined) throw new Error(`--initial names ${stranger}, which has no --peer address`);
+  if (!names.includes(id)) throw new Error(`--initial does not include ${id}; use --join to add a node later`);
   if (new Set(names).size < names.length) throw new Error('--initial names a node twice');
   return makeConfiguration(names);
 }
 
 function parseSetting(text: string): [string, string] {
   const at = text.indexOf('=');
-  if (at < 1) throw new Error(`--set takes NAME=VALUE, not ${text}`);
+  if (at < 1) throw new Error(`--set must be NAME=VALUE, not ${text}`);
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
-/** Runs a node until a signal, a fatal error, or (if asked) the end of standard input. */
+/** Runs a node until a signal, a fatal error or, with `--stop-with-stdin`, the end of stdin. */
 export async function startNode(argv: readonly string[], parts: NodeParts): Promise<void> {
   let given: Arguments;
   try {
@@ -210,11 +210,11 @@ export async function startNode(argv: readonly string[], parts: NodeParts): Prom
   const log = (line: string): void => {
     process.stdout.write(`${new Date().toISOString()} ${given.id} ${line}\n`);
   };
-  for (const remark of remarksOn(tunables)) log(`remark: ${remark}`);
+  for (const remark of remarksOn(tunables)) log(`warning: ${remark}`);
   const id = nodeId(given.id);
   let driver: Driver | undefined;
   const metrics = new NodeMetrics();
-  // Listening comes before the data is touched: a node that is started twice stops here already.
+  // Listening precedes any disk access, so a node that is started twice stops here.
   const transport = await Transport.listen({
     clusterId: given.clusterId,
     id,
@@ -223,7 +223,7 @@ export async function startNode(argv: readonly string[], parts: NodeParts): Prom
     peers: given.peers,
     clientUrl: given.clientUrl,
     ...given.security,
-    // Whoever expects a network this slow must not be cut off by that.
+    // A long election timeout implies a slow network, whose connections must not be dropped.
     silenceMsMax: Math.max(SILENCE_MS_MAX, tunables.electionTimeout.maxNs / 1e6),
     onMessage: (from, bytes) => driver?.receive(from, bytes),
     onDisconnect: (peer) => driver?.disconnected(peer),
@@ -267,8 +267,8 @@ export async function startNode(argv: readonly string[], parts: NodeParts): Prom
       observer: metrics.observer,
       rules: parts.rules,
       stateRules: parts.stateRules,
-      // Election timeouts must differ between nodes and between their lives, and nobody may guess the salt
-      // of the log.
+      // Election timeouts must differ between nodes and restarts, and the WAL salt must be
+      // unguessable.
       random: makeRandom(randomUUID()),
       disk: metrics.timed(parts.openDisk(given.dataDir)),
       network: parts.wrapNetwork(transport),
@@ -281,15 +281,14 @@ export async function startNode(argv: readonly string[], parts: NodeParts): Prom
     driver = started.driver;
     if (started.isNewcomer) {
       log(
-        'remark: this directory is new. Should it take the place of one that was lost: until a leader has ' +
-          'brought it up to date, this node votes for nobody who has data',
+        'note: the data directory is new. In case it replaces a lost one, this node votes for ' + 'no candidate with data until a leader has brought it up to date',
       );
     }
     for (const damage of started.damages) {
-      log(`a damaged snapshot is not used, an older state and the log are: ${damage}`);
+      log(`skipped a corrupt snapshot and recovered from older state and the log: ${damage}`);
     }
     for (const { file, at, bytes } of started.torn) {
-      log(`left ${bytes} bytes of an interrupted write behind, in ${file} from byte ${at}`);
+      log(`discarded ${bytes} bytes of an interrupted write in ${file} from byte ${at}`);
     }
   } catch (error) {
     if (!(error instanceof WalDamage)) return quit(NODE_EXIT.disk, describe(error));
@@ -311,18 +310,18 @@ export async function startNode(argv: readonly string[], parts: NodeParts): Prom
   }
 }
 
-/** SAFETY: two processes on one directory would both acknowledge writes, and leave a log that is none. */
+/** SAFETY: two processes in one directory would both acknowledge writes and corrupt the log. */
 async function own(directory: string): Promise<void> {
   try {
     const lock = await lockDirectory(directory);
-    // Held to the end: what nobody refers to is collected, and would let go of it.
+    // The listener keeps the lock referenced; otherwise garbage collection would release it.
     process.once('exit', () => lock[Symbol.dispose]());
   } catch (error) {
     if (!(error instanceof DirectoryInUse)) {
       return quit(NODE_EXIT.disk, `cannot lock ${directory}: ${describe(error)}`);
     }
-    const way = 'end that one first, or name another directory with --data-dir';
-    return quit(NODE_EXIT.directoryInUse, `does not start: ${error.message}; ${way}`);
+    const way = 'stop that process, or choose another directory with --data-dir';
+    return quit(NODE_EXIT.directoryInUse, `cannot start: ${error.message}; ${way}`);
   }
 }
 
@@ -369,7 +368,7 @@ async function listen(server: http.Server, given: Arguments): Promise<void> {
   await listening.promise;
 }
 
-/** User and system time of the thread that runs the event loop. */
+/** Returns the user and system CPU time of the event loop's thread. */
 function threadCpuNs(): number {
   const { user, system } = process.threadCpuUsage();
   return 1000 * (user + system);

@@ -2,27 +2,27 @@ import fs from 'node:fs';
 import tls from 'node:tls';
 import { UserError } from '../../lib/user-error.ts';
 
-/** PEM texts: who this node is, and whose word it takes for who others are. */
+/** The node's certificate and key, and the CA that it trusts, in PEM format. */
 export interface TlsIdentity {
   readonly cert: Buffer;
   readonly key: Buffer;
   readonly ca: Buffer;
 }
 
-/** How a listener demands a certificate that `ca` signed. */
+/** Returns server options that require a client certificate signed by `ca`. */
 export function demandCertificate(identity: TlsIdentity): tls.TlsOptions {
   return { ...identity, requestCert: true, rejectUnauthorized: true, minVersion: 'TLSv1.2' };
 }
 
 /**
- * Why a certificate is not that of a node; undefined when it is. A node's certificate names the
- * node's id as a DNS name: whoever holds a client's certificate of the same authority is no node.
+ * Returns why a certificate does not belong to the node, or undefined if it does. A node
+ * certificate has the node id as a DNS name, so a client certificate of the same CA does not pass.
  */
 export function whyNotNode(id: string, certificate: tls.PeerCertificate): string | undefined {
   return tls.checkServerIdentity(id, certificate)?.message;
 }
 
-/** @throws UserError (`usage`): one of the three is missing, unreadable, or no PEM of its kind */
+/** @throws UserError (`usage`) if one of the three files is missing, unreadable or invalid */
 export function readTlsIdentity(files: {
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
@@ -31,14 +31,14 @@ export function readTlsIdentity(files: {
   const { cert, key, ca } = files;
   if (cert === undefined && key === undefined && ca === undefined) return undefined;
   if (cert === undefined || key === undefined || ca === undefined) {
-    throw refused('TLS needs all of --tls-cert, --tls-key and --tls-ca', 'one of them is missing');
+    throw refused('TLS needs all of --tls-cert, --tls-key and --tls-ca', 'at least one of the three flags is missing');
   }
   const identity = { cert: read(cert), key: read(key), ca: read(ca) };
   try {
     tls.createSecureContext(identity);
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    throw refused(`${cert}, ${key} and ${ca} do not make an identity`, why, cause);
+    throw refused(`${cert}, ${key} and ${ca} are not a valid TLS configuration`, why, cause);
   }
   return identity;
 }
@@ -57,7 +57,7 @@ function refused(what: string, why: string, cause?: unknown): UserError {
     code: 'GONG-E059',
     what,
     why,
-    fix: 'name PEM files: a certificate chain, its key, and the authority that signs all of them',
+    fix: 'pass PEM files: a certificate chain, its private key, and the CA certificate that signs ' + 'all certificates',
     cause,
   });
 }

@@ -4,35 +4,35 @@ import { UserError } from '../../lib/user-error.ts';
 
 const LENGTH_MIN = 16;
 
-/** A secret that nodes and clients share. It never appears in a log, an answer or a metric. */
+/** A secret that nodes and clients share. It never appears in a log, a response or a metric. */
 export class SharedToken {
   readonly #text: string;
   readonly #digest: Buffer;
 
-  /** @param text - printable ASCII without spaces: it travels in an HTTP header */
+  /** @param text - printable ASCII without spaces, since it is sent in an HTTP header */
   constructor(text: string) {
     this.#text = text;
     this.#digest = digestOf(text);
   }
 
-  /** Takes as long for a near miss as for any other: digests of one length are compared. */
+  /** Compares fixed-length digests in constant time. */
   matches(presented: string): boolean {
     return timingSafeEqual(this.#digest, digestOf(presented));
   }
 
-  /** `Authorization: Bearer TOKEN`; the scheme in any case (RFC 7235 §2.1). */
+  /** Checks `Authorization: Bearer TOKEN`. The scheme is case-insensitive (RFC 7235 §2.1). */
   matchesHeader(authorization: string | undefined): boolean {
     const presented = /^bearer +(\S+) *$/i.exec(authorization ?? '')?.[1];
     return presented !== undefined && this.matches(presented);
   }
 
-  /** For a peer that asks for it. */
+  /** Returns the secret, for the peer handshake. */
   reveal(): string {
     return this.#text;
   }
 }
 
-/** @throws UserError (`usage`): the file cannot be read, or holds no token */
+/** @throws UserError (`usage`) if the file is unreadable or contains no valid token */
 export function readTokenFile(path: string): SharedToken {
   let text: string;
   try {
@@ -41,10 +41,10 @@ export function readTokenFile(path: string): SharedToken {
     throw refused(path, 'cannot be read', String(cause), cause);
   }
   if (!/^[\x21-\x7e]+$/.test(text)) {
-    throw refused(path, 'holds no token', 'a token is printable ASCII without spaces, in one line');
+    throw refused(path, 'does not contain a valid token', 'a token must be one line of printable ASCII without spaces');
   }
   if (text.length < LENGTH_MIN) {
-    throw refused(path, 'holds a short token', `a token has at least ${LENGTH_MIN} characters`);
+    throw refused(path, 'contains a token that is too short', `a token must have at least ${LENGTH_MIN} characters`);
   }
   return new SharedToken(text);
 }

@@ -47,7 +47,7 @@ async function open(
     },
   });
   onTestFinished(() => transport[Symbol.asyncDispose]());
-  /** Resolves when something happened that makes `isDone` true. */
+  /** Resolves once an event has made `isDone` true. */
   const until = async (isDone: () => boolean) => {
     while (!isDone()) {
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -74,7 +74,7 @@ async function pair() {
   return { a, ports, peer };
 }
 
-test('messages arrive in order, from whom the handshake said', async () => {
+test('messages arrive in order and are attributed to the sender in the handshake', async () => {
   const { a, ports, peer } = await pair();
   const b = await open('b', ports[1] ?? 0, [peer('a', ports[0])]);
   a.transport.connect();
@@ -85,7 +85,7 @@ test('messages arrive in order, from whom the handshake said', async () => {
   expect(new Set(b.received.map(({ from }) => from))).toEqual(new Set(['a']));
 });
 
-test('without a connection a send says that it did not happen; a lost peer is dialled again', async () => {
+test('send returns false without a connection, and the transport reconnects to a lost peer', async () => {
   const { a, ports, peer } = await pair();
   a.transport.connect();
   expect(a.transport.send(nodeId('b'), text('x'))).toBe(false);
@@ -100,7 +100,7 @@ test('without a connection a send says that it did not happen; a lost peer is di
   expect(second.received).toEqual([{ from: 'a', text: '2' }]);
 });
 
-test('a peer that takes what it is sent and gives no receipt is dialled anew', async () => {
+test('the transport reconnects to a peer that sends no receipts', async () => {
   const { ports, peer } = await pair();
   const accepted: net.Socket[] = [];
   const server = net.createServer((socket) => void accepted.push(socket.on('error', () => {})));
@@ -114,7 +114,7 @@ test('a peer that takes what it is sent and gives no receipt is dialled anew', a
   for (const socket of accepted) socket.destroy();
 });
 
-test('one that gives receipts is not, however long nothing is sent', async () => {
+test('the transport keeps an idle connection to a peer that sends receipts', async () => {
   const { ports, peer } = await pair();
   const b = await open('b', ports[1] ?? 0, []);
   const sender = await open('c', await freePort(), [peer('b', ports[1])], { silenceMsMax: 1000 });
@@ -126,7 +126,7 @@ test('one that gives receipts is not, however long nothing is sent', async () =>
   expect(sender.disconnected).toEqual([]);
 });
 
-test('a receipt says what its sender reads; one of commit c8fea27 reads less', async () => {
+test('a receipt announces the feature level of the peer, which is lower for commit c8fea27', async () => {
   const { ports, peer } = await pair();
   const b = await open('b', ports[1] ?? 0, []);
   const old = await freePort();
@@ -146,17 +146,17 @@ test('a receipt says what its sender reads; one of commit c8fea27 reads less', a
   expect(reads('d')).toBe(false);
   await b.transport[Symbol.asyncDispose]();
   await expect
-    .poll(() => reads('b'), { message: 'it may come back as another version' })
+    .poll(() => reads('b'), { message: 'the peer may come back as another version' })
     .toBe(false);
 });
 
 test.each([
-  ['another cluster', handshake({ clusterId: 'x' }), /another cluster/],
-  ['another node', handshake({ to: 'z' }), /looks for "z"/],
-  ['itself', handshake({ from: 'a' }), /not a peer/],
-  ['no handshake', encodeFrame('message', text('hi')), /no handshake/],
-  ['no frames at all', text('GET / HTTP/1.1\r\n\r\n'), /frame/],
-])('a connection of %s is closed, said in the log, and harms nobody', async (_name, bytes, why) => {
+  ['a handshake for another cluster', handshake({ clusterId: 'x' }), /another cluster/],
+  ['a handshake for another node', handshake({ to: 'z' }), /expected node "z"/],
+  ['a handshake from the node itself', handshake({ from: 'a' }), /not a peer/],
+  ['no handshake', encodeFrame('message', text('hi')), /not a handshake/],
+  ['bytes that are not frames', text('GET / HTTP/1.1\r\n\r\n'), /frame/],
+])('a connection with %s is closed and logged without affecting other peers', async (_name, bytes, why) => {
   const { a, ports, peer } = await pair();
   const socket = net.connect(ports[0] ?? 0, '127.0.0.1');
   socket.write(bytes);
@@ -170,7 +170,7 @@ test.each([
   await a.until(() => a.received.length === 1);
 });
 
-test('a message that the node cannot read closes that connection; the next one works', async () => {
+test('an undecodable message closes its connection, and the next connection works', async () => {
   const { a, ports, peer } = await pair();
   const b = await open('b', ports[1] ?? 0, [peer('a', ports[0])]);
   b.transport.connect();
@@ -181,18 +181,18 @@ test('a message that the node cannot read closes that connection; the next one w
   expect(a.received).toEqual([{ from: 'b', text: 'well' }]);
 });
 
-test('who belongs to the cluster and is not known here yet is heard (§6)', async () => {
+test('the transport accepts messages from a peer that it does not know yet (§6)', async () => {
   const { a, ports, peer } = await pair();
   const z = await open('z', await freePort(), [peer('a', ports[0])]);
   z.transport.connect();
   await sendUntilTaken(z.transport, 'a', 'I lead');
   await a.until(() => a.received.length === 1);
   expect(a.received).toEqual([{ from: 'z', text: 'I lead' }]);
-  expect(a.transport.knows(nodeId('z')), 'heard, and still nobody knows where it is').toBe(false);
+  expect(a.transport.knows(nodeId('z')), 'receiving from a peer does not reveal its address').toBe(false);
   expect(a.transport.send(nodeId('z'), text('x'))).toBe(false);
 });
 
-test('names that nobody knows are let in up to a number: they are their own invention', async () => {
+test('the transport accepts at most 64 unknown peers', async () => {
   const { a, ports } = await pair();
   const sockets = Array.from({ length: 80 }, (_, i) => {
     const socket = net.connect(ports[0] ?? 0, '127.0.0.1');
@@ -209,7 +209,7 @@ test('names that nobody knows are let in up to a number: they are their own inve
   expect(a.transport.connections.closed.foreign).toBe(16);
 });
 
-test('a member of a configuration is dialled where it says; the address book wins (§6)', async () => {
+test('the transport connects to a member at its configured address unless --peer overrides it (§6)', async () => {
   const { a, ports } = await pair();
   const at = [await freePort(), await freePort()];
   const [first, second] = [await open('z', at[0] ?? 0, []), await open('z', at[1] ?? 0, [])];

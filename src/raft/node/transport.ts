@@ -14,43 +14,42 @@ export interface PeerAddress extends HostAndPort {
 }
 
 export interface TransportOptions extends PeerListenerOptions {
-  /** The address book: wins over what configurations say, since links may be proxied. */
+  /** The `--peer` addresses. They override those in configurations, since links may be proxied. */
   readonly peers: readonly PeerAddress[];
-  /** Where clients reach this node; its peers are told. */
+  /** This node's client URL, which is announced to its peers. */
   readonly clientUrl?: string | undefined;
   readonly onDisconnect: (peer: NodeId) => void;
-  /** How long a peer may leave what it was sent without a receipt. Default `SILENCE_MS_MAX`. */
+  /** The time to wait for a receipt before reconnecting. Defaults to `SILENCE_MS_MAX`. */
   readonly silenceMsMax?: number;
 }
 
 const BACKOFF_MS = { first: 20, max: 500 };
-/** A connection that lasted so long was a real one: the next wait begins small again. */
+/** A connection that lasted this long resets the reconnect backoff. */
 const LASTING_MS = 1000;
 const CONNECT_TIMEOUT_MS = 1000;
-/** Bytes that wait for a slow peer; beyond, messages are dropped, which Raft bears. */
+/** The send queue limit per peer. Further messages are dropped, which Raft tolerates. */
 const QUEUED_BYTES_MAX = 2 * FRAME_BYTES_MAX;
 /**
- * A connection on which no receipt comes for so long is given up and dialled anew. After a cut TCP would wait
- * with its next attempt for up to as long again as the cut lasted, and keep a node that can be reached out of
- * the cluster meanwhile.
+ * A connection without a receipt for this long is closed and reopened. After a partition, TCP's
+ * retransmission backoff could otherwise keep a reachable node out for as long again.
  */
 export const SILENCE_MS_MAX = 1500;
-/** How long the connection to a node that has left is kept. */
+/** How long the connection to a removed member stays open. */
 const LINGER_MS = 10_000;
-/** Peers that are connected and that neither the address book nor a configuration knows. */
+/** The limit on connected peers that are neither in `peers` nor in a configuration. */
 const UNKNOWN_MAX = 64;
 const CLIENT_URLS_MAX = 1024;
 
 /**
- * Peer connections, one per direction: this node dials each peer to send to it, and only reads on
- * those that it accepts, but for its receipts.
+ * Manages one connection per peer and direction. A node sends on the connections that it opens and
+ * receives on those that it accepts, where it writes only receipts.
  */
 export class Transport implements Network, AsyncDisposable {
   readonly #options: TransportOptions;
   readonly #listener: PeerListener;
   readonly #outgoing: Map<NodeId, Outgoing>;
   readonly #clientUrls = new Map<NodeId, string>();
-  /** Learnt from a configuration that they are not in any more. */
+  /** The timers that close the connections to removed members. */
   readonly #leaving = new Map<NodeId, NodeJS.Timeout>();
   #isConnecting = false;
 
@@ -64,7 +63,9 @@ export class Transport implements Network, AsyncDisposable {
     this.#outgoing = new Map(options.peers.map((at) => [at.id, new Outgoing(options, at)]));
   }
 
-  /** Listens; rejects when the port is taken. Peers are dialled by `connect`. */
+  /**
+   * Starts listening and rejects if the port is in use. `connect` opens the outgoing connections.
+   */
   static async listen(options: TransportOptions): Promise<Transport> {
     const transport = new Transport(options);
     await transport.#listener.listen();
@@ -77,8 +78,8 @@ export class Transport implements Network, AsyncDisposable {
   }
 
   /**
-   * Dials members that the address book does not have where the configuration says they are, and lets
-   * go of those that have left.
+   * Connects to members without a `--peer` address at their configured address, and drops removed
+   * members.
    */
   follow(configuration: Configuration): void {
     const { id: own, peers } = this.#options;
@@ -104,7 +105,7 @@ export class Transport implements Network, AsyncDisposable {
     this.#leaving.delete(node);
   }
 
-  /** Not at once: it is to hear that it has left. */
+  /** The connection lingers so that the node can learn of its removal. */
   #leaves(node: NodeId): void {
     if (this.#leaving.has(node)) return;
     const timer = setTimeout(() => {
@@ -116,8 +117,8 @@ export class Transport implements Network, AsyncDisposable {
   }
 
   /**
-   * Who belongs to the cluster may be known to others first, and is let in (§6): a node need not know
-   * yet who its leader is. Only so many of them, since their names are their own invention.
+   * Accepts unknown peers, because this node's configuration may be out of date (§6). Their number
+   * is limited, since they choose their own names.
    */
   #nameOf(name: string): NodeId | undefined {
     const id = nodeId(name);
@@ -126,7 +127,7 @@ export class Transport implements Network, AsyncDisposable {
     return this.#listener.mayTake(id, UNKNOWN_MAX) ? id : undefined;
   }
 
-  /** Whoever may dial may also come under ever other names. */
+  /** The map is bounded because a peer could connect under ever new names. */
   #learnUrl(peer: NodeId, url: string): void {
     const isKept = this.#clientUrls.has(peer) || this.#clientUrls.size < CLIENT_URLS_MAX;
     if (isKept || this.knows(peer)) this.#clientUrls.set(peer, url);
@@ -148,17 +149,17 @@ export class Transport implements Network, AsyncDisposable {
     for (const outgoing of this.#outgoing.values()) outgoing.flush();
   }
 
-  /** As the peer said itself; undefined before it has connected. */
+  /** Returns the URL that the peer announced, or undefined if it has never connected. */
   clientUrlOf(peer: NodeId): string | undefined {
     return this.#clientUrls.get(peer);
   }
 
-  /** For what it sent; it may dial again. */
+  /** Closes the connections from a misbehaving peer, which may reconnect. */
   closeFrom(peer: NodeId, reason: CloseReason, why: string): void {
     this.#listener.closeFrom(peer, reason, why);
   }
 
-  /** Connections of peers now, and those that this node closed, by reason. */
+  /** The number of open incoming connections, and of those that this node closed, by reason. */
   get connections(): {
     readonly open: number;
     readonly closed: Readonly<Record<CloseReason, number>>;
@@ -166,7 +167,6 @@ export class Transport implements Network, AsyncDisposable {
     return { open: this.#listener.connected, closed: this.#listener.closed };
   }
 
-  /** Bytes that wait for each peer to take them. */
   get queuedBytes(): ReadonlyMap<NodeId, number> {
     return new Map([...this.#outgoing].map(([peer, outgoing]) => [peer, outgoing.queuedBytes]));
   }
@@ -178,7 +178,7 @@ export class Transport implements Network, AsyncDisposable {
   }
 }
 
-/** The connection on which this node sends to one peer; dialled again whenever it is lost. */
+/** The connection on which this node sends to one peer. It reconnects whenever it is lost. */
 class Outgoing {
   readonly #options: TransportOptions;
   readonly #peer: PeerAddress;
@@ -190,9 +190,9 @@ class Outgoing {
   #isClosed = false;
   #backoffMs = BACKOFF_MS.first;
   #timer: NodeJS.Timeout | undefined;
-  /** Not known before the first receipt. */
+  /** False until the first receipt arrives. */
   readsPatience = false;
-  /** Runs while something was sent and no receipt came. */
+  /** The timer that runs while sent data awaits a receipt. */
   #silence: NodeJS.Timeout | undefined;
 
   constructor(options: TransportOptions, peer: PeerAddress) {
@@ -218,11 +218,11 @@ class Outgoing {
       this.#awaitReceipt(socket);
     });
     socket.on('error', (error) => {
-      // That nobody listens is usual; that somebody has the wrong certificate is for people to mend.
+      // A refused connection is normal, but a certificate error needs an operator's attention.
       if (isRefusedByTls(error)) this.#log.line(`${this.#peer.id}: ${error.message}`);
       socket.destroy();
     });
-    // Receipts, and nothing else. The last one counts: the peer may be another version since.
+    // The peer sends only receipts. The latest one gives its current feature level.
     socket.on('data', (receipts: Buffer) => {
       this.readsPatience = (receipts.at(-1) ?? 0) >= 1;
       this.#endSilence();
@@ -239,7 +239,7 @@ class Outgoing {
       host,
       port,
       minVersion: 'TLSv1.2',
-      // The certificate names the node and not the address, which a cluster may change.
+      // The certificate names the node id, because addresses may change.
       checkServerIdentity: (_host, certificate) => {
         const why = whyNotNode(id, certificate);
         return why === undefined ? undefined : new Error(why);
@@ -262,8 +262,7 @@ class Outgoing {
     const socket = this.#socket;
     if (socket === undefined || !this.#isConnected) return false;
     if (socket.writableLength > QUEUED_BYTES_MAX) return false;
-    // Everything that leaves in one turn goes to the kernel in one write: such a write costs 5 µs and
-    // more, most of it in the kernel, whatever its length.
+    // All messages of one turn share a system call, which costs at least 5 µs regardless of size.
     if (!this.#isCorked) {
       this.#isCorked = true;
       socket.cork();
@@ -290,10 +289,11 @@ class Outgoing {
   #awaitReceipt(socket: net.Socket): void {
     this.#silence ??= setTimeout(() => {
       const silence = this.#silence;
-      // A process that was stopped and continued reads the receipts that came meanwhile first.
+      // A process that was paused must first read the receipts that arrived in the meantime.
       setImmediate(() => {
         if (silence === undefined || silence !== this.#silence) return;
-        // With a reset: what it still holds is old, and would come all at once. TLS knows none.
+        // A reset discards stale buffered data that would arrive in a burst. TLS sockets cannot be
+        // reset.
         if (socket instanceof tls.TLSSocket) socket.destroy();
         else socket.resetAndDestroy();
       });
@@ -318,14 +318,14 @@ class Outgoing {
     }
     this.#isConnected = false;
     if (this.#isClosed) return;
-    // Half of the wait is random: nodes that lost the same peer do not dial in step.
+    // Jitter keeps nodes that lost the same peer from reconnecting in lockstep.
     const waitMs = this.#backoffMs * (0.5 + Math.random() / 2);
     this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MS.max);
     this.#timer = setTimeout(() => this.dial(), waitMs);
   }
 }
 
-/** Not what the network did: what one side says of the other's certificate. */
+/** Whether the error is a certificate rejection rather than a network failure. */
 function isRefusedByTls(error: Error): boolean {
   const code = 'code' in error ? String(error.code) : '';
   return code === '' || /^ERR_(TLS|SSL)|CERT|SELF_SIGNED|SIGNATURE/.test(code);

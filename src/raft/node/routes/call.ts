@@ -9,48 +9,43 @@ import type { Command } from '../../kv/commands.ts';
 import { BadRequest } from '../bad-request.ts';
 import type { ApiLimits } from '../fields.ts';
 
-/** What routes know of their node. */
+/** The node settings that routes need. */
 export interface RouteOptions {
   readonly readMode: Consistency;
   readonly limits: ApiLimits;
   readonly sessionExpiryMs: number;
 }
 
-/** A request to be taken apart by the route of its path. */
+/** An HTTP request as it is passed to a route. */
 export interface RoutedRequest {
   readonly options: RouteOptions;
   readonly request: IncomingMessage;
-  /** `GET` for a `HEAD`, too: its answer is the same without a body. */
+  /** The method, with `HEAD` mapped to `GET`. */
   readonly method: string;
-  /** What stands behind the name of the route and a slash: `a/cas` of `/kv/a/cas`. */
+  /** The path after the route name: `a/cas` for `/kv/a/cas`. */
   readonly rest: string;
-  /** With its question mark; empty when there is none. */
+  /** The query with its question mark; empty if there is none. */
   readonly query: string;
 }
 
-/** Makes of the body what the driver is asked for. @throws BadRequest */
+/** Builds a driver request from a JSON body, or throws a BadRequest. */
 export type FromBody = (body: object) => Request;
 
-/**
- * Makes of a call what the driver is asked for; where the body says it, what makes it of the body.
- *
- * @throws BadRequest
- */
+/** Returns the driver request, or a function that builds it from the body. Throws a BadRequest. */
 export type Route = (call: RoutedRequest) => Request | FromBody;
 
-/** @throws BadRequest */
 export function consistencyOf({ query, options }: RoutedRequest): Consistency {
   if (query === '') return options.readMode;
   const asked = new URLSearchParams(query).get('consistency');
   if (asked === null) return options.readMode;
   const found = CONSISTENCIES.find((consistency) => consistency === asked);
   if (found === undefined) {
-    throw new BadRequest(400, `consistency is one of ${CONSISTENCIES.join(', ')}`);
+    throw new BadRequest(400, `consistency must be one of ${CONSISTENCIES.join(', ')}`);
   }
   return found;
 }
 
-/** The command with the session that the call names, if it does. @throws BadRequest */
+/** Wraps a command in a request, with the session from the `gong-session` header if present. */
 export function commandOf({ request }: RoutedRequest, command: Command): Request {
   const header = request.headers['gong-session'];
   return header === undefined
@@ -60,16 +55,16 @@ export function commandOf({ request }: RoutedRequest, command: Command): Request
 
 const SESSION = /^(\d{1,16})\/(\d{1,16})(?:\/(\d{1,16}))?$/;
 
-/** `ID/NUMBER`, and optionally `/N`: the client has the answers to all numbers below N. */
+/** Parses `ID/NUMBER[/N]`, where the client has the responses to all numbers below N. */
 function parseSession(header: string): SessionNumber {
   const [, ...parts] = SESSION.exec(header) ?? [];
   const [id = NaN, sequence = NaN, acknowledged = 0] = parts
     .filter((part) => part !== undefined)
     .map(Number);
   const areSafe = [id, sequence, acknowledged].every(Number.isSafeInteger);
-  if (!areSafe) throw new BadRequest(400, 'gong-session is ID/NUMBER or ID/NUMBER/ACKNOWLEDGED');
+  if (!areSafe) throw new BadRequest(400, 'the gong-session header must be ID/NUMBER or ID/NUMBER/ACKNOWLEDGED');
   if (acknowledged > sequence) {
-    throw new BadRequest(400, 'gong-session says that it has the answer to this very number');
+    throw new BadRequest(400, 'in the gong-session header, ACKNOWLEDGED must not be greater than NUMBER');
   }
   return { id, sequence, acknowledged };
 }

@@ -11,7 +11,7 @@ const drivers = new TestDrivers(1);
 await drivers.startAll();
 const status = drivers.driver(nodeId('n1')).status();
 
-/** A driver that answers every change so, and what it was asked. */
+/** Returns a fake driver that records membership changes and gives each the same response. */
 function controlOf(answer: ChangeAnswer) {
   const asked: MembershipChange[] = [];
   const control: ClusterControl = {
@@ -32,7 +32,7 @@ function call(method: string, text: string, control: ClusterControl, rest = 'mem
   return answerOfCluster({ control, bodies: new JsonBodies(4096), request, method, rest });
 }
 
-test('who votes is told with where it stands in the log, and who leads', async () => {
+test('GET /cluster/members returns the configuration, its log index and the leader', async () => {
   const { status: code, body } = await call('GET', '', OK.control);
   expect(code).toBe(200);
   expect(body).toEqual({
@@ -49,7 +49,7 @@ test('who votes is told with where it stands in the log, and who leads', async (
   });
 });
 
-test('a change goes to the driver, and is answered with its index', async () => {
+test('POST /cluster/members submits the change and returns its log index', async () => {
   const text = '{"voters":["n1","n4"],"addresses":{"n4":"127.0.0.1:7104"}}';
   const answer = await call('POST', text, OK.control);
   expect(answer).toEqual({ status: 200, body: { voters: ['n1', 'n4'], index: 7 } });
@@ -62,7 +62,7 @@ test.each([
   ['refused', true],
   ['unknown', false],
 ] as const)(
-  'a change that was %s says whether it certainly did not happen',
+  'a membership change with the outcome %s gets a 503 with definite=%s',
   async (type, definite) => {
     const { control } = controlOf({ type, error: 'so it is' });
     expect(await call('POST', '{"voters":["n1"]}', control)).toEqual({
@@ -77,9 +77,9 @@ test.each([
   ['{"voters":[]}', /voters must be a list/],
   ['{"voters":"n1"}', /voters must be a list/],
   [JSON.stringify({ voters: Array.from({ length: 101 }, (_, i) => `n${i}`) }), /1 to 100 names/],
-  ['{"voters":[1]}', /a name that is not empty/],
-  ['{"voters":[""]}', /a name that is not empty/],
-  ['{"voters":["\\ud800"]}', /a name that is not empty/],
+  ['{"voters":[1]}', /non-empty string/],
+  ['{"voters":[""]}', /non-empty string/],
+  ['{"voters":["\\ud800"]}', /non-empty string/],
   [`{"voters":["${'x'.repeat(129)}"]}`, /longer than 128 bytes/],
   ['{"voters":["n1","n1"]}', /twice/],
   ['{"voters":["n1"],"addresses":[]}', /addresses must be an object/],
@@ -89,13 +89,13 @@ test.each([
   ['{"voters":["n1"],"addresses":{"n1":"a:65536"}}', /must be HOST:PORT/],
   ['{"voters":["n1"],"addresses":{"n1":"a b:1"}}', /must be HOST:PORT/],
   ['{"voters":["n1"],"addresses":{"n1":7}}', /must be HOST:PORT/],
-])('%s is refused before anything was done', async (text, why) => {
+])('the membership request %s is rejected before it reaches the driver', async (text, why) => {
   const { control, asked } = controlOf({ type: 'ok', index: 1 });
   await expect(call('POST', text, control)).rejects.toThrow(why);
   expect(asked).toEqual([]);
 });
 
-test('another path or method is said to be none', async () => {
+test('an unknown cluster path gets a 404 and an unsupported method a 405', async () => {
   await expect(call('POST', '{}', OK.control, 'member')).rejects.toMatchObject({ status: 404 });
   await expect(call('PUT', '{}', OK.control)).rejects.toMatchObject({ status: 405 });
 });

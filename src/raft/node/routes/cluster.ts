@@ -7,10 +7,10 @@ import { fieldOf } from '../fields.ts';
 import type { JsonBodies } from '../json-body.ts';
 import { parseAddress } from '../peer-address.ts';
 
-/** What the API asks of the driver about the cluster itself. */
+/** The driver methods that `/cluster/members` uses. */
 export type ClusterControl = Pick<Driver, 'changeMembers' | 'status'>;
 
-/** Of nodes that vote: more are a mistake, and every write would wait for half of them. */
+/** More voters are almost certainly a mistake, since every write waits for half of them. */
 const VOTERS_MAX = 100;
 const NAME_BYTES_MAX = 128;
 
@@ -19,26 +19,25 @@ interface ClusterCall {
   readonly bodies: JsonBodies;
   readonly request: http.IncomingMessage;
   readonly method: string;
-  /** The path behind `/cluster/`. */
+  /** The path after `/cluster/`. */
   readonly rest: string;
 }
 
-/** What to answer: a status, and the body. */
 export interface ClusterReply {
   readonly status: number;
   readonly body: object;
 }
 
 /**
- * `GET /cluster/members` says who votes, by this node's log; `POST /cluster/members` with
- * `{"voters":["n1",…],"addresses":{"n4":"HOST:PORT"}}` asks for other voters and answers when they are
- * in force for good (Raft §6). Answers say as any other whether what failed certainly did not happen.
+ * `GET /cluster/members` returns the membership according to this node's log. `POST` with
+ * `{"voters":["n1",…],"addresses":{"n4":"HOST:PORT"}}` changes the voters and responds once the
+ * change is committed (Raft §6).
  *
  * @throws BadRequest
  */
 export async function answerOfCluster(call: ClusterCall): Promise<ClusterReply> {
   const { control, method, rest } = call;
-  if (rest !== 'members') throw new BadRequest(404, 'the path is /cluster/members');
+  if (rest !== 'members') throw new BadRequest(404, 'unknown path; expected /cluster/members');
   if (method === 'GET') return { status: 200, body: membersOf(control) };
   if (method !== 'POST') throw notForThisPath(method, ['GET', 'POST']);
   const body = await new Promise<object>((resolve, reject) =>
@@ -66,17 +65,17 @@ function parseChange(body: object): MembershipChange {
   }
   const voters = named.map(parseName);
   if (new Set(voters).size < voters.length) {
-    throw new BadRequest(400, 'voters names a node twice');
+    throw new BadRequest(400, 'voters must not list a node twice');
   }
   return { voters, addresses: parseAddresses(fieldOf(body, 'addresses'), voters) };
 }
 
 function parseName(name: unknown): NodeId {
   if (typeof name !== 'string' || name === '' || !name.isWellFormed()) {
-    throw new BadRequest(400, 'a node has a name that is not empty');
+    throw new BadRequest(400, 'a node name must be a non-empty string');
   }
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) {
-    throw new BadRequest(400, `a name is longer than ${NAME_BYTES_MAX} bytes`);
+    throw new BadRequest(400, `a node name is longer than ${NAME_BYTES_MAX} bytes`);
   }
   return nodeId(name);
 }
@@ -87,12 +86,12 @@ function parseAddresses(
 ): ReadonlyMap<NodeId, string> {
   if (addresses === undefined) return new Map();
   if (typeof addresses !== 'object' || addresses === null || Array.isArray(addresses)) {
-    throw new BadRequest(400, 'addresses must be an object: names and their HOST:PORT');
+    throw new BadRequest(400, 'addresses must be an object that maps node names to HOST:PORT');
   }
   return new Map(
     Object.entries(addresses).map(([name, address]: [string, unknown]): [NodeId, string] => {
       if (!voters.some((voter) => voter === name)) {
-        throw new BadRequest(400, `addresses names ${name}, which is not among the voters`);
+        throw new BadRequest(400, `addresses contains ${name}, which is not among the voters`);
       }
       if (typeof address !== 'string' || parseAddress(address) === undefined) {
         throw new BadRequest(400, `the address of ${name} must be HOST:PORT`);

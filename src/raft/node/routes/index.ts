@@ -7,7 +7,7 @@ import { valueRoute } from './values.ts';
 
 export type { RoutedRequest, Route, RouteOptions } from './call.ts';
 
-/** The routes of what the cluster keeps, by the first part of the path. */
+/** The routes for replicated data, by the first path segment. */
 export const ROUTES: ReadonlyMap<string, Route> = new Map([
   ['kv', valueRoute],
   ['txn', transactionRoute],

@@ -12,10 +12,10 @@ import {
 import type { ReadOf } from '../../kv/state-machine.ts';
 import { commandOf, consistencyOf, type Route } from './call.ts';
 
-/** What can be posted behind `/NAME/:key`; an empty text is the key's own path. */
+/** The POST actions under `/NAME/:key`. The empty name stands for that path itself. */
 type Changes = Readonly<Record<string, Change>>;
 
-/** Makes the command; where the body says it, what makes it of the body. */
+/** Returns the command, or a function that builds it from the body. */
 type Change = (key: string, limits: ApiLimits) => Command | ((body: object) => Command);
 
 /** `GET /set/:key`, `POST /set/:key` with `{"add":…}` or `{"remove":…}`. */
@@ -67,7 +67,7 @@ function objectRoute(of: ReadOf, changes: Changes): Route {
     if (encoded === '' || (name !== '' && change === undefined)) {
       const paths = Object.keys(changes).filter((each) => each !== '');
       const more = paths.map((each) => `, /${of}/:key/${each}`).join('');
-      throw new BadRequest(404, `the path is /${of}/:key${more}`);
+      throw new BadRequest(404, `unknown path; expected /${of}/:key${more}`);
     }
     const key = parseKey(encoded, options.limits);
     if (method === 'GET' && name === '') {

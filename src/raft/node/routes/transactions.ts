@@ -18,7 +18,7 @@ const INTEGERS = [-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
  * operations are `{"type":"get","key"}`, `put` and `append` with `value`, `delete`, `incr` with `by`.
  */
 export const transactionRoute: Route = (call) => {
-  if (call.rest !== '') throw new BadRequest(404, 'the path is /txn');
+  if (call.rest !== '') throw new BadRequest(404, 'unknown path; expected /txn');
   if (call.method !== 'POST') throw notForThisPath(call.method, ['POST']);
   const { limits } = call.options;
   return (body) =>
@@ -30,13 +30,13 @@ export const transactionRoute: Route = (call) => {
     });
 };
 
-/** A list of objects; without it, an empty one. */
+/** Returns a field that is a list of objects, or an empty list if it is absent. */
 function listOf(body: object, name: string): readonly object[] {
   const list = fieldOf(body, name);
   if (list === undefined) return [];
   if (!Array.isArray(list)) throw new BadRequest(400, `${name} must be a list`);
   if (list.length > TXN_LENGTH_MAX) {
-    throw new BadRequest(413, `${name} has more than ${TXN_LENGTH_MAX} parts`);
+    throw new BadRequest(413, `${name} has more than ${TXN_LENGTH_MAX} elements`);
   }
   return list.map((each: unknown): object => {
     if (typeof each === 'object' && each !== null) return each;
@@ -46,7 +46,7 @@ function listOf(body: object, name: string): readonly object[] {
 
 function parseCompare(each: object, limits: ApiLimits): Compare {
   const is = fieldOf(each, 'is');
-  if (is !== '=' && is !== '!=') throw new BadRequest(400, 'is must be = or !=');
+  if (is !== '=' && is !== '!=') throw new BadRequest(400, 'the field "is" must be = or !=');
   return { key: parseKeyField(each, 'key', limits), is, value: parseValue(each, 'value', limits) };
 }
 

@@ -53,5 +53,5 @@ function parseChange(
 }
 
 function noKey(): BadRequest {
-  return new BadRequest(404, 'the path is /kv/:key or /kv/:key/cas, /incr or /append');
+  return new BadRequest(404, 'unknown path; expected /kv/:key, /kv/:key/cas, /kv/:key/incr or /kv/:key/append');
 }

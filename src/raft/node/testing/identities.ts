@@ -2,12 +2,12 @@ import path from 'node:path';
 import { defined } from '../../../lib/assert.ts';
 import { readTlsIdentity, type TlsIdentity } from '../tls-identity.ts';
 
-/** A file of the test certificates; `make.sh` beside them says how they were made. */
+/** Returns the path of a test certificate file. `make.sh` in that directory generates them. */
 export function certificateFile(name: string): string {
   return path.join(import.meta.dirname, '../testdata/tls', name);
 }
 
-/** Who holds that certificate, and believes in that authority. */
+/** Returns the TLS identity with the named certificate that trusts the given CA. */
 export function identity(name: string, authority = 'ca'): TlsIdentity {
   return defined(
     readTlsIdentity({
@@ -15,6 +15,6 @@ export function identity(name: string, authority = 'ca'): TlsIdentity {
       key: certificateFile(`${name}.key`),
       ca: certificateFile(`${authority}.pem`),
     }),
-    'all three are named',
+    'all three TLS files are given',
   );
 }

@@ -8,17 +8,16 @@ import { freePort } from './ports.ts';
 
 const ENTRY = fileURLToPath(new URL('../main.ts', import.meta.url));
 
-/** A node in a process of its own. */
 export interface NodeProcess {
   readonly id: string;
   readonly clientPort: number;
   readonly peerPort: number;
   readonly child: ChildProcess;
-  /** What it has said so far, on both outputs. */
+  /** Returns the combined stdout and stderr so far. */
   readonly output: () => string;
 }
 
-/** Nodes as users run them: the production entry, real sockets, a directory each. */
+/** Runs production nodes as child processes, with real sockets and one directory each. */
 export class NodeProcesses implements AsyncDisposable {
   readonly directory: string;
   readonly nodes: Map<string, NodeProcess> = new Map();
@@ -30,7 +29,9 @@ export class NodeProcesses implements AsyncDisposable {
     this.#more = more;
   }
 
-  /** Starts nodes and waits until each serves clients. @param more - further arguments of a node */
+  /**
+   * Starts the nodes and waits until each serves clients. `more` returns extra flags for a node.
+   */
   static async start(
     ids: readonly string[],
     more: (id: string) => readonly string[] = () => [],
@@ -77,7 +78,7 @@ export class NodeProcesses implements AsyncDisposable {
     };
     child.stdout.on('data', onOutput);
     child.stderr.on('data', onOutput);
-    child.on('exit', (code) => reject(new Error(`${id} ended with ${code}: ${output}`)));
+    child.on('exit', (code) => reject(new Error(`${id} exited with code ${code}: ${output}`)));
     const node = {
       id,
       clientPort: own.client,
@@ -85,7 +86,7 @@ export class NodeProcesses implements AsyncDisposable {
       child,
       output: () => output,
     };
-    // At once: one that never serves is ended with the others.
+    // The node is registered before it is ready, so that cleanup also kills one that never starts.
     this.nodes.set(id, node);
     await promise;
     return node;

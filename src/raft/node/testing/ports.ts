@@ -2,16 +2,19 @@ import { once } from 'node:events';
 import net from 'node:net';
 import { isBlockedByFetch } from '../../../lib/blocked-ports.ts';
 
-/** Below the ports that clusters take for themselves, from 10 000 on: some may be about to be used. */
+/** Test ports lie below 10,000, where the ports of real clusters start. */
 const LOWEST = 2000;
-/** Processes look in ranges of their own: what is free now would else be free for two. */
+/** Each process has its own port range, so that two processes never pick the same free port. */
 const RANGE = 100;
 const RANGES = 80;
 
 let range: Promise<number> | undefined;
 let given = 0;
 
-/** A port that is free now, that `fetch` can ask, and that no other call of this process gets soon. */
+/**
+ * Returns a free port that `fetch` does not block and that this process will not hand out again
+ * soon.
+ */
 export async function freePort(): Promise<number> {
   const first = await (range ??= ownRange());
   for (;;) {
@@ -25,7 +28,7 @@ export async function freePort(): Promise<number> {
   }
 }
 
-/** The first port of the range says that it is taken, for as long as this process lives. */
+/** Claims a range by listening on its first port for the lifetime of the process. */
 async function ownRange(): Promise<number> {
   for (let at = process.pid; ; at++) {
     const first = LOWEST + (at % RANGES) * RANGE;
