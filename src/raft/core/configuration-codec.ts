@@ -47,7 +47,8 @@ export function readConfiguration(reader: ByteReader): Configuration {
     addresses.set(nodeId(reader.text()), reader.text());
   }
   const configuration = { voters, outgoing, learners, addresses };
-  if (voters.length === 0 && outgoing.length > 0) throw new DecodeError('the new half of a joint configuration has no voter');
+  if (voters.length === 0 && outgoing.length > 0)
+    throw new DecodeError('the new half of a joint configuration has no voter');
   if (learners.some((learner) => isVoter(configuration, learner))) {
     throw new DecodeError('a node is both a learner and a voter');
   }
@@ -57,6 +58,7 @@ export function readConfiguration(reader: ByteReader): Configuration {
 function readNodes(reader: ByteReader): readonly NodeId[] {
   const nodes: NodeId[] = [];
   for (let count = reader.u32(); count > 0; count--) nodes.push(nodeId(reader.text()));
-  if (new Set(nodes).size !== nodes.length) throw new DecodeError('the configuration lists a member twice');
+  if (new Set(nodes).size !== nodes.length)
+    throw new DecodeError('the configuration lists a member twice');
   return nodes;
 }

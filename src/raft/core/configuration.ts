@@ -39,7 +39,10 @@ export function makeConfiguration(
   for (const list of [voters, outgoing, learners]) {
     assert(new Set(list).size === list.length, 'a configuration must not list a member twice');
   }
-  assert(!learners.some((learner) => isVoter(configuration, learner)), 'a learner must not also be a voter');
+  assert(
+    !learners.some((learner) => isVoter(configuration, learner)),
+    'a learner must not also be a voter',
+  );
   return configuration;
 }
 

@@ -30,7 +30,10 @@ test('a message with an implausibly high term is dropped and advances the term b
   const network = new TestNetwork({ size: 3, seed: 1 });
   const furthest = furthestTerm(term(0));
   const voted = network.step('n1', from('n2', requestVote(furthest, 0, 0)));
-  expect(voted.hardState, 'the furthest allowed term is accepted').toEqual({ term: furthest, votedFor: 'n2' });
+  expect(voted.hardState, 'the furthest allowed term is accepted').toEqual({
+    term: furthest,
+    votedFor: 'n2',
+  });
   const beyond = furthest + 1;
   expect(network.step('n2', from('n3', requestVote(beyond, 0, 0)))).toMatchObject({
     hardState: { term: furthest, votedFor: undefined },
@@ -159,7 +162,9 @@ test('a candidate retries unanswered pre-vote and vote requests (§5.1)', () => 
     ]);
   const wait = (): Ready => {
     network.nowNs += HEARTBEAT_NS;
-    expect(network.node('n1').ready.deadlineNs, 'the next deadline is the time of the retry').toBe(network.nowNs);
+    expect(network.node('n1').ready.deadlineNs, 'the next deadline is the time of the retry').toBe(
+      network.nowNs,
+    );
     return network.step('n1', { type: 'tick' });
   };
   network.nowNs += ELECTION_NS.maxNs;
@@ -258,5 +263,8 @@ test('late pre-votes for an earlier term do not start an election (thesis §9.6)
   network.nowNs += ELECTION_NS.maxNs;
   network.step('n1', { type: 'tick' });
   const late = network.step('n1', from('n2', vote(2, true, true)));
-  expect(late, 'the current pre-vote is for term 4').toMatchObject({ role: 'pre-candidate', term: 3 });
+  expect(late, 'the current pre-vote is for term 4').toMatchObject({
+    role: 'pre-candidate',
+    term: 3,
+  });
 });

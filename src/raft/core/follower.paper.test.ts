@@ -71,7 +71,10 @@ test('syncing a write makes all earlier writes durable (§5.3)', () => {
   one.step(from('n2', append(1, [1, 1], { entries: logOf(1, 1).slice(1) })));
   one.step({ type: 'synced', write: one.ready.write ?? 0 });
   expect(acknowledged(one)).toEqual([[2, 0]]);
-  expect(one.step(from('n2', append(1, [2, 1], {}))).write, 'a heartbeat causes no write').toBeUndefined();
+  expect(
+    one.step(from('n2', append(1, [2, 1], {}))).write,
+    'a heartbeat causes no write',
+  ).toBeUndefined();
 });
 
 test('a follower rejects AppendEntries from an older term and returns its own term (§5.1)', () => {
@@ -96,7 +99,10 @@ test('without PreVote a node becomes a candidate at once and stays one for an el
     ['n2', 'n3'].map((to) => ({ to, message: requestVote(1, 0, 0) })),
   );
   expect(one.pass(ELECTION_NS.minNs - 1)).toMatchObject({ role: 'candidate', term: 1 });
-  expect(one.step(from('n2', requestVote(1, 0, 0))), 'the candidate has already voted for itself').toMatchObject({
+  expect(
+    one.step(from('n2', requestVote(1, 0, 0))),
+    'the candidate has already voted for itself',
+  ).toMatchObject({
     role: 'candidate',
     messagesAfterSync: [{ to: 'n2', message: vote(1, false) }],
   });

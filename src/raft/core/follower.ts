@@ -94,7 +94,10 @@ export function hearLeader(state: CoreState, at: Term, leader: NodeId): void {
 function storeEntries(state: CoreState, message: AppendEntries): void {
   const { log } = state;
   for (const [offset, entry] of message.entries.entries()) {
-    assert(entry.index === message.prev.index + 1 + offset, 'appended entries must have consecutive indexes');
+    assert(
+      entry.index === message.prev.index + 1 + offset,
+      'appended entries must have consecutive indexes',
+    );
     const own = log.termAt(entry.index);
     if (own !== undefined && !state.rules.mustTruncate(own, entry.term)) continue;
     if (own !== undefined) {

@@ -299,7 +299,9 @@ test('a rejected membership change reports the reason (§6)', () => {
   expect(why(new LoneCore(), 'n1')).toEqual(['not-leader']);
   const one = new LoneCore();
   one.lead();
-  expect(why(one, 'n1'), 'the leader has not committed an entry of its term').toEqual(['too-early']);
+  expect(why(one, 'n1'), 'the leader has not committed an entry of its term').toEqual([
+    'too-early',
+  ]);
   one.step(from('n2', acknowledge(1, 1)));
   expect(why(one)).toEqual(['bad-voters']);
   expect(why(one, 'n1', 'n1')).toEqual(['bad-voters']);
@@ -368,7 +370,9 @@ test('a lease serves only lease reads, and heartbeats renew it while it is in us
     return round > before;
   };
   const beats = Array.from({ length: ELECTION_NS.minNs / HEARTBEAT_NS }, opensRound);
-  expect(beats.lastIndexOf(true), 'the lease is renewed for one election timeout').toBe(beats.length - 2);
+  expect(beats.lastIndexOf(true), 'the lease is renewed for one election timeout').toBe(
+    beats.length - 2,
+  );
   expect(beats.filter((isOpened) => !isOpened)).toHaveLength(1);
   one.step({ type: 'read', id: 4 });
   round = roundTo(one);
@@ -443,7 +447,10 @@ test('a leader probes at the new log base after compaction (§7)', () => {
   expect(sentTo(one, 'n3')).toEqual([[4, 4]]);
   one.step({ type: 'compact', upTo: logIndex(5) });
   expect(sentTo(one, 'n3')).toEqual([[5, 4]]);
-  expect(one.step({ type: 'compact', upTo: logIndex(5) }).logChange, 'a repeated compaction changes nothing').toBeUndefined();
+  expect(
+    one.step({ type: 'compact', upTo: logIndex(5) }).logChange,
+    'a repeated compaction changes nothing',
+  ).toBeUndefined();
 });
 
 /** Returns the leader of term 2, with 10 applied entries of term 1, compacted up to `base`. */
@@ -475,7 +482,9 @@ test('a follower needs a snapshot until it acknowledges the current log base (§
   one.step(from('n2', refusal(2, 10, at(3, 1))));
   expect(one.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 0 }]);
   one.step(from('n2', acknowledge(2, 3, 9)));
-  expect(one.ready.needSnapshot, 'the match index follows the acknowledgement').toEqual([{ to: 'n2', matchIndex: 3 }]);
+  expect(one.ready.needSnapshot, 'the match index follows the acknowledgement').toEqual([
+    { to: 'n2', matchIndex: 3 },
+  ]);
   one.step({ type: 'compact', upTo: logIndex(10) });
   expect(one.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 3 }]);
   one.step(from('n2', acknowledge(2, 10, 9)));

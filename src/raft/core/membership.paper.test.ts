@@ -114,24 +114,27 @@ test.each([
 test.each([
   ['old', ['n1', 'n2', 'n3']],
   ['new', ['n4', 'n5', 'n6']],
-])('once C_old,new is committed the %s voters alone cannot elect a leader (§6, Figure 11)', (_, half) => {
-  const { network, leader } = joint();
-  const own = leader.ready.lastIndex;
-  // C_old,new is committed, but only the leader has C_new.
-  network.runUntil(() => leader.ready.commitIndex >= own, isUpTo(own));
-  expect(inForce(leader.ready)).toBe('n4 n5 n6');
-  network.crash(leader.id);
-  network.flights = [];
-  for (let waitedNs = 0; waitedNs < 10 * ELECTION_NS.maxNs; waitedNs += HEARTBEAT_NS) {
-    network.advance(HEARTBEAT_NS);
-    network.settle(among(...half));
-    expect(network.leaders).toEqual([]);
-  }
-  // The two halves together elect a leader, which completes the change.
-  network.runUntil(() => network.leaders.length === 1);
-  const next = network.leaders[0];
-  network.runUntil(() => next?.ready.configuration.outgoing.length === 0);
-});
+])(
+  'once C_old,new is committed the %s voters alone cannot elect a leader (§6, Figure 11)',
+  (_, half) => {
+    const { network, leader } = joint();
+    const own = leader.ready.lastIndex;
+    // C_old,new is committed, but only the leader has C_new.
+    network.runUntil(() => leader.ready.commitIndex >= own, isUpTo(own));
+    expect(inForce(leader.ready)).toBe('n4 n5 n6');
+    network.crash(leader.id);
+    network.flights = [];
+    for (let waitedNs = 0; waitedNs < 10 * ELECTION_NS.maxNs; waitedNs += HEARTBEAT_NS) {
+      network.advance(HEARTBEAT_NS);
+      network.settle(among(...half));
+      expect(network.leaders).toEqual([]);
+    }
+    // The two halves together elect a leader, which completes the change.
+    network.runUntil(() => network.leaders.length === 1);
+    const next = network.leaders[0];
+    network.runUntil(() => next?.ready.configuration.outgoing.length === 0);
+  },
+);
 
 test('C_new commits without the old voters, and a removed leader does not count itself (§6, Figure 11)', () => {
   const { network, leader, changes } = joint();
@@ -359,7 +362,9 @@ test('a node that is unaware of its removal cannot depose the leader (§6)', () 
     network.advance(HEARTBEAT_NS);
     network.settle();
   }
-  expect(network.node(gone).ready.role, 'the removed node gets no further than PreVote').toBe('pre-candidate');
+  expect(network.node(gone).ready.role, 'the removed node gets no further than PreVote').toBe(
+    'pre-candidate',
+  );
   expect(leader.ready).toMatchObject({ role: 'leader', term: led });
   expect(network.node(gone).ready.term).toBe(led);
 });

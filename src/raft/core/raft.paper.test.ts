@@ -53,7 +53,9 @@ test('a follower without a leader starts PreVote after a random election timeout
     const before = network.step('n1', { type: 'tick' });
     expect(before).toMatchObject({ role: 'pre-candidate', term: 0 });
     expect(before.hardState, 'PreVote does not increment the term').toBeUndefined();
-    expect(before.deadlineNs - network.nowNs, 'the next timeout is drawn again').not.toBe(deadlineNs);
+    expect(before.deadlineNs - network.nowNs, 'the next timeout is drawn again').not.toBe(
+      deadlineNs,
+    );
   }
   expect(waits.size).toBeGreaterThan(25);
 });

@@ -282,7 +282,9 @@ test('a follower rejects reads when it has no leader or loses the leader', () =>
   const at = leader.ready.term;
   const { ask } = asked(network.step(follower, read(1)));
   const later = network.step(follower, read(2), from('n9', requestVote(at + 1, 9, 9)));
-  expect(later.refusedReads, 'the vote request is rejected while the leader is in contact').toEqual([]);
+  expect(later.refusedReads, 'the vote request is rejected while the leader is in contact').toEqual(
+    [],
+  );
   network.nowNs += ELECTION_NS.minNs;
   const deposed = network.step(follower, from('n9', requestVote(at + 1, 9, 9)));
   expect(deposed).toMatchObject({ term: at + 1, leader: undefined, refusedReads: [1, 2] });
@@ -510,7 +512,10 @@ test('a restarted voter rejects votes for as long as a lease may rely on it (the
   const early = network.step(voter, from(candidate, voteRequest));
   expect(early).toMatchObject({ term: leader.ready.term });
   expect(early.messagesAfterSync).toMatchObject([{ message: { granted: false } }]);
-  expect(ids(network.step(leader.id, leaseRead(2)).reads), 'the leader still holds its lease').toEqual([2]);
+  expect(
+    ids(network.step(leader.id, leaseRead(2)).reads),
+    'the leader still holds its lease',
+  ).toEqual([2]);
   network.nowNs += ELECTION_NS.minNs;
   const late = network.step(voter, from(candidate, voteRequest));
   expect(late.messagesAfterSync).toMatchObject([{ message: { granted: true } }]);

@@ -154,7 +154,10 @@ test('an acknowledgement beyond the end of the leader log is clamped to the last
   const [peer = leader.id] = others(network, leader);
   network.step(leader.id, command(1));
   const ready = network.step(leader.id, from(peer, acknowledge(leader.ready.term, 99)));
-  expect(ready, 'the leader has not synced the entry yet').toMatchObject({ commitIndex: 1, lastIndex: 2 });
+  expect(ready, 'the leader has not synced the entry yet').toMatchObject({
+    commitIndex: 1,
+    lastIndex: 2,
+  });
   network.sync(leader.id);
   expect(leader.ready.commitIndex).toBe(2);
 });

@@ -124,7 +124,10 @@ test('a lease expires before any voter may vote again, under worst-case clock dr
   expect(leaseEndNs({ ...lease, clockDriftPpm: 5000 })).toBe(7 + 995_000_000);
   expect(leaseEndNs({ ...lease, clockDriftPpm: 0 })).toBe(7 + 1_005_000_000);
   const isHasty = { electionTimeoutNsMin: 1e9, clockDriftPpm: 0 };
-  expect(leaseEndNs({ ...lease, ...isHasty }), 'the election timeout of the leader also limits the lease').toBe(7 + 1e9);
+  expect(
+    leaseEndNs({ ...lease, ...isHasty }),
+    'the election timeout of the leader also limits the lease',
+  ).toBe(7 + 1e9);
   const held = (isHandingOver: boolean): boolean[] =>
     [99, 100, 101].map((nowNs) => holdsLease({ nowNs, leaseEndNs: 100, isHandingOver }));
   expect(held(false)).toEqual([true, false, false]);
@@ -158,7 +161,10 @@ test('joint consensus ends, and a removed node stops leading and campaigning, on
   const stands = (isVoter: boolean, wasVoter: boolean): boolean[] =>
     places.map((place) => mayStand({ ...place, isVoter, wasVoter }));
   expect(stands(true, false)).toEqual([true, true, true]);
-  expect(stands(false, true), 'a removed voter campaigns until its removal is committed (thesis §4.2.2)').toEqual([false, false, true]);
+  expect(
+    stands(false, true),
+    'a removed voter campaigns until its removal is committed (thesis §4.2.2)',
+  ).toEqual([false, false, true]);
   expect(stands(false, false)).toEqual([false, false, false]);
 });
 
@@ -229,5 +235,8 @@ test('a node that started empty votes only for a candidate with every entry that
 test('one message can advance the term by a century of elections, but no further (§5.1)', () => {
   const century = 100 * 365 * 24 * 3600;
   expect(furthestTerm(term(7))).toBeGreaterThan(10 * century);
-  expect(furthestTerm(term(7)), 'a thousand such messages do not exhaust the term range').toBeLessThan(2 ** 52 / 1000);
+  expect(
+    furthestTerm(term(7)),
+    'a thousand such messages do not exhaust the term range',
+  ).toBeLessThan(2 ** 52 / 1000);
 });

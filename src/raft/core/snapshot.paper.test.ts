@@ -69,7 +69,10 @@ test('compaction removes the entries that a durable snapshot covers (§7)', () =
     configuration: CLUSTER,
   });
   expect(one.ready).toMatchObject({ firstIndex: 9, lastIndex: 10, entries: [] });
-  expect(one.step({ type: 'compact', upTo: logIndex(5) }).logChange, 'the base never moves backwards').toBeUndefined();
+  expect(
+    one.step({ type: 'compact', upTo: logIndex(5) }).logChange,
+    'the base never moves backwards',
+  ).toBeUndefined();
 });
 
 test('compacting entries that have not been applied violates an invariant (§7)', () => {
@@ -84,9 +87,10 @@ test('the consistency check of AppendEntries works at the last compacted entry (
   const next = from('n2', append(1, [8, 1], { entries: entries.slice(8) }));
   expect(one.step(next).entries).toMatchObject([{ index: 11, term: 1 }]);
   const before = from('n2', append(1, [3, 1], { entries: entries.slice(3, 5) }));
-  expect(to(one.step(before), 'n2'), 'compacted entries are committed and therefore match').toMatchObject([
-    { result: { success: true } },
-  ]);
+  expect(
+    to(one.step(before), 'n2'),
+    'compacted entries are committed and therefore match',
+  ).toMatchObject([{ result: { success: true } }]);
 });
 
 test('a follower that lacks compacted entries is sent a snapshot and keeps receiving heartbeats (§7)', () => {
@@ -196,7 +200,10 @@ test('entries after a snapshot are retained if the log contains the last entry o
   one.step(from('n2', chunk(2, position(3, 1))));
   const ready = one.step(received(position(3, 1)));
   expect(ready.logChange).toMatchObject({ type: 'replaced', base: position(3, 1) });
-  expect(ready.entries, 'the retained entries are rewritten').toMatchObject([{ index: 4 }, { index: 5 }]);
+  expect(ready.entries, 'the retained entries are rewritten').toMatchObject([
+    { index: 4 },
+    { index: 5 },
+  ]);
   expect(ready).toMatchObject({ commitIndex: 3, firstIndex: 4, lastIndex: 5 });
 });
 
@@ -205,7 +212,10 @@ test('an installed snapshot is acknowledged only after the log reset is durable 
   one.step(from('n2', chunk(3, position(9, 2))));
   const installed = one.step(received(position(9, 2)));
   expect(to(installed, 'n2')).toEqual([]);
-  const synced = one.step({ type: 'synced', write: defined(installed.write, 'the step must produce a write') });
+  const synced = one.step({
+    type: 'synced',
+    write: defined(installed.write, 'the step must produce a write'),
+  });
   expect(to(synced, 'n2')).toMatchObject([
     { type: 'append-response', result: { success: true, matchIndex: 9 } },
   ]);
@@ -217,7 +227,10 @@ test('a write that was in flight when a snapshot replaced the log does not advan
   const appended = one.step(from('n2', append(1, [0, 0], { entries })));
   one.step(from('n3', chunk(3, position(9, 2))));
   one.step(received(position(9, 2)));
-  const late = one.step({ type: 'synced', write: defined(appended.write, 'the step must produce a write') });
+  const late = one.step({
+    type: 'synced',
+    write: defined(appended.write, 'the step must produce a write'),
+  });
   const claims = late.messages.flatMap(({ message }) =>
     message.type === 'append-response' && message.result.success
       ? [message.result.matchIndex as number]

@@ -110,7 +110,10 @@ test('a leader catches up a lagging transfer target first and rejects proposals 
   network.settle(({ to }) => to !== target);
   const began = network.step(leader.id, transfer(target), command(6));
   expect(began).toMatchObject({ refused: [6], accepted: [], transferee: target });
-  expect(began.messages.filter(isTimeoutNow), 'TimeoutNow waits for the target to catch up').toEqual([]);
+  expect(
+    began.messages.filter(isTimeoutNow),
+    'TimeoutNow waits for the target to catch up',
+  ).toEqual([]);
   network.runUntil(
     () => ends.length > 0,
     ({ from: sender, to }) => sender !== other || to !== target,

@@ -46,7 +46,9 @@ function install(configuration: Configuration, lastTerm = 3): InstallSnapshot {
 }
 
 const raft = (message: Message): PeerMessage => ({ type: 'raft', message });
-const simple = makeConfiguration([n1, n2]); const decodeError = (keyTerm: string): Error => expect.objectContaining({ name: 'DecodeError', message: expect.stringContaining(keyTerm) });
+const simple = makeConfiguration([n1, n2]);
+const decodeError = (keyTerm: string): Error =>
+  expect.objectContaining({ name: 'DecodeError', message: expect.stringContaining(keyTerm) });
 
 test.each<[string, Message]>([
   ['not consecutive', append(3, entry(6, 2))],
@@ -66,12 +68,7 @@ test.each<[string, Message]>([
 test.each<[string, PeerMessage, number, number]>([
   ['message type', raft(append(3)), 1, 9],
   ['flags 4', raft({ ...requestVote(), preVote: false }), 10, 4],
-  [
-    'value 2',
-    raft({ type: 'vote-response', term: term(3), preVote: true, granted: true }),
-    10,
-    2,
-  ],
+  ['value 2', raft({ type: 'vote-response', term: term(3), preVote: true, granted: true }), 10, 2],
   ['entry format version 2', raft(append(3, entry(5, 2))), 46, 2],
   ['entry kind 3', raft(append(3, entry(5, 2))), 47, 3],
   ['configuration format version 2', raft(install(simple)), 26, 2],
@@ -91,12 +88,7 @@ test.each<[string, PeerMessage, number, number]>([
     10,
     3,
   ],
-  [
-    'response type',
-    { type: 'change-answer', id: 1, answer: { type: 'ok', index: 5 } },
-    9,
-    3,
-  ],
+  ['response type', { type: 'change-answer', id: 1, answer: { type: 'ok', index: 5 } }, 9, 3],
 ])('decoding rejects a peer message with an unknown %s', (why, message, at, value) => {
   const bytes = encodePeerMessage(message);
   expect(decodePeerMessage(bytes)).toEqual(message);
@@ -134,9 +126,7 @@ test('an AppendEntries response with unknown flags is rejected', () => {
   // The flags follow the two type bytes, the term and the round.
   const flagsAt = 18;
   expect(bytes[flagsAt]).toBe(3);
-  expect(() => decodePeerMessage(bytes.with(flagsAt, 7))).toThrow(
-    decodeError('flags 7'),
-  );
+  expect(() => decodePeerMessage(bytes.with(flagsAt, 7))).toThrow(decodeError('flags 7'));
 });
 
 test('a forwarded membership change keeps the addresses of its new members', () => {
@@ -168,15 +158,11 @@ test('a missing read index is valid, but trailing bytes and unknown message type
   expect(() => checkPeerMessage({ ...refused, readIndex: undefined })).not.toThrow();
   const bytes = encodePeerMessage(raft(append(3)));
   expect(() => decodePeerMessage(Uint8Array.of(...bytes, 0))).toThrow(DecodeError);
-  expect(() => decodePeerMessage(bytes.with(0, 9))).toThrow(
-    decodeError('peer message type'),
-  );
+  expect(() => decodePeerMessage(bytes.with(0, 9))).toThrow(decodeError('peer message type'));
 });
 
 test('a snapshot from a future term or without voters is rejected (§7)', () => {
   expect(() => checkPeerMessage(install(simple))).not.toThrow();
   expect(() => checkPeerMessage(install(simple, 4))).toThrow(decodeError('higher term'));
-  expect(() => checkPeerMessage(install(NO_CONFIGURATION))).toThrow(
-    decodeError('no voter'),
-  );
+  expect(() => checkPeerMessage(install(NO_CONFIGURATION))).toThrow(decodeError('no voter'));
 });

@@ -141,7 +141,8 @@ function readBody(reader: ByteReader, type: Message['type'] | undefined): Messag
       const leaderCommit = logIndex(reader.u53());
       const round = reader.u53();
       const entries = readEntries(reader, prev);
-      if ((entries.at(-1)?.term ?? prev.term) > at) throw new DecodeError('an entry has a higher term than its message');
+      if ((entries.at(-1)?.term ?? prev.term) > at)
+        throw new DecodeError('an entry has a higher term than its message');
       return { type, term: at, prev, leaderCommit, round, entries };
     }
     case 'append-response': {
@@ -202,7 +203,8 @@ function readEntries(reader: ByteReader, prev: LogPosition): Entry[] {
   // The count is untrusted, so nothing is preallocated; reading past the end throws.
   for (let i = 0; i < count; i++) {
     const entry = readEntry(reader);
-    if (entry.index !== before.index + 1) throw new DecodeError('entry indexes are not consecutive');
+    if (entry.index !== before.index + 1)
+      throw new DecodeError('entry indexes are not consecutive');
     if (entry.term < before.term) throw new DecodeError('entry terms decrease');
     entries.push(entry);
     before = entry;

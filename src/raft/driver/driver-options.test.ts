@@ -84,9 +84,7 @@ test('a message that contradicts a committed entry is reported to onRejected, or
   const rejected: unknown[] = [];
   const told = await upAndLeader({ onRejected: (what) => rejected.push(what) });
   await lie(told.drivers, told.follower, told.leader);
-  expect(rejected).toEqual([
-    { from: told.leader, reason: expect.stringContaining('entry 1') },
-  ]);
+  expect(rejected).toEqual([{ from: told.leader, reason: expect.stringContaining('entry 1') }]);
   expect(told.drivers.fatal).toEqual([]);
   const untold = await upAndLeader();
   await lie(untold.drivers, untold.follower, untold.leader);

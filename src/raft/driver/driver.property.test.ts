@@ -245,7 +245,9 @@ async function readEverywhere(drivers: TestDrivers, clients: Clients): Promise<v
       let answer: Answer | undefined;
       clients.ask(id, clients.read(key), (given) => (answer = given));
       await drivers.runUntil(() => answer !== undefined);
-      expect(answer, `${id} serves reads after all faults are healed`).toMatchObject({ type: 'ok' });
+      expect(answer, `${id} serves reads after all faults are healed`).toMatchObject({
+        type: 'ok',
+      });
     }
   }
 }

@@ -737,7 +737,10 @@ export class Driver {
 
   #onRejected(rejected: Rejected): void {
     const { onRejected } = this.#options;
-    assert(onRejected !== undefined, () => `invalid message from ${rejected.from}: ${rejected.reason}`);
+    assert(
+      onRejected !== undefined,
+      () => `invalid message from ${rejected.from}: ${rejected.reason}`,
+    );
     onRejected(rejected);
   }
 

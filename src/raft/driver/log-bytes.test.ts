@@ -62,5 +62,8 @@ test('the byte limits bound a log of large entries, even after a restart', async
   }
   // The bound allows for entries that arrive while a snapshot is being taken.
   expect(Math.max(...lengths)).toBeLessThan(40);
-  expect(lengths.at(-1), 'the trailing entries are retained for slow followers').toBeGreaterThanOrEqual(20);
+  expect(
+    lengths.at(-1),
+    'the trailing entries are retained for slow followers',
+  ).toBeGreaterThanOrEqual(20);
 });

@@ -182,7 +182,9 @@ test('a snapshot that was renamed just before a crash replaces the log at startu
   disk.append(snapshotName(positionAt(9)), snapshotOf(positionAt(9)));
   disk.append('snapshot-received-1.part', Uint8Array.of(1));
   const one = await LoneDriver.start({ segmentBytesMax: 1 }, disk);
-  expect([...disk.files.keys()], 'the obsolete segment is removed').not.toContain('wal-0000000000000001.log');
+  expect([...disk.files.keys()], 'the obsolete segment is removed').not.toContain(
+    'wal-0000000000000001.log',
+  );
   expect(one.driver.status()).toMatchObject({
     lastApplied: 9,
     log: { firstIndex: 10, lastIndex: 9 },
@@ -676,7 +678,11 @@ test('a node refuses to start from a log with an undecodable entry and leaves th
 });
 
 test.each<[string, number, readonly Entry[]]>([
-  ['term 1 is lower than the term of the previous entry', 2, [putEntry(1, 2, 'v'), putEntry(2, 1, 'v')]],
+  [
+    'term 1 is lower than the term of the previous entry',
+    2,
+    [putEntry(1, 2, 'v'), putEntry(2, 1, 'v')],
+  ],
   ['stored term 1 is lower than term 2 of entry 1', 1, [putEntry(1, 2, 'v')]],
 ])('an inconsistent restored log is rejected: %s', (why, at, entries) => {
   const hardState = { term: term(at), votedFor: undefined };

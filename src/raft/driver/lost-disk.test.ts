@@ -109,7 +109,8 @@ test('a majority of empty nodes bootstraps a cluster, which survives a power fai
   // The nodes crash before they learn of any commit.
   await cluster.runUntil(() => cluster.leader !== undefined);
   for (const id of [first, second]) cluster.crash(defined(id, 'the cluster must have three nodes'));
-  for (const id of [first, second]) await cluster.start(defined(id, 'the cluster must have three nodes'));
+  for (const id of [first, second])
+    await cluster.start(defined(id, 'the cluster must have three nodes'));
   const leader = await cluster.elect();
   expect(await cluster.ask(leader, put('v'))).toMatchObject({ type: 'ok' });
   await cluster.start(defined(third, 'the cluster must have three nodes'));

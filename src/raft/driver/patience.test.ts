@@ -38,7 +38,10 @@ async function patientCluster(): Promise<Started> {
     config,
     cluster,
     leader,
-    others: [defined(first, 'the cluster must have three nodes'), defined(second, 'the cluster must have three nodes')],
+    others: [
+      defined(first, 'the cluster must have three nodes'),
+      defined(second, 'the cluster must have three nodes'),
+    ],
   };
 }
 

@@ -27,8 +27,10 @@ export function checkPeerMessage(message: Message): void {
       return;
     case 'install-snapshot':
       checkNumber('index', message.last.index);
-      if (message.last.term > message.term) throw new DecodeError('the snapshot has a higher term than its message');
-      if (message.configuration.voters.length === 0) throw new DecodeError('the configuration has no voter');
+      if (message.last.term > message.term)
+        throw new DecodeError('the snapshot has a higher term than its message');
+      if (message.configuration.voters.length === 0)
+        throw new DecodeError('the configuration has no voter');
       return;
     case 'read-index-response':
       checkNumber('index', message.readIndex ?? 0);
@@ -48,7 +50,8 @@ export function checkEntry({ kind, data, index }: Entry, numberMax: number = NUM
   checkNumber('index', index, numberMax);
   if (kind === 'command') checkNumber('log time', decodeStamped(data).timeMs, numberMax);
   if (kind !== 'configuration') return;
-  if (decodeConfiguration(data).voters.length === 0) throw new DecodeError('the configuration has no voter');
+  if (decodeConfiguration(data).voters.length === 0)
+    throw new DecodeError('the configuration has no voter');
 }
 
 function checkNumber(what: string, value: number, max: number = NUMBER_MAX): void {

@@ -87,14 +87,17 @@ test.each([
   ['cluster c, not d', positionAt(3, 1), 'd'],
   ['3 of term 1', positionAt(4, 1), 'c'],
   ['3 of term 1', positionAt(3, 2), 'c'],
-])('a snapshot whose header does not match its name or cluster counts as corrupt: %s', async (why, named, clusterId) => {
-  const disk = new MemoryDisk();
-  disk.append(snapshotName(named), snapshotOf(positionAt(3, 1)));
-  const found = await find(disk, logWith([1, 1, 1], voted(1)), clusterId);
-  expect(found.snapshot).toBeUndefined();
-  expect(found.damages).toEqual([expect.stringContaining(why)]);
-  expect(found.others).toEqual([{ name: snapshotName(named), last: named, isDamaged: true }]);
-});
+])(
+  'a snapshot whose header does not match its name or cluster counts as corrupt: %s',
+  async (why, named, clusterId) => {
+    const disk = new MemoryDisk();
+    disk.append(snapshotName(named), snapshotOf(positionAt(3, 1)));
+    const found = await find(disk, logWith([1, 1, 1], voted(1)), clusterId);
+    expect(found.snapshot).toBeUndefined();
+    expect(found.damages).toEqual([expect.stringContaining(why)]);
+    expect(found.others).toEqual([{ name: snapshotName(named), last: named, isDamaged: true }]);
+  },
+);
 
 test('a snapshot without state records counts as corrupt', async () => {
   const disk = new MemoryDisk();

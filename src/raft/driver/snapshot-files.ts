@@ -98,7 +98,9 @@ function newestFirst(names: readonly string[]): readonly SnapshotFile[] {
 function refuseWithout({ base }: Restored, damages: readonly string[]): void {
   if (base.index === 0) return;
   const why =
-    damages.length === 0 ? 'no snapshot covers the earlier entries' : `its snapshots are corrupt: ${damages.join('; ')}`;
+    damages.length === 0
+      ? 'no snapshot covers the earlier entries'
+      : `its snapshots are corrupt: ${damages.join('; ')}`;
   throw new WalDamage(`the log starts after entry ${base.index}, but ${why}`);
 }
 
@@ -175,7 +177,9 @@ export class Restoring {
     this.#reader = new SnapshotReader({
       onHead: (head) => {
         if (head.clusterId !== clusterId) {
-          throw new DecodeError(`the snapshot belongs to cluster ${head.clusterId}, not ${clusterId}`);
+          throw new DecodeError(
+            `the snapshot belongs to cluster ${head.clusterId}, not ${clusterId}`,
+          );
         }
         if (head.last.index !== last.index || head.last.term !== last.term) {
           throw new DecodeError(

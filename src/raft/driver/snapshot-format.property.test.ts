@@ -123,10 +123,7 @@ test.each<[string, readonly Piece[]]>([
   ['kind 2 at position 0', [{ ...STATE_PIECE, number: 0 }]],
   ['record kind 4', [HEAD_PIECE, { ...STATE_PIECE, kind: 4 }]],
   ['88 preceding bytes', [HEAD_PIECE, { ...END_PIECE, number: 1 }]],
-  [
-    'version 2',
-    [{ ...HEAD_PIECE, payload: HEAD_PIECE.payload.slice().fill(2, 0, 1) }],
-  ],
+  ['version 2', [{ ...HEAD_PIECE, payload: HEAD_PIECE.payload.slice().fill(2, 0, 1) }]],
 ])('an invalid snapshot record is rejected despite valid checksums: %s', (why, pieces) => {
   expect(fileOf(PIECES)).toEqual(Uint8Array.from(written([Uint8Array.of(7)])));
   expect(() => read(fileOf(pieces))).toThrow(SnapshotDamage);

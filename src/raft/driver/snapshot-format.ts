@@ -181,7 +181,8 @@ export class SnapshotReader {
         const reader = new ByteReader(payload);
         const bytes = reader.u53();
         reader.end();
-        if (bytes !== this.#bytes) throw new DecodeError(`the end record expects ${bytes} preceding bytes`);
+        if (bytes !== this.#bytes)
+          throw new DecodeError(`the end record expects ${bytes} preceding bytes`);
         this.#isWhole = true;
         return;
       }

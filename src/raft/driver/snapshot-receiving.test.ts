@@ -73,7 +73,10 @@ test('snapshot chunks are accepted in order, and any other chunk is answered wit
   ]);
   expect(receiving.takeMachine(at(8)), 'the position belongs to another snapshot').toBeUndefined();
   expect(receiving.takeMachine(at(9))?.read('k')).toBe('v');
-  expect(receiving.takeMachine(at(9)), 'the state machine is handed over only once').toBeUndefined();
+  expect(
+    receiving.takeMachine(at(9)),
+    'the state machine is handed over only once',
+  ).toBeUndefined();
 });
 
 test('the state of a snapshot is unavailable until all chunks have arrived (§7)', () => {

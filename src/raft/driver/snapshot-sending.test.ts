@@ -113,7 +113,12 @@ test('a snapshot transfer resumes after the bytes that the follower already has 
   sender.sending.onDisconnected(n3);
   await sender.did();
   sender.answer(n3, 1);
-  expect((await sender.did())[0], 'a single retained byte counts as a resumed transfer').toEqual(['begun', n3, 9, 1]);
+  expect((await sender.did())[0], 'a single retained byte counts as a resumed transfer').toEqual([
+    'begun',
+    n3,
+    9,
+    1,
+  ]);
 });
 
 test('the sender probes a silent follower with one chunk at its last acknowledged offset', async () => {
@@ -125,7 +130,9 @@ test('the sender probes a silent follower with one chunk at its last acknowledge
   sender.needs(sender.snapshot(9, 100), [n2, 0], [n3, 0]);
   sender.answer(n2, 10);
   await sender.did();
-  expect(sender.sending.deadlineNs, 'the earlier of the two deadlines applies').toBe(400 + RETRY_NS);
+  expect(sender.sending.deadlineNs, 'the earlier of the two deadlines applies').toBe(
+    400 + RETRY_NS,
+  );
   sender.nowNs = 600;
   sender.answer(n2, 20);
   await sender.did();
@@ -244,7 +251,9 @@ test('a slow transfer continues with its snapshot while other followers get a ne
   expect(sender.sending.isInUse('s9'), 'n2 no longer needs a snapshot').toBe(false);
   expect(sender.sending.oldestIndex).toBe(12);
   sender.needs(newer, [n2, 12]);
-  expect(sender.sending.isBusy, 'a follower that already has the last index is sent nothing').toBe(false);
+  expect(sender.sending.isBusy, 'a follower that already has the last index is sent nothing').toBe(
+    false,
+  );
   expect(sender.sending.oldestIndex).toBe(Infinity);
 });
 

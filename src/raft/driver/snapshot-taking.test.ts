@@ -177,9 +177,7 @@ test('the file of an abandoned snapshot is removed after its pending fsync, unle
     expect(taker.disk.files.size, 'the fsync is still running').toBe(1);
     gate.resolve();
     await settled();
-    expect(taker.disk.files.size, 'nothing is removed from a failed disk').toBe(
-      isFailing ? 1 : 0,
-    );
+    expect(taker.disk.files.size, 'nothing is removed from a failed disk').toBe(isFailing ? 1 : 0);
   }
 });
 

@@ -156,7 +156,10 @@ export class Snapshots {
 
   /** Returns the state machine of a received snapshot that the core has installed. */
   install(last: LogPosition): StateMachine {
-    const machine = defined(this.#receiving.takeMachine(last), 'an installed snapshot must have been received');
+    const machine = defined(
+      this.#receiving.takeMachine(last),
+      'an installed snapshot must have been received',
+    );
     this.#taking.abandon('a newer snapshot was installed');
     this.#nextIndex = last.index + this.#parts.settings.threshold;
     this.#nextBytes = this.#applied.total + this.#thresholdBytes;

@@ -125,10 +125,7 @@ test.each([true, false])(
 
 test.each<[string, readonly Uint8Array[]]>([
   ['entry 5 leaves a gap', [batchOf({ entries: entries(1, 3) }, { entries: entries(5, 5) })]],
-  [
-    'does not contain entry 2 of term 2',
-    [batchOf({ entries: entries(1, 3) }, { base: at(2, 2) })],
-  ],
+  ['does not contain entry 2 of term 2', [batchOf({ entries: entries(1, 3) }, { base: at(2, 2) })]],
   ['does not contain entry 4 of term 1', [batchOf({ entries: entries(1, 3), base: at(4) })]],
   [
     'continues after entry 2 of term 1',
@@ -148,7 +145,9 @@ test.each<[string, readonly Uint8Array[]]>([
 ])('WAL replay rejects an inconsistent record: %s', (why, payloads) => {
   const contents = new WalContents();
   for (const payload of payloads.slice(0, -1)) contents.replay(payload);
-  expect(() => contents.replay(payloads.at(-1) ?? new Uint8Array())).toThrow(expect.objectContaining({ name: 'DecodeError', message: expect.stringContaining(why) }));
+  expect(() => contents.replay(payloads.at(-1) ?? new Uint8Array())).toThrow(
+    expect.objectContaining({ name: 'DecodeError', message: expect.stringContaining(why) }),
+  );
 });
 
 test('a segment head continues the log, and a base record accounts for the entries of removed segments (§7)', () => {

@@ -216,8 +216,7 @@ export class WalContents {
   }
 
   #replayEntry(entry: Entry): void {
-    if (entry.index === 0)
-      throw new DecodeError('invalid entry index 0');
+    if (entry.index === 0) throw new DecodeError('invalid entry index 0');
     const at = entry.index - this.base.index - 1;
     if (at < 0 && this.missingUpTo > 0) {
       // The entry overwrote part of the missing range.
@@ -227,7 +226,8 @@ export class WalContents {
       return;
     }
     if (at < 0) return;
-    if (at > this.entries.length) throw new DecodeError(`entry ${entry.index} leaves a gap in the log`);
+    if (at > this.entries.length)
+      throw new DecodeError(`entry ${entry.index} leaves a gap in the log`);
     if (at < this.entries.length) this.entries.length = at;
     this.entries.push(entry);
   }
@@ -253,7 +253,8 @@ export class WalContents {
       this.missingUpTo = last.index;
     } else if (!this.#endsWith(last)) {
       throw new DecodeError(
-        `the segment continues after entry ${last.index} of term ${last.term}, but the log ` + `ends with entry ${this.last.index} of term ${this.last.term}`,
+        `the segment continues after entry ${last.index} of term ${last.term}, but the log ` +
+          `ends with entry ${this.last.index} of term ${this.last.term}`,
       );
     }
   }

@@ -46,12 +46,15 @@ test.each([
 test.each([
   [4, /version 3, kind 1/],
   [5, /version 1, kind 3/],
-])('a WAL batch with an unknown format is reported as unsupported, not as torn (byte %i)', (at, why) => {
-  const bytes = batch(7, 1);
-  bytes[at] = 3;
-  new DataView(bytes.buffer, bytes.byteOffset).setUint32(22, crc32c(bytes, 0, 22));
-  expect(() => batchAt(bytes, 0)).toThrow(why);
-});
+])(
+  'a WAL batch with an unknown format is reported as unsupported, not as torn (byte %i)',
+  (at, why) => {
+    const bytes = batch(7, 1);
+    bytes[at] = 3;
+    new DataView(bytes.buffer, bytes.byteOffset).setUint32(22, crc32c(bytes, 0, 22));
+    expect(() => batchAt(bytes, 0)).toThrow(why);
+  },
+);
 
 test('WAL batches are read in order, and a later segment supersedes earlier ones from its first batch', () => {
   expect(readLog([])).toMatchObject({ batches: [], nextNumber: 1, torn: [], leftovers: [] });
@@ -95,11 +98,7 @@ test.each<[string, RegExp, readonly SegmentFile[]]>([
     /batch 2 .* later batch 3 /,
     [file(1, batch(1), Uint8Array.of(1, 2, 3), batch(3))],
   ],
-  [
-    'the end of a segment',
-    /batch 2 .* later batch 3 /,
-    [file(1, batch(1)), file(3, batch(3))],
-  ],
+  ['the end of a segment', /batch 2 .* later batch 3 /, [file(1, batch(1)), file(3, batch(3))]],
   [
     'a segment and the start of the next one',
     /batch 2 .* wal-0000000000000003/,
@@ -125,9 +124,7 @@ test('WAL recovery restarts after a gap at a segment with a head (§7)', () => {
   const log = readLog([old, later]);
   expect(log.batches.map(({ number }) => number)).toEqual([5, 6]);
   expect(log).toMatchObject({ nextNumber: 7, beforeGap: [old] });
-  expect(log.gap).toMatch(
-    /batch 3 .* later batch 5 .*\(\S+5\.log at byte 0\)/,
-  );
+  expect(log.gap).toMatch(/batch 3 .* later batch 5 .*\(\S+5\.log at byte 0\)/);
 });
 
 const sealed = (number: number, synced: number, salt = 9): Uint8Array =>

@@ -279,7 +279,8 @@ function laterBatch(
   }: { readonly number: number; readonly file: SegmentFile; readonly at: number },
 ): string {
   return (
-    `batch ${missing} is corrupt or missing, but the later batch ${number} is intact ` + `(${file.name} at byte ${at}): acknowledged data was lost`
+    `batch ${missing} is corrupt or missing, but the later batch ${number} is intact ` +
+    `(${file.name} at byte ${at}): acknowledged data was lost`
   );
 }
 

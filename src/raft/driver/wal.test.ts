@@ -245,9 +245,7 @@ test('WAL recovery names a missing batch even if it held only the first entry', 
   const { wal } = await Wal.open(disk, options({ segmentBytesMax: 1 }));
   for (let index = 1; index <= 3; index++) await persist(wal, { entries: [entry(index, 1)] });
   await disk.remove(segmentName(2));
-  await expect(Wal.open(disk, options())).rejects.toThrow(
-    /^batch 2 .* later batch 3 /,
-  );
+  await expect(Wal.open(disk, options())).rejects.toThrow(/^batch 2 .* later batch 3 /);
 });
 
 test('WAL recovery removes a segment that contains no intact batch', async () => {
@@ -355,7 +353,10 @@ test('the WAL preallocates the next segment and switches to it once it is ready'
   await persist(wal, { entries: [entry(++index, 1, 100)] });
   expect(disk.files.has(SPARE)).toBe(false);
   const [, second = ''] = [...disk.files.keys()].toSorted();
-  expect(disk.files.get(second)?.bytes, 'a batch overwrites zeros without growing the file').toHaveLength(2000);
+  expect(
+    disk.files.get(second)?.bytes,
+    'a batch overwrites zeros without growing the file',
+  ).toHaveLength(2000);
   const { restored, tornBytes } = await Wal.open(disk.afterCrash(), options());
   expect(restored.entries).toHaveLength(index);
   expect(tornBytes, 'preallocated zeros do not count as torn bytes').toBe(0);

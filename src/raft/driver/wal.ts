@@ -434,7 +434,8 @@ export async function readWal(
   if (missingUpTo > 0 && log.gap !== undefined) throw new WalDamage(log.gap);
   if (missingUpTo > 0) {
     throw new WalDamage(
-      `the log starts after entry ${missingUpTo}, but no snapshot is recorded for the earlier ` + `entries: segments before ${log.batches[0]?.file.name} are missing`,
+      `the log starts after entry ${missingUpTo}, but no snapshot is recorded for the earlier ` +
+        `entries: segments before ${log.batches[0]?.file.name} are missing`,
     );
   }
   return {

@@ -109,7 +109,10 @@ test('the state machine encodes to its expected bytes and is restored from them'
     command: { type: 'delete', key: 'n' },
   });
   const client = { id: 16, sequence: 3 };
-  expect(restored.apply({ index: 21, data: again, client }), 'the cached response is returned').toMatchObject({
+  expect(
+    restored.apply({ index: 21, data: again, client }),
+    'the cached response is returned',
+  ).toMatchObject({
     isRepeated: true,
     result: { type: 'done', applied: true, value: 0 },
   });

@@ -85,7 +85,11 @@ test('a transaction runs one branch atomically, and each operation sees the earl
   const first = [null, 7, '7', 1, null, null];
   expect(apply(txn)).toEqual({ type: 'done', applied: true, value: first });
   expect(machine.read('a')).toBeNull();
-  expect(apply(txn), 'the comparison on b now fails').toEqual({ type: 'done', applied: false, value: ['x'] });
+  expect(apply(txn), 'the comparison on b now fails').toEqual({
+    type: 'done',
+    applied: false,
+    value: ['x'],
+  });
 });
 
 test('a transaction has no effect if one of its operations is rejected', () => {
@@ -154,9 +158,14 @@ test('a lock has one holder until it is released or expires in log time', () => 
   expect(apply(acquire(100), 10)).toMatchObject({ applied: true, value: 1 });
   expect(machine.read('l', 'lock')).toEqual({ owner: 'me', token: 1, leftMs: 100 });
   expect(apply(acquire(100), 109), 'a lock is not reentrant').toEqual(MISSED);
-  expect(apply({ type: 'release', key: 'l', token: 2 }, 109), 'the token does not hold the lock').toEqual(MISSED);
+  expect(
+    apply({ type: 'release', key: 'l', token: 2 }, 109),
+    'the token does not hold the lock',
+  ).toEqual(MISSED);
   expect(apply(acquire(100), 110)).toMatchObject({ applied: true, value: 4 });
-  expect(apply({ type: 'release', key: 'l', token: 1 }, 111), 'the token has expired').toEqual(MISSED);
+  expect(apply({ type: 'release', key: 'l', token: 1 }, 111), 'the token has expired').toEqual(
+    MISSED,
+  );
   expect(apply({ type: 'release', key: 'l', token: 4 }, 111)).toEqual(DONE);
   expect(machine.read('l', 'lock')).toBeNull();
   expect(apply(acquire(1), 111)).toMatchObject({ value: 7 });

@@ -31,7 +31,10 @@ export class Queues {
     const ends = this.ends.get(key);
     if (ends === undefined) return NOT_APPLIED;
     const row = rowOf(key, ends.head);
-    const element = defined(this.elements.get(row), 'a queue must have every element between its head and tail');
+    const element = defined(
+      this.elements.get(row),
+      'a queue must have every element between its head and tail',
+    );
     this.elements.delete(row);
     const head = ends.head + 1;
     if (head === ends.tail) this.ends.delete(key);

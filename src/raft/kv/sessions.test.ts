@@ -55,7 +55,9 @@ test('a retried sequence number takes effect once and returns the original respo
     });
   }
   expect(log.machine.read('n')).toBe('2');
-  expect(log.apply(INCR).result, 'a command without a session is not deduplicated').toEqual(done(3));
+  expect(log.apply(INCR).result, 'a command without a session is not deduplicated').toEqual(
+    done(3),
+  );
 });
 
 test('a retry of a rejected write is rejected again, even if it could now succeed (thesis §6.3)', () => {
@@ -123,14 +125,21 @@ test('a write in an expired session is rejected instead of being applied again (
   const id = log.open(1000);
   log.apply(INCR, { id, sequence: 1 });
   log.timeMs = 999;
-  expect(log.apply(INCR, { id, sequence: 2 }).result, 'a write refreshes the session').toEqual(done(2));
+  expect(log.apply(INCR, { id, sequence: 2 }).result, 'a write refreshes the session').toEqual(
+    done(2),
+  );
   log.timeMs = 1998;
-  expect(log.apply(INCR, { id, sequence: 1 }).isRepeated, 'a retry refreshes the session too').toBe(true);
+  expect(log.apply(INCR, { id, sequence: 1 }).isRepeated, 'a retry refreshes the session too').toBe(
+    true,
+  );
   log.timeMs = 2998;
   for (const sequence of [1, 2, 3]) {
     expect(log.apply(INCR, { id, sequence }).result).toMatchObject(OVER);
   }
-  expect(log.apply(INCR, { id: 777, sequence: 1 }).result, 'the session never existed').toMatchObject(OVER);
+  expect(
+    log.apply(INCR, { id: 777, sequence: 1 }).result,
+    'the session never existed',
+  ).toMatchObject(OVER);
   expect(log.machine.read('n')).toBe('2');
 });
 

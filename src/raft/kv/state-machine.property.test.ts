@@ -104,7 +104,9 @@ test('a state machine restored from a frozen state behaves like the original', (
         return apply(machine, at + i + 1, one);
       });
       pieces.push(...piecesOf(frozen, bytesMax));
-      expect(hexOf(pieces), 'chunk sizes and later commands do not affect the bytes').toBe(expected);
+      expect(hexOf(pieces), 'chunk sizes and later commands do not affect the bytes').toBe(
+        expected,
+      );
       const restored = restore(pieces);
       expect(bytesOf(restored)).toBe(expected);
       const again = rest.map((one, i) => apply(restored, at + i + 1, one));

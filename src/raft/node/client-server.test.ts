@@ -46,16 +46,19 @@ test.each([
   [`Basic ${TOKEN}`, 401],
   [`Bearer ${TOKEN}`, 200],
   [`bearer  ${TOKEN}`, 200],
-])('a server that requires a token responds to "Authorization: %s" with status %d', async (header, status) => {
-  const { url, clients } = await open({ token: new SharedToken(TOKEN) });
-  const headers = new Headers(header === undefined ? {} : { authorization: header });
-  const response = await fetch(`${url}/kv/a`, { headers });
-  expect(response.status).toBe(status);
-  expect(clients.counts.unauthorized).toBe(status === 401 ? 1 : 0);
-  expect(await response.json()).toMatchObject(
-    status === 401 ? { definite: true } : { served: true },
-  );
-});
+])(
+  'a server that requires a token responds to "Authorization: %s" with status %d',
+  async (header, status) => {
+    const { url, clients } = await open({ token: new SharedToken(TOKEN) });
+    const headers = new Headers(header === undefined ? {} : { authorization: header });
+    const response = await fetch(`${url}/kv/a`, { headers });
+    expect(response.status).toBe(status);
+    expect(clients.counts.unauthorized).toBe(status === 401 ? 1 : 0);
+    expect(await response.json()).toMatchObject(
+      status === 401 ? { definite: true } : { served: true },
+    );
+  },
+);
 
 test('only /healthz is served without a token', async () => {
   const { url } = await open({ token: new SharedToken(TOKEN) });
@@ -85,23 +88,26 @@ test.each([
   ['nothing', ''],
   ['incomplete headers', 'GET / HTTP/1.1\r\nhost: x\r\n'],
   ['an incomplete body', 'POST / HTTP/1.1\r\nhost: x\r\ncontent-length: 9\r\n\r\nab'],
-])('a client that sends %s is disconnected while other clients are served', async (_what, bytes) => {
-  const { port, url, clients } = await open(
-    { headTimeoutMs: 50, requestTimeoutMs: 100 },
-    (request, response) => {
-      request.resume();
-      request.on('end', () => response.end('{}'));
-      request.on('error', () => response.destroy());
-    },
-  );
-  const { headersTimeout, requestTimeout } = clients.server;
-  // The timeouts are disabled at first, because on a busy machine they could hit the valid client.
-  Object.assign(clients.server, { headersTimeout: 0, requestTimeout: 0 });
-  const slow = Array.from({ length: 50 }, () => exchange(port, bytes));
-  expect((await fetch(url)).status).toBe(200);
-  Object.assign(clients.server, { headersTimeout, requestTimeout });
-  for (const received of await Promise.all(slow)) expect(received).not.toContain('200 OK');
-});
+])(
+  'a client that sends %s is disconnected while other clients are served',
+  async (_what, bytes) => {
+    const { port, url, clients } = await open(
+      { headTimeoutMs: 50, requestTimeoutMs: 100 },
+      (request, response) => {
+        request.resume();
+        request.on('end', () => response.end('{}'));
+        request.on('error', () => response.destroy());
+      },
+    );
+    const { headersTimeout, requestTimeout } = clients.server;
+    // The timeouts are disabled at first, because on a busy machine they could hit the valid client.
+    Object.assign(clients.server, { headersTimeout: 0, requestTimeout: 0 });
+    const slow = Array.from({ length: 50 }, () => exchange(port, bytes));
+    expect((await fetch(url)).status).toBe(200);
+    Object.assign(clients.server, { headersTimeout, requestTimeout });
+    for (const received of await Promise.all(slow)) expect(received).not.toContain('200 OK');
+  },
+);
 
 test('connections beyond maxClientConnections are closed and counted', async () => {
   const { port, clients } = await open({ maxClientConnections: 3 });
@@ -115,13 +121,16 @@ test('connections beyond maxClientConnections are closed and counted', async () 
 test.each([
   ['NONSENSE\r\n\r\n', /^HTTP\/1.1 400 /],
   [`GET / HTTP/1.1\r\nhost: x\r\nlong: ${'x'.repeat(20_000)}\r\n\r\n`, /^HTTP\/1.1 431 /],
-])('a malformed HTTP request gets a definite 4xx response and is counted (%#)', async (bytes, answer) => {
-  const { port, clients } = await open();
-  const received = await exchange(port, bytes);
-  expect(received).toMatch(answer);
-  expect(received).toContain('"definite":true');
-  expect(clients.counts.malformed).toBe(1);
-});
+])(
+  'a malformed HTTP request gets a definite 4xx response and is counted (%#)',
+  async (bytes, answer) => {
+    const { port, clients } = await open();
+    const received = await exchange(port, bytes);
+    expect(received).toMatch(answer);
+    expect(received).toContain('"definite":true');
+    expect(clients.counts.malformed).toBe(1);
+  },
+);
 
 test('malformed bytes after a pending request close the connection without a misleading response', async () => {
   const { port, clients } = await open({}, () => {});

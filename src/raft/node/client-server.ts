@@ -123,7 +123,10 @@ export class ClientServer {
     // SAFETY: an error response would be mistaken for the response to the oldest pending request.
     if (!socket.writable || (this.#unanswered.get(socket)?.size ?? 0) > 0)
       return void socket.destroy();
-    const body = JSON.stringify({ error: `malformed HTTP request: ${error.message}`, definite: true });
+    const body = JSON.stringify({
+      error: `malformed HTTP request: ${error.message}`,
+      definite: true,
+    });
     socket.end(
       `HTTP/1.1 ${statusOf(error)}\r\nconnection: close\r\ncontent-type: application/json\r\n` +
         `content-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,

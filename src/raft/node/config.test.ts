@@ -58,7 +58,8 @@ test('the default settings cause no warning', () => {
 
 test('a 150–300 ms election timeout causes a warning unless the heartbeat interval is shortened (Raft §9.3)', () => {
   expect(remarks({ 'raft.electionTimeout': '150..300ms' })).toEqual([
-    'the minimum raft.electionTimeout (150 ms) is less than two heartbeat intervals (100 ms ' + 'each): followers may depose a healthy leader',
+    'the minimum raft.electionTimeout (150 ms) is less than two heartbeat intervals (100 ms ' +
+      'each): followers may depose a healthy leader',
   ]);
   expect(
     remarks({ 'raft.electionTimeout': '150..300ms', 'raft.heartbeatInterval': '50ms' }),

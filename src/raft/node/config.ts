@@ -78,8 +78,7 @@ export const TUNABLES: readonly AnyTunable[] = [
     name: 'raft.electionTimeout',
     field: 'electionTimeout',
     fallback: '1000..2000ms',
-    meaning:
-      'the range of the random time after which a follower or candidate starts an election',
+    meaning: 'the range of the random time after which a follower or candidate starts an election',
     ...durationRange('10ms', '60s'),
   },
   {
@@ -93,7 +92,8 @@ export const TUNABLES: readonly AnyTunable[] = [
     name: 'raft.maxBytesPerAppend',
     field: 'maxBytesPerAppend',
     fallback: '1MiB',
-    meaning: 'the maximum size of the entries in one AppendEntries message; a larger entry is sent alone',
+    meaning:
+      'the maximum size of the entries in one AppendEntries message; a larger entry is sent alone',
     ...size('1KiB', '8MiB'),
   },
   {
@@ -116,7 +116,8 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'fsync',
     fallback: 'always',
     meaning:
-      'when the log is synced to disk. always: before every acknowledgement; the other modes ' + 'lose writes in a power failure',
+      'when the log is synced to disk. always: before every acknowledgement; the other modes ' +
+      'lose writes in a power failure',
     ...oneOf(FSYNC_MODES),
   },
   {
@@ -138,7 +139,8 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'snapshotTrailing',
     fallback: '20000',
     meaning:
-      'the number of log entries retained before a snapshot, so that a slow follower needs no ' + 'snapshot and a node can fall back from a corrupt snapshot to the previous one',
+      'the number of log entries retained before a snapshot, so that a slow follower needs no ' +
+      'snapshot and a node can fall back from a corrupt snapshot to the previous one',
     ...integer(0, 1_000_000_000),
   },
   {
@@ -146,15 +148,15 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'snapshotThresholdBytes',
     fallback: '16MiB',
     meaning:
-      'the size of applied entries that triggers a snapshot before raft.snapshotThreshold is ' + 'reached; the log is held in memory',
+      'the size of applied entries that triggers a snapshot before raft.snapshotThreshold is ' +
+      'reached; the log is held in memory',
     ...size('64KiB', '1024GiB'),
   },
   {
     name: 'raft.snapshotTrailingBytes',
     field: 'snapshotTrailingBytes',
     fallback: '24MiB',
-    meaning:
-      'the maximum size of the log entries that raft.snapshotTrailing retains',
+    meaning: 'the maximum size of the log entries that raft.snapshotTrailing retains',
     ...size('0B', '1024GiB'),
   },
   {
@@ -176,7 +178,8 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'preVote',
     fallback: 'true',
     meaning:
-      'whether a node starts an election only if a majority would vote for it (PreVote); ' + 'without this, a partitioned node forces an election when it rejoins',
+      'whether a node starts an election only if a majority would vote for it (PreVote); ' +
+      'without this, a partitioned node forces an election when it rejoins',
     ...TRUE_OR_FALSE,
   },
   {
@@ -184,7 +187,8 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'checkQuorum',
     fallback: 'true',
     meaning:
-      'whether a leader steps down without a quorum and a follower in contact with a leader ' + 'rejects votes (CheckQuorum); leases require it, and it must be the same on all nodes',
+      'whether a leader steps down without a quorum and a follower in contact with a leader ' +
+      'rejects votes (CheckQuorum); leases require it, and it must be the same on all nodes',
     ...TRUE_OR_FALSE,
   },
   {
@@ -192,15 +196,15 @@ export const TUNABLES: readonly AnyTunable[] = [
     field: 'leaseDriftPpm',
     fallback: '1%',
     meaning:
-      'the maximum clock drift; leases are shortened accordingly, and lease reads are ' + 'linearizable only while all clocks stay within it',
+      'the maximum clock drift; leases are shortened accordingly, and lease reads are ' +
+      'linearizable only while all clocks stay within it',
     ...partsPerMillion(500_000),
   },
   {
     name: 'raft.changeTimeout',
     field: 'changeTimeoutNs',
     fallback: '60s',
-    meaning:
-      'the timeout of a membership change; new members have half of it to catch up',
+    meaning: 'the timeout of a membership change; new members have half of it to catch up',
     ...duration('100ms', '1h'),
   },
   {
@@ -236,7 +240,8 @@ export const TUNABLES: readonly AnyTunable[] = [
     name: 'raft.maxBodyBytes',
     field: 'maxBodyBytes',
     fallback: '4MiB',
-    meaning: 'the maximum size of a request body; JSON escaping can take six bytes per byte of a value',
+    meaning:
+      'the maximum size of a request body; JSON escaping can take six bytes per byte of a value',
     ...size('1KiB', '8MiB'),
   },
   {
@@ -323,17 +328,20 @@ export function remarksOn(tunables: Tunables): readonly string[] {
   if (electionTimeout.minNs < 2 * heartbeatIntervalNs) {
     const [least, beat] = [electionTimeout.minNs, heartbeatIntervalNs].map(formatDuration);
     remarks.push(
-      `the minimum raft.electionTimeout (${least}) is less than two heartbeat intervals ` + `(${beat} each): followers may depose a healthy leader`,
+      `the minimum raft.electionTimeout (${least}) is less than two heartbeat intervals ` +
+        `(${beat} each): followers may depose a healthy leader`,
     );
   }
   if (maxBodyBytes < maxValueBytes) {
     remarks.push(
-      `raft.maxBodyBytes (${maxBodyBytes}) is less than raft.maxValueBytes ` + `(${maxValueBytes}): the largest values will be rejected`,
+      `raft.maxBodyBytes (${maxBodyBytes}) is less than raft.maxValueBytes ` +
+        `(${maxValueBytes}): the largest values will be rejected`,
     );
   }
   if (batchDelayNs >= requestTimeoutNs) {
     remarks.push(
-      'raft.batchDelay is not shorter than raft.requestTimeout: writes may time out before ' + 'they are appended',
+      'raft.batchDelay is not shorter than raft.requestTimeout: writes may time out before ' +
+        'they are appended',
     );
   }
   return remarks;

@@ -14,28 +14,25 @@ afterAll(() => fs.rmSync(root, { recursive: true }));
 test.each([
   ['a directory', openDirectory],
   ['a volatile directory', openVolatileDirectory],
-])(
-  'in %s, an append after a rename goes to the renamed file',
-  async (name, open) => {
-    const directory = path.join(root, name);
-    fs.mkdirSync(directory);
-    const disk = open(directory);
-    disk.append('log', Buffer.from('old'));
-    await disk.sync('log');
-    disk.append('log', Buffer.from(', never synced'));
-    disk.append('new', Buffer.from('new'));
-    await disk.sync('new');
-    await disk.rename('new', 'log');
-    disk.append('log', Buffer.from(', and more'));
-    await disk.sync('log');
-    expect(fs.readFileSync(path.join(directory, 'log'), 'utf8')).toBe('new, and more');
-    disk.append('log', Buffer.from(', never synced'));
-    await disk.remove('log');
-    disk.append('log', Buffer.from('a third'));
-    await disk.sync('log');
-    expect(fs.readFileSync(path.join(directory, 'log'), 'utf8')).toBe('a third');
-  },
-);
+])('in %s, an append after a rename goes to the renamed file', async (name, open) => {
+  const directory = path.join(root, name);
+  fs.mkdirSync(directory);
+  const disk = open(directory);
+  disk.append('log', Buffer.from('old'));
+  await disk.sync('log');
+  disk.append('log', Buffer.from(', never synced'));
+  disk.append('new', Buffer.from('new'));
+  await disk.sync('new');
+  await disk.rename('new', 'log');
+  disk.append('log', Buffer.from(', and more'));
+  await disk.sync('log');
+  expect(fs.readFileSync(path.join(directory, 'log'), 'utf8')).toBe('new, and more');
+  disk.append('log', Buffer.from(', never synced'));
+  await disk.remove('log');
+  disk.append('log', Buffer.from('a third'));
+  await disk.sync('log');
+  expect(fs.readFileSync(path.join(directory, 'log'), 'utf8')).toBe('a third');
+});
 
 test.each([
   ['a real disk', openDirectory],

@@ -84,7 +84,8 @@ export class FrameReader {
   /** Returns the total frame size from its header. */
   #sizeAt(bytes: Uint8Array, at: number): number {
     const length = new ByteReader(bytes, at).u32();
-    if (length < 2 || length > this.#bytesMax) throw new DecodeError(`invalid frame length ${length}`);
+    if (length < 2 || length > this.#bytesMax)
+      throw new DecodeError(`invalid frame length ${length}`);
     return length + 8;
   }
 }

@@ -353,7 +353,10 @@ test('a body that is not valid UTF-8 is rejected', async () => {
   ]);
   const response = await fetch(`${url}/kv/a`, { method: 'PUT', body });
   expect(response.status).toBe(400);
-  expect(await response.json()).toEqual({ error: expect.stringContaining('UTF-8'), definite: true });
+  expect(await response.json()).toEqual({
+    error: expect.stringContaining('UTF-8'),
+    definite: true,
+  });
   expect(submitted).toEqual([]);
 });
 

@@ -163,14 +163,31 @@ export class NodeMetrics {
 
   #readLog({ status }: MetricSources): void {
     this.#gauge('term', 'the current term', () => status().term);
-    this.#gauge('commit_index', 'the index of the last entry known to be committed', () => status().commitIndex);
+    this.#gauge(
+      'commit_index',
+      'the index of the last entry known to be committed',
+      () => status().commitIndex,
+    );
     this.#gauge('applied_index', 'the index of the last applied entry', () => status().lastApplied);
-    this.#gauge('log_first_index', 'the index of the first entry in the log', () => status().log.firstIndex);
-    this.#gauge('log_last_index', 'the index of the last entry in the log', () => status().log.lastIndex);
+    this.#gauge(
+      'log_first_index',
+      'the index of the first entry in the log',
+      () => status().log.firstIndex,
+    );
+    this.#gauge(
+      'log_last_index',
+      'the index of the last entry in the log',
+      () => status().log.lastIndex,
+    );
     this.#gauges('role', '1 for the current role of this node', 'role', () =>
       Object.fromEntries(ROLES.map((role) => [role, Number(status().role === role)])),
     );
-    this.#counters('elections_total', 'the elections that this node started and won', 'event', () => this.#elections);
+    this.#counters(
+      'elections_total',
+      'the elections that this node started and won',
+      'event',
+      () => this.#elections,
+    );
     this.#counter(
       'leader_changes_total',
       'the number of leader changes that this node has seen',
@@ -186,9 +203,13 @@ export class NodeMetrics {
       return status().snapshot.lastIndex;
     });
     this.#gauge('snapshot_bytes', 'the size of the newest snapshot', () => status().snapshot.bytes);
-    this.#gauge('snapshot_slice_cpu_seconds_max', 'the longest CPU time of one snapshot slice', () => {
-      return status().snapshot.sliceCpuNsMax / 1e9;
-    });
+    this.#gauge(
+      'snapshot_slice_cpu_seconds_max',
+      'the longest CPU time of one snapshot slice',
+      () => {
+        return status().snapshot.sliceCpuNsMax / 1e9;
+      },
+    );
     this.#counters('snapshots_total', 'the snapshots taken and installed', 'event', () => {
       const { taken, installed } = status().snapshot;
       return { taken, installed };
@@ -215,8 +236,18 @@ export class NodeMetrics {
   }
 
   #readRequests({ status, clients }: MetricSources): void {
-    this.#counters('requests_total', 'client requests by outcome', 'outcome', () => status().requests);
-    this.#counters('reads_total', 'reads handled by this node, by consistency', 'mode', () => status().reads);
+    this.#counters(
+      'requests_total',
+      'client requests by outcome',
+      'outcome',
+      () => status().requests,
+    );
+    this.#counters(
+      'reads_total',
+      'reads handled by this node, by consistency',
+      'mode',
+      () => status().reads,
+    );
     this.#counters(
       'clients_refused_total',
       'client requests and connections rejected before they reached the store',

@@ -176,7 +176,10 @@ export class PeerListener implements AsyncDisposable {
     });
     const [oldest] = this.#strangers;
     if (this.#strangers.size > STRANGERS_MAX && oldest !== undefined) {
-      this.#close(oldest[1].socket, new Refused('crowded', 'too many connections are waiting for a handshake'));
+      this.#close(
+        oldest[1].socket,
+        new Refused('crowded', 'too many connections are waiting for a handshake'),
+      );
       this.#introduced(oldest[0]);
     }
   }
@@ -201,7 +204,8 @@ export class PeerListener implements AsyncDisposable {
         for (const { kind, payload } of frames.push(chunk)) {
           if (from !== undefined && kind === 'message') this.#options.onMessage(from, payload);
           else if (from !== undefined) throw new DecodeError('unexpected second handshake');
-          else if (kind !== 'handshake') throw new DecodeError('the first frame is not a handshake');
+          else if (kind !== 'handshake')
+            throw new DecodeError('the first frame is not a handshake');
           else {
             from = this.#checkHandshake(socket, payload);
             frames.allow(FRAME_BYTES_MAX);
@@ -229,10 +233,16 @@ export class PeerListener implements AsyncDisposable {
       throw new Refused('unauthorized', 'missing or invalid token');
     }
     if (clusterId !== options.clusterId) {
-      throw new Refused('foreign', `the peer belongs to another cluster, ${JSON.stringify(clusterId)}`);
+      throw new Refused(
+        'foreign',
+        `the peer belongs to another cluster, ${JSON.stringify(clusterId)}`,
+      );
     }
     if (to !== options.id) {
-      throw new Refused('foreign', `the peer expected node ${JSON.stringify(to)}, but this is ${options.id}`);
+      throw new Refused(
+        'foreign',
+        `the peer expected node ${JSON.stringify(to)}, but this is ${options.id}`,
+      );
     }
     const peer = this.#isKnown(from);
     if (peer === undefined) {

@@ -118,11 +118,7 @@ test.each<[string, Partial<TransportOptions>, Partial<TransportOptions>]>([
   ],
   ['no TLS', { tls: identity('n1') }, {}],
   ['a client certificate', { tls: identity('n1') }, { tls: identity('client') }],
-  [
-    'a certificate from another CA',
-    { tls: identity('n1') },
-    { tls: identity('foreign-n2') },
-  ],
+  ['a certificate from another CA', { tls: identity('n1') }, { tls: identity('foreign-n2') }],
 ])('a peer with %s is rejected and counted as unauthorized', async (_name, first, second) => {
   const { n1 } = await pair(first, second);
   await until(() => n1.transport.connections.closed.unauthorized > 0);

@@ -73,8 +73,8 @@ test.each([
 
 test('a mismatched or unreadable TLS key is rejected', () => {
   const files = { tlsCert: certificateFile('n1.pem'), tlsCa: certificateFile('ca.pem') };
-  expect(refusalOf({ ...files, tlsKey: certificateFile('n2.key') })).toMatch(
-    /n2\.key.*mismatch/,
+  expect(refusalOf({ ...files, tlsKey: certificateFile('n2.key') })).toMatch(/n2\.key.*mismatch/);
+  expect(refusalOf({ ...files, tlsKey: certificateFile('absent.key') })).toMatch(
+    /absent\.key.*ENOENT/,
   );
-  expect(refusalOf({ ...files, tlsKey: certificateFile('absent.key') })).toMatch(/absent\.key.*ENOENT/);
 });

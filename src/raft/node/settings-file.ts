@@ -23,7 +23,11 @@ export function readSettingsFile(path: string): readonly GivenSetting[] {
     throw refused(path, 'is not valid JSON', cause instanceof Error ? cause.message : '', cause);
   }
   if (document.body.type !== 'Object') {
-    throw refused(path, 'does not contain an object', 'the file must be one object of "raft.NAME": "VALUE" pairs');
+    throw refused(
+      path,
+      'does not contain an object',
+      'the file must be one object of "raft.NAME": "VALUE" pairs',
+    );
   }
   const given = new Map<string, GivenSetting>();
   for (const member of document.body.members) {

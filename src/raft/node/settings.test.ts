@@ -80,9 +80,7 @@ test('the error for an invalid setting names its source and the valid values', (
   expect(refusalOf({ environment: { GONG_RAFT_FSYNC: 'maybe' } })).toMatch(
     /raft.fsync=maybe .*environment GONG_RAFT_FSYNC.*always, interval, never/,
   );
-  expect(refusalOf({ flags: [['raft.nonsense', '1']] })).toMatch(
-    /raft.nonsense \(--set\)/,
-  );
+  expect(refusalOf({ flags: [['raft.nonsense', '1']] })).toMatch(/raft.nonsense \(--set\)/);
 });
 
 test('an invalid setting is rejected even if a later source overrides it', () => {
@@ -102,7 +100,10 @@ test.each([
   ['{"raft.fsync": "never", "raft.fsync": "always"}', /raft.fsync twice/],
   ['{"raft.fsync": null}', /unsupported type for raft.fsync \(line 1\)/],
   ['{"raft.fsync": {"mode": "never"}}', /unsupported type/],
-  ['{"raft.readMode": "lease", "raft.checkQuorum": false}', /raft.readMode=lease .*raft.checkQuorum=false/],
+  [
+    '{"raft.readMode": "lease", "raft.checkQuorum": false}',
+    /raft.readMode=lease .*raft.checkQuorum=false/,
+  ],
 ])('the settings file %s is refused', (text, why) => {
   expect(refusalOf({ file: file(text) })).toMatch(why);
 });
@@ -117,7 +118,5 @@ test('a settings file may have a byte-order mark, CRLF line endings and UTF-16 e
 });
 
 test('the error for a missing settings file names the file', () => {
-  expect(refusalOf({ file: path.join(directory, 'absent.json') })).toMatch(
-    /absent.json .*ENOENT/,
-  );
+  expect(refusalOf({ file: path.join(directory, 'absent.json') })).toMatch(/absent.json .*ENOENT/);
 });

@@ -117,7 +117,8 @@ function parseArguments(argv: readonly string[]): Arguments {
   }
   const { id } = values;
   const dataDir = values['data-dir'];
-  if (id === undefined || dataDir === undefined) throw new Error('--id and --data-dir are required');
+  if (id === undefined || dataDir === undefined)
+    throw new Error('--id and --data-dir are required');
   const security = readSecurity({
     host: values.host,
     tokenFile: values['token-file'],
@@ -160,7 +161,8 @@ function parseUrl(text: string): string {
 
 function parsePort(name: string, text: string | undefined): number {
   const port = Number(text);
-  if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new Error(`${name} must be a port number from 1 to 65535`);
+  if (!Number.isInteger(port) || port < 1 || port > 65_535)
+    throw new Error(`${name} must be a port number from 1 to 65535`);
   return port;
 }
 
@@ -185,8 +187,10 @@ function parseInitial(
   if (given.initial === undefined) return makeConfiguration(known);
   const names = given.initial.split(',').map(nodeId);
   const stranger = names.find((name) => !known.includes(name));
-  if (stranger !== undefined) throw new Error(`--initial names ${stranger}, which has no --peer address`);
-  if (!names.includes(id)) throw new Error(`--initial does not include ${id}; use --join to add a node later`);
+  if (stranger !== undefined)
+    throw new Error(`--initial names ${stranger}, which has no --peer address`);
+  if (!names.includes(id))
+    throw new Error(`--initial does not include ${id}; use --join to add a node later`);
   if (new Set(names).size < names.length) throw new Error('--initial names a node twice');
   return makeConfiguration(names);
 }
@@ -281,7 +285,8 @@ export async function startNode(argv: readonly string[], parts: NodeParts): Prom
     driver = started.driver;
     if (started.isNewcomer) {
       log(
-        'note: the data directory is new. In case it replaces a lost one, this node votes for ' + 'no candidate with data until a leader has brought it up to date',
+        'note: the data directory is new. In case it replaces a lost one, this node votes for ' +
+          'no candidate with data until a leader has brought it up to date',
       );
     }
     for (const damage of started.damages) {

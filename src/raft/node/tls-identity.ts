@@ -31,7 +31,10 @@ export function readTlsIdentity(files: {
   const { cert, key, ca } = files;
   if (cert === undefined && key === undefined && ca === undefined) return undefined;
   if (cert === undefined || key === undefined || ca === undefined) {
-    throw refused('TLS needs all of --tls-cert, --tls-key and --tls-ca', 'at least one of the three flags is missing');
+    throw refused(
+      'TLS needs all of --tls-cert, --tls-key and --tls-ca',
+      'at least one of the three flags is missing',
+    );
   }
   const identity = { cert: read(cert), key: read(key), ca: read(ca) };
   try {
@@ -57,7 +60,9 @@ function refused(what: string, why: string, cause?: unknown): UserError {
     code: 'GONG-E059',
     what,
     why,
-    fix: 'pass PEM files: a certificate chain, its private key, and the CA certificate that signs ' + 'all certificates',
+    fix:
+      'pass PEM files: a certificate chain, its private key, and the CA certificate that signs ' +
+      'all certificates',
     cause,
   });
 }

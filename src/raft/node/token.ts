@@ -41,10 +41,18 @@ export function readTokenFile(path: string): SharedToken {
     throw refused(path, 'cannot be read', String(cause), cause);
   }
   if (!/^[\x21-\x7e]+$/.test(text)) {
-    throw refused(path, 'does not contain a valid token', 'a token must be one line of printable ASCII without spaces');
+    throw refused(
+      path,
+      'does not contain a valid token',
+      'a token must be one line of printable ASCII without spaces',
+    );
   }
   if (text.length < LENGTH_MIN) {
-    throw refused(path, 'contains a token that is too short', `a token must have at least ${LENGTH_MIN} characters`);
+    throw refused(
+      path,
+      'contains a token that is too short',
+      `a token must have at least ${LENGTH_MIN} characters`,
+    );
   }
   return new SharedToken(text);
 }

@@ -156,19 +156,22 @@ test.each([
   ['a handshake from the node itself', handshake({ from: 'a' }), /not a peer/],
   ['no handshake', encodeFrame('message', text('hi')), /not a handshake/],
   ['bytes that are not frames', text('GET / HTTP/1.1\r\n\r\n'), /frame/],
-])('a connection with %s is closed and logged without affecting other peers', async (_name, bytes, why) => {
-  const { a, ports, peer } = await pair();
-  const socket = net.connect(ports[0] ?? 0, '127.0.0.1');
-  socket.write(bytes);
-  socket.resume();
-  await once(socket, 'close');
-  await a.until(() => a.lines.length > 0);
-  expect(a.lines.join()).toMatch(why);
-  const b = await open('b', ports[1] ?? 0, [peer('a', ports[0])]);
-  b.transport.connect();
-  await sendUntilTaken(b.transport, 'a', 'still here');
-  await a.until(() => a.received.length === 1);
-});
+])(
+  'a connection with %s is closed and logged without affecting other peers',
+  async (_name, bytes, why) => {
+    const { a, ports, peer } = await pair();
+    const socket = net.connect(ports[0] ?? 0, '127.0.0.1');
+    socket.write(bytes);
+    socket.resume();
+    await once(socket, 'close');
+    await a.until(() => a.lines.length > 0);
+    expect(a.lines.join()).toMatch(why);
+    const b = await open('b', ports[1] ?? 0, [peer('a', ports[0])]);
+    b.transport.connect();
+    await sendUntilTaken(b.transport, 'a', 'still here');
+    await a.until(() => a.received.length === 1);
+  },
+);
 
 test('an undecodable message closes its connection, and the next connection works', async () => {
   const { a, ports, peer } = await pair();
@@ -188,7 +191,9 @@ test('the transport accepts messages from a peer that it does not know yet (§6)
   await sendUntilTaken(z.transport, 'a', 'I lead');
   await a.until(() => a.received.length === 1);
   expect(a.received).toEqual([{ from: 'z', text: 'I lead' }]);
-  expect(a.transport.knows(nodeId('z')), 'receiving from a peer does not reveal its address').toBe(false);
+  expect(a.transport.knows(nodeId('z')), 'receiving from a peer does not reveal its address').toBe(
+    false,
+  );
   expect(a.transport.send(nodeId('z'), text('x'))).toBe(false);
 });
 

@@ -57,29 +57,32 @@ test('the planted-bug entry point exits with a usage error for a missing or unkn
 
 const FORMS = ['run from source', 'bundled for container images'] as const;
 
-test.each(FORMS)('no flag, setting or variable enables a planted bug in the production node %s', (form) => {
-  const program = form === FORMS[0] ? fileURLToPath(PUBLISHED) : oneFile;
-  const refused: readonly (readonly [
-    words: readonly string[],
-    variables: NodeJS.ProcessEnv,
-    why: RegExp,
-  ])[] = [
-    [[`--defect=${NAME}`, ...node], {}, /Unknown option '--defect'/],
-    [[NAME, ...node], {}, /Unexpected argument 'vote-twice'/],
-    [[...node, `--set=raft.defect=${NAME}`], {}, /raft\.defect/],
-    [[...node, `--config=${settings}`], {}, /raft\.defect/],
-    [node, { GONG_RAFT_DEFECT: NAME }, /GONG_RAFT_DEFECT/],
-  ];
-  for (const [words, variables, why] of refused) {
-    const { status, said } = run(program, words, variables);
-    expect(said).toMatch(why);
-    expect(status).toBe(64);
-  }
-  const { status, said } = run(program, node, { GONG_DEFECT: NAME, DEFECT: NAME });
-  expect(said).toMatch(/serves clients/s);
-  expect(said).not.toMatch(/planted/i);
-  expect(status).toBe(0);
-});
+test.each(FORMS)(
+  'no flag, setting or variable enables a planted bug in the production node %s',
+  (form) => {
+    const program = form === FORMS[0] ? fileURLToPath(PUBLISHED) : oneFile;
+    const refused: readonly (readonly [
+      words: readonly string[],
+      variables: NodeJS.ProcessEnv,
+      why: RegExp,
+    ])[] = [
+      [[`--defect=${NAME}`, ...node], {}, /Unknown option '--defect'/],
+      [[NAME, ...node], {}, /Unexpected argument 'vote-twice'/],
+      [[...node, `--set=raft.defect=${NAME}`], {}, /raft\.defect/],
+      [[...node, `--config=${settings}`], {}, /raft\.defect/],
+      [node, { GONG_RAFT_DEFECT: NAME }, /GONG_RAFT_DEFECT/],
+    ];
+    for (const [words, variables, why] of refused) {
+      const { status, said } = run(program, words, variables);
+      expect(said).toMatch(why);
+      expect(status).toBe(64);
+    }
+    const { status, said } = run(program, node, { GONG_DEFECT: NAME, DEFECT: NAME });
+    expect(said).toMatch(/serves clients/s);
+    expect(said).not.toMatch(/planted/i);
+    expect(status).toBe(0);
+  },
+);
 
 test('the bundle for container images contains no planted bug', () => {
   expect(text).toContain('src/raft/core/rules.ts');

@@ -111,7 +111,10 @@ export class TestDrivers {
     this.driver(id).stop();
     this.drivers.delete(id);
     this.#timers.delete(id);
-    this.disks.set(id, defined(this.disks.get(id), 'every node must have a disk').afterCrash(survives));
+    this.disks.set(
+      id,
+      defined(this.disks.get(id), 'every node must have a disk').afterCrash(survives),
+    );
   }
 
   driver(id: NodeId): Driver {
@@ -157,7 +160,8 @@ export class TestDrivers {
       if (this.#tasks.length > 0) continue;
       if (isDone()) return;
       const next = this.#takeEarliest();
-      if (next === undefined) throw new Error('the condition cannot become true: no timer is pending');
+      if (next === undefined)
+        throw new Error('the condition cannot become true: no timer is pending');
       this.nowNs = Math.max(this.nowNs, next.atNs);
       next.run();
     }

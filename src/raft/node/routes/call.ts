@@ -62,9 +62,16 @@ function parseSession(header: string): SessionNumber {
     .filter((part) => part !== undefined)
     .map(Number);
   const areSafe = [id, sequence, acknowledged].every(Number.isSafeInteger);
-  if (!areSafe) throw new BadRequest(400, 'the gong-session header must be ID/NUMBER or ID/NUMBER/ACKNOWLEDGED');
+  if (!areSafe)
+    throw new BadRequest(
+      400,
+      'the gong-session header must be ID/NUMBER or ID/NUMBER/ACKNOWLEDGED',
+    );
   if (acknowledged > sequence) {
-    throw new BadRequest(400, 'in the gong-session header, ACKNOWLEDGED must not be greater than NUMBER');
+    throw new BadRequest(
+      400,
+      'in the gong-session header, ACKNOWLEDGED must not be greater than NUMBER',
+    );
   }
   return { id, sequence, acknowledged };
 }

@@ -8,7 +8,8 @@ import type { Route } from './call.ts';
  * up-to-date voter (thesis §3.10). The `value` of the response is the new leader.
  */
 export const transferRoute: Route = (call) => {
-  if (call.rest !== 'transfer') throw new BadRequest(404, 'unknown path; expected /cluster/transfer');
+  if (call.rest !== 'transfer')
+    throw new BadRequest(404, 'unknown path; expected /cluster/transfer');
   if (call.method !== 'POST') throw notForThisPath(call.method, ['POST']);
   return (body) => {
     const to = fieldOf(body, 'to');

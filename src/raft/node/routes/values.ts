@@ -53,5 +53,8 @@ function parseChange(
 }
 
 function noKey(): BadRequest {
-  return new BadRequest(404, 'unknown path; expected /kv/:key, /kv/:key/cas, /kv/:key/incr or /kv/:key/append');
+  return new BadRequest(
+    404,
+    'unknown path; expected /kv/:key, /kv/:key/cas, /kv/:key/incr or /kv/:key/append',
+  );
 }
