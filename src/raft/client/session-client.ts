@@ -30,9 +30,7 @@ export type Attempted =
       readonly applied: boolean;
       readonly served: Served;
     }
-  /**
-   * This attempt had no effect. An earlier attempt with the same sequence number may have had one.
-   */
+  /** This attempt had no effect, but an earlier one with its sequence number may have. */
   | {
       readonly type: 'refused';
       readonly error: string;

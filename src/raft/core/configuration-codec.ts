@@ -2,10 +2,7 @@ import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { type Configuration, isVoter } from './configuration.ts';
 import { nodeId, type NodeId } from './types.ts';
 
-/**
- * The format version. Every encoded configuration carries it, since entries and snapshots outlive
- * releases.
- */
+/** The format version, stored with every configuration because data outlives releases. */
 const VERSION = 1;
 
 const writer = ByteWriter.shared();

@@ -6,9 +6,7 @@ import { type LogIndex, logIndex, type NodeId } from './types.ts';
  * count, so that joint consensus (§6) applies everywhere.
  */
 export interface Configuration {
-  /**
-   * The voters, or C_new during joint consensus. Empty only on a node that waits to join a cluster.
-   */
+  /** The voters (C_new during joint consensus). Empty only on a node that waits to join. */
   readonly voters: readonly NodeId[];
   /** C_old during joint consensus, of which a majority is also required. Otherwise empty. */
   readonly outgoing: readonly NodeId[];

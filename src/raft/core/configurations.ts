@@ -31,17 +31,12 @@ export class Configurations {
     return (this.#since.at(-2) ?? this.#last).configuration;
   }
 
-  /**
-   * The index of the current configuration's entry, or the log's base if that entry was compacted.
-   */
+  /** The index of the current configuration's entry, or the log base if it was compacted. */
   get currentIndex(): LogIndex {
     return this.#last.index;
   }
 
-  /**
-   * Returns the configuration in effect after the entry at `index`, which must not precede the
-   * base.
-   */
+  /** Returns the configuration in effect at `index`, which must not precede the log base. */
   at(index: LogIndex): Configuration {
     const found = this.#since.findLast((since) => since.index <= index);
     return defined(found, () => `no configuration is known at index ${index}`).configuration;

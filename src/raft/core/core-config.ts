@@ -14,9 +14,7 @@ export interface CoreConfig {
   readonly maxBytesPerAppend: number;
   /** The limit on unacknowledged, non-empty AppendEntries messages per follower. */
   readonly maxInflightAppends: number;
-  /**
-   * Enables PreVote: a node increments its term only if it could win the election (thesis §9.6).
-   */
+  /** Enables PreVote: a node increments its term only if it could win (thesis §9.6). */
   readonly preVote: boolean;
   /**
    * Enables CheckQuorum: a leader steps down when it loses contact with a quorum, and a voter in
@@ -24,12 +22,8 @@ export interface CoreConfig {
    * the same on all nodes.
    */
   readonly checkQuorum: boolean;
-  /**
-   * The maximum clock drift in parts per million, by which leases are shortened (thesis §6.4.1).
-   */
+  /** The maximum clock drift in parts per million, which shortens leases (thesis §6.4.1). */
   readonly leaseDriftPpm: number;
-  /**
-   * A membership change is aborted if new members do not catch up within this time (thesis §4.2.1).
-   */
+  /** The time that new members have to catch up before a change is aborted (thesis §4.2.1). */
   readonly catchUpTimeoutNs: number;
 }

@@ -66,14 +66,9 @@ export interface Restored {
   /** The configuration at the base. If undefined, the initial configuration applies. */
   readonly configuration?: Configuration | undefined;
   readonly entries: readonly Entry[];
-  /**
-   * The last entry of the snapshot that initializes the state machine (§7). The log must contain
-   * this position. Defaults to the base.
-   */
+  /** The last entry of the restored snapshot (§7), which must be in the log. Default: `base`. */
   readonly snapshot?: LogPosition | undefined;
-  /**
-   * The vote refusal period that the node may have promised a leader before the restart, if known.
-   */
+  /** The vote refusal period that the node may have promised before the restart, if known. */
   readonly patienceNs?: number | undefined;
 }
 
@@ -87,9 +82,7 @@ export interface RaftCore {
    */
   step(inputs: readonly Input[], nowNs: number): Ready;
 
-  /**
-   * Returns the configuration in effect after the entry at `index`, which must be in the log (§6).
-   */
+  /** Returns the configuration in effect at `index`, which must be in the log (§6). */
   configurationAt(index: LogIndex): Configuration;
 }
 

@@ -25,10 +25,7 @@ export function onElectionTimeout(state: CoreState): void {
   else startElection(state, { isTransfer: false });
 }
 
-/**
- * Handles a leadership transfer: the node starts an election at once, without PreVote (thesis
- * §3.10).
- */
+/** Starts an election at once, without PreVote, for a leadership transfer (thesis §3.10). */
 export function onTimeoutNow(state: CoreState, from: NodeId): void {
   // The message is stale if this node no longer follows the sender.
   if (state.role !== 'follower' || state.leader !== from) return;
@@ -82,9 +79,7 @@ export function askForVotes(state: CoreState): void {
   }
 }
 
-/**
- * Returns the time at which a candidate retries its vote requests, which may have been lost (§5.1).
- */
+/** Returns the time at which a candidate retries unanswered vote requests (§5.1). */
 export function askAgainNs(state: CoreState): number {
   const isAsking = state.role === 'pre-candidate' || state.role === 'candidate';
   return isAsking ? state.askedNs + state.config.heartbeatIntervalNs : Infinity;

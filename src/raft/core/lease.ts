@@ -3,9 +3,7 @@ import { quorumValue } from './configuration.ts';
 import type { CoreConfig } from './core-config.ts';
 import { configurationOf, type CoreState } from './state.ts';
 
-/**
- * Round start times are sampled this often per heartbeat interval. The rounding shortens leases.
- */
+/** How often round start times are sampled per heartbeat interval. Rounding shortens leases. */
 const TIMES_PER_HEARTBEAT = 16;
 
 /**

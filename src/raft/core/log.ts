@@ -40,9 +40,7 @@ export class RaftLog {
     return this.#entries[index - this.base.index - 1]?.term;
   }
 
-  /**
-   * Returns up to `countMax` entries from `from` on. `bytesMax` does not apply to the first entry.
-   */
+  /** Returns up to `countMax` entries from `from` on. The first one may exceed `bytesMax`. */
   slice(from: LogIndex, countMax: number, bytesMax: number = Infinity): readonly Entry[] {
     const start = from - this.base.index - 1;
     assert(start >= 0, () => `entry ${from} has been compacted`);

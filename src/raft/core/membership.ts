@@ -62,9 +62,7 @@ function refuse(state: CoreState, id: RequestId, why: ChangeRefusal): void {
   state.out.changes.push({ type: 'refused', id, why });
 }
 
-/**
- * Advances a membership change. The leader calls it in every step, after updating the commit index.
- */
+/** Advances a membership change in each leader step, after the commit index is updated. */
 export function manageConfiguration(state: CoreState): void {
   const { configurations, commitIndex, rules, planned } = state;
   if (planned?.asked !== undefined) beginWhenAnswered(state, planned, planned.asked);
@@ -103,9 +101,7 @@ function catchUp(state: CoreState, change: PlannedChange): void {
   change.targetIndex = state.log.lastIndex;
 }
 
-/**
- * A recently seen node may have failed since, so only a response to a new round proves liveness.
- */
+/** Starts a heartbeat round, because a recently seen node may have failed since. */
 function askWhoLives(state: CoreState): NonNullable<PlannedChange['asked']> {
   openRound(state);
   return { round: state.round, openedNs: state.nowNs };

@@ -37,9 +37,7 @@ export function onReadIndex(
   else refuseRead(state, read);
 }
 
-/**
- * Serves waiting reads by lease or starts a round for them. Runs after the commit index is updated.
- */
+/** Serves waiting reads by lease or starts a round for them, once the commit index is updated. */
 export function takeReads(state: CoreState): void {
   if (state.waitingReads.length > 0) {
     const mayConfirm = state.rules.mayOpenReadRound({

@@ -50,10 +50,7 @@ export interface Rules {
   readonly furthestTerm: typeof furthestTerm;
 }
 
-/**
- * A restarted node keeps its stored term and vote; otherwise it could vote twice in one term (§5.2,
- * Figure 2).
- */
+/** A restarted node keeps its term and vote, or it could vote twice in a term (§5.2, Figure 2). */
 export function rememberedHardState(stored: HardState): HardState {
   return stored;
 }
@@ -130,10 +127,7 @@ export function mustTruncate(ownTerm: Term, newTerm: Term): boolean {
   return ownTerm !== newTerm;
 }
 
-/**
- * A follower acknowledges only entries that match the leader's log *and* are durable (§5.3, Figure
- * 2).
- */
+/** A follower acknowledges only durable entries that match the leader's log (§5.3, Figure 2). */
 export function acknowledgedIndex(state: {
   readonly verified: LogIndex;
   readonly durable: LogIndex;
@@ -141,9 +135,7 @@ export function acknowledgedIndex(state: {
   return state.verified < state.durable ? state.verified : state.durable;
 }
 
-/**
- * A leader counts itself only for entries that are durable on its own disk (§5.3, thesis §10.2.1).
- */
+/** A leader counts itself only for entries that it has synced (§5.3, thesis §10.2.1). */
 export function leaderMatchIndex(state: {
   readonly lastIndex: LogIndex;
   readonly durable: LogIndex;
@@ -177,9 +169,7 @@ export function leaderCommitIndex(state: {
   return state.termAt(counted) === state.currentTerm ? counted : state.commitIndex;
 }
 
-/**
- * A new leader knows the commit index only after committing an entry of its term (§8, thesis §6.4).
- */
+/** A new leader knows the commit index only once an entry of its term commits (§8, thesis §6.4). */
 export function mayOpenReadRound(state: {
   readonly currentTerm: Term;
   readonly committedTerm: Term | undefined;
@@ -187,9 +177,7 @@ export function mayOpenReadRound(state: {
   return state.committedTerm === state.currentTerm;
 }
 
-/**
- * A quorum must have responded to a message sent after the read index was recorded (thesis §6.4).
- */
+/** A quorum must acknowledge a message sent after the read index was recorded (thesis §6.4). */
 export function isReadConfirmed(state: {
   readonly configuration: Configuration;
   readonly round: number;
@@ -317,9 +305,7 @@ export function mayAppendCommands(state: {
   return state.isVoter;
 }
 
-/**
- * Only a snapshot beyond the commit index is installed, so the state never moves backwards (§7).
- */
+/** Only a snapshot beyond the commit index is installed, so the state never regresses (§7). */
 export function mustInstall(state: {
   readonly last: LogPosition;
   readonly commitIndex: LogIndex;

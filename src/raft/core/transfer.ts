@@ -36,10 +36,7 @@ function mostUpToDate(state: CoreState): NodeId | undefined {
     .toSorted((a, b) => b.matchIndex - a.matchIndex || b.heardNs - a.heardNs)[0]?.peer;
 }
 
-/**
- * Hands leadership over when the leader is removed, which saves an election timeout (thesis §3.10,
- * §4.2.2).
- */
+/** Transfers leadership on removal, which saves an election timeout (thesis §3.10, §4.2.2). */
 export function askSuccessor(state: CoreState): void {
   const to = mostUpToDate(state);
   const match = to === undefined ? undefined : state.progress.get(to)?.matchIndex;
@@ -91,9 +88,7 @@ function endOf(
   return { id, type: 'refused', why };
 }
 
-/**
- * Whether a transfer is in progress or TimeoutNow was sent in this term. Either voids the lease.
- */
+/** Whether a transfer is running or TimeoutNow was sent in this term. Either voids the lease. */
 export function isHandingOver(state: CoreState): boolean {
   return state.transfer !== undefined || state.handedOverTerm === state.hard.term;
 }

@@ -279,9 +279,7 @@ export interface Rejected {
  */
 export interface Ready {
   readonly hardState: HardState | undefined;
-  /**
-   * Entries to persist. If the first index is already in the log, they replace the log from there.
-   */
+  /** Entries to persist. They replace any stored entries from their first index on. */
   readonly entries: readonly Entry[];
   /** Must be persisted before `entries`, in the same write. */
   readonly logChange?: LogChange | undefined;
@@ -290,9 +288,7 @@ export interface Ready {
   readonly messages: readonly Envelope[];
   readonly messagesAfterSync: readonly Envelope[];
   readonly committed: readonly Entry[];
-  /**
-   * A received snapshot whose state must replace the state machine's before `committed` is applied.
-   */
+  /** A received snapshot that must replace the state machine before `committed` is applied. */
   readonly installed?: LogPosition | undefined;
   /** Snapshot chunks from the leader, which the driver stores and acknowledges. */
   readonly chunks: readonly { readonly from: NodeId; readonly chunk: InstallSnapshot }[];

@@ -18,9 +18,7 @@ export interface Defect {
   /** Wrappers for the disk and the network of each node. */
   readonly disk?: (disk: Disk) => Disk;
   readonly network?: (network: Network) => Network;
-  /**
-   * Constraints on simulator scenarios, for a defect that random scenarios would rarely trigger.
-   */
+  /** Constraints on simulator scenarios, for a defect that random ones rarely trigger. */
   readonly sought?: {
     readonly workload?: string;
     readonly nodes?: number;
@@ -34,10 +32,7 @@ export interface Defect {
     /** Fault kinds that every scenario includes. */
     readonly faults?: readonly string[];
   };
-  /**
-   * The `gong run` flags that expose the defect to clients within a minute. Undefined if only the
-   * simulator finds it.
-   */
+  /** The `gong run` flags, if any, that expose the defect to clients within a minute. */
   readonly seenWith?: string;
 }
 

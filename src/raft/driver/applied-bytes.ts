@@ -26,10 +26,7 @@ export class AppliedBytes {
     }
   }
 
-  /**
-   * Returns the latest marked index that lies at least `bytes` before `last`, or 0 if there is
-   * none.
-   */
+  /** Returns the latest marked index at least `bytes` before `last`, or 0 if there is none. */
   indexBefore(last: LogIndex, bytes: number): number {
     const end = this.#marks.findLast(({ index }) => index <= last)?.bytes ?? 0;
     return this.#marks.findLast((mark) => mark.bytes <= end - bytes)?.index ?? 0;

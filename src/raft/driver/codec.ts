@@ -222,6 +222,6 @@ function writePosition(writer: ByteWriter, position: LogPosition): void {
   writer.u53(position.index).u53(position.term);
 }
 
-function readPosition(reader: ByteReader): LogPosition {
+export function readPosition(reader: ByteReader): LogPosition {
   return { index: logIndex(reader.u53()), term: term(reader.u53()) };
 }

@@ -64,10 +64,7 @@ export interface DriverOptions {
   readonly disk: Disk;
   readonly network: Network;
   readonly scheduler: Scheduler;
-  /**
-   * Called after a disk failure or a broken invariant. The node must stop and leave its data
-   * intact.
-   */
+  /** Called after a disk failure or a bug. The node must stop and leave its data intact. */
   readonly onFatal: (error: unknown) => void;
   /** Called with the initial configuration and with each new one, committed or not. */
   readonly onConfiguration?: (configuration: Configuration) => void;
@@ -222,9 +219,7 @@ export class Driver {
   >;
   #lastApplied: LogPosition;
   #readsToServe: ConfirmedRead[] = [];
-  /**
-   * The number of WAL writes issued. `#durable` counts those completed; held messages wait for one.
-   */
+  /** The number of WAL writes issued; `#durable` counts the completed ones. */
   #persisted = 0;
   #durable = 0;
   #heldMessages: { readonly until: number; readonly envelopes: readonly Envelope[] }[] = [];
@@ -239,10 +234,7 @@ export class Driver {
     readonly torn: readonly TornEnd[];
     /** Descriptions of corrupt snapshots that were skipped in favor of an older one. */
     readonly damages: readonly string[];
-    /**
-     * Whether the node started with an empty directory and is restricted in voting (see
-     * `Newcomer`).
-     */
+    /** Whether the node started empty and is restricted in voting (see `Newcomer`). */
     readonly isNewcomer: boolean;
   }> {
     const { disk, clusterId, config, observer, segmentBytesMax } = options;

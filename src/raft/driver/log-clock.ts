@@ -16,9 +16,7 @@ export class LogClock {
     this.#atNs = nowNs;
   }
 
-  /**
-   * Returns whole milliseconds, because nanoseconds would exceed the safe integers after 104 days.
-   */
+  /** Returns milliseconds, because nanoseconds would exceed the safe integers in 104 days. */
   readMs(nowNs: number): number {
     const passedMs = Math.max(0, Math.floor((nowNs - this.#atNs) / MS));
     return Math.min(this.#timeMs + passedMs, Number.MAX_SAFE_INTEGER);

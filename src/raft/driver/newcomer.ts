@@ -20,14 +20,10 @@ import { logIndex, type LogPosition, type Message, type Ready, type Term } from 
 export class Newcomer {
   readonly #config: Pick<CoreConfig, 'id' | 'preVote'>;
   readonly #rules: Pick<Rules, 'newcomerMayElect'>;
-  /**
-   * The term of the newest leader; `#leaderCommit` is the highest commit index that it reported.
-   */
+  /** The term of the newest leader; `#leaderCommit` is its highest reported commit index. */
   #term: Term | undefined;
   #leaderCommit = 0;
-  /**
-   * The last position that this node may have forgotten; undefined until a leader sends entries.
-   */
+  /** The last position that this node may have lost; undefined until a leader sends entries. */
   #forgotten: LogPosition | undefined;
 
   constructor(config: Pick<CoreConfig, 'id' | 'preVote'>, rules: Pick<Rules, 'newcomerMayElect'>) {
@@ -42,10 +38,7 @@ export class Newcomer {
     return this.#staysOut(message);
   }
 
-  /**
-   * Whether to drop an outgoing vote request because this node's own log may lack forgotten
-   * entries.
-   */
+  /** Whether to drop an outgoing vote request because this node may lack forgotten entries. */
   holdsBack(message: Message): boolean {
     return this.#staysOut(message);
   }

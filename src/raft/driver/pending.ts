@@ -59,10 +59,7 @@ export class PendingRequests {
   readonly #parts: PendingParts;
   /** All requests have the same timeout, so the oldest always expires first. */
   readonly #requests: ConsecutiveMap<Waiting>;
-  /**
-   * Changes are stored separately because they can wait for an hour, which would bloat the ring
-   * buffer.
-   */
+  /** Changes can wait for an hour, which would bloat the ring buffer, so they have a map. */
   readonly #changes = new Map<RequestId, WaitingChange>();
   /** The request that waits for each unapplied log index. */
   readonly #entries = new Map<LogIndex, Awaited>();

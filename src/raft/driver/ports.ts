@@ -19,9 +19,7 @@ export interface Disk {
    * @param bytes - must not change afterwards, since the implementation may retain them
    */
   append(name: string, bytes: Uint8Array): void;
-  /**
-   * Extends or creates a file with zeros. The zeros, but not the name, are durable on completion.
-   */
+  /** Extends or creates a file with durable zeros. The file name is not synced. */
   allocate(name: string, bytes: number): Promise<void>;
   sync(name: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;
@@ -109,10 +107,7 @@ export interface DriverObserver {
   restored(restored: Restored, tornBytes: number): void;
   /** Called after each step of the core, before its Ready is processed. */
   stepped(inputs: readonly Input[], ready: Ready): void;
-  /**
-   * Called when a batch of records has been written, but not yet synced, up to byte `end` of a
-   * file.
-   */
+  /** Called when a batch has been written, but not yet synced, up to byte `end` of a file. */
   written(file: string, end: number, records: readonly WalRecords[]): void;
   snapshot(event: SnapshotEvent): void;
   /** @param applied - the result, if the entry is a command */

@@ -37,10 +37,7 @@ export type Request =
       readonly key: string;
       readonly consistency: Consistency;
     }
-  /**
-   * Transfers leadership, by default to the most up-to-date voter. The response names the new
-   * leader.
-   */
+  /** Transfers leadership, by default to the most up-to-date voter, and returns the leader. */
   | { readonly type: 'transfer'; readonly to: NodeId | undefined };
 
 /** The node that served a request, with its term and applied index. */

@@ -103,10 +103,7 @@ export class SnapshotReader {
   #bytes = 0;
   #isWhole = false;
 
-  /**
-   * Both callbacks may throw a DecodeError. The rows passed to `onState` are valid only during the
-   * call.
-   */
+  /** Both callbacks may throw a DecodeError. The rows are valid only during the call. */
   constructor(parts: {
     readonly onHead: (head: SnapshotHead) => void;
     readonly onState: (rows: Uint8Array) => void;

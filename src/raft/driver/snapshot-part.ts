@@ -1,9 +1,6 @@
 import type { Disk } from './ports.ts';
 
-/**
- * The limit on unsynced snapshot data. It is small because the next WAL fsync may have to flush it
- * too.
- */
+/** The limit on unsynced snapshot data, kept small because a WAL fsync may have to flush it. */
 const UNSYNCED_BYTES_MAX = 1024 * 1024;
 
 /** The disk has no space for a snapshot. The snapshot is aborted, and the node keeps running. */
@@ -24,9 +21,7 @@ function named(error: unknown): unknown {
   return isFull ? new DiskFull(error.message, { cause: error }) : error;
 }
 
-/**
- * A snapshot that is being written to a temporary file, which is renamed once complete and durable.
- */
+/** A snapshot in a temporary file, which is renamed once it is complete and durable. */
 export class SnapshotPart {
   readonly #disk: Disk;
   readonly #name: string;

@@ -81,9 +81,7 @@ export class SnapshotReceiving {
     else this.#abandon(arriving, 'the log has caught up');
   }
 
-  /**
-   * Hands over the restored state machine, or returns undefined if it belongs to another snapshot.
-   */
+  /** Hands over the restored state machine, or returns undefined if `last` does not match. */
   takeMachine(last: LogPosition): StateMachine | undefined {
     const arriving = this.#arriving;
     if (arriving?.whole === undefined || arriving.last.index !== last.index) return undefined;
@@ -143,9 +141,7 @@ export class SnapshotReceiving {
     return true;
   }
 
-  /**
-   * Delays the response while a sync is needed, so the leader sends no faster than the disk writes.
-   */
+  /** Responds after any required sync, so the leader sends no faster than the disk writes. */
   #answer(arriving: Arriving): void {
     const { part, last, from } = arriving;
     if (arriving.isSyncing) return;

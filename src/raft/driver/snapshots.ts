@@ -22,14 +22,9 @@ import { SnapshotTaking } from './snapshot-taking.ts';
 export interface SnapshotSettings {
   /** The number of applied entries between snapshots; Infinity disables the limit. */
   readonly threshold: number;
-  /**
-   * The number of entries retained before a snapshot, so that slow followers can do without one.
-   */
+  /** The number of entries retained before a snapshot, so that slow followers need none. */
   readonly trailing: number;
-  /**
-   * Byte limits that apply in addition; whichever limit is reached first wins. Unlimited by
-   * default.
-   */
+  /** Optional byte limits; whichever of the entry and byte limits is reached first applies. */
   readonly thresholdBytes?: number;
   readonly trailingBytes?: number;
   /** The bytes encoded per turn, sent per message, and in flight per follower. */

@@ -12,7 +12,7 @@ import {
   type NodeId,
   term,
 } from '../core/types.ts';
-import { readEntry, writeEntry } from './codec.ts';
+import { readEntry, readPosition, writeEntry } from './codec.ts';
 
 /** The owner of a WAL. A node refuses to start from another node's directory. */
 export interface WalIdentity {
@@ -144,10 +144,7 @@ export class WalContents {
   isNewcomer = false;
   /** Older versions did not record this. */
   patienceNs: number | undefined;
-  /**
-   * The last index in removed segments that no base record has yet shown to be covered by a
-   * snapshot.
-   */
+  /** The last index in removed segments that is not yet known to be covered by a snapshot. */
   missingUpTo: LogIndex = logIndex(0);
 
   get last(): LogPosition {
@@ -263,8 +260,4 @@ export class WalContents {
     const { last } = this;
     return index === last.index && (at === last.term || last.term === UNKNOWN_TERM);
   }
-}
-
-function readPosition(reader: ByteReader): LogPosition {
-  return { index: logIndex(reader.u53()), term: term(reader.u53()) };
 }

@@ -99,10 +99,7 @@ function sealed({ number, payload }: StoredBatch, salt: number): Tail {
   return { first: number, bytes: encodeBatch(number, (writer) => writer.raw(payload), seal) };
 }
 
-/**
- * Returns the unsynced batches. They are all in one file, since a segment is synced before the next
- * starts.
- */
+/** Returns the unsynced batches, all in one file since a segment is synced before the next. */
 function unsynced(batches: readonly StoredBatch[], last: StoredBatch): Tail {
   const first =
     batches.find(({ file, number }) => file === last.file && number > last.synced) ?? last;

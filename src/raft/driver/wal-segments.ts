@@ -316,9 +316,7 @@ function behindTorn(bytes: Uint8Array, at: number, number: number): number {
   return wholeBatch(bytes, at, header, 0) === undefined ? header.end : at;
 }
 
-/**
- * A segment is created only after all earlier batches are synced, so its name alone proves a loss.
- */
+/** A segment is created only after all earlier batches are synced, so its name proves a loss. */
 function refuseLaterName(name: string, next: number): void {
   const first = firstBatchOf(name) ?? 0;
   if (first <= next) return;

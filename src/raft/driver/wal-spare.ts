@@ -3,13 +3,9 @@ import type { Disk } from './ports.ts';
 /** The file name of the next segment while it is being preallocated. */
 export const SPARE = 'wal-segment.spare';
 
-/**
- * Zeros are written and synced in chunks of this size, because one large sync would stall the WAL.
- */
+/** Zeros are synced in chunks of this size, because one large sync would stall the WAL. */
 const PIECE_BYTES = 256 * 1024;
-/**
- * Zeros written per WAL byte, so the next segment is ready when a third of the current one is used.
- */
+/** Zeros written per WAL byte. The next segment is ready when this one is a third full. */
 const ZEROS_PER_BYTE = 3;
 
 /**

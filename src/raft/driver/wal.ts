@@ -153,10 +153,7 @@ export class Wal {
     return { wal, restored, torn: log.torn, tornBytes };
   }
 
-  /**
-   * The second half of `open`, and the first to modify the directory, so a rejected one stays
-   * intact.
-   */
+  /** The second half of `open`. Only it writes, so a rejected directory stays intact. */
   static async resume(disk: Disk, options: WalOptions, stored: StoredWal): Promise<Wal> {
     const wal = new Wal(disk, options, await renewTail(disk, stored.log, options.salt), stored);
     const { identity, configuration, patienceNs = 0 } = stored.contents;
@@ -240,9 +237,7 @@ export class Wal {
     if (this.#segment === segment) this.#segmentIsNew = false;
   }
 
-  /**
-   * Writes the startup records that the WAL lacks because it is new, is old, or a setting changed.
-   */
+  /** Writes the startup records that a new or old WAL lacks, or that a setting has changed. */
   async #begin(isEmpty: boolean, first: WalRecords): Promise<void> {
     this.#append((writer) => {
       if (isEmpty) writeIdentity(writer, this.#options.identity);
@@ -380,10 +375,7 @@ export class Wal {
     return found;
   }
 
-  /**
-   * A failed fsync is fatal: the kernel may have dropped the pages, so a retry would falsely
-   * succeed.
-   */
+  /** A failed fsync is fatal: the kernel may drop the pages, so a retry could falsely succeed. */
   #fail(error: unknown): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;

@@ -23,9 +23,7 @@ export type Command =
   | { readonly type: 'enqueue'; readonly key: string; readonly element: string }
   /** Returns the oldest element. On an empty queue it returns null and is not applied. */
   | { readonly type: 'dequeue'; readonly key: string }
-  /**
-   * Returns a new, higher fencing token. If the lock is held it returns null and is not applied.
-   */
+  /** Returns a new, higher fencing token, or null (not applied) if the lock is held. */
   | {
       readonly type: 'acquire';
       readonly key: string;

@@ -1,8 +1,6 @@
 import { orderedNumber, PRESENT, Table } from './table.ts';
 
-/**
- * The most expiry checks per command. Each costs at most the removal of one session's responses.
- */
+/** The limit on expiry checks per command. Each removes at most one session's responses. */
 const CLEARED_MAX = 4;
 
 /**

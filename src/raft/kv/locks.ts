@@ -9,10 +9,7 @@ interface Lock {
   readonly owner: string;
   /** The log time at which the lock expires. */
   readonly deadlineMs: number;
-  /**
-   * The time of the lock's entry in the expiry queue, which a renewal may have left before the
-   * deadline.
-   */
+  /** The time of the lock's next expiry check, which precedes the deadline after a renewal. */
   readonly lookMs: number;
 }
 

@@ -9,10 +9,7 @@ interface Session {
   readonly expiryMs: number;
   /** The log time at which the session expires. */
   readonly deadlineMs: number;
-  /**
-   * The time of the session's entry in the expiry queue, which activity may have left before the
-   * deadline.
-   */
+  /** The time of the session's next expiry check, which may precede an extended deadline. */
   readonly lookMs: number;
   /** Lower sequence numbers are rejected, because their responses were discarded. */
   readonly floor: number;

@@ -1,8 +1,6 @@
 import { assert, defined } from '../../lib/assert.ts';
 
-/**
- * The most rows per leaf or children per branch, which bounds the copying per level for one change.
- */
+/** The most rows per leaf or children per branch, which bounds the copying per tree level. */
 const FANOUT_MAX = 64;
 /** Small siblings are merged only up to this size, so that they are not split again soon. */
 const MERGED_MAX = 48;
@@ -71,9 +69,7 @@ export class SortedTree<V> {
     return true;
   }
 
-  /**
-   * Iterates from the first key that is at least `from`. Changing the tree invalidates the cursor.
-   */
+  /** Iterates from the first key at or after `from`. Changing the tree invalidates the cursor. */
   cursor(from: string = ''): Cursor<V> {
     return new Cursor(this.#root, from);
   }

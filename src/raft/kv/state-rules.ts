@@ -13,10 +13,7 @@ export interface StateRules {
   readonly fencingToken: typeof fencingToken;
 }
 
-/**
- * A write in an expired session must be rejected, because it is no longer known whether it already
- * took effect (thesis §6.3).
- */
+/** An expired session's write is rejected, as it may already have taken effect (thesis §6.3). */
 export function refusesUnknownSession(): boolean {
   return true;
 }
@@ -26,10 +23,7 @@ export function keptAnswer(first: Result | undefined): Result | undefined {
   return first;
 }
 
-/**
- * Whether the response to this sequence number was discarded, so the write must not be applied
- * (thesis §6.3).
- */
+/** A write is not applied if the response to its sequence number was discarded (thesis §6.3). */
 export function isPastNumber(write: {
   readonly sequence: number;
   readonly floor: number;
@@ -56,9 +50,7 @@ export function isHolder(lock: {
   return lock.token === lock.asked && lock.deadlineMs > lock.nowMs;
 }
 
-/**
- * Tokens increase with each grant, so that a resource can reject an older holder (Chubby, §2.4).
- */
+/** Tokens increase with each grant, so a resource can reject an older holder (Chubby, §2.4). */
 export function fencingToken(grant: {
   /** The log index of the acquire command. */
   readonly index: number;

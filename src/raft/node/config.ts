@@ -54,7 +54,6 @@ const FSYNC_MODES = ['always', 'interval', 'never'] as const satisfies readonly 
 
 interface Tunable<K extends keyof Tunables> extends Form<Tunables[K]> {
   readonly name: string;
-  readonly field: K;
   readonly fallback: string;
   readonly meaning: string;
 }
@@ -63,202 +62,177 @@ interface Tunable<K extends keyof Tunables> extends Form<Tunables[K]> {
 export const FOLLOWER_MODES = ['forward', 'redirect'] as const;
 export type FollowerMode = (typeof FOLLOWER_MODES)[number];
 
-type AnyTunable = { [K in keyof Tunables]: Tunable<K> }[keyof Tunables];
-
-/** The definition of each setting that `--set NAME=VALUE` accepts. */
-export const TUNABLES: readonly AnyTunable[] = [
-  {
+const SETTINGS_BY_FIELD: { readonly [K in keyof Tunables]: Tunable<K> } = {
+  heartbeatIntervalNs: {
     name: 'raft.heartbeatInterval',
-    field: 'heartbeatIntervalNs',
     fallback: '100ms',
     meaning: 'the interval between heartbeats of an idle leader',
     ...duration('1ms', '10s'),
   },
-  {
+  electionTimeout: {
     name: 'raft.electionTimeout',
-    field: 'electionTimeout',
     fallback: '1000..2000ms',
     meaning: 'the range of the random time after which a follower or candidate starts an election',
     ...durationRange('10ms', '60s'),
   },
-  {
+  maxEntriesPerAppend: {
     name: 'raft.maxEntriesPerAppend',
-    field: 'maxEntriesPerAppend',
     fallback: '64',
     meaning: 'the maximum number of log entries per AppendEntries message',
     ...integer(1, 65_536),
   },
-  {
+  maxBytesPerAppend: {
     name: 'raft.maxBytesPerAppend',
-    field: 'maxBytesPerAppend',
     fallback: '1MiB',
     meaning:
       'the maximum size of the entries in one AppendEntries message; a larger entry is sent alone',
     ...size('1KiB', '8MiB'),
   },
-  {
+  maxInflightAppends: {
     name: 'raft.maxInflightAppends',
-    field: 'maxInflightAppends',
     fallback: '16',
     meaning: 'the maximum number of unacknowledged AppendEntries messages per follower',
     ...integer(1, 4096),
   },
-  {
+  batchDelayNs: {
     name: 'raft.batchDelay',
-    field: 'batchDelayNs',
     fallback: '0ms',
     meaning:
       'how long a leader waits to batch more writes; group commit batches them even without a delay',
     ...duration('0ms', '1s'),
   },
-  {
+  fsync: {
     name: 'raft.fsync',
-    field: 'fsync',
     fallback: 'always',
     meaning:
       'when the log is synced to disk. always: before every acknowledgement; the other modes ' +
       'lose writes in a power failure',
     ...oneOf(FSYNC_MODES),
   },
-  {
+  fsyncIntervalNs: {
     name: 'raft.fsyncInterval',
-    field: 'fsyncIntervalNs',
     fallback: '100ms',
     meaning: 'the interval between syncs with raft.fsync=interval',
     ...duration('1ms', '60s'),
   },
-  {
+  snapshotThreshold: {
     name: 'raft.snapshotThreshold',
-    field: 'snapshotThreshold',
     fallback: '10000',
     meaning: 'the number of applied entries that triggers a snapshot',
     ...integer(100, 1_000_000_000),
   },
-  {
+  snapshotTrailing: {
     name: 'raft.snapshotTrailing',
-    field: 'snapshotTrailing',
     fallback: '20000',
     meaning:
       'the number of log entries retained before a snapshot, so that a slow follower needs no ' +
       'snapshot and a node can fall back from a corrupt snapshot to the previous one',
     ...integer(0, 1_000_000_000),
   },
-  {
+  snapshotThresholdBytes: {
     name: 'raft.snapshotThresholdBytes',
-    field: 'snapshotThresholdBytes',
     fallback: '16MiB',
     meaning:
       'the size of applied entries that triggers a snapshot before raft.snapshotThreshold is ' +
       'reached; the log is held in memory',
     ...size('64KiB', '1024GiB'),
   },
-  {
+  snapshotTrailingBytes: {
     name: 'raft.snapshotTrailingBytes',
-    field: 'snapshotTrailingBytes',
     fallback: '24MiB',
     meaning: 'the maximum size of the log entries that raft.snapshotTrailing retains',
     ...size('0B', '1024GiB'),
   },
-  {
+  readMode: {
     name: 'raft.readMode',
-    field: 'readMode',
     fallback: 'linearizable',
     meaning: 'the consistency of reads that do not specify one',
     ...oneOf(CONSISTENCIES),
   },
-  {
+  requestTimeoutNs: {
     name: 'raft.requestTimeout',
-    field: 'requestTimeoutNs',
     fallback: '1s',
     meaning: 'how long a request waits before the node reports its outcome as unknown',
     ...duration('10ms', '60s'),
   },
-  {
+  preVote: {
     name: 'raft.preVote',
-    field: 'preVote',
     fallback: 'true',
     meaning:
       'whether a node starts an election only if a majority would vote for it (PreVote); ' +
       'without this, a partitioned node forces an election when it rejoins',
     ...TRUE_OR_FALSE,
   },
-  {
+  checkQuorum: {
     name: 'raft.checkQuorum',
-    field: 'checkQuorum',
     fallback: 'true',
     meaning:
       'whether a leader steps down without a quorum and a follower in contact with a leader ' +
       'rejects votes (CheckQuorum); leases require it, and it must be the same on all nodes',
     ...TRUE_OR_FALSE,
   },
-  {
+  leaseDriftPpm: {
     name: 'raft.leaseDrift',
-    field: 'leaseDriftPpm',
     fallback: '1%',
     meaning:
       'the maximum clock drift; leases are shortened accordingly, and lease reads are ' +
       'linearizable only while all clocks stay within it',
     ...partsPerMillion(500_000),
   },
-  {
+  changeTimeoutNs: {
     name: 'raft.changeTimeout',
-    field: 'changeTimeoutNs',
     fallback: '60s',
     meaning: 'the timeout of a membership change; new members have half of it to catch up',
     ...duration('100ms', '1h'),
   },
-  {
+  sessionExpiryNs: {
     name: 'raft.sessionExpiry',
-    field: 'sessionExpiryNs',
     fallback: '60s',
     meaning: 'how long a session lasts after its last write, measured in log time',
     ...duration('1s', '24h'),
   },
-  {
+  followers: {
     name: 'raft.followers',
-    field: 'followers',
     fallback: 'forward',
     meaning:
       'how a follower handles a request for the leader: forward it, or redirect with status 307',
     ...oneOf(FOLLOWER_MODES),
   },
-  {
+  maxKeyBytes: {
     name: 'raft.maxKeyBytes',
-    field: 'maxKeyBytes',
     fallback: '512B',
     meaning: 'the maximum key size in UTF-8 bytes; a longer key gets status 400',
     ...size('1B', '512B'),
   },
-  {
+  maxValueBytes: {
     name: 'raft.maxValueBytes',
-    field: 'maxValueBytes',
     fallback: '256KiB',
     meaning: 'the maximum value size in UTF-8 bytes; a longer value gets status 413',
     ...size('1B', '256KiB'),
   },
-  {
+  maxBodyBytes: {
     name: 'raft.maxBodyBytes',
-    field: 'maxBodyBytes',
     fallback: '4MiB',
     meaning:
       'the maximum size of a request body; JSON escaping can take six bytes per byte of a value',
     ...size('1KiB', '8MiB'),
   },
-  {
+  maxPendingRequests: {
     name: 'raft.maxPendingRequests',
-    field: 'maxPendingRequests',
     fallback: '10000',
     meaning: 'the maximum number of pending client requests; further requests get status 503',
     ...integer(1, 1_000_000),
   },
-  {
+  maxClientConnections: {
     name: 'raft.maxClientConnections',
-    field: 'maxClientConnections',
     fallback: '4096',
     meaning: 'the maximum number of client connections; further connections are closed',
     ...integer(1, 65_536),
   },
-];
+};
+
+/** The definition of each setting that `--set NAME=VALUE` accepts. */
+export const TUNABLES: readonly Tunable<keyof Tunables>[] = Object.values(SETTINGS_BY_FIELD);
 
 /**
  * Parses settings given by name and fills in the defaults.
@@ -276,33 +250,12 @@ export function parseTunables(settings: Readonly<Record<string, string>>): Tunab
       fix: 'correct the name after --set',
     });
   }
-  const tunables: Tunables = {
-    heartbeatIntervalNs: value(settings, 'heartbeatIntervalNs'),
-    electionTimeout: value(settings, 'electionTimeout'),
-    maxEntriesPerAppend: value(settings, 'maxEntriesPerAppend'),
-    maxBytesPerAppend: value(settings, 'maxBytesPerAppend'),
-    maxInflightAppends: value(settings, 'maxInflightAppends'),
-    batchDelayNs: value(settings, 'batchDelayNs'),
-    fsync: value(settings, 'fsync'),
-    fsyncIntervalNs: value(settings, 'fsyncIntervalNs'),
-    snapshotThreshold: value(settings, 'snapshotThreshold'),
-    snapshotTrailing: value(settings, 'snapshotTrailing'),
-    snapshotThresholdBytes: value(settings, 'snapshotThresholdBytes'),
-    snapshotTrailingBytes: value(settings, 'snapshotTrailingBytes'),
-    readMode: value(settings, 'readMode'),
-    sessionExpiryNs: value(settings, 'sessionExpiryNs'),
-    requestTimeoutNs: value(settings, 'requestTimeoutNs'),
-    preVote: value(settings, 'preVote'),
-    checkQuorum: value(settings, 'checkQuorum'),
-    leaseDriftPpm: value(settings, 'leaseDriftPpm'),
-    changeTimeoutNs: value(settings, 'changeTimeoutNs'),
-    followers: value(settings, 'followers'),
-    maxKeyBytes: value(settings, 'maxKeyBytes'),
-    maxValueBytes: value(settings, 'maxValueBytes'),
-    maxBodyBytes: value(settings, 'maxBodyBytes'),
-    maxPendingRequests: value(settings, 'maxPendingRequests'),
-    maxClientConnections: value(settings, 'maxClientConnections'),
-  };
+  const fields = Object.entries(SETTINGS_BY_FIELD).map(([field, row]) => [
+    field,
+    value(settings, row),
+  ]);
+  // The type of `SETTINGS_BY_FIELD` guarantees a parser of the right type for every field.
+  const tunables = Object.fromEntries(fields) as Tunables;
   checkTogether(tunables);
   return tunables;
 }
@@ -357,12 +310,10 @@ export function resolveSettings(
   );
 }
 
-function value<K extends keyof Tunables>(
+function value(
   settings: Readonly<Record<string, string>>,
-  field: K,
-): Tunables[K] {
-  // The compiler cannot infer that the row with field K has the matching parser.
-  const tunable = TUNABLES.find((row) => row.field === field) as unknown as Tunable<K>;
+  tunable: Tunable<keyof Tunables>,
+): unknown {
   const text = settings[tunable.name] ?? tunable.fallback;
   const parsed = tunable.parse(text);
   if (parsed !== undefined) return parsed;

@@ -39,9 +39,7 @@ export async function lockDirectory(directory: string): Promise<Disposable> {
   return { [Symbol.dispose]: () => database.close() };
 }
 
-/**
- * Locks with an abstract Unix socket, which the kernel releases when the process ends. Linux only.
- */
+/** Locks with an abstract Unix socket (Linux only), which the kernel releases on process exit. */
 async function lockByName(directory: string): Promise<Disposable> {
   const { dev, ino } = fs.statSync(directory);
   const server = net.createServer((socket) => socket.destroy());

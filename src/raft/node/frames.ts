@@ -103,9 +103,7 @@ function frameAt(bytes: Uint8Array, at: number, end: number): Frame {
 /** The size limit for the first frame, whose sender is not yet authenticated. */
 export const HANDSHAKE_BYTES_MAX = 4096;
 
-/**
- * The first frame on a connection, which names the cluster, the sender and the intended receiver.
- */
+/** The first frame on a connection. It names the cluster, the sender and the receiver. */
 export interface Handshake {
   readonly clusterId: string;
   readonly from: string;

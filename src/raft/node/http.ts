@@ -1,5 +1,6 @@
 import type http from 'node:http';
 import { assertNever } from '../../lib/assert.ts';
+import { errorMessage } from '../../lib/text.ts';
 import type { NodeId } from '../core/types.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Answer, Consistency } from '../driver/requests.ts';
@@ -100,8 +101,7 @@ function refuse(
   error: unknown,
 ): void {
   if (!(error instanceof BadRequest)) {
-    const message = error instanceof Error ? error.message : String(error);
-    return reply(response, 500, { error: message, definite: false });
+    return reply(response, 500, { error: errorMessage(error), definite: false });
   }
   // The rest of the body is not read, so the connection cannot be reused.
   if (!request.complete) response.setHeader('connection', 'close');
@@ -182,9 +182,7 @@ function reply(response: http.ServerResponse, status: number, body: object): voi
   response.end(text);
 }
 
-/**
- * A parsed request target: `/kv/a/cas?x` has the name `kv`, the rest `a/cas` and the query `?x`.
- */
+/** A parsed request target: `/kv/a/cas?x` has name `kv`, rest `a/cas` and query `?x`. */
 interface Target {
   readonly path: string;
   readonly name: string;

@@ -12,6 +12,8 @@ export interface MetricSources {
   readonly clients: { readonly counts: ClientCounts; readonly pending: number };
 }
 
+type ValuesByLabel = Readonly<Record<string, number>>;
+
 const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
 /** Bucket bounds in seconds, from a disk that ignores fsync to one that is failing. */
 const FSYNC_BUCKETS = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.1, 0.5, 2];
@@ -257,64 +259,36 @@ export class NodeMetrics {
   }
 
   #gauge(name: string, help: string, read: () => number): void {
-    const registers = [this.#registry];
-    const gauge: Gauge = new Gauge({
-      name: `gong_raft_${name}`,
-      help,
-      registers,
-      collect: () => gauge.set(read()),
-    });
+    const collect = (): void => gauge.set(read());
+    const gauge: Gauge = new Gauge({ ...this.#describe(name, help), collect });
   }
 
-  #gauges(
-    name: string,
-    help: string,
-    label: string,
-    read: () => Readonly<Record<string, number>>,
-  ): void {
-    const registers = [this.#registry];
-    const gauge: Gauge = new Gauge({
-      name: `gong_raft_${name}`,
-      help,
-      labelNames: [label],
-      registers,
-      collect() {
-        gauge.reset();
-        for (const [value, count] of Object.entries(read())) gauge.set({ [label]: value }, count);
-      },
-    });
+  #gauges(name: string, help: string, label: string, read: () => ValuesByLabel): void {
+    const collect = (): void => {
+      gauge.reset();
+      for (const [value, count] of Object.entries(read())) gauge.set({ [label]: value }, count);
+    };
+    const gauge: Gauge = new Gauge({ ...this.#describe(name, help, label), collect });
   }
 
   /** Exports a count that is maintained elsewhere by resetting the counter at each scrape. */
   #counter(name: string, help: string, read: () => number): void {
-    const registers = [this.#registry];
-    const counter: Counter = new Counter({
-      name: `gong_raft_${name}`,
-      help,
-      registers,
-      collect() {
-        counter.reset();
-        counter.inc(read());
-      },
-    });
+    const collect = (): void => {
+      counter.reset();
+      counter.inc(read());
+    };
+    const counter: Counter = new Counter({ ...this.#describe(name, help), collect });
   }
 
-  #counters(
-    name: string,
-    help: string,
-    label: string,
-    read: () => Readonly<Record<string, number>>,
-  ): void {
-    const registers = [this.#registry];
-    const counter: Counter = new Counter({
-      name: `gong_raft_${name}`,
-      help,
-      labelNames: [label],
-      registers,
-      collect() {
-        counter.reset();
-        for (const [value, count] of Object.entries(read())) counter.inc({ [label]: value }, count);
-      },
-    });
+  #counters(name: string, help: string, label: string, read: () => ValuesByLabel): void {
+    const collect = (): void => {
+      counter.reset();
+      for (const [value, count] of Object.entries(read())) counter.inc({ [label]: value }, count);
+    };
+    const counter: Counter = new Counter({ ...this.#describe(name, help, label), collect });
+  }
+
+  #describe(name: string, help: string, ...labelNames: string[]) {
+    return { name: `gong_raft_${name}`, help, labelNames, registers: [this.#registry] };
   }
 }

@@ -5,9 +5,7 @@ export interface HostAndPort {
 
 const ADDRESS_LENGTH_MAX = 260;
 
-/**
- * Parses `HOST:PORT`, where an IPv6 host may be in brackets. Returns undefined if it is invalid.
- */
+/** Parses `HOST:PORT` or `[IPV6]:PORT`. Returns undefined for an invalid address. */
 export function parseAddress(text: string): HostAndPort | undefined {
   const match = /^(?:\[([^\]]+)\]|([^\s[\]]+)):(\d{1,5})$/.exec(text);
   const host = match?.[1] ?? match?.[2];

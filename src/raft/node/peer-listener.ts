@@ -1,6 +1,7 @@
 import net from 'node:net';
 import tls from 'node:tls';
 import { DecodeError } from '../../lib/bytes.ts';
+import { errorMessage } from '../../lib/text.ts';
 import type { NodeId } from '../core/types.ts';
 import { decodeHandshake, FRAME_BYTES_MAX, FrameReader, HANDSHAKE_BYTES_MAX } from './frames.ts';
 import { LogLimiter } from './log-limiter.ts';
@@ -157,9 +158,7 @@ export class PeerListener implements AsyncDisposable {
     await closed.promise;
   }
 
-  /**
-   * Starts the handshake timer before TLS, so that a silent connection cannot hold a slot forever.
-   */
+  /** Starts the handshake timer before TLS, so a silent connection cannot hold a slot forever. */
   #admit(socket: net.Socket): void {
     const address = addressOf(socket);
     const timeoutMs = this.#options.handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS;
@@ -275,9 +274,8 @@ export class PeerListener implements AsyncDisposable {
     if (socket.destroyed) return;
     const address = addressOf(socket);
     socket.destroy();
-    const message = error instanceof Error ? error.message : String(error);
     const reason = error instanceof Refused ? error.reason : 'malformed';
-    this.#count(reason, `closed the connection from ${from ?? address}: ${message}`);
+    this.#count(reason, `closed the connection from ${from ?? address}: ${errorMessage(error)}`);
   }
 
   #count(reason: CloseReason, line: string): void {

@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import { type DocumentNode, type MemberNode, parse } from '@humanwhocodes/momoa';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { GivenSetting } from './settings.ts';
 
@@ -20,7 +21,7 @@ export function readSettingsFile(path: string): readonly GivenSetting[] {
   try {
     document = parse(text, { mode: 'jsonc' });
   } catch (cause) {
-    throw refused(path, 'is not valid JSON', cause instanceof Error ? cause.message : '', cause);
+    throw refused(path, 'is not valid JSON', errorMessage(cause), cause);
   }
   if (document.body.type !== 'Object') {
     throw refused(

@@ -99,10 +99,7 @@ function checkAlone({ name, text, source }: GivenSetting): void {
   });
 }
 
-/**
- * Formats a source as `file node.json, line 3`, `environment GONG_RAFT_FSYNC`, `--set` or
- * `default`.
- */
+/** Formats a source, such as `file node.json, line 3` or `environment GONG_RAFT_FSYNC`. */
 export function describeSource(source: SettingSource): string {
   switch (source.type) {
     case 'default':

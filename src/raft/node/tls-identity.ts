@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import tls from 'node:tls';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 
 /** The node's certificate and key, and the CA that it trusts, in PEM format. */
@@ -40,7 +41,7 @@ export function readTlsIdentity(files: {
   try {
     tls.createSecureContext(identity);
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = errorMessage(cause);
     throw refused(`${cert}, ${key} and ${ca} are not a valid TLS configuration`, why, cause);
   }
   return identity;

@@ -63,9 +63,7 @@ export class Transport implements Network, AsyncDisposable {
     this.#outgoing = new Map(options.peers.map((at) => [at.id, new Outgoing(options, at)]));
   }
 
-  /**
-   * Starts listening and rejects if the port is in use. `connect` opens the outgoing connections.
-   */
+  /** Starts listening, or rejects if the port is in use. `connect` dials the peers. */
   static async listen(options: TransportOptions): Promise<Transport> {
     const transport = new Transport(options);
     await transport.#listener.listen();
@@ -77,10 +75,7 @@ export class Transport implements Network, AsyncDisposable {
     for (const outgoing of this.#outgoing.values()) outgoing.dial();
   }
 
-  /**
-   * Connects to members without a `--peer` address at their configured address, and drops removed
-   * members.
-   */
+  /** Connects to new members, unless `--peer` gave their address, and drops removed members. */
   follow(configuration: Configuration): void {
     const { id: own, peers } = this.#options;
     const all = members(configuration);

@@ -52,10 +52,7 @@ export function openVolatileDirectory(directory: string): Disk {
   };
 }
 
-/**
- * Records the durable file names in `DIRECTORY.names`. Reopening the directory deletes all other
- * files.
- */
+/** Records the durable file names in `DIRECTORY.names`. Reopening deletes all other files. */
 function openNames(directory: string): { readonly sync: () => void } {
   const record = `${directory}.names`;
   const sync = (): void => {
