@@ -14,7 +14,7 @@ export const TIMED_OUT = 'no answer from the cluster in time';
 
 interface Waiting {
   readonly request: Request;
-  readonly done: (answer: Answer) => void;
+  readonly done: (response: Answer) => void;
   readonly deadlineNs: number;
   /** The peer to which the request was forwarded; undefined if this node handles it. */
   forwardedTo: NodeId | undefined;
@@ -23,7 +23,7 @@ interface Waiting {
 }
 
 interface WaitingChange {
-  readonly done: (answer: ChangeAnswer) => void;
+  readonly done: (response: ChangeAnswer) => void;
   readonly deadlineNs: number;
   readonly forwardedTo: NodeId | undefined;
 }
@@ -79,7 +79,7 @@ export class PendingRequests {
   add(
     request: Request,
     nowNs: number,
-    done: (answer: Answer) => void,
+    done: (response: Answer) => void,
     forwardedTo?: NodeId,
   ): RequestId {
     const deadlineNs = nowNs + this.#parts.requestTimeoutNs;
@@ -87,7 +87,11 @@ export class PendingRequests {
     return this.#requests.add({ request, done, deadlineNs, forwardedTo, isHeld: false });
   }
 
-  addChange(nowNs: number, done: (answer: ChangeAnswer) => void, forwardedTo?: NodeId): RequestId {
+  addChange(
+    nowNs: number,
+    done: (response: ChangeAnswer) => void,
+    forwardedTo?: NodeId,
+  ): RequestId {
     const id = this.#requests.reserve();
     const deadlineNs = nowNs + this.#parts.changeTimeoutNs;
     this.#changes.set(id, { done, deadlineNs, forwardedTo });
@@ -95,12 +99,12 @@ export class PendingRequests {
   }
 
   /** Accepts a response only from the peer to which the request was forwarded. */
-  answerFrom(peer: NodeId, id: RequestId, answer: Answer): void {
-    if (this.#requests.get(id)?.forwardedTo === peer) this.answer(id, answer);
+  answerFrom(peer: NodeId, id: RequestId, response: Answer): void {
+    if (this.#requests.get(id)?.forwardedTo === peer) this.answer(id, response);
   }
 
-  answerChangeFrom(peer: NodeId, id: RequestId, answer: ChangeAnswer): void {
-    if (this.#changes.get(id)?.forwardedTo === peer) this.answerChange(id, answer);
+  answerChangeFrom(peer: NodeId, id: RequestId, response: ChangeAnswer): void {
+    if (this.#changes.get(id)?.forwardedTo === peer) this.answerChange(id, response);
   }
 
   /** Holds a request that has had no effect yet until a leader is known. */
@@ -191,20 +195,20 @@ export class PendingRequests {
   }
 
   /** Does nothing if the request already has a response. */
-  answer(id: RequestId, answer: Answer): void {
+  answer(id: RequestId, response: Answer): void {
     const waiting = this.#requests.get(id);
     if (waiting === undefined) return;
     this.#requests.delete(id);
     if (waiting.isHeld) this.#held -= 1;
     if (waiting.deadlineNs === this.#deadlineNs) this.#lookForOldest();
-    waiting.done(answer);
+    waiting.done(response);
   }
 
-  answerChange(id: RequestId, answer: ChangeAnswer): void {
+  answerChange(id: RequestId, response: ChangeAnswer): void {
     const waiting = this.#changes.get(id);
     if (waiting === undefined) return;
     this.#changes.delete(id);
-    waiting.done(answer);
+    waiting.done(response);
   }
 
   get size(): number {

@@ -150,7 +150,7 @@ async function restore(
  * SAFETY: call this before relying on a snapshot that the WAL does not mention. If its directory
  * sync failed, the name exists only in the cache and no later sync will write it. The rename of a
  * new copy is a new change and does get synced. A crash leaves one of two identical files (Rebello
- * et al., ATC 2020; see `renewTail`).
+ * et al., ATC 2020; see `rewriteTail`).
  *
  * @throws disk errors, which lose no data
  */

@@ -16,7 +16,7 @@ import { DiskFull, SnapshotPart } from './snapshot-part.ts';
 export interface ReceivingParts {
   readonly disk: Disk;
   readonly owner: SnapshotOwner;
-  readonly answer: (to: NodeId, answer: Omit<SnapshotResponse, 'type' | 'term'>) => void;
+  readonly answer: (to: NodeId, response: Omit<SnapshotResponse, 'type' | 'term'>) => void;
   /** Called when the snapshot is complete and durable, and its state is restored. */
   readonly onReceived: (snapshot: StoredSnapshot) => void;
   /** Called when the received snapshot is corrupt. The leader is informed too. */
