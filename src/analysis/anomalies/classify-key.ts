@@ -27,7 +27,7 @@ const REGISTER: readonly Rule[] = [
       : operations,
 ];
 
-/** The rules for each model of a workload. The violations of any other model are of the kind `other`. */
+/** The classification rules per model. Violations of any other model are of the kind `other`. */
 const RULES: ReadonlyMap<string, readonly Rule[]> = new Map([
   ['register', REGISTER],
   ['cas-register', REGISTER],
@@ -44,7 +44,10 @@ export function hasRules({ name }: Model): boolean {
   return RULES.has(name);
 }
 
-/** The model that has rules for the histories of this one. A `lagging-register` only allows more. */
+/**
+ * Returns the model whose rules classify this model's histories: `lagging-register` is a relaxed
+ * `cas-register`.
+ */
 export function strictModel(model: Model): Model {
   if (model.name !== 'lagging-register') return model;
   return defined(MODELS.get('cas-register'), 'cas-register is a built-in model');
@@ -82,11 +85,11 @@ export async function classifyKey(
     isLinearizable(history, model, limits);
   const isRegister = isRegisterHistory(rest, model);
 
-  // Without conditions, every value that was written may be read later.
+  // Without conditional writes, stale reads can explain a read of any written value.
   const isUnconditional = isRegister && rest.every((each) => isUnconditionalStep(each, model));
   const isOnlyStale = isUnconditional || (await decide(allowStaleReads(rest)));
   if (isOnlyStale === undefined) {
-    evidence.addForKey('other', null, 'has violations that the budget left unclassified');
+    evidence.addForKey('other', null, 'has violations that could not be classified within the budget');
   } else if (isOnlyStale) {
     const isExplained = (['stale-read', 'stale-or-lost', 'lost-write'] as const).some((kind) =>
       evidence.has(kind),
@@ -96,11 +99,11 @@ export async function classifyKey(
       evidence.addForKey('stale-or-lost', read.f, 'is linearizable only if some reads are stale');
     }
   } else if (isRegister && (await decide(allowStaleReads(dropConditions(rest, model))))) {
-    // An operation that missed a lost write is a part of that loss.
+    // An operation that missed a lost write is not counted again as a lost update.
     if (!evidence.has('lost-update') && !evidence.has('lost-write')) {
       evidence.addForKey('lost-update', 'cas', 'has a conditional update that missed a write');
     }
-  } else evidence.addForKey('other', null, 'has a violation that fits no other kind');
+  } else evidence.addForKey('other', null, 'has a violation of no known kind');
   if (evidence.violations.length === 0) evidence.addForKey('other', null, 'is not linearizable');
 }
 
@@ -109,7 +112,7 @@ function isUnconditionalStep(operation: Operation, model: Model): boolean {
   return isRead(operation) || (requires === undefined && forbids === undefined);
 }
 
-/** Finds a lost write by search, where no rule can tell which write a read has missed. */
+/** Finds a lost write by search, for models whose rules cannot identify the missed write. */
 async function findLostWrite(
   operations: readonly Operation[],
   evidence: KeyEvidence,
@@ -121,7 +124,7 @@ async function findLostWrite(
   if (read === undefined || model.structure !== undefined) return;
   const mutations = operations.filter((each) => !isRead(each));
   if (!(await allMissWrites(reads, mutations, model, limits))) return;
-  // If the mutations contradict each other, no read fits them, whatever it returns.
+  // If the mutations alone are not linearizable, every read fails the check and proves nothing.
   if ((await isLinearizable(mutations, model, limits)) !== true) return;
   evidence.add('lost-write', read, () => 'is a final read and misses an acknowledged write');
 }

@@ -16,8 +16,10 @@ const stores = fc.record({
   hasWeakReads: fc.boolean(),
 });
 
-describe.each(WORKLOADS)('%s', (workload) => {
-  /** The kinds that a stale-read excuse covers, and those that it leaves. */
+describe.each(WORKLOADS)('workload %s', (workload) => {
+  /**
+   * Returns the anomaly kinds of a simulated run, split by whether a stale-read excuse covers them.
+   */
   async function classify(
     { seed, hasWeakReads, ...rates }: Flaws & { seed: string; hasWeakReads: boolean },
     planted: Flaws = {},
@@ -47,13 +49,13 @@ describe.each(WORKLOADS)('%s', (workload) => {
     );
   });
 
-  test('lost writes among stale reads are found, and are not called invented', async () => {
+  test('lost writes among stale reads are detected and not classified as never-written values', async () => {
     await fc.assert(
       fc.asyncProperty(stores, async (store) => {
         const { unexcused } = await classify(store, {
           drops: { fromNs: SECOND / 2, untilNs: Infinity },
         });
-        // A transaction that reads what a lost one left contradicts every order of the writes.
+        // A transaction that reads the result of a lost transaction contradicts every write order.
         expect(unexcused).toContain(workload === 'txn' ? 'other' : 'lost-write');
         expect(unexcused).not.toContain('value-never-written');
       }),
@@ -61,7 +63,7 @@ describe.each(WORKLOADS)('%s', (workload) => {
     );
   });
 
-  test('one invented value among stale reads is found, and nothing else is alleged', async () => {
+  test('a never-written value among stale reads is the only unexcused anomaly', async () => {
     await fc.assert(
       fc.asyncProperty(stores, fc.integer({ min: 1, max: 100 }), async (store, inventsAt) => {
         const { unexcused } = await classify(store, { inventsAt });

@@ -34,7 +34,7 @@ async function kindsOf(
 
 test.each<[string, string, readonly (Step | typeof FINAL)[], Record<string, number>]>([
   [
-    'a missed write that shows later',
+    'a missed write that a later read observes',
     'register',
     [write(1), read(null), read(1)],
     { 'stale-read': 1 },
@@ -58,7 +58,7 @@ test.each<[string, string, readonly (Step | typeof FINAL)[], Record<string, numb
     { 'lost-write': 2 },
   ],
   [
-    'a write that one final read shows',
+    'a write that only one final read observes',
     'register',
     [write(1), FINAL, read(null), read(1, 'n2')],
     { 'stale-read': 1 },
@@ -143,7 +143,7 @@ test.each<[string, string, readonly (Step | typeof FINAL)[], Record<string, numb
     { other: 1 },
   ],
   [
-    'a missing element that no unanswered dequeue explains',
+    'a missing element that no indeterminate dequeue explains',
     'queue',
     [
       call('enqueue', 1),
@@ -181,7 +181,7 @@ test.each<[string, string, readonly (Step | typeof FINAL)[], Record<string, numb
     { 'two-holders': 1 },
   ],
   [
-    'a token that falls after a double grant',
+    'a fencing token that decreases after a double grant',
     'lease-lock',
     [
       call('acquire', null, 5),
@@ -193,18 +193,18 @@ test.each<[string, string, readonly (Step | typeof FINAL)[], Record<string, numb
     { 'two-holders': 1, other: 1 },
   ],
   ['a model without rules', 'mutex', [call('acquire', null), call('acquire', null)], { other: 1 }],
-])('%s (%s)', async (_, model, steps, expected) => {
+])('the classifier assigns the expected anomaly kinds to %s (%s)', async (_, model, steps, expected) => {
   expect(await kindsOf(model, steps)).toEqual(expected);
 });
 
-test('a weak final read proves a loss only if it was repeated, and is otherwise not excusable as stale', async () => {
+test('a final read in a weak read mode proves a lost write only if the read was repeated', async () => {
   const missing = (count: number) =>
     kindsOf('register', [write(1), FINAL, ...times(count, read(null))], true);
   expect(await missing(1)).toEqual({ 'stale-or-lost': 1, other: 1 });
   expect(await missing(5)).toEqual({ 'lost-write': 1 });
 });
 
-test('in a store that has served a stale read, an older value proves no rollback', async () => {
+test('reading an older value is not classified as a rollback if the store has served a stale read', async () => {
   const stale = [write(1), read(null), read(1)].map((step) => ({ ...step, key: 'a' }));
   const undone = [write(1), write(2, 'info'), read(2), read(1)].map((step) => ({
     ...step,
@@ -216,7 +216,9 @@ test('in a store that has served a stale read, an older value proves no rollback
   });
 });
 
-/** 300 keys with a stale read each, and an invented value on the last one. */
+/**
+ * Returns a history of 300 keys with one stale read each and a never-written value on the last key.
+ */
 function manyKeys(): readonly HistoryEvent[] {
   const steps = Array.from({ length: 300 }, (_, i) =>
     [write(1), read(null), read(i === 299 ? 7 : 1)].map((step) => ({ ...step, key: `k${i}` })),
@@ -224,7 +226,7 @@ function manyKeys(): readonly HistoryEvent[] {
   return toEvents(steps.flat()).events;
 }
 
-test('keys that the verdict does not name are classified too', async () => {
+test('the classifier also covers invalid keys that the verdict does not list', async () => {
   const violations = await classifyEvents('register', manyKeys());
   expect(new Set(violations.map(({ key }) => key)).size).toBe(300);
   expect(violations.filter(({ kind }) => kind === 'value-never-written')).toMatchObject([
@@ -232,7 +234,7 @@ test('keys that the verdict does not name are classified too', async () => {
   ]);
 });
 
-test('keys that the budget does not reach are of the kind other', async () => {
+test('keys left unclassified when the budget expires get the anomaly kind `other`', async () => {
   const violations = await classifyEvents('register', manyKeys(), {}, { ...NO_LIMITS, leftNs: 0 });
   expect(violations).toMatchObject([{ kind: 'other', count: 300 }]);
 });

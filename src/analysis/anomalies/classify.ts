@@ -30,7 +30,7 @@ export interface ClassifyOptions extends Limits {
 
 export interface Classification {
   readonly violations: readonly Violation[];
-  /** The faults of the run, for the excuses that name some. Empty if there is no violation. */
+  /** The run's faults, for excuses that require a certain fault. Empty if there is no violation. */
   readonly faults: readonly InjectedFault[];
 }
 
@@ -76,14 +76,14 @@ async function classifyHistory(
   } catch (error) {
     if (!(error instanceof ReadingStopped || error instanceof UserError)) throw error;
     if (transactions === undefined) return unclassified(verdict, new Set());
-    // Only the history tells a stale read from a lost write.
+    // Without the history, a stale read cannot be distinguished from a lost write.
     return classifyIsolation(transactions).map((each) =>
       each.kind === 'stale-or-lost' ? { ...each, kind: 'other' } : each,
     );
   }
 }
 
-/** Classifies the keys that the verdict counts as invalid. It names only the first of them. */
+/** Classifies all invalid keys. The verdict counts them all but lists only the first few. */
 export async function classifyKeys(
   columns: Columns,
   verdict: JudgeVerdict,
@@ -140,14 +140,14 @@ function operationsAt(columns: Columns, rows: Int32Array): readonly Operation[] 
   return new Table(pickColumns(columns, rows)).operations();
 }
 
-/** The failed mutations of the key that these rows belong to. */
+/** Returns the failed mutations of the key that `rows` belong to. */
 function failedOperations(columns: Columns, rows: Int32Array): readonly Operation[] {
   const { refused } = columns;
   if (refused === undefined) return [];
   return operationsAt(refused, refusedOn(refused, keyNumber(columns, rows)));
 }
 
-/** One violation of the kind `other` for each invalid key that is not among `classified`. */
+/** Returns one violation of the kind `other` for each invalid key that is not in `classified`. */
 function unclassified(
   verdict: JudgeVerdict,
   classified: ReadonlySet<string | null>,
@@ -162,7 +162,7 @@ function unclassified(
   return count > 0 ? [...named, { kind: 'other', key: null, f: null, count, explanation }] : named;
 }
 
-/** A missing or damaged log has no events. The reports of the run say so. */
+/** Returns no events for a missing or damaged cluster log; the run's reports show that error. */
 async function readEvents(clusterLog: string): Promise<readonly ClusterEvent[]> {
   try {
     return parseClusterLog(clusterLog, await textAt(clusterLog));

@@ -26,7 +26,7 @@ export function checkCollection(
 
   const finalReads = conclusiveReads(operations, evidence);
   const survivors = new Set(finalReads.flatMap((read) => [...elementsOf(read)]));
-  // The elements that never come back. The search for further violations ignores them.
+  // The elements that no later read returns. The search for further violations ignores them.
   const gone = new Set<string>();
   const [finalRead] = finalReads;
   for (const [element, add] of adds) {

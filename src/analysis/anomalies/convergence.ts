@@ -6,9 +6,9 @@ import type { KeyEvidence } from './violation.ts';
 export const FINAL_READ_ROUNDS_MIN = 5;
 
 /**
- * The final reads of a key, if a write that all of them miss is lost; otherwise none. Where the
- * target admits stale reads, a final read may itself be stale. It counts only if the run repeated it
- * while it waited for the nodes to converge.
+ * Returns the final reads of a key if they can prove a lost write, and otherwise none. If the
+ * target allows stale reads, a final read may itself be stale, so it counts only if the run
+ * repeated it while waiting for the nodes to converge.
  */
 export function conclusiveReads(
   operations: readonly Operation[],
@@ -20,7 +20,7 @@ export function conclusiveReads(
   return isRepeated || !evidence.hasWeakReads ? reads : [];
 }
 
-/** Whether it is proven that no order of the mutations leads to the result of any of these reads. */
+/** Whether the checker proves that no order of the mutations explains any of the reads. */
 export async function allMissWrites(
   reads: readonly Operation[],
   mutations: readonly Operation[],

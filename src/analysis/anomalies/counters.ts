@@ -23,7 +23,7 @@ export function checkCounter(
   const completed = operations.filter(({ outcome }) => outcome === 'ok');
   const [started, attempted] = [countStarted(increments), countStarted(attempts)];
   const isTooHigh = (each: Operation): boolean => countOf(each) > attempted(each.return);
-  // An increment that was applied twice raises every later sum. An invented value stands alone.
+  // An increment that was applied twice raises every later sum; a corrupt value affects only one.
   const isRaised =
     completed.filter((each) => !isRead(each) && isTooHigh(each)).length > 1 ||
     (completed.length > 1 && completed.slice(-2).every(isTooHigh));
@@ -65,7 +65,7 @@ export function checkCounter(
       evidence.add(kind, operation, () => `missed ${evidence.describe(missed)}`);
     }
   }
-  // A lost or extra increment shifts every later sum, so a search could not tell more.
+  // A lost or extra increment shifts every later sum, so a search would find nothing new.
   const isShifted = (['lost-update', 'duplicate', 'failed-write-visible'] as const).some((kind) =>
     evidence.has(kind),
   );
@@ -77,7 +77,7 @@ export function checkCounter(
   });
 }
 
-/** @returns a function from a position to the number of the operations that began before it */
+/** Returns a function that counts the operations invoked before a given history position. */
 function countStarted(operations: readonly Operation[]): (position: number) => number {
   const numbered = operations.map(({ invoke }, i) => ({ invoke, count: i + 1 }));
   const latest = new RunningMaximum(

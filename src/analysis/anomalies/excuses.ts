@@ -5,18 +5,18 @@ import type { AppliedExpectations, Expectation } from '../../results/expectation
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { Violation } from './violation.ts';
 
-/** A fault that was injected during the run. */
 export type InjectedFault = Pick<FaultName, 'kind' | 'shape'>;
 
-/** What decides whether an excuse applies to a violation. */
+/** The facts of a run that determine whether an excuse applies to a violation. */
 export interface ExcuseContext {
   readonly verdict: Pick<JudgeVerdict, 'failures' | 'transactions'> | undefined;
   readonly faults: readonly InjectedFault[];
 }
 
 /**
- * The further kinds that an excuse covers. A stale write that is overwritten before any read shows it
- * cannot be told from a lost one, and the update that follows a lost write acts on the old version.
+ * The additional anomaly kinds that an excuse covers. A missed write that is overwritten before any
+ * read observes it is indistinguishable from a lost write, and the update after a lost write acts
+ * on the old version.
  */
 const IMPLIED: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
   'stale-read': ['stale-or-lost'],
@@ -27,7 +27,7 @@ function allowsKind(allowed: readonly AnomalyKind[], kind: AnomalyKind): boolean
   return allowed.some((each) => each === kind || IMPLIED[each]?.includes(kind) === true);
 }
 
-/** @param wanted - kinds of fault such as `kill`, or with a shape, such as `kill:all` */
+/** Whether one of the `wanted` faults (`kill`, or with a shape, `kill:all`) was injected. */
 export function hasFault(
   wanted: readonly string[] | undefined,
   faults: readonly InjectedFault[],
@@ -38,7 +38,7 @@ export function hasFault(
   );
 }
 
-/** Whether an entry of `--expect` describes the violation. Its expiry is not considered. */
+/** Whether an `--expect` entry matches the violation, regardless of the entry's expiry date. */
 export function covers(
   entry: Expectation,
   violation: Violation,

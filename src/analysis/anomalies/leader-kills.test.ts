@@ -9,7 +9,7 @@ import { KeyEvidence } from './violation.ts';
 
 type Fault = readonly [kind: string, victim: string, fromSeconds: number, toSeconds: number];
 
-/** The fields of a cluster log that matter here. The node n1 leads. */
+/** Builds a minimal cluster log in which n1 is the leader. */
 function makeEvents(faults: readonly Fault[]): readonly ClusterEvent[] {
   const events = faults.flatMap(([kind, victim, from, to], fault) => [
     { type: 'inject', time: from * SECOND, fault, kind, victims: [victim] },
@@ -27,7 +27,7 @@ test.each<[string, boolean, ...Fault[]]>([
   ['after a healed partition and a kill', false, ['partition', 'n1', 1, 4], ['kill', 'n1', 7, 9]],
   ['after a kill during a partition', true, ['partition', 'n2', 1, 12], ['kill', 'n1', 7, 9]],
   ['after a kill and a pause', true, ['kill', 'n1', 1, 4], ['pause', 'n1', 7, 9]],
-])('an old leader can explain a stale read %s: %s', (_, isExcused, ...faults) => {
+])('a deposed leader can explain a stale read %s: %s', (_, isExcused, ...faults) => {
   const evidence = new KeyEvidence({
     model: defined(MODELS.get('register'), 'a built-in model'),
     key: 'k',

@@ -4,13 +4,16 @@ import type { ClusterEvent } from '../../results/cluster-log.ts';
 
 const KILLING: ReadonlySet<string> = new Set(['kill', 'power']);
 
-/** After a heal, a replaced leader may need this long to learn of its successor. */
+/** After a fault heals, a deposed leader may need this long to learn of its successor. */
 const STEP_DOWN_NS = 2 * SECOND;
 
 /** Whether a fault had killed the leader before the operation, and no other fault explains a second leader. */
 export type LeaderKillTest = (operation: Pick<Operation, 'invokeTime' | 'returnTime'>) => boolean;
 
-/** A leader that was killed serves no reads, so a weakness of replaced leaders cannot explain them. */
+/**
+ * A killed leader serves no reads, so a known weakness of deposed leaders cannot explain a stale
+ * read after the kill.
+ */
 export function makeLeaderKillTest(events: readonly ClusterEvent[]): LeaderKillTest {
   const faults: { injectedNs: number; endNs: number; killsLeader: boolean }[] = [];
   const healedNs = new Map<number, number>();

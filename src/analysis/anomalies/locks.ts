@@ -3,7 +3,7 @@ import { listOf } from '../../../checker/internal.ts';
 import { RunningMaximum } from './running-maximum.ts';
 import type { KeyEvidence } from './violation.ts';
 
-/** Any duration: the model `lease-lock` distinguishes only locks that expire from those that do not. */
+/** An arbitrary lease duration: `lease-lock` only distinguishes expiring from permanent locks. */
 const LEASE = 1;
 
 /** Finds the grants of a `lease-lock` that overlap another grant or repeat its fencing token. */
@@ -15,7 +15,7 @@ export function checkLock(
     ({ f, outcome, applied }) => f === 'acquire' && outcome === 'ok' && applied,
   );
   const endings = Map.groupBy(operations.filter(mayEndGrant), tokenOf);
-  /** The lock was certainly held from the completion of the grant until this position. */
+  /** Returns the history position until which the granted lock was certainly held. */
   const heldUntil = (grant: Operation): number => {
     if (grant.input !== null) return -1;
     const ending = endings.get(grant.output)?.find((each) => each.return > grant.invoke);
@@ -27,7 +27,7 @@ export function checkLock(
     const holder = longest.before(grant.return);
     const same = byToken.get(grant.output);
     byToken.set(grant.output, grant);
-    // The holder rules out every later order, and the earlier one must be impossible too.
+    // Two grants overlap only if neither can be ordered before the other.
     if (holder && heldUntil(holder) > grant.return && isHeldBeyond(grant, holder, heldUntil)) {
       evidence.add('two-holders', grant, () => `overlaps ${evidence.describe(holder)}`);
     } else if (same !== undefined) {

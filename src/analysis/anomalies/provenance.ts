@@ -3,15 +3,15 @@ import { canonicalJson, listOf } from '../../../checker/internal.ts';
 import { isRead, weaken } from './relaxation.ts';
 import type { KeyEvidence, Rule } from './violation.ts';
 
-/** The values that the operations of a model write and observe, in a comparable form. */
+/** Extracts the values that a model's operations write and observe, in a comparable form. */
 export interface ValueFlow {
-  /** The values that the operation writes if it takes effect. */
+  /** Returns the values that the operation writes if it takes effect. */
   readonly writes: (operation: Operation) => readonly Json[];
-  /** The values that a completed operation found. An absent key has none. */
+  /** Returns the values that a completed operation observed; none for an absent key. */
   readonly observes: (operation: Operation, writers: Writers) => readonly Json[];
 }
 
-/** For each value in canonical form: the position of the first invocation that writes it. */
+/** Maps each value, as canonical JSON, to the position of the first invocation that writes it. */
 export type Writers = ReadonlyMap<string, number>;
 
 /** The elements of sets, lists and queues. */
@@ -49,7 +49,7 @@ function pairsOf(steps: Json, words: readonly Json[]): readonly Json[] {
     .map((step) => step.slice(1));
 }
 
-/** The longest chunk that is looked for. The workloads write far shorter ones. */
+/** The maximum length of an appended chunk. The workloads write far shorter chunks. */
 const CHUNK_LENGTH_MAX = 64;
 
 /** Splits a string into written chunks; returns it unsplit if there is no such split. */
@@ -66,7 +66,7 @@ function splitChunks(text: string, writers: Writers): readonly string[] {
   return splits.get(text.length) ?? [text];
 }
 
-/** Finds observed values that no operation had written, or only one that failed. */
+/** Finds observed values that were never written, or written only by a failed operation. */
 export function checkProvenance(flow: ValueFlow): Rule {
   return (operations, evidence) => {
     const applied = operations.filter((each) => each.applied);
@@ -94,17 +94,17 @@ export const checkChunks: Rule = (operations, evidence) => {
   return operations.flatMap((operation) => {
     const chunks = operation.outcome === 'ok' ? REGISTER_VALUES.observes(operation, writers) : [];
     if (new Set(chunks).size === chunks.length) return [operation];
-    evidence.add('duplicate', operation, () => 'found a write that was applied twice');
+    evidence.add('duplicate', operation, () => 'observed a write that was applied twice');
     return isRead(operation) ? [] : [weaken(operation)];
   });
 };
 
 export function reportInvented(observer: Operation, evidence: KeyEvidence): void {
-  evidence.add('value-never-written', observer, () => 'found a value that nobody had written');
+  evidence.add('value-never-written', observer, () => 'observed a value that was never written');
 }
 
 export function reportFailedWrite(observer: Operation, evidence: KeyEvidence): void {
-  evidence.add('failed-write-visible', observer, () => 'found the effect of a write that failed');
+  evidence.add('failed-write-visible', observer, () => 'observed the effect of a failed write');
 }
 
 function indexWriters(operations: readonly Operation[], flow: ValueFlow): Writers {

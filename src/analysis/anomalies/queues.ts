@@ -37,7 +37,7 @@ export function checkQueue(
   return checkEmptyDequeues(rest, deliveries, evidence);
 }
 
-/** A dequeue that finds nothing only reads. It is stale if it missed an element that was delivered later. */
+/** Finds stale empty dequeues: those that missed an element that was delivered later. */
 function checkEmptyDequeues(
   operations: readonly Operation[],
   deliveries: ReadonlyMap<string, readonly Operation[]>,

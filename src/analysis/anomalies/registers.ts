@@ -8,7 +8,7 @@ import type { KeyEvidence } from './violation.ts';
 interface Write {
   readonly operation: Operation;
   readonly value: string;
-  /** The operations that found this write. Empty if another write has the same value. */
+  /** The operations that observed this write. Empty if another write has the same value. */
   readonly observers: readonly Operation[];
   /** The position by which the write had certainly taken effect; Infinity if it may never have. */
   readonly appliedBy: number;
@@ -16,11 +16,13 @@ interface Write {
   readonly lastSeen: number;
 }
 
-/** An operation that found a value. Every write that began after `appliedBy` replaced that value. */
+/**
+ * An operation that observed a value. Every write invoked after `appliedBy` replaced that value.
+ */
 interface Observation {
   readonly operation: Operation;
   readonly appliedBy: number;
-  /** The same, but without the evidence of other reads where an acknowledgment exists. */
+  /** Like `appliedBy`, but for an acknowledged write, its completion, regardless of other reads. */
   readonly completedBy: number;
 }
 
@@ -42,7 +44,9 @@ export function dropConditions(
   });
 }
 
-/** Finds the operations on a register that missed a write, and decides what became of the write. */
+/**
+ * Finds register operations that missed a write, and classifies the write as stale, lost or undone.
+ */
 export function checkRegister(
   operations: readonly Operation[],
   evidence: KeyEvidence,
@@ -63,7 +67,7 @@ export function checkRegister(
       for (const read of missed.observers.filter((each) => !dirtyReads.has(each))) {
         dirtyReads.add(read);
         const by = evidence.describe(operation);
-        evidence.add('dirty-read', read, () => `found an unacknowledged write that ${by} missed`);
+        evidence.add('dirty-read', read, () => `observed an unacknowledged write that ${by} missed`);
       }
     } else if (!isRead(operation)) evidence.add('lost-update', operation, predicate);
     else {

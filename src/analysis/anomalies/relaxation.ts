@@ -11,19 +11,21 @@ export interface SearchLimits {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** One hard search must leave time for the other keys. */
+/** Each search has a time limit so that one hard key leaves time for the others. */
 const SEARCH_NS_MIN = 5 * SECOND;
 const SEARCH_NS_PER_OPERATION = MILLISECOND / 10;
 const SLICE_NS = 20 * MILLISECOND;
 
 const READS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
 
-/** Whether a read mode governs the operation. A compare-and-set that fails is not a read. */
+/** Whether the operation is read-only. A failed compare-and-set does not count as a read. */
 export function isRead({ f, input }: Pick<Operation, 'f' | 'input'>): boolean {
   return f === 'txn' ? listOf(input).every((step) => listOf(step)[0] === 'read') : READS.has(f);
 }
 
-/** The same operation with an unknown outcome: it may take effect at any later time, or never. */
+/**
+ * Returns the operation with an unknown outcome: it may take effect at any later time, or never.
+ */
 export function weaken(operation: Operation): Operation {
   const unknown = { outcome: 'info', output: null, applied: true } as const;
   return { ...operation, ...unknown, return: Infinity, returnTime: Infinity };
@@ -38,9 +40,8 @@ export function allowStaleReads(operations: readonly Operation[]): readonly Oper
 }
 
 /**
- * Decides a history whose positions were changed or may be equal. Equal positions are concurrent.
- *
- * @returns undefined if the limits ended the search
+ * Checks a history whose positions may have been edited; equal positions count as concurrent.
+ * Returns undefined if the search reached a limit.
  */
 export async function isLinearizable(
   operations: readonly Operation[],

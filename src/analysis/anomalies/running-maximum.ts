@@ -1,4 +1,4 @@
-/** Finds the item of the highest rank among those that were known before a position in the history. */
+/** Finds the highest-ranked item among all items before a given history position. */
 export class RunningMaximum<T> {
   readonly #positions: number[] = [];
   readonly #items: T[] = [];

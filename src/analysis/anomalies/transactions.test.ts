@@ -56,7 +56,7 @@ test('the anomalies that lost transactions cause count as lost writes', () => {
   ]);
 });
 
-test('a loss hides no unrelated anomaly', () => {
+test('a lost write does not hide unrelated transaction anomalies', () => {
   const steps = [
     ...FAILOVER,
     ...WRITE_SKEW,
@@ -71,7 +71,7 @@ test('a loss hides no unrelated anomaly', () => {
   ]);
 });
 
-test('one weak final read that misses the last append proves no loss', () => {
+test('a single weak final read that misses the last append does not prove a lost write', () => {
   const steps = [txn(append(1)), txn(append(2)), 'final' as const, txn(read([1]))];
   expect(kindsOf('strict-serializable', steps, true)).toEqual(['1 stale-or-lost']);
   expect(kindsOf('strict-serializable', steps)).toEqual(['1 lost-write']);
@@ -95,6 +95,6 @@ test.each<[string, readonly Step[]]>([
       txn(read([]), read([1], 'y')),
     ],
   ],
-])('the anomaly of the checker maps to %s', (kind, steps) => {
+])('the corresponding isolation anomaly is classified as %s', (kind, steps) => {
   expect(kindsOf('snapshot-isolation', steps)).toEqual([`1 ${kind}`]);
 });

@@ -15,7 +15,7 @@ import { anomalySentence, forbiddenAnomalies } from '../../results/run-isolation
 import type { SearchLimits } from './relaxation.ts';
 import type { Violation } from './violation.ts';
 
-/** By the names of Adya and Elle. */
+/** Maps the anomaly names of Adya and Elle to Gong's anomaly kinds. */
 const KINDS: ReadonlyMap<string, AnomalyKind> = new Map([
   ['unwritten-element', 'value-never-written'],
   ['unwritten-balance', 'value-never-written'],
@@ -36,7 +36,7 @@ const KINDS: ReadonlyMap<string, AnomalyKind> = new Map([
   ]),
 ]);
 
-/** A lost transaction cannot cause these kinds. */
+/** The anomaly kinds that a lost transaction cannot cause. */
 const INDEPENDENT_OF_LOSS: ReadonlySet<AnomalyKind> = new Set([
   'value-never-written',
   'duplicate',
@@ -47,7 +47,9 @@ export function kindOfIsolationAnomaly({ name }: Pick<ReportedAnomaly, 'name'>):
   return KINDS.get(name) ?? 'other';
 }
 
-/** The anomalies that break the level of a run. All cycles of one name count as one violation. */
+/**
+ * Returns the anomalies that violate the run's isolation level. All cycles of one name count once.
+ */
 export function classifyIsolation(result: IsolationResult): readonly Violation[] {
   return forbiddenAnomalies(result).map((anomaly) => ({
     kind: kindOfIsolationAnomaly(anomaly),
@@ -108,7 +110,7 @@ function valuesOf(value: Json | undefined = null): readonly string[] {
   return Array.isArray(value) ? listOf(value).map(canonicalJson) : [canonicalJson(value)];
 }
 
-/** @returns the acknowledged writes that are lost, and `KEY VALUE` of every write that did not survive */
+/** Returns the lost acknowledged writes, and `KEY VALUE` for every write that did not survive. */
 function findLostWrites(
   columns: Columns,
   { finalReadsNs, hasWeakReads }: FinalReadOptions,
@@ -137,11 +139,11 @@ function findLostWrites(
     if (final === undefined) return [];
     const shown = own.filter(({ value }) => final.values.has(value));
     const others = own.filter(({ value }) => !final.values.has(value));
-    // The final reads of transactions are not repeated, so a single weak one may be stale.
+    // Final reads of transactions are not repeated, so a single weak read may just be stale.
     const isConclusive = !hasWeakReads || final.nodes.size > 1;
     if (hasLists) {
       const newest = shown.reduce((max, { invoke }) => Math.max(max, invoke), -1);
-      // A list that has a later append but lacks this one is not merely old.
+      // A list that contains a later append but not this append cannot be merely stale.
       return others.filter((write) => isConclusive || write.return < newest);
     }
     const appliedBy = shown.reduce((max, write) => Math.max(max, write.return), -1);
@@ -155,10 +157,8 @@ function findLostWrites(
 }
 
 /**
- * Checks the history in which every transaction that wrote or read one of these values has an unknown
- * outcome.
- *
- * @returns undefined if the check did not finish
+ * Rechecks the history with an unknown outcome for every transaction that wrote or read a value in
+ * `gone`. Returns undefined if the check did not finish.
  */
 function checkWithout(
   gone: ReadonlySet<string>,

@@ -2,15 +2,15 @@ import type { Model, Operation } from '../../../checker/index.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import type { LeaderKillTest } from './leader-kills.ts';
 
-/** The violations of one kind that one function observed on one key. */
+/** The violations of one kind that one operation type (`f`) observed on one key. */
 export interface Violation {
   readonly kind: AnomalyKind;
-  /** Null: the violation concerns no single key, or its key is unknown. */
+  /** Null if the violation concerns no single key or the key is unknown. */
   readonly key: string | null;
   /** The function of the operations that observed the violation; null if it is unknown. */
   readonly f: string | null;
   readonly count: number;
-  /** Describes the first one. */
+  /** A description of the first of the violations. */
   readonly explanation: string;
   /** Present if the violations were observed after a fault had killed the leader. */
   readonly followsLeaderKill?: true;
@@ -28,7 +28,7 @@ export class KeyEvidence {
   readonly #followsLeaderKill: LeaderKillTest | undefined;
   readonly #violations = new Map<string, Violation>();
 
-  /** @param options.finalReadsNs - when the final reads began; Infinity if the run had none */
+  /** @param options.finalReadsNs - the start of the final reads; Infinity if the run had none */
   constructor(
     options: Pick<KeyEvidence, 'model' | 'key' | 'failed' | 'hasWeakReads'> & {
       readonly finalReadsNs: number;
@@ -47,7 +47,7 @@ export class KeyEvidence {
     return [...this.#violations.values()];
   }
 
-  /** Empty evidence for the same key, in which every final read counts as current. */
+  /** Returns empty evidence for the same key, in which no final read is assumed to be stale. */
   withStrongReads(): KeyEvidence {
     const { model, key, failed } = this;
     return new KeyEvidence({
@@ -71,7 +71,7 @@ export class KeyEvidence {
     return `${this.model.describe(operation)} (line ${operation.id + 1})`;
   }
 
-  /** Counts violations that `observer` shows. `predicate` completes a sentence about it. */
+  /** Records violations shown by the operation `observer`; `predicate` describes what it did. */
   add(kind: AnomalyKind, observer: Operation, predicate: () => string, count: number = 1): void {
     const explain = (): string => `${this.describe(observer)} ${predicate()}`;
     this.#count(kind, observer.f, explain, count, this.#followsLeaderKill?.(observer));
@@ -104,9 +104,8 @@ export class KeyEvidence {
 }
 
 /**
- * Counts the violations that single operations prove.
- *
- * @returns the history without these violations, for the search for further ones
+ * A classification rule. It records the violations that single operations prove and returns the
+ * history without them, for the search for further violations.
  */
 export type Rule = (
   operations: readonly Operation[],

@@ -9,40 +9,40 @@ import type { Archived } from './find-history.ts';
 import { archiveKind, notRead } from './packed.ts';
 import { reportOf } from './run-names.ts';
 
-/** A file in an archive. Its bytes can be read until the next one is asked for. */
+/** A file in an archive. Its content is readable only until the next file is requested. */
 export interface ArchivedFile {
-  /** Normal, with `/`. */
+  /** The normalized path, with `/` as the separator. */
   readonly name: string;
-  /** Checksum of its bytes. Undefined when the archive has none. */
+  /** The CRC-32 of the content, if the archive format stores one. */
   readonly crc: number | undefined;
-  /** For a link: the path that it points to, from the root of the archive. */
+  /** The target of a symbolic link, relative to the root of the archive. */
   readonly link?: string;
   read(): AsyncIterable<Uint8Array>;
 }
 
-/** Histories are smaller than this, even with the logs and data of nodes beside them. */
+/** The limit on unpacked size. It is large enough for a history with node logs and data. */
 const UNPACKED_BYTES_MAX = 8 * 2 ** 30;
 /**
- * Larger ratios mean a zip bomb: text shrinks to a hundredth at best. Files full of zeros shrink
- * more, so the first GiB is allowed at any ratio.
+ * A higher compression ratio indicates a zip bomb: text compresses at most 100:1. Files of zeros
+ * compress better, so the first GiB is allowed at any ratio.
  */
 const RATIO_MAX = 500;
 const ZEROS_MAX = 2 ** 30;
 const FILES_MAX = 200_000;
-const UNPACK = 'unpack it, and pass the history that was in it';
+const UNPACK = 'extract the archive and pass the history file';
 
 /**
- * All files of an archive, one after the other; nothing is written anywhere.
+ * Streams the files of an archive without writing to disk.
  *
- * @throws UserError GONG-E274: damaged, encrypted, too large, or with names that lead out of it
+ * @throws UserError GONG-E274 if the archive is damaged, encrypted, too large or has unsafe paths
  */
 export async function* archivedFiles(archive: string): AsyncGenerator<ArchivedFile, void, void> {
   let count = 0;
   const files = (await isZip(archive)) ? zipFiles(archive) : tarFiles(archive);
   for await (const file of told(archive, files)) {
     if (++count > FILES_MAX) {
-      throw notRead(`${archive} holds more than ${FILES_MAX} files`, {
-        why: 'so many are not looked through',
+      throw notRead(`${archive} contains more than ${FILES_MAX} files`, {
+        why: 'Gong does not search archives with that many files',
         fix: UNPACK,
       });
     }
@@ -50,24 +50,21 @@ export async function* archivedFiles(archive: string): AsyncGenerator<ArchivedFi
   }
 }
 
-/**
- * Passes the parts on, and turns errors of the unpacking libraries into errors that a user can act
- * on.
- */
+/** Forwards the items and converts errors of the archive libraries into user errors. */
 async function* told<T>(archive: string, parts: AsyncIterable<T>): AsyncGenerator<T, void, void> {
   try {
     yield* parts;
   } catch (cause) {
     if (cause instanceof UserError || (cause instanceof Error && 'syscall' in cause)) throw cause;
-    throw notRead(`${archive} is damaged, or no whole archive`, {
-      why: cause instanceof Error ? cause.message : String(cause),
-      fix: 'copy it again from where it came',
+    throw notRead(`${archive} is damaged or truncated`, {
+      why: errorMessage(cause),
+      fix: 'download or copy the archive again',
       cause,
     });
   }
 }
 
-/** The bytes of a file. For a report of etcd's robustness tests: the files of all clients, joined. */
+/** Streams one archived file or, for an etcd robustness report, the files of all its clients. */
 export async function* readArchived({
   archive,
   inner,
@@ -80,9 +77,9 @@ export async function* readArchived({
     if (file.name === inner) return;
   }
   if (isThere) return;
-  throw notRead(`${archive} holds no ${inner}`, {
-    why: 'it is no file of the archive',
-    fix: `pass ${archive} alone: it names its histories`,
+  throw notRead(`${archive} does not contain ${inner}`, {
+    why: 'the archive has no file with that path',
+    fix: `pass ${archive} alone to list the histories in it`,
   });
 }
 
@@ -91,22 +88,22 @@ async function isZip(archive: string): Promise<boolean> {
   return archiveKind(await headOf(source)) === 'zip';
 }
 
-/** @throws UserError GONG-E274 */
+/** Normalizes the path of an entry. Throws GONG-E274 if the path leaves the archive. */
 function nameOf(archive: string, name: string): string {
   if (name.split('/').includes('..')) {
-    throw notRead(`${archive} holds a file called ${name}`, {
-      why: 'that leads out of the archive: whoever unpacks it may overwrite something else',
-      fix: 'ask whoever made it for one without such names',
+    throw notRead(`${archive} contains the unsafe path ${name}`, {
+      why: 'the path leads out of the archive, so extracting it could overwrite other files',
+      fix: 'recreate the archive without ".." in its paths',
     });
   }
   return posix.normalize(name).replace(/^\/+/, '');
 }
 
-/** @throws UserError GONG-E274 where a small archive unpacks to far more than it may hold */
+/** Throws GONG-E274 if the unpacked size or the compression ratio exceeds its limit. */
 function requireSize(archive: string, unpacked: number, packed: number): void {
   if (unpacked <= Math.min(UNPACKED_BYTES_MAX, ZEROS_MAX + RATIO_MAX * packed)) return;
-  throw notRead(`${archive} holds more than ${formatSize(unpacked - 1)}`, {
-    why: `so much is not unpacked, here from ${formatSize(packed)}`,
+  throw notRead(`${archive} unpacks to more than ${formatSize(unpacked - 1)}`, {
+    why: `this exceeds the size limit for ${formatSize(packed)} of compressed data`,
     fix: UNPACK,
   });
 }
@@ -128,13 +125,13 @@ async function* zipFiles(archive: string): AsyncGenerator<ArchivedFile, void, vo
         async *read() {
           if (entry.isEncrypted()) {
             throw notRead(`${archive} is encrypted`, {
-              why: 'Gong asks for no password',
+              why: 'Gong cannot read password-protected archives',
               fix: UNPACK,
             });
           }
           if (!entry.canDecodeFileData()) {
-            throw notRead(`${archive} holds ${name} in a form that Gong does not unpack`, {
-              why: `its compression is number ${entry.compressionMethod}, expected 8 (deflate)`,
+            throw notRead(`${name} in ${archive} uses an unsupported compression method`, {
+              why: `its compression method is ${entry.compressionMethod}, expected 8 (deflate)`,
               fix: UNPACK,
             });
           }
@@ -144,7 +141,7 @@ async function* zipFiles(archive: string): AsyncGenerator<ArchivedFile, void, vo
             crc = crc32(piece as Buffer, crc);
             yield piece as Buffer;
           }
-          if (crc !== entry.crc32) throw new Error(`${name} has changed since it was packed`);
+          if (crc !== entry.crc32) throw new Error(`the checksum of ${name} does not match`);
         },
       };
     }
@@ -169,7 +166,7 @@ async function* tarFiles(archive: string): AsyncGenerator<ArchivedFile, void, vo
       const pieces = entry[Symbol.asyncIterator]() as AsyncIterator<Uint8Array, void>;
       const name = nameOf(archive, given);
       const read = async function* (): AsyncGenerator<Uint8Array, void, void> {
-        // No `for await` here: leaving such a loop early would close the whole archive.
+        // `for await` is avoided because leaving such a loop early would close the whole archive.
         for (;;) {
           const { done, value } = await pieces.next();
           if (done === true) return;
@@ -181,7 +178,7 @@ async function* tarFiles(archive: string): AsyncGenerator<ArchivedFile, void, vo
       } else if (type === 'file' || type === 'contiguous-file') {
         yield { name, crc: undefined, read };
       }
-      // The archive gives its next entry only after all bytes of this one were read.
+      // The archive yields its next entry only after the current entry has been read completely.
       for await (const _ of read());
     }
     await fed;

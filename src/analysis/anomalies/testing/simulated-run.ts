@@ -28,7 +28,7 @@ import { classifyKeys } from '../classify.ts';
 import { isRead, type SearchLimits } from '../relaxation.ts';
 import type { Violation } from '../violation.ts';
 
-/** The flaws of the store. Rates are probabilities per operation. */
+/** The bugs of the simulated store. Rates are probabilities per operation. */
 export interface Flaws {
   /** A read, even a final one, returns an earlier state. */
   readonly staleRate?: number;
@@ -38,22 +38,22 @@ export interface Flaws {
   readonly drops?: { readonly fromNs: number; readonly untilNs: number };
   /** Whether the store drops the writes although the run has no fault. */
   readonly dropsWithoutFault?: boolean;
-  /** Reads return the state of this long ago. */
+  /** The replication lag: reads return the state from this long ago. */
   readonly lagNs?: number;
   /** The additional latency of a final read. */
   readonly finalReadNs?: number;
-  /** The read with this number returns a value that nobody wrote. */
+  /** The sequence number of the read that returns a never-written value. */
   readonly inventsAt?: number;
 }
 
 export interface SimulatedRun {
   readonly events: readonly HistoryEvent[];
   readonly finalReadsNs: number;
-  /** How many final reads the workload itself has asked of all nodes. */
+  /** The number of final reads that the workload requested, summed over all nodes. */
   readonly plannedReads: number;
   /** The acknowledged mutations that the store dropped. */
   readonly dropped: readonly Invocation[];
-  /** The keys that the judge was told are finished. */
+  /** The keys that were reported to the checker as finished. */
   readonly released: readonly string[];
 }
 
@@ -140,7 +140,7 @@ export async function simulateRun(options: {
   return { events, finalReadsNs, plannedReads, dropped: store.dropped, released };
 }
 
-/** Checks a history, and classifies it with a verdict that names none of its invalid keys. */
+/** Checks a history and classifies its violations, using a verdict that lists no invalid key. */
 export async function classifyEvents(
   model: string,
   events: readonly HistoryEvent[],
@@ -168,14 +168,16 @@ function modelNamed(name: string): Model {
   return defined(MODELS.get(name), 'a built-in model');
 }
 
-/** Keeps every state of every key, and lets the model compute the next one. */
+/**
+ * A simulated store that retains every version of each key and uses the model to apply operations.
+ */
 class Store {
   readonly dropped: Invocation[] = [];
   readonly #model: Model;
   readonly #flaws: Flaws;
   readonly #random: Random;
   readonly #states = new Map<string | undefined, Json[]>();
-  /** When each state after the initial one was written. */
+  /** The write time of each version after the initial state. */
   readonly #times = new Map<string | undefined, number[]>();
   #reads = 0;
 

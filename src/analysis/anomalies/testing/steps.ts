@@ -11,7 +11,7 @@ export interface Step {
   readonly node?: string;
 }
 
-/** The events of a sequential history. The final reads begin at the marker `final`. */
+/** Builds the events of a sequential history. The final reads begin at the marker `final`. */
 export function toEvents(steps: readonly (Step | 'final')[]): {
   readonly events: readonly HistoryEvent[];
   readonly finalReadsNs: number;
