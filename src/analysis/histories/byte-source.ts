@@ -5,34 +5,27 @@ import { promisify } from 'node:util';
 import { UserError } from '../../lib/user-error.ts';
 import { MAGIC_BYTES, unpackerOf } from './packed.ts';
 
-/**
- * The format is recognized by the first bytes of a file. So many are needed because logs begin with
- * other lines.
- */
+/** The number of leading bytes used to detect the format. Logs may start with unrelated lines. */
 export const HEAD_BYTES: number = 1 << 16;
 
 /**
- * Reading so much takes a few ms. Smaller chunks cost time between reads, larger ones block the
- * event loop.
+ * A read of this size takes a few ms. Smaller chunks add overhead; larger ones block the event
+ * loop.
  */
 const CHUNK_BYTES = 2 << 20;
 
-/** Bytes of a file, a pipe or an archive, already decompressed. */
+/** A stream of decompressed bytes from a file, a pipe or an archive. */
 export interface Source extends AsyncDisposable {
-  /** Size of the file as it is stored, compressed or not. Undefined when it is not known. */
+  /** The stored size of the file in bytes (before decompression), if known. */
   readonly size: number | undefined;
-  /** How many of these bytes were read so far. */
+  /** The number of stored bytes read so far. */
   readonly position: number;
   readonly isCompressed: boolean;
-  /** The next piece; empty at the end. The next call may overwrite its memory. */
+  /** Returns the next chunk, or an empty one at the end. The next call may reuse the buffer. */
   next(): Promise<Uint8Array>;
 }
 
-/**
- * Opens a file or a named pipe. Files of gzip and Zstandard are decompressed on the way.
- *
- * @throws an error of the system
- */
+/** Opens a file or named pipe, decompressing gzip and Zstandard. Throws system errors. */
 export async function openFile(path: string): Promise<Source> {
   if (statSync(path).isFIFO()) return openFifo(path);
   const file = await open(path);
@@ -53,19 +46,23 @@ export async function openFile(path: string): Promise<Source> {
   return streamSource(file.createReadStream({ start: size === undefined ? undefined : 0 }), size);
 }
 
-/** A socket waits in the event loop. A file read would wait in a thread, and keep the process from ending. */
+/**
+ * Reads a FIFO through a socket, because a blocked file read would keep the process from exiting.
+ */
 async function openFifo(path: string): Promise<Source> {
   const { Socket } = await import('node:net');
   const fd = await promisify(openDescriptor)(path, 'r');
   return streamSource(new Socket({ fd, readable: true, writable: false }), undefined);
 }
 
-/** Like `openFile`, but later calls do not overwrite the memory of earlier pieces. */
+/** Like `openFile`, but every chunk has its own buffer. */
 export function openPieces(path: string): Promise<Source> {
   return streamSource(createReadStream(path), undefined);
 }
 
-/** A file that is not compressed. It reads the next piece while the caller works on this one. */
+/**
+ * An uncompressed file. The next chunk is prefetched while the caller processes the current one.
+ */
 class FileSource implements Source {
   readonly size: number;
   readonly isCompressed = false;
@@ -102,7 +99,7 @@ class FileSource implements Source {
   }
 }
 
-/** @param size - how many bytes the stream gives; undefined when that is not known */
+/** @param size - the length of the stream in bytes, if known */
 export async function streamSource(stream: Readable, size: number | undefined): Promise<Source> {
   const pieces = stream.iterator({ destroyOnReturn: false });
   let position = 0;
@@ -150,10 +147,7 @@ export async function streamSource(stream: Readable, size: number | undefined): 
   };
 }
 
-/**
- * The beginning of a source in one piece: at least `bytes` bytes, or all when there are fewer.
- * Pipes give small pieces, which are joined.
- */
+/** Reads at least `bytes` leading bytes of a source, or the entire source if it is shorter. */
 export async function headOf(
   source: Pick<Source, 'next'>,
   bytes: number = MAGIC_BYTES,
@@ -163,7 +157,7 @@ export async function headOf(
   const pieces: Uint8Array[] = [];
   let length = 0;
   while (head.length > 0) {
-    // Copy the piece: the source may overwrite its memory.
+    // Copy the chunk, because the source may reuse its buffer.
     pieces.push(new Uint8Array(head));
     length += head.length;
     if (length >= bytes) break;
@@ -172,7 +166,7 @@ export async function headOf(
   return Buffer.concat(pieces);
 }
 
-/** @returns a UserError GONG-E101 for errors of the system or of decompression; undefined for others */
+/** Converts a system or decompression error to GONG-E101. Returns undefined for other errors. */
 export function unreadable(path: string, cause: unknown): UserError | undefined {
   if (!(cause instanceof Error) || !('code' in cause)) return undefined;
   const isOfSystem = 'syscall' in cause;
@@ -182,10 +176,10 @@ export function unreadable(path: string, cause: unknown): UserError | undefined 
   return new UserError({
     kind: 'usage',
     code: 'GONG-E101',
-    what: isOfSystem ? `${path} cannot be read` : `${path} cannot be unpacked`,
+    what: isOfSystem ? `cannot read ${path}` : `cannot decompress ${path}`,
     why: cause.message,
     fix: isOfSystem
-      ? 'pass the path of a history, or of a directory with one'
+      ? 'pass the path of a history file or of a directory that contains one'
       : 'copy or compress the file again',
     cause,
   });

@@ -18,13 +18,13 @@ async function ordered(
   return all;
 }
 
-/** Puts the events of each process behind those of the others, and numbers them anew. */
+/** Concatenates the events of each process, as if from separate logs, and renumbers them. */
 function joined(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const logs = Map.groupBy(events, ({ process }) => process);
   return [...logs.values()].flat().map((event, index) => ({ ...event, index }));
 }
 
-test('joined logs are sorted by time, which restores the order of the original log', async () => {
+test('sorting concatenated logs by time restores the original event order', async () => {
   for (let seed = 0; seed < 20; seed++) {
     const options = { seed, model: 'register', operations: 20, processes: 3 } as const;
     const events = generateHistory(options).map((event, index) => ({ ...event, time: 10 * index }));
@@ -33,7 +33,7 @@ test('joined logs are sorted by time, which restores the order of the original l
   }
 });
 
-test('events with equal times stay in order for each process', async () => {
+test('events with equal timestamps keep their order within each process', async () => {
   const options = { seed: 1, model: 'register', operations: 30, processes: 3 } as const;
   const events = generateHistory(options).map((event, index) => ({
     ...event,

@@ -3,12 +3,10 @@ import type { EventsRead } from './events.ts';
 import type { Reading } from './read.ts';
 
 /**
- * Sorts events by time where the order of the lines is not the order in which they happened, as in
- * logs that were joined one after the other. `gong convert` needs this for output formats without
- * times, where only the order of the lines is left. Memory holds all events until the last one was
- * read.
+ * Sorts events by timestamp if the line order is not the real-time order, as in concatenated logs.
+ * `gong convert` needs this for output formats without timestamps. Buffers all events.
  *
- * @param order - `time` sorts always; undefined sorts only joined logs
+ * @param order - `time` always sorts; undefined sorts only concatenated logs
  */
 export async function* eventsByTime(
   events: AsyncGenerator<readonly HistoryEvent[], EventsRead, void>,
@@ -32,13 +30,13 @@ function areJoined(events: readonly HistoryEvent[]): boolean {
 }
 
 /**
- * At the same time, invocations come before completions, so that such operations count as
- * concurrent. Events of one process keep their order.
+ * Sorts events by timestamp. On a tie, invocations precede completions so that the operations count
+ * as concurrent. The events of one process keep their order.
  */
 function byTime(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
   const moments = Map.groupBy(events, ({ time }) => time);
   const ordered = [...moments].toSorted(([a], [b]) => a - b).flatMap(([, its]) => atOnce(its));
-  // A later line may have a time before that of the first line, from which times count.
+  // Times are relative to the first line, so an event on a later line may have a negative time.
   const origin = Math.min(0, ordered[0]?.time ?? 0);
   return ordered.map((event, index) => ({ ...event, index, time: event.time - origin }));
 }

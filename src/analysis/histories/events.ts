@@ -16,13 +16,13 @@ import { HEAD_BYTES, headOf } from './byte-source.ts';
 import { nilOf, notHistory, resolved, textOf, type Reading } from './read.ts';
 import { openSource, unreadable } from './source.ts';
 
-/** What is known only after the whole history was read. */
+/** The information that is available only after the complete history has been read. */
 export interface EventsRead {
-  /** Says in sentences what was left out, and how ambiguous input was read. */
+  /** Notes on skipped input and on how ambiguous input was interpreted. */
   readonly remarks: readonly string[];
 }
 
-/** Turns bytes of any format into events. It may return them later than it got their bytes. */
+/** Decodes the bytes of a history into events. A decoder may buffer events between calls. */
 interface Decoder {
   push(chunk: Uint8Array): readonly HistoryEvent[];
   end(): readonly HistoryEvent[];
@@ -30,9 +30,9 @@ interface Decoder {
 }
 
 /**
- * Streams the events of a history in any known format. Memory grows with the history only in two
- * cases: when operations are not in the order in which they happened, and when an operation whose
- * completion may change it never ends.
+ * Streams the events of a history in any supported format. Memory grows with the history only if
+ * operations are out of real-time order, or if an operation whose completion could still change it
+ * never completes.
  *
  * @throws UserError like `readHistory`
  */
@@ -44,7 +44,7 @@ export async function* historyEvents(
     await using source = await openSource(path);
     const head = await headOf(source, HEAD_BYTES);
     const text = textOf(head);
-    // For Elle a read of nil found its key absent.
+    // In Elle histories, a read of nil means that the key was absent.
     const isOfElle = hasElleWrites(text) && nilOf(path, text, reading) === 'unknown';
     const chosen: Reading = isOfElle ? { nil: 'absent', ...reading } : reading;
     const { format, options, afterwards } = resolved(path, text, chosen);
@@ -64,7 +64,7 @@ export async function* historyEvents(
   }
 }
 
-/** Checks that events pair up to operations, and drops the operations. */
+/** Returns a validator that checks that events pair up into operations, without storing them. */
 function matching(): Matching<undefined> {
   return new Matching({
     began: () => undefined,
@@ -105,8 +105,7 @@ class OwnEvents implements Decoder {
 }
 
 const SPLIT_CLIENTS =
-  'a client gets a new process number after an info, and where its operations overlap or touch in time; ' +
-  'check session guarantees on the original file';
+  'a client gets a new process number after an info event and wherever its operations overlap ' + 'or touch in time; check session guarantees on the original file';
 
 class ForeignEvents implements Decoder {
   readonly #path: string;

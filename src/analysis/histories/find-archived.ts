@@ -9,24 +9,23 @@ import { oneClientAlone, severalHistories, type Archived, type Found } from './f
 import { notRead } from './packed.ts';
 import { historiesAmong, historyAmong, mayBeHistory, reportOf, splitPath } from './run-names.ts';
 
-/** The first bytes of a file are enough to tell whether it is a history. */
+/** The number of leading bytes that are inspected to decide whether a file is a history. */
 const HEAD_BYTES = 1 << 16;
 
-/** What an archive holds. */
 interface Listing {
   readonly names: ReadonlySet<string>;
-  /** Checksums of files that may be histories. Copies have the same one. */
+  /** The checksums of candidate history files, used to detect copies. */
   readonly sums: ReadonlyMap<string, number>;
-  /** Files that begin with operations. */
+  /** The files whose first bytes parse as operations. */
   readonly readable: ReadonlySet<string>;
   readonly links: ReadonlyMap<string, string>;
 }
 
 /**
- * Finds the only history in an archive, or in a directory of the archive.
+ * Finds the single history in an archive, or in a directory of the archive.
  *
- * @throws UserError (`usage`): GONG-E272 there are several, GONG-E273 there is none, GONG-E274 it
- *   cannot be read, GONG-E110 the file of one client whose writes others have read
+ * @throws UserError GONG-E272 (several histories), GONG-E273 (none), GONG-E274 (unreadable archive)
+ *   or GONG-E110 (the file of one client of an etcd report)
  */
 export async function findArchived({ archive, inner }: Archived): Promise<Found> {
   const listing = await listed(archive);
@@ -48,7 +47,7 @@ export async function findArchived({ archive, inner }: Archived): Promise<Found>
     (name) => wanted === '.' || name.startsWith(`${wanted}/`),
   );
   if (wanted !== '.') {
-    // As for a directory on disk: a history right in it wins over those in folders below.
+    // As on disk, a history directly in the directory takes precedence over subdirectories.
     const own = historyAmong(
       names.filter((name) => splitPath(name)[0] === wanted).map((name) => splitPath(name)[1]),
     );
@@ -57,8 +56,8 @@ export async function findArchived({ archive, inner }: Archived): Promise<Found>
   const { runs, loose } = historiesAmong(names);
   const read = loose.filter((name) => listing.readable.has(name));
   const histories = withoutCopies([...runs, ...read], listing.sums);
-  // A single file that does not look like a history is returned all the same: its reader says what
-  // is wrong.
+  // A lone file is returned even if it does not look like a history, so that its reader reports
+  // why.
   const [first, ...others] = histories.length === 0 && loose.length === 1 ? loose : histories;
   if (first === undefined) throw noHistory(archive, wanted, [...listing.names]);
   if (others.length === 0) return found(first);
@@ -76,9 +75,9 @@ async function listed(archive: string): Promise<Listing> {
       continue;
     }
     if (names.has(file.name)) {
-      throw notRead(`${archive} holds ${file.name} twice`, {
-        why: 'nothing says which of them is meant',
-        fix: 'unpack it, and pass the history that was in it',
+      throw notRead(`${archive} contains ${file.name} twice`, {
+        why: 'the archive has two entries with the same path',
+        fix: 'extract the archive and pass the history file',
       });
     }
     names.add(file.name);
@@ -90,7 +89,7 @@ async function listed(archive: string): Promise<Listing> {
   return { names, sums, readable, links };
 }
 
-/** Reads the beginning of a file and the checksum of the whole. */
+/** Reads the first bytes of an archived file and determines the checksum of the entire file. */
 async function looked(
   file: ArchivedFile,
 ): Promise<{ readonly head: Uint8Array; readonly isWhole: boolean; readonly sum: number }> {
@@ -108,13 +107,13 @@ async function looked(
   return { head: Buffer.concat(pieces), isWhole, sum: file.crc ?? sum };
 }
 
-/** @param isWhole - true when `packed` is the whole file */
+/** @param isWhole - true if `packed` is the entire file rather than its first bytes */
 async function beginsWithOperations(packed: Uint8Array, isWhole: boolean): Promise<boolean> {
   const text = new PlainText();
   const bytes = Buffer.concat([text.push(await unpacked(packed)), text.end()]);
   const format = detectFormat(new TextDecoder().decode(bytes));
   if (format === undefined) return false;
-  // The last line of a whole file may be torn, too.
+  // Even a complete file may end in a torn line.
   return (isWhole && hasOperations(format, bytes, true)) || hasOperations(format, bytes, false);
 }
 
@@ -125,7 +124,7 @@ function hasOperations(format: FormatName, bytes: Uint8Array, isWhole: boolean):
   return reader.push(bytes) === undefined && reader.end(isWhole) === undefined && count > 0;
 }
 
-/** Decompresses the beginning of a file as far as possible. */
+/** Decompresses as much as possible of the first bytes of a file. */
 async function unpacked(head: Uint8Array): Promise<Uint8Array> {
   const pieces: Uint8Array[] = [];
   try {
@@ -134,8 +133,7 @@ async function unpacked(head: Uint8Array): Promise<Uint8Array> {
       pieces.push(piece);
     }
   } catch {
-    // Expected: the rest of the file is missing. If the file is damaged, reading all of it will
-    // report that.
+    // The input is truncated on purpose. Real damage is reported when the entire file is read.
   }
   return Buffer.concat(pieces);
 }
@@ -143,7 +141,7 @@ async function unpacked(head: Uint8Array): Promise<Uint8Array> {
 /** Follows links in a path, such as Jepsen's `store/latest`. */
 function linkedTo(name: string, links: ReadonlyMap<string, string>): string {
   let path = name;
-  // Limited, because links may form a circle.
+  // The number of hops is limited because links may form a cycle.
   for (let left = 8; left > 0; left--) {
     const link = [...links.keys()].find((its) => path === its || path.startsWith(`${its}/`));
     if (link === undefined) break;
@@ -152,7 +150,7 @@ function linkedTo(name: string, links: ReadonlyMap<string, string>): string {
   return path;
 }
 
-/** Many archives store links as copies of the files. Keeps the original and drops such copies. */
+/** Drops duplicate files, keeping the original. Many archivers store links as copies. */
 function withoutCopies(names: readonly string[], sums: ReadonlyMap<string, number>): string[] {
   const isLinked = (name: string): boolean => /(?:^|\/)(?:latest|current)\//.test(name);
   const seen = new Set<number>();
@@ -167,7 +165,7 @@ function withoutCopies(names: readonly string[], sums: ReadonlyMap<string, numbe
     });
 }
 
-/** An error names at most so many files. */
+/** The maximum number of files listed in an error message. */
 const NAMED_MAX = 5;
 const ARCHIVES = /\.(?:zip|7z|rar|tar|tgz|tar\.\w+)$/i;
 const SPREADSHEETS = /^(?:xl\/workbook\.\w+|content\.xml)$/;
@@ -180,30 +178,30 @@ function noHistory(archive: string, inner: string, names: readonly string[]): Us
   if (names.length === 0) {
     return error(
       `${archive} is an empty archive`,
-      'there is no file in it',
-      'pack the files again',
+      'the archive contains no files',
+      'create the archive again',
     );
   }
   if (!isThere) {
-    const why = `its files are ${listOf(names)}`;
+    const why = `the archive contains ${listOf(names)}`;
     return error(
-      `${archive} holds no ${inner}`,
+      `${archive} does not contain ${inner}`,
       why,
-      `pass ${archive} alone: it names its histories`,
+      `pass ${archive} alone to list the histories in it`,
     );
   }
   if (names.some((name) => SPREADSHEETS.test(name))) {
-    const why = 'it is the file of a spreadsheet, which Gong does not read';
-    return error(`${archive} is no history`, why, 'save the sheet as CSV (UTF-8), and pass that');
+    const why = 'the file is a spreadsheet, which Gong cannot read';
+    return error(`${archive} is not a history`, why, 'save the sheet as CSV (UTF-8) and pass the CSV file');
   }
   if (nested !== undefined) {
-    const why = `it holds an archive, ${nested}, and Gong looks into no archive in another one`;
-    return error(`no history in ${archive}`, why, 'unpack it, and pass the archive that was in it');
+    const why = `it contains the archive ${nested}, and Gong does not read nested archives`;
+    return error(`no history in ${archive}`, why, 'extract the outer archive and pass the inner one');
   }
   return error(
     `no history in ${archive}`,
-    `expected history.edn, history.jsonl or another file that begins with operations; found ${listOf(names)}`,
-    `name the file that is meant: '${archive}:${names[0] ?? ''}'; gong explain-format shows what is read`,
+    'expected history.edn, history.jsonl or another file that starts with operations; found ' + `${listOf(names)}`,
+    `name the history file, as in '${archive}:${names[0] ?? ''}'; gong explain-format lists ` + 'the supported formats',
   );
 }
 

@@ -28,7 +28,7 @@ function directoryOf(name: string, files: Packed): string {
   return path.join(root, name);
 }
 
-/** The files of a run that Jepsen stored. */
+/** The files of a Jepsen run directory. */
 const JEPSEN: Packed = {
   'history.edn': EDN,
   'history.txt': '0\t:invoke\t:write\t1\n',
@@ -59,7 +59,7 @@ function below(directory: string, files: Packed): Packed {
   );
 }
 
-describe('a directory', () => {
+describe('findHistory on a directory', () => {
   test.each([
     ['history.edn', JEPSEN],
     ['history.txt', { ...JEPSEN, 'history.edn': undefined }],
@@ -67,11 +67,11 @@ describe('a directory', () => {
     ['history.jsonl', GONG],
     ['history.edn.gz', { 'history.edn.gz': gzipSync(EDN) }],
     ['test.jepsen', { 'test.jepsen': 'JEPSEN\0' }],
-  ])('is judged by its %s', async (name, files) => {
+  ])('a run directory resolves to its %s', async (name, files) => {
     const there = Object.entries(files).filter(([, text]) => text !== undefined);
     const run = directoryOf(`run-${name}`, Object.fromEntries(there) as Packed);
     expect((await findHistory(run)).path).toBe(path.join(run, name));
-    // A directory that contains only this run is judged by it, too.
+    // A parent directory that contains only this run resolves to the same history.
     const outer = directoryOf(
       `outer-${name}`,
       below('test/2026', Object.fromEntries(there) as Packed),
@@ -80,20 +80,20 @@ describe('a directory', () => {
     expect((await findHistory(outer)).path).toBe(path.join(outer, 'test/2026', name));
   });
 
-  test('of a Gong run has a manifest', async () => {
+  test('a Gong run directory also yields its manifest', async () => {
     const run = directoryOf('own', GONG);
     expect((await findHistory(run)).manifest).toBe(path.join(run, 'manifest.json'));
-    // The history is missing. Whoever reads it later reports that.
+    // A missing history file is reported later, by the reader.
     const early = directoryOf('early', { 'manifest.json': '{}' });
     expect((await findHistory(early)).path).toBe(path.join(early, 'history.jsonl'));
   });
 
-  test("with several clients of etcd's robustness tests counts as one history", async () => {
+  test('an etcd robustness report with several clients is one history', async () => {
     const report = directoryOf('report', ETCD);
     expect(await findHistory(report)).toEqual({ path: report });
   });
 
-  test('with several runs is refused, and the error names them and the latest', async () => {
+  test('a directory with several runs is rejected with an error that lists them and suggests the latest', async () => {
     const store = directoryOf('store', { ...below('etcd/1', JEPSEN), ...below('etcd/2', JEPSEN) });
     symlinkSync('etcd/2', path.join(store, 'latest'));
     await expect(findHistory(store)).rejects.toMatchObject({
@@ -106,7 +106,7 @@ describe('a directory', () => {
     expect((await findHistory(latest)).path).toBe(path.join(latest, 'history.edn'));
   });
 
-  test('without a history is refused, and the error says what was expected', async () => {
+  test('a directory without a history is rejected with an error that lists the expected file names', async () => {
     const none = directoryOf('none', { 'notes.txt': 'hello', 'a/b.json': '{}' });
     await expect(findHistory(none)).rejects.toMatchObject({
       code: 'GONG-E273',
@@ -121,13 +121,13 @@ async function archivesOf(name: string, files: Packed): Promise<readonly string[
   return [
     fileOf(`${name}.zip`, zipOf(files)),
     fileOf(`${name}.tar`, tar),
-    // The name does not matter: this is a tar.gz file.
+    // The format is detected by content, not by name: this is a tar.gz file.
     fileOf(`${name}.attachment`, gzipSync(tar)),
     fileOf(`${name}.tar.zst`, zstdCompressSync(tar)),
   ];
 }
 
-describe('an archive', () => {
+describe('findHistory on an archive', () => {
   test.each<[string, string, Packed]>([
     ['a Jepsen run', 'store/1/history.edn', below('store/1', JEPSEN)],
     ['a Gong run', 'results/1/history.jsonl', below('results/1', GONG)],
@@ -145,7 +145,7 @@ describe('an archive', () => {
       { ...below('a/latest', JEPSEN), ...below('a/1', JEPSEN) },
     ],
     ['a single file in an unknown format', 'x.csv', { 'x.csv': 'when;what\n1;2\n' }],
-  ])('with %s is judged by the history inside', async (_, inner, files) => {
+  ])('an archive with %s resolves to the history inside', async (_, inner, files) => {
     for (const archive of await archivesOf('one', files)) {
       const { path: found } = await findHistory(archive);
       expect(found).toBe(`${archive}:${inner}`);
@@ -154,14 +154,14 @@ describe('an archive', () => {
     }
   });
 
-  test('with a Gong run has its manifest', async () => {
+  test('an archived Gong run also yields its manifest', async () => {
     for (const archive of await archivesOf('own', below('results/1', GONG))) {
       const { manifest = '' } = await findHistory(archive);
       expect(await textAt(manifest)).toBe(GONG['manifest.json']);
     }
   });
 
-  test("with a report of etcd's robustness tests has the operations of all clients", async () => {
+  test('an archived etcd robustness report yields the operations of all clients', async () => {
     for (const archive of await archivesOf('etcd', below('results/7', ETCD))) {
       const { path: found } = await findHistory(archive);
       expect(found).toBe(`${archive}:results/7`);
@@ -173,7 +173,7 @@ describe('an archive', () => {
     expect(await textAt((await findHistory(outermost)).path)).toBe(OPERATIONS + OPERATIONS);
   });
 
-  test('with several histories is refused, unless a path after a colon chooses one', async () => {
+  test('an archive with several histories is rejected unless ARCHIVE:PATH selects one', async () => {
     const files = { ...below('store/1', JEPSEN), 'store/2/history.edn': OTHER, 'x.jsonl': JSONL };
     for (const archive of await archivesOf('several', files)) {
       await expect(findHistory(archive)).rejects.toMatchObject({
@@ -191,7 +191,7 @@ describe('an archive', () => {
     }
   });
 
-  test('with links made by Jepsen can be searched through these links', async () => {
+  test("a path in an archive follows Jepsen's symbolic links", async () => {
     const links = { 'store/latest': 'etcd/2' };
     const files = { 'store/etcd/1/history.edn': EDN, 'store/etcd/2/history.edn': OTHER };
     const archive = fileOf('links.tar', await tarOf(files, links));
@@ -199,7 +199,7 @@ describe('an archive', () => {
     expect(found).toBe(`${archive}:store/etcd/2/history.edn`);
   });
 
-  test('with very many histories is refused, and the error names only a few', async () => {
+  test('the error for an archive with many histories lists only the first ten', async () => {
     const names = Array.from({ length: 30 }, (_, i) => [`${i}.edn`, EDN.replace('1', String(i))]);
     const archive = fileOf('many.zip', zipOf(Object.fromEntries(names) as Packed));
     const why = expect.stringMatching(/and 20 more$/);
@@ -210,21 +210,21 @@ describe('an archive', () => {
     ['nothing', {}, 'GONG-E273', /is an empty archive/],
     ['no history', { 'a.json': '{}', 'b.txt': 'x' }, 'GONG-E273', /no history in/],
     ['another archive', { 'a.tgz': 'x' }, 'GONG-E273', /no history in/],
-    ['a spreadsheet', { 'xl/workbook.xml': 'x' }, 'GONG-E273', /is no history/],
+    ['a spreadsheet', { 'xl/workbook.xml': 'x' }, 'GONG-E273', /not a history/],
     [
-      'file names that lead out of it',
+      'a path that leads outside the archive',
       { '../x.edn': EDN },
       'GONG-E274',
-      /holds a file called \.\.\/x\.edn/,
+      /\.\.\/x\.edn/,
     ],
-  ])('with %s is refused', async (_, files, code, message) => {
+  ])('an archive that contains %s is rejected', async (_, files, code, message) => {
     for (const archive of await archivesOf('refused', files)) {
       const refused = expect(findHistory(archive)).rejects;
       await refused.toMatchObject({ code, message: expect.stringMatching(message) });
     }
   });
 
-  test('that is encrypted or damaged is refused', async () => {
+  test('an encrypted or damaged archive is rejected', async () => {
     const files = { 'history.edn': EDN, 'other.txt': OTHER.repeat(1000) };
     const encrypted = findHistory(fileOf('encrypted.zip', zipOf(files, 1)));
     await expect(encrypted).rejects.toMatchObject({
@@ -232,7 +232,7 @@ describe('an archive', () => {
       message: expect.stringContaining('is encrypted'),
     });
     const [zip, tar] = [zipOf(files), await tarOf(files)];
-    // Change a checksum byte: in the directory at the end of the zip, and in the first tar header.
+    // Corrupt a checksum in the zip's central directory and in the first tar header.
     const [wrongZip, wrongTar] = [Buffer.from(zip), Buffer.from(tar)];
     wrongZip.writeUInt8(0, zip.lastIndexOf('PK\u0001\u0002') + 16);
     wrongTar.write('7', 149);
@@ -242,30 +242,30 @@ describe('an archive', () => {
     }
   });
 
-  test('that unpacks to far more than its size is refused', async () => {
+  test('a zip bomb is rejected', async () => {
     const zip = zipOf({ 'x.edn': EDN });
-    // Let the directory claim a size of four gigabytes.
+    // Make the central directory claim an uncompressed size of 4 GB.
     zip.writeUInt32LE(0xff_ff_ff_f0, zip.lastIndexOf('PK\u0001\u0002') + 24);
     await expect(findHistory(fileOf('bomb.zip', zip))).rejects.toMatchObject({
       code: 'GONG-E274',
-      message: expect.stringContaining('holds more than'),
+      message: expect.stringContaining('unpacks to'),
     });
   });
 
-  test('inside an archive is refused, whatever its name', async () => {
+  test('a nested archive is rejected even if it is named like a history', async () => {
     const archive = fileOf('outer.zip', zipOf({ 'history.edn': zipOf({ 'x.edn': EDN }) }));
     const { path: found } = await findHistory(archive);
     await expect(textAt(found)).rejects.toMatchObject({ code: 'GONG-E274' });
   });
 });
 
-test('a file whose name looks like a path into an archive is read as that file', async () => {
+test('an existing file whose name looks like ARCHIVE:PATH is read as a plain file', async () => {
   fileOf('real.zip', zipOf({ 'history.edn': EDN }));
   const file = fileOf('real.zip:history.edn', OTHER);
   expect(await textAt((await findHistory(file)).path)).toBe(OTHER);
 });
 
-test('a line number after a file name is not taken for a path into an archive', async () => {
+test('FILE:LINE is not mistaken for a path in an archive', async () => {
   const file = fileOf('plain.edn', EDN);
   expect(await findHistory(`${file}:12`)).toEqual({ path: `${file}:12` });
   await expect(textAt(`${file}:12`)).rejects.toMatchObject({ code: 'GONG-E101' });

@@ -5,48 +5,43 @@ import { headOf, openFile, unreadable } from './byte-source.ts';
 import { archiveKind, MAGIC_BYTES } from './packed.ts';
 import { historyAmong } from './run-names.ts';
 
-/** The path that stands for standard input. */
 export const STANDARD_INPUT = '-';
 
-/** The one history that a path names. */
+/** The location of the single history that a path refers to. */
 export interface Found {
   /**
-   * A file, or the directory of a report of etcd's robustness tests. Inside an archive it is
-   * written as `runs.zip:store/history.edn`.
+   * A file, or the directory of an etcd robustness report. A file in an archive is written as
+   * `runs.zip:store/history.edn`.
    */
   readonly path: string;
-  /** Path of the manifest, when the history belongs to a run of Gong. */
+  /** The path of the manifest, if the history belongs to a Gong run. */
   readonly manifest?: string | undefined;
 }
 
-/** A file in an archive. */
 export interface Archived {
   readonly archive: string;
-  /** Path inside the archive, with `/`; `.` is the whole archive. */
+  /** The path inside the archive, separated by `/`; `.` is the root. */
   readonly inner: string;
 }
 
-/** An error names at most so many histories. */
+/** The maximum number of histories listed in an error message. */
 const NAMED_MAX = 10;
-/**
- * How deep to search: names of tests may contain folders. The limits keep the search short when
- * somebody names a large directory.
- */
+/** Limits on the search of a large directory. Test names may contain slashes, hence the depth. */
 const DEPTH_MAX = 5;
 const DIRECTORIES_MAX = 10_000;
-/** Jepsen and Gong link the last run by this name. */
+/** The name of the link to the most recent run, in both Jepsen and Gong. */
 const LATEST = 'latest';
 const MANIFEST = 'manifest.json';
 const OWN = 'history.jsonl';
 
 /**
- * Finds the history that a path means. The path may name a file, a run directory of Gong or Jepsen,
- * a report of etcd's robustness tests, or a directory or archive that contains one of these.
- * `runs.zip:store/latest` names a part of an archive, unless a file has exactly that name.
+ * Resolves a path to a history. The path may be a file, a Gong or Jepsen run directory, an etcd
+ * robustness report, or a directory or archive that contains one of them. `runs.zip:store/latest`
+ * refers to a path in an archive, unless a file has exactly that name.
  *
- * @returns the path unchanged when nothing exists there: opening it will report that
- * @throws UserError (`usage`): GONG-E272 several histories, GONG-E273 none, GONG-E274 an archive
- *   that cannot be read, GONG-E101 a path that cannot be looked at
+ * @returns the path unchanged if it does not exist; opening it reports the error
+ * @throws UserError GONG-E272 (several histories), GONG-E273 (none), GONG-E274 (unreadable archive)
+ *   or GONG-E101 (inaccessible path)
  */
 export async function findHistory(name: string): Promise<Found> {
   try {
@@ -68,7 +63,7 @@ async function found(name: string): Promise<Found> {
   return findArchived(archived);
 }
 
-/** @returns undefined when a file has exactly this path, or when no part of the path is an archive */
+/** Parses `ARCHIVE:PATH`. Returns undefined if a file has that name or no prefix is an archive. */
 export async function archivedPath(name: string): Promise<Archived | undefined> {
   if (!name.includes(':') || existsSync(name)) return undefined;
   for (let at = name.indexOf(':'); at >= 0; at = name.indexOf(':', at + 1)) {
@@ -80,7 +75,7 @@ export async function archivedPath(name: string): Promise<Archived | undefined> 
   return undefined;
 }
 
-/** False for files that cannot be read: reading them later will report the reason. */
+/** Returns false for an unreadable file; the later attempt to read it reports the error. */
 async function isArchive(file: string): Promise<boolean> {
   try {
     await using source = await openFile(file);
@@ -91,9 +86,7 @@ async function isArchive(file: string): Promise<boolean> {
 }
 
 /**
- * Files with the operations of each client in a report of etcd's robustness tests.
- *
- * @returns an empty list when the directory is not such a report
+ * Lists the per-client operation files of an etcd robustness report; empty for other directories.
  */
 export function clientFiles(directory: string): readonly string[] {
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true) return [];
@@ -115,11 +108,11 @@ function inDirectory(directory: string): Found {
   throw severalHistories(directory, runs, existsSync(latest) ? latest : runs.at(-1));
 }
 
-/** The history of the run in this directory. Undefined when it is not the directory of a run. */
+/** Returns the history in a run directory, or undefined if the directory is not a run. */
 function runIn(directory: string): Found | undefined {
   if (clientFiles(directory).length > 0) return { path: directory };
   const names = readdirSync(directory);
-  // These two cannot be judged alone, but reading them gives an error that says what to do.
+  // These two files cannot be checked alone, but reading them produces a helpful error.
   const known =
     historyAmong(names) ?? names.find((name) => /^(?:operations\.json|test\.jepsen)$/.test(name));
   const isOurs = names.includes(MANIFEST);
@@ -130,7 +123,7 @@ function runIn(directory: string): Found | undefined {
   return { path: path.join(directory, history), manifest };
 }
 
-/** Sorted by name, which contains the time. Links are not followed: their targets are found anyway. */
+/** Lists the run directories below a directory, sorted by name and thus by time. Skips links. */
 function runsBelow(directory: string): readonly string[] {
   const runs: string[] = [];
   let level = [directory];
@@ -158,7 +151,7 @@ function isRun(directory: string): boolean {
   );
 }
 
-/** Empty when the directory cannot be read. */
+/** Lists a directory. Returns no entries if it cannot be read. */
 function entriesOf(directory: string): readonly Dirent[] {
   try {
     return readdirSync(directory, { withFileTypes: true });
@@ -167,7 +160,7 @@ function entriesOf(directory: string): readonly Dirent[] {
   }
 }
 
-/** @param example - the history that the user most likely means */
+/** @param example - the history that the error suggests to the user */
 export function severalHistories(
   name: string,
   histories: readonly string[],
@@ -178,9 +171,9 @@ export function severalHistories(
   return new UserError({
     kind: 'usage',
     code: 'GONG-E272',
-    what: `${name} holds ${histories.length} histories`,
-    why: `each has a verdict of its own:${listed.map((each) => `\n          ${each}`).join('')}`,
-    fix: `name those that are meant, such as '${example}'`,
+    what: `${name} contains ${histories.length} histories`,
+    why: `each history must be checked separately:${listed.map((each) => `\n          ${each}`).join('')}`,
+    fix: `name the histories to check, such as '${example}'`,
   });
 }
 
@@ -188,24 +181,20 @@ function noHistory(directory: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E273',
-    what: `${directory} is no directory of a run`,
+    what: `${directory} is not a run directory`,
     why:
-      'expected history.jsonl (of gong run), history.edn, history.txt or jepsen.log (of Jepsen), or ' +
-      "client-1/operations.json and so on (of etcd's robustness tests), there or in directories below",
-    fix: 'pass such a directory, or the file of a history',
+      'expected history.jsonl (gong run), history.edn, history.txt or jepsen.log (Jepsen), or ' + 'client-N/operations.json (etcd robustness tests) in the directory or its ' + 'subdirectories',
+    fix: 'pass a run directory or a history file',
   });
 }
 
-/**
- * The error for the file of a single client: its reads cannot be judged without the writes of the
- * others.
- */
+/** Returns the error for one client's file, whose reads depend on the other clients' writes. */
 export function oneClientAlone(file: string, report: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E110',
-    what: `${file} has the operations of one client alone`,
-    why: 'what it read was written by others, whose operations stand in files beside it',
-    fix: `pass the directory of all: ${report}`,
+    what: `${file} contains the operations of only one client`,
+    why: 'the values that this client read were written by other clients, which have their own files',
+    fix: `pass the report directory: ${report}`,
   });
 }

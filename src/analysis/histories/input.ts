@@ -5,23 +5,23 @@ import { UserError } from '../../lib/user-error.ts';
 import { HEAD_BYTES, headOf, type Source } from './byte-source.ts';
 import { openSource, STANDARD_INPUT, unreadable } from './source.ts';
 
-/** A pipe whose first bytes show no transactions is copied only up to this size. */
+/** The limit for buffering a pipe whose first bytes show no transactions. */
 const COPY_BYTES_MAX = 16 << 20;
 
 /**
- * A file or a pipe that can be read from its first byte more than once. A history of transactions
- * is read again if the fast reader declines it, or if its shape changes what nil means.
+ * A file or pipe that can be reread from the start. A transaction history is reread if the fast
+ * reader declines it, or if its shape changes the meaning of nil.
  */
 export class HistoryInput implements AsyncDisposable {
   readonly path: string;
-  /** The first bytes, as text. */
+  /** The first bytes of the input, decoded as text. */
   readonly head: string;
-  /** A guess from `head`, which only chooses the reader that goes first. */
+  /** A guess based on `head`. It only determines which reader is tried first. */
   readonly mayHaveTransactions: boolean;
   readonly #source: Source;
   readonly #isPipe: boolean;
   readonly #onWait: ((waitedNs: number) => void) | undefined;
-  /** All pieces that `#source` has returned. Undefined once a piece was not copied. */
+  /** All chunks read so far, for rereading. Undefined once buffering has stopped. */
   #pieces: Uint8Array[] | undefined;
   #bytes = 0;
 
@@ -59,9 +59,9 @@ export class HistoryInput implements AsyncDisposable {
   }
 
   /**
-   * The bytes from the start. Use one source at a time.
+   * Returns a source positioned at the start. Only one source may be in use at a time.
    *
-   * @throws UserError GONG-E415 for a long pipe that was not copied
+   * @throws UserError GONG-E415 for a pipe that was too long to buffer
    */
   async source(): Promise<Source> {
     const copied = this.#pieces;
@@ -85,7 +85,7 @@ export class HistoryInput implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#pieces = undefined;
     const closed = this.#source[Symbol.asyncDispose]();
-    // A pending read of a silent pipe would delay the closing without limit.
+    // A pending read of an idle pipe would block the close indefinitely.
     if (this.#isPipe) closed.then(undefined, () => undefined);
     else await closed;
   }
@@ -107,7 +107,7 @@ export class HistoryInput implements AsyncDisposable {
   }
 }
 
-/** A pipe can be read only once. */
+/** Whether the path is standard input, a pipe or a device, which can be read only once. */
 export function isPipe(path: string): boolean {
   if (path === STANDARD_INPUT) return true;
   try {
@@ -122,8 +122,8 @@ function cannotRewind(path: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E415',
-    what: `${path} is a pipe, and must be read a second time`,
-    why: 'its transactions start so late that the first lines were read as another kind of history',
+    what: `cannot read the pipe ${path} a second time`,
+    why: 'the first transaction appears so late that the input was first read as another kind of history',
     fix: 'save the history to a file, or pass --nil absent',
   });
 }

@@ -18,13 +18,12 @@ import {
 
 /** One history, which may consist of the logs of several clients. */
 export interface MergedHistory extends Pick<RepeatableHistory, 'shape' | 'reading'> {
-  /** Whether any event names an object. */
+  /** Whether any event has a key. */
   readonly hasKeys: boolean;
   /**
-   * The history in the order of its times.
+   * Returns the history ordered by timestamp.
    *
-   * @param slackNs - how far clocks may be off: operations count as begun so much earlier and ended
-   *   so much later
+   * @param slackNs - the maximum clock error; each operation is widened by it at both ends
    */
   ordered(slackNs: number): ReadHistory;
 }
@@ -42,11 +41,10 @@ interface TimedLog extends Log {
 type Options = Omit<ReadHistoryOptions, 'source'>;
 
 /**
- * Reads one file, or the logs of several clients whose clocks are taken to agree.
+ * Reads one file, or the logs of several clients whose clocks are assumed to be synchronized.
  *
- * @param isByTime - false: there is one file, and its reader decides the order of its events
- * @throws UserError like `readHistory`; GONG-E275 when a log has no times that can be compared with
- *   those of the others
+ * @param isByTime - false for a single file whose reader determines the event order
+ * @throws UserError like `readHistory`; GONG-E275 if the logs have no comparable timestamps
  */
 export async function readLogs(
   inputs: readonly HistoryInput[],
@@ -61,7 +59,7 @@ export async function readLogs(
   if (!isByTime || active.length === 0)
     return { shape: first.shape, reading, hasKeys, ordered: () => first };
   const some = (flag: keyof Shape): boolean => logs.some(({ history }) => history.shape?.[flag]);
-  // Most isolation levels need no real time, so logs of transactions can be merged without times.
+  // Most isolation levels ignore real time, so transaction logs can be merged without timestamps.
   const isUntimed =
     some('hasCompletionsOnly') ||
     (some('isTransactional') && active.length > 1 && active.some(({ history }) => !history.clock));
@@ -106,8 +104,8 @@ function joined(
   } as const;
   return (slackNs) => {
     const ordered = shape.hasCompletionsOnly ? history : orderByTime(history, { slackNs });
-    // The merged history has no lines of its own, so `lines` holds the former position of each
-    // event, from 1.
+    // A merged history has no line numbers, so `lines` holds each event's 1-based position before
+    // sorting.
     const former = ordered.lines ?? Int32Array.from({ length: events }, (_, i) => i + 1);
     const lines = former.map((position) => placeOf(logs, position - 1).line);
     const fileOf = (index: number): string => placeOf(logs, (former[index] ?? index + 1) - 1).path;
@@ -115,11 +113,7 @@ function joined(
   };
 }
 
-/**
- * The file and line of an event.
- *
- * @param position - counted through all logs, one after the other
- */
+/** Returns the file and line of the event at `position` in the concatenation of all logs. */
 function placeOf(
   logs: readonly Log[],
   position: number,
@@ -137,7 +131,10 @@ function readOne(input: HistoryInput, options: Options, more: Reading): Promise<
   return readInput(input, { ...options, reading: { ...options.reading, ...more } });
 }
 
-/** The log of one client may not show the shape that the others show, for example if it only writes. */
+/**
+ * Reads all logs with the same shape: a write-only log alone may not reveal that values are
+ * key-value pairs.
+ */
 async function readAlike(
   inputs: readonly HistoryInput[],
   options: Options,
@@ -176,9 +173,9 @@ async function withClocks(read: readonly Log[], options: Options): Promise<reado
 }
 
 /**
- * The unit of times is guessed for each log alone, from fractions and names of columns. A log
- * without such hints may get a unit that is too small. It takes the unit of another log when that
- * brings their times closer together.
+ * Corrects the guessed time unit of a log. The unit is guessed per log from fractions and column
+ * names, and may be too small without such hints. A log adopts the unit of another log if that
+ * brings their time ranges closer together.
  */
 function betterUnit(log: TimedLog, logs: readonly TimedLog[]): TimeUnit | undefined {
   const { nsPerUnit, isTold } = log.clock;
@@ -193,7 +190,7 @@ function betterUnit(log: TimedLog, logs: readonly TimedLog[]): TimeUnit | undefi
   return gapIn(factor) < gapIn(1) ? unit : undefined;
 }
 
-/** When the first and the last operation began, in nanoseconds, by the clock of this log. */
+/** Returns the times of the log's first and last invocation, in nanoseconds on its own clock. */
 function spanOf({ clock, history }: TimedLog): readonly [number, number] {
   const { size, invokeTime } = history.columns;
   let [least, greatest] = [Infinity, -Infinity];
@@ -204,17 +201,14 @@ function spanOf({ clock, history }: TimedLog): readonly [number, number] {
   return [Number(clock.zeroNs) + least, Number(clock.zeroNs) + greatest];
 }
 
-/**
- * True when the clock counts from the start of a program, not from 1970: then its first time is
- * small.
- */
+/** Whether the log's clock counts from program start rather than from the Unix epoch. */
 function isNearTheFirst({ clock }: TimedLog): boolean {
   return clock.zeroNs < YEAR_NS;
 }
 
 const YEAR_NS = 31_536_000_000_000_000n;
 
-/** File names without directories when these differ, else whole paths. */
+/** Returns the base names of the paths if they are distinct, and otherwise the full paths. */
 function namesOf(paths: readonly string[]): readonly string[] {
   const short = paths.map((path) => basename(path));
   return new Set(short).size === paths.length ? short : paths;
@@ -225,8 +219,8 @@ function untimed(path: string): UserError {
     kind: 'usage',
     code: 'GONG-E275',
     what: `${path} cannot be merged with other logs`,
-    why: 'its operations have no times that could be compared with theirs',
-    fix: 'record when each operation began and ended, or check the file by itself',
+    why: 'its operations have no timestamps that are comparable with those of the other logs',
+    fix: 'record the start and end time of each operation, or check the file separately',
   });
 }
 
@@ -237,7 +231,7 @@ function incomparable(logs: readonly TimedLog[]): UserError {
     kind: 'usage',
     code: 'GONG-E275',
     what: `${early?.input.path} and ${late?.input.path} cannot be merged`,
-    why: 'one has dates or counts from 1970, the other counts from a beginning that it does not tell',
-    fix: 'record both by the same kind of clock',
+    why: 'one log uses dates or Unix time, and the other counts from an unknown starting point',
+    fix: 'record both logs with the same kind of clock',
   });
 }

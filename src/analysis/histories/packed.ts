@@ -1,25 +1,17 @@
 import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { UserError } from '../../lib/user-error.ts';
 
-/**
- * The first bytes that are needed to recognize a format. That of tar stands in the header of its
- * first file.
- */
+/** The number of leading bytes needed to detect an archive format: one tar header. */
 export const MAGIC_BYTES = 512;
 
 const ZSTANDARD = 0xfd2fb528;
-/**
- * Begins a Zstandard frame without data, such as `pzstd` writes. The last four bits may have any
- * value.
- */
+/** The magic number of a Zstandard skippable frame, as `pzstd` writes. The low 4 bits may vary. */
 const SKIPPABLE = 0x184d2a50;
 
 /**
- * Chooses how to decompress a file, by its first bytes (RFC 1952, RFC 8878). Both formats may have
- * several parts. Other data behind them is an error: the decompressor of gzip always reports it,
- * that of Zstandard only with an option.
- *
- * @returns undefined when the file is not compressed
+ * Selects a decompressor by magic number (RFC 1952, RFC 8878); undefined for uncompressed data.
+ * Both formats allow concatenated frames. Other trailing data is an error, which gzip always
+ * reports and Zstandard reports only with an option.
  */
 export function unpackerOf(head: Uint8Array): ReturnType<typeof createGunzip> | undefined {
   const options = { chunkSize: 1 << 18 };
@@ -32,24 +24,19 @@ export function unpackerOf(head: Uint8Array): ReturnType<typeof createGunzip> | 
     : undefined;
 }
 
-/** `ustar` in hexadecimal, which stands in the header of each file in a tar archive (POSIX, pax). */
+/** The magic string `ustar` in hexadecimal, found in every tar header (POSIX, pax). */
 const USTAR = '7573746172';
 
-/**
- * Recognizes archives that Gong can read.
- *
- * @param head - first bytes of the archive, decompressed
- */
+/** Detects a supported archive format from the first decompressed bytes. */
 export function archiveKind(head: Uint8Array): 'zip' | 'tar' | undefined {
-  // Signatures of a file, of an archive without files, and of an archive in several parts (APPNOTE
-  // 4.3).
+  // The zip signatures of a file entry, an empty archive and a split archive (APPNOTE 4.3).
   if (/^504b(?:0304|0506|0708)/.test(hex(head, 0, 4))) return 'zip';
   // A tar archive without files consists of zeros.
   const isEmpty = head.length >= MAGIC_BYTES && head.every((byte) => byte === 0);
   return isEmpty || hex(head, 257, 262) === USTAR ? 'tar' : undefined;
 }
 
-/** Formats that Gong does not read, and the command that unpacks each. */
+/** Unsupported compression formats, each with the command that decompresses it. */
 const OTHERS: readonly (readonly [magic: RegExp, name: string, command: string])[] = [
   [/^fd377a585a00/, 'xz', 'xz -dc'],
   [/^425a683.(?:314159265359|177245385090)/, 'bzip2', 'bzip2 -dc'],
@@ -59,39 +46,34 @@ const OTHERS: readonly (readonly [magic: RegExp, name: string, command: string])
   [/^526172211a07/, 'RAR', 'unrar p -inul'],
 ];
 
-/**
- * Refuses files in formats that Gong cannot unpack, and names a program that can.
- *
- * @param isArchived - true for a file inside an archive
- * @throws UserError GONG-E274
- */
+/** Throws GONG-E274 for an unsupported compression format, a nested archive or a piped archive. */
 export function refusePacked(path: string, head: Uint8Array, isArchived: boolean): void {
   const start = hex(head, 0, 10);
   const other = OTHERS.find(([magic]) => magic.test(start));
   if (other !== undefined) {
     const [, name, command] = other;
-    throw notRead(`${path} is packed by ${name}`, {
-      why: 'Gong unpacks gzip, Zstandard, zip and tar',
-      fix: `unpack it and pass what was in it: ${command} FILE | gong check -`,
+    throw notRead(`${path} is compressed with ${name}`, {
+      why: 'Gong supports only gzip, Zstandard, zip and tar',
+      fix: `decompress the file first: ${command} FILE | gong check -`,
     });
   }
   if (archiveKind(head.subarray(0, MAGIC_BYTES)) === undefined) return;
   if (isArchived) {
-    throw notRead(`${path} is an archive in another one`, {
-      why: 'Gong looks into one archive, not into those that it holds',
-      fix: 'unpack the outer one, and pass the inner one',
+    throw notRead(`${path} is a nested archive`, {
+      why: 'Gong does not read archives inside other archives',
+      fix: 'extract the outer archive and pass the inner one',
     });
   }
   throw notRead(
-    `${path === '-' ? 'standard input' : path} is an archive that comes through a pipe`,
+    `cannot read an archive from a pipe: ${path === '-' ? 'standard input' : path}`,
     {
-      why: 'an archive is read twice, first to find the history in it',
-      fix: 'save it as a file, and pass that',
+      why: 'an archive must be read twice, first to locate the history in it',
+      fix: 'save the archive to a file and pass its path',
     },
   );
 }
 
-/** The error for files and archives that Gong cannot unpack. */
+/** Returns the error for a file or archive that Gong cannot unpack. */
 export function notRead(
   what: string,
   more: { readonly why: string; readonly fix: string; readonly cause?: unknown },

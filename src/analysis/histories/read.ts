@@ -20,61 +20,59 @@ import { clientFiles, oneClientAlone } from './find-history.ts';
 import type { HistoryInput } from './input.ts';
 import { openSource, unreadable, type Source } from './source.ts';
 
-/**
- * A history that was read from a file. Its operations are columns in memory that worker threads can
- * share.
- */
+/** A history read from a file, stored in columns that worker threads can share. */
 export interface ReadHistory extends Omit<ReadColumns, 'torn'> {
   /** True when the last line has no newline, because its writer was interrupted. */
   readonly isTorn: boolean;
-  /** False when the signal came before the end of the file. */
+  /** False if reading was aborted before the end of the file. */
   readonly isWhole: boolean;
-  /** For merged logs: the file that contains the event at this position. */
+  /** For merged logs, returns the file that contains the event at an index. */
   readonly fileOf?: (index: number) => string;
 }
 
-/** What an object held before the history began. `unknown` means that it may have held anything. */
+/** The initial state of an object. `unknown` allows any state. */
 export type FirstState =
   { readonly type: 'known'; readonly state: Json } | { readonly type: 'unknown' };
 
-/** What the objects of a history held before it began. */
+/** The initial states of the objects in a history. */
 export interface FirstStates {
-  /** For all keys that `byKey` does not name. Absent: those objects were new. */
+  /** The state of every key not in `byKey`. By default those objects start empty. */
   readonly all?: FirstState | undefined;
   readonly byKey?: ReadonlyMap<string, FirstState> | undefined;
 }
 
-/** How a file is to be read. */
 export interface Reading extends ReadOptions {
-  /** Absent: recognized by the beginning of the file. */
+  /** By default the format is detected from the start of the file. */
   readonly format?: FormatName | undefined;
-  /** What the objects held before the history began. Only judging uses it; the events stay the same. */
+  /** The initial states of the objects. They affect only checking, not the events that are read. */
   readonly firstStates?: FirstStates | undefined;
-  /** `text`: numbers and booleans count as text, so that 7 and "7" are the same value. */
+  /** With `text`, numbers and booleans are compared as strings, so 7 equals "7". */
   readonly values?: 'text' | undefined;
 }
 
 export interface ReadHistoryOptions {
   readonly reading?: Reading | undefined;
-  /** Present: the bytes come from here, and the path only names them. */
+  /** If set, the bytes come from this source and the path is used only in messages. */
   readonly source?: Source | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Runs the work after the last piece, which does not yield. Default: calls it. */
+  /**
+   * Wraps the synchronous work that follows the last chunk, for example to make it interruptible.
+   */
   readonly guard?: (<T>(work: () => T) => T) | undefined;
-  /** Called after each piece. @param position - of `size` bytes, which some sources do not know */
+  /** Called after each chunk with the bytes read so far and the total size, if known. */
   readonly onRead?:
     ((read: { readonly position: number; readonly size: number | undefined }) => void) | undefined;
 }
 
-/** Jepsen's binary files begin with this. */
+/** The magic string at the start of Jepsen's binary `test.jepsen` files. */
 const JEPSEN = 'JEPSEN';
 
 /**
- * Reads a history in any known format. The file may still be growing, or may have been cut short.
+ * Reads a history in any supported format. The file may be compressed, growing or truncated.
  *
- * @param path - path of a file, compressed or not, or `-` for standard input
- * @throws UserError `GONG-E101` the file cannot be read, `GONG-E102` an entry is no event,
- *   `GONG-E103` the events are no history, `GONG-E108` the format is none that is known
+ * @param path - a file path, or `-` for standard input
+ * @throws UserError GONG-E101 (unreadable file), GONG-E102 (invalid event), GONG-E103 (events do
+ *   not form a history) or GONG-E108 (unknown format)
  */
 export async function readHistory(
   path: string,
@@ -98,14 +96,15 @@ export async function readHistory(
   return { ...read, columns: guard(() => withPlainTexts(read.columns)) };
 }
 
-/** A history, with the options that give the same operations again. */
+/** A history with the read options that reproduce the same operations. */
 export interface RepeatableHistory extends ReadHistory {
   readonly reading: Reading;
 }
 
 /**
- * Like `readHistory`. If the strict reader of Gong's format refuses a line, the general reader gets
- * the file: other tools use Gong's fields too, but less strictly. Missing lines stay an error.
+ * Like `readHistory`, but falls back to the general reader if the strict reader of Gong's format
+ * rejects a line, because other tools use Gong's fields less strictly. Missing lines remain an
+ * error.
  */
 export async function readInput(
   input: Pick<HistoryInput, 'path' | 'head' | 'source'>,
@@ -129,7 +128,7 @@ export async function readInput(
   }
 }
 
-/** Reads the beginning of a file and opens a reader for its format. */
+/** Reads the first bytes of a file and opens a reader for its format. */
 async function begin(
   path: string,
   source: Source,
@@ -142,9 +141,9 @@ async function begin(
 }
 
 /**
- * Finds out how to read a file, from its first bytes and from flags.
+ * Determines the format and read options from a file's first bytes and the flags.
  *
- * @throws UserError GONG-E108
+ * @throws UserError GONG-E108 if the format is unknown
  */
 export function resolved(
   path: string,
@@ -173,16 +172,13 @@ export function resolved(
   return { format, options: isOwn ? others : { nil: 'absent', ...options }, afterwards };
 }
 
-/** What a read of nil means in a file. @throws UserError GONG-E108 */
+/** Returns the meaning of a nil read in the file. Throws GONG-E108 if the format is unknown. */
 export function nilOf(path: string, head: string, reading: Reading): Reading['nil'] {
   const { format, options } = resolved(path, head, reading);
   return options.nil ?? FORMATS.get(format)?.nil;
 }
 
-/**
- * @throws UserError GONG-E110 for the file of a single client, which cannot be judged without the
- *   others
- */
+/** Throws GONG-E110 for one client's file of an etcd report, which cannot be checked alone. */
 function requireAllClients(path: string): void {
   const report = dirname(dirname(path));
   if (!/client-\d+[/\\]operations\.json$/.test(path) || clientFiles(report).length < 2) return;
@@ -193,11 +189,10 @@ export function textOf(head: Uint8Array): string {
   return new TextDecoder().decode(head.subarray(0, HEAD_BYTES));
 }
 
-/** @throws UserError GONG-E108 */
 function formatOf(path: string, text: string, { mapping }: Reading): FormatName {
   // A damaged or empty `.jsonl` file is still read as JSONL, which gives a better error.
   const format = detectFormat(text) ?? (/\.jsonl(?:\.\w+)?$/i.test(path) ? 'jsonl' : undefined);
-  // Other tests with Porcupine have the fields of etcd's, and a mapping says that this file is one.
+  // Other Porcupine-based tests use etcd's field names; a field mapping marks such a file.
   if (format === 'etcd' && mapping !== undefined) return 'json';
   if (format !== undefined && !text.startsWith(JEPSEN)) return format;
   if (text.trim() === '') return 'jsonl';
@@ -206,19 +201,18 @@ function formatOf(path: string, text: string, { mapping }: Reading): FormatName 
     kind: 'usage',
     code: 'GONG-E108',
     what: isJepsen
-      ? `${path} is a binary file of Jepsen's`
-      : `${path} is no history in a format that is known`,
+      ? `${path} is a binary Jepsen file`
+      : `${path} is not in a supported history format`,
     why: isJepsen
-      ? 'it holds a whole test, packed as only Jepsen reads it'
-      : 'it begins neither with JSON or EDN nor with a line of a log or a table of operations',
+      ? 'the file stores an entire test in a format that only Jepsen can read'
+      : 'the file does not start with JSON, EDN, a log line or a table of operations',
     fix: isJepsen
-      ? "pass the history.edn beside it; where there is none, make it at Jepsen's REPL: " +
-        '(jepsen.store/write-history! (jepsen.store/test "DIRECTORY"))'
-      : 'see gong explain-format for those that are known; --format chooses one',
+      ? "pass the history.edn in the same directory; if there is none, create it in Jepsen's " + 'REPL: (jepsen.store/write-history! (jepsen.store/test "DIRECTORY"))'
+      : 'run gong explain-format to list the supported formats, and select one with --format',
   });
 }
 
-/** @returns false when the signal aborted before the end of the file */
+/** Feeds the source to the reader. Returns false if aborted before the end of the file. */
 async function readAll(
   path: string,
   parts: { readonly source: Source; readonly reader: ColumnReader; readonly head: Uint8Array },
@@ -236,7 +230,7 @@ async function readAll(
   return true;
 }
 
-/** A line is no event, or an event cannot follow those before it. */
+/** A line is not a valid event, or an event is inconsistent with the preceding events. */
 class NoHistory extends UserError {
   problem: ColumnError['code'];
 }
@@ -246,7 +240,7 @@ export function notHistory(path: string, error: ColumnError): UserError {
   const what = `${path}:${error.line}${column}: ${error.message}`;
   if (error.code !== undefined) {
     const fix =
-      'correct the history, or the recorder that wrote it; for the logs of several clients: --merge';
+      'correct the history or the recorder that wrote it; for the logs of several clients, pass --merge';
     const parts = { kind: 'usage', code: 'GONG-E103', what, why: WHY[error.code], fix } as const;
     return Object.assign(new NoHistory(parts), { problem: error.code });
   }
@@ -256,18 +250,18 @@ export function notHistory(path: string, error: ColumnError): UserError {
     what,
     why:
       error.column === undefined
-        ? 'a history has one JSON event per line, and only its last line may be torn'
-        : 'that is no operation of a history in this format',
-    fix: 'correct that line; a history with a line missing would prove nothing',
+        ? 'a history has one JSON event per line, and only its last line may be incomplete'
+        : 'the entry is not a valid operation in this history format',
+    fix: 'correct the line; Gong does not skip it, because an incomplete history proves nothing',
   });
 }
 
 const WHY = {
-  'index-mismatch': 'index is the position of the event: lines are missing, repeated or reordered',
+  'index-mismatch': 'index must equal the position of the event, so lines are missing, repeated or reordered',
   'completion-without-invoke': 'a completion must follow an invocation by the same process',
-  'process-busy': 'a process is single-threaded: one operation at a time',
-  'process-retired': 'after info the operation may still happen, so its process id is retired',
-  'wrong-function': 'a completion repeats the f of its invocation',
-  'wrong-key': 'a completion repeats the key of its invocation',
-  'nemesis-type': 'events of the nemesis are info always',
+  'process-busy': 'a process may have only one pending operation at a time',
+  'process-retired': 'after an info event the operation may still take effect, so its process id must not be reused',
+  'wrong-function': 'a completion must have the same f as its invocation',
+  'wrong-key': 'a completion must have the same key as its invocation',
+  'nemesis-type': 'nemesis events must have the type info',
 } as const;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { historiesAmong } from './run-names.ts';
 
-test('the history of a run is found in any letter case', () => {
+test('the history file of a run is found regardless of letter case', () => {
   const files = [
     'a/history.EDN.GZ',
     'a/history.TXT',

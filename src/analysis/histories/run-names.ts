@@ -1,31 +1,25 @@
-/** Files that hold the history of a run, best first: Gong's own, then those that Jepsen writes. */
+/** The names of a run's history file in order of preference: Gong's, then Jepsen's. */
 const RUN_FILES = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log'];
 const PACKED = ['', '.gz', '.zst'];
 const OPERATIONS = 'operations.json';
-/** Folders with parts of a history: Jepsen writes one for each key, Gong one for a failure. */
+/** Directories that hold partial histories: one per key in Jepsen, one per failure in Gong. */
 const PARTS = /(?:^|\/)(?:independent|failure)\//;
-/** Files that Gong derives from the history. */
 const DERIVED = ['ops.csv', 'summary.csv', 'stale.csv', 'cluster.jsonl'];
 const LOOSE = /\.(?:jsonl|ndjson|json|edn|csv|tsv|txt|log)(?:\.gz|\.zst)?$/i;
-/** macOS adds these files to archives. */
+/** Matches the metadata files that macOS adds to archives. */
 const OF_FINDER = /(?:^|\/)(?:__MACOSX\/|\._)/;
 
-/** Histories among the files of a directory or an archive. Paths use `/`. */
+/** The histories among the files of a directory or archive, as `/`-separated paths. */
 export interface Histories {
   /**
-   * The history of each run. For a report of etcd's robustness tests: its directory, `.` for the
-   * outermost.
+   * The history file of each run; for an etcd robustness report, its directory (`.` for the root).
    */
   readonly runs: readonly string[];
-  /** Files outside of runs whose names fit a history. */
+  /** Files outside run directories whose names suggest a history. */
   readonly loose: readonly string[];
 }
 
-/**
- * The file that holds the history of a run.
- *
- * @param names - the files in the directory of the run
- */
+/** Selects the history file from the file names of a run directory. */
 export function historyAmong(names: readonly string[]): string | undefined {
   return RUN_FILES.flatMap((name) => PACKED.map((ending) => name + ending))
     .map((known) =>
@@ -34,18 +28,17 @@ export function historyAmong(names: readonly string[]): string | undefined {
     .find((name) => name !== undefined);
 }
 
-/** Whether a file of this name may be a history. */
 export function mayBeHistory(path: string): boolean {
   return LOOSE.test(path) && !OF_FINDER.test(path);
 }
 
-/** For the file of one client in a report of etcd's robustness tests: the directory of the report. */
+/** Returns the directory of the etcd robustness report that a client's file belongs to. */
 export function reportOf(path: string): string | undefined {
   const found = /^(?:(.*)\/)?client-\d+\/operations\.json$/.exec(path);
   return found === null ? undefined : (found[1] ?? '.');
 }
 
-/** Finds histories by the names of files alone. */
+/** Finds histories by file name alone. */
 export function historiesAmong(files: readonly string[]): Histories {
   const directories = new Map<string, string[]>();
   for (const file of files.filter((path) => mayBeHistory(path) && !PARTS.test(path))) {
@@ -78,7 +71,7 @@ export function historiesAmong(files: readonly string[]): Histories {
   return { runs: [...runs], loose };
 }
 
-/** @returns the directory (`.` for the outermost) and the name of the file */
+/** Splits a path into its directory (`.` for the root) and file name. */
 export function splitPath(path: string): readonly [directory: string, name: string] {
   const slash = path.lastIndexOf('/');
   return slash < 0 ? ['.', path] : [path.slice(0, slash), path.slice(slash + 1)];

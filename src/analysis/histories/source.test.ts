@@ -26,14 +26,14 @@ test.each([
   ['as plain text', (text: string) => new TextEncoder().encode(text)],
   ['with gzip', gzipSync],
   ['with zstd', zstdCompressSync],
-])('a file stored %s is read completely, in one part or several', async (how, pack) => {
+])('a file stored %s is read completely, also if it has several frames', async (how, pack) => {
   const part = pack(TEXT);
   expect(await read(part)).toEqual({ text: TEXT, at: part.length });
   expect((await read(Buffer.concat([part, part]))).text).toBe(TEXT + TEXT);
   if (how === 'as plain text') return;
   for (const wrong of [part.subarray(0, -9), Buffer.concat([part, Buffer.from('something')])]) {
     const error: unknown = await read(wrong).catch((cause: unknown) => unreadable('it', cause));
-    expect(error).toMatchObject({ code: 'GONG-E101', message: 'it cannot be unpacked' });
+    expect(error).toMatchObject({ code: 'GONG-E101', message: 'cannot decompress it' });
   }
 });
 
@@ -41,12 +41,12 @@ test.each([
   ['a byte-order mark', Buffer.from(`\uFEFF${TEXT}`)],
   ['UTF-16', Buffer.from(TEXT, 'utf16le')],
   ['UTF-16 and a byte-order mark', Buffer.from(`\uFEFF${TEXT}`, 'utf16le').swap16()],
-])('a text with %s is converted to plain UTF-8, compressed or not', async (_, bytes) => {
+])('a file with %s is converted to plain UTF-8, whether or not it is compressed', async (_, bytes) => {
   expect((await read(bytes)).text).toBe(TEXT);
   expect((await read(gzipSync(bytes))).text).toBe(TEXT);
 });
 
-test('characters are read correctly even if they lie across two chunks', async () => {
+test('a multi-byte character that spans two chunks is read correctly', async () => {
   const text = 'é€😀'.repeat(700_000);
   for (const shift of ['', '.', '..', '...', '....']) {
     const { text: its } = await read(Buffer.from(shift + text));
@@ -54,7 +54,7 @@ test('characters are read correctly even if they lie across two chunks', async (
   }
 });
 
-test('a zstd file may begin with a frame without data, as pzstd writes it', async () => {
+test('a zstd file may start with a skippable frame, as pzstd writes it', async () => {
   const skipped = Buffer.from([0x50, 0x2a, 0x4d, 0x18, 4, 0, 0, 0, 1, 2, 3, 4]);
   const part = Buffer.concat([skipped, zstdCompressSync(TEXT)]);
   expect((await read(Buffer.concat([part, part]))).text).toBe(TEXT + TEXT);
@@ -71,7 +71,7 @@ test.each([
   ['in Shift-JIS', Buffer.from([0x0a, 0x61, 0x8e, 0x9e, 0x8a, 0xd4, 0x0a]), 2, '0x8E after "a"'],
   ['that is half a UTF-16 pair', Buffer.from('ab\ncd\uD83D.\n', 'utf16le'), 2, '0xED after "cd"'],
 ])(
-  'a text with an invalid character %s is refused with its line',
+  'a file with an invalid character %s is rejected with the line number',
   async (_, bytes, line, found) => {
     for (const stored of [bytes, gzipSync(bytes)]) {
       await expect(read(stored)).rejects.toMatchObject({
@@ -82,7 +82,7 @@ test.each([
   },
 );
 
-test('a character cut off by the end of the file is replaced, and binary data is passed on', async () => {
+test('a character truncated by the end of the file is replaced, and binary data is not validated', async () => {
   expect((await read(Buffer.from('torn é').subarray(0, -1))).text).toBe('torn \uFFFD');
   expect((await read(Buffer.from('JEPSEN\0\0\xE9\xE9', 'latin1'))).text).toMatch(/^JEPSEN/);
 });
@@ -91,14 +91,14 @@ test.each([
   ['xz', 'fd377a585a000004'],
   ['bzip2', '425a68393141592653590000'],
   ['7-Zip', '377abcaf271c0004'],
-])('a file compressed by %s is refused, and the error names that format', async (name, magic) => {
+])('a file compressed with %s is rejected with an error that names the format', async (name, magic) => {
   await expect(read(Buffer.from(magic, 'hex'))).rejects.toMatchObject({
     code: 'GONG-E274',
-    message: expect.stringContaining(`is packed by ${name}`),
+    message: expect.stringContaining(`with ${name}`),
   });
 });
 
-test('closing a damaged file before its end causes no error later', async () => {
+test('closing a damaged file early causes no unhandled error', async () => {
   const file = join(directory, 'file');
   writeFileSync(file, Buffer.concat([gzipSync(TEXT), Buffer.from('something')]));
   {

@@ -11,15 +11,15 @@ export { clientFiles, STANDARD_INPUT, unreadable };
 export type { Source };
 
 /**
- * Opens the history that a path names (see `findHistory`), or standard input (`-`). The source is
- * decompressed and gives UTF-8 without a byte-order mark, also for files in UTF-16.
+ * Opens the history at a path (see `findHistory`), or standard input (`-`). The source yields
+ * decompressed UTF-8 without a byte-order mark, also for UTF-16 files.
  *
- * @throws an error of the system; UserError as `findHistory`; GONG-E271 (also from `next`) for text
- *   that is not UTF-8; GONG-E274 for formats that Gong cannot unpack
+ * @throws a system error; UserError like `findHistory`; GONG-E271 (also from `next`) for invalid
+ *   UTF-8; GONG-E274 for an unsupported compression format
  */
 export async function openSource(path: string): Promise<Source> {
   const isArchived = (await archivedPath(path)) !== undefined;
-  // The path of a file inside an archive is complete: there is nothing to find.
+  // A path inside an archive is already resolved.
   const name = isArchived ? path : (await findHistory(path)).path;
   const bytes = await openBytes(name);
   try {
@@ -48,19 +48,21 @@ async function* inTurn(files: readonly string[]): AsyncGenerator<Buffer, void, v
 
 const NEWLINE = 10;
 
-/** Checks that text is UTF-8 before it passes it on. */
+/** A source that validates its text as UTF-8. */
 class TextSource implements Source {
   readonly #name: string;
   readonly #bytes: Source;
   readonly #text = new PlainText();
   #head: Uint8Array | undefined;
-  /** False for binary files. They are not checked: the reader of the format gives a better error. */
+  /**
+   * False for binary files, which are not validated because the format reader gives a better error.
+   */
   readonly #isText: boolean;
-  /** The first bytes of a character that continues in the next piece. */
+  /** The first bytes of a character that continues in the next chunk. */
   #cut: Uint8Array = new Uint8Array(0);
-  /** How many bytes of text were passed on. */
+  /** The number of text bytes returned so far. */
   #given = 0;
-  /** Counts lines of standard input, which cannot be read again for an error message. */
+  /** The line count of standard input, which cannot be reread to locate an error. */
   #lines = 0;
 
   constructor(name: string, bytes: Source, head: Uint8Array) {
@@ -96,10 +98,9 @@ class TextSource implements Source {
     await this.#bytes[Symbol.asyncDispose]();
   }
 
-  /** @throws UserError GONG-E271 */
+  /** Throws GONG-E271 if the text is not valid UTF-8. */
   async #check(text: Uint8Array): Promise<void> {
-    // A character that is cut at the end of the file is no error here: the last line of a history
-    // may be torn.
+    // A character truncated by the end of the file is accepted, because the last line may be torn.
     const begin = this.#cut.length === 0 ? 0 : firstCharacter(text);
     const seam = begin === 0 ? this.#cut : Buffer.concat([this.#cut, text.subarray(0, begin)]);
     if (begin === text.length && seam.length < 4) {
@@ -115,7 +116,7 @@ class TextSource implements Source {
     if (this.#name === STANDARD_INPUT) this.#lines += linesIn(text);
   }
 
-  /** @param text - the first piece that is not valid UTF-8 */
+  /** @param text - the first chunk that is not valid UTF-8 */
   async #notText(text: Buffer): Promise<UserError> {
     const at = firstWrong(text);
     const before =
@@ -133,15 +134,14 @@ function notUtf8(place: string, byte: string, left: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E271',
-    what: `${place}: the byte ${byte}${after} is no character of UTF-8`,
-    why: 'the file is damaged, or was saved in an older encoding, which nothing in it names',
+    what: `${place}: the byte ${byte}${after} is not valid UTF-8`,
+    why: 'the file is damaged, or uses a legacy encoding that Gong cannot detect',
     fix:
-      'save it as UTF-8 (a spreadsheet calls that "CSV UTF-8"), or ' +
-      'iconv -f WINDOWS-1252 -t UTF-8 FILE > NEW',
+      'save the file as UTF-8 ("CSV UTF-8" in a spreadsheet), or run iconv -f WINDOWS-1252 -t ' + 'UTF-8 FILE > NEW',
   });
 }
 
-/** Counts the lines before a byte of the text. */
+/** Counts the lines in the first `end` bytes of a file's text. */
 async function linesBefore(name: string, end: number): Promise<number> {
   await using bytes = await openBytes(name);
   const text = new PlainText();
@@ -164,20 +164,14 @@ function linesIn(text: Uint8Array): number {
   return lines;
 }
 
-/**
- * Where the first whole character begins. Before it may be the end of one that the last piece has
- * cut.
- */
+/** Returns the offset of the first complete character, skipping continuation bytes. */
 function firstCharacter(text: Uint8Array): number {
   let at = 0;
   while (at < text.length && at < 3 && isInside(text[at])) at++;
   return at;
 }
 
-/**
- * Where the last character begins when it continues in the next piece (RFC 3629). Otherwise the
- * length.
- */
+/** Returns the offset of a trailing incomplete character (RFC 3629), or else the length. */
 function lastCharacter(text: Uint8Array): number {
   for (let back = 1; back <= Math.min(3, text.length); back++) {
     const byte = text[text.length - back] ?? 0;
@@ -192,7 +186,7 @@ function isInside(byte: number = 0): boolean {
   return byte >= 0x80 && byte < 0xc0;
 }
 
-/** Finds the first byte that is not UTF-8, by bisection. @param text - must contain such a byte */
+/** Finds the first invalid UTF-8 byte by bisection. The text must contain one. */
 function firstWrong(text: Uint8Array): number {
   const wholeBefore = (end: number): Uint8Array => {
     const piece = text.subarray(0, end);
@@ -208,9 +202,8 @@ function firstWrong(text: Uint8Array): number {
 }
 
 /**
- * Reads a small text as a whole, such as the manifest of a run.
- *
- * @throws UserError as `openSource`, GONG-E101
+ * Reads an entire small text file, such as a run's manifest. Throws like `openSource`, or
+ * GONG-E101.
  */
 export async function textAt(path: string): Promise<string> {
   try {

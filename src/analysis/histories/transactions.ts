@@ -10,20 +10,20 @@ import { unreadable } from './source.ts';
 
 export interface ReadTransactions {
   readonly history: RecordedTransactions;
-  /** The last event was cut off, because its writer was interrupted. */
+  /** Whether the last event was truncated because its writer was interrupted. */
   readonly isTorn: boolean;
-  /** False when the signal came before the end of the file. */
+  /** False if reading was aborted before the end of the file. */
   readonly isWhole: boolean;
-  /** Notes on what was left out, and on how ambiguous input was read. */
+  /** Notes on skipped input and on how ambiguous input was interpreted. */
   readonly remarks: readonly string[];
 }
 
 type Options = Pick<ReadHistoryOptions, 'signal' | 'onRead'>;
 
 /**
- * Reads a file that is known to have transactions, such as the history of a run.
+ * Reads a file that is known to contain transactions, such as the history of a run.
  *
- * @throws UserError like `readHistory`; GONG-E391 if the operations are no transactions
+ * @throws UserError like `readHistory`; GONG-E391 if the operations are not transactions
  */
 export async function readTransactions(
   input: HistoryInput,
@@ -39,7 +39,7 @@ export async function readTransactions(
   return transactions;
 }
 
-/** @returns undefined if the fast reader declines the file */
+/** Reads transactions with the fast reader. Returns undefined if that reader declines the file. */
 export async function readPlainTransactions(
   input: HistoryInput,
   { signal, onRead }: Options,
@@ -62,7 +62,7 @@ export async function readPlainTransactions(
   return history && { history, isTorn: false, isWhole, remarks: [] };
 }
 
-/** The operations that the general reader has read, as transactions. */
+/** Converts the operations that the general reader returned to transactions. */
 export async function transactionsIn(
   read: ReadHistory,
   guard: ReadHistoryOptions['guard'] = (work) => work(),
@@ -81,7 +81,7 @@ export function noTransactions(
     kind: 'usage',
     code: 'GONG-E391',
     what: `${file}:${line}: ${message}`,
-    why: 'isolation is checked on transactions on lists or on registers, in which no value is written twice to a key',
+    why: 'isolation checking requires transactions on lists or registers that never write the same ' + 'value twice to a key',
     fix:
       'record each transaction as an invoke and a completion with a value such as ' +
       '[["append","x",1],["r","x",[1]]] or [["w","x",1],["r","x",1]]',

@@ -3,29 +3,33 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 export const BUDGET_NS: number = 60 * SECOND;
 export const MEMORY_BYTES_MAX: number = 2 * 1024 ** 3;
 
-/** Reading may take this long without using the budget, so that even a tiny budget sees a small file. */
+/**
+ * Reading time that is not charged to the budget, so that even a tiny budget can read a small file.
+ */
 const FREE_READ_NS = SECOND;
-/** The process may grow by this much beyond the budget: modules, buffers and garbage need it. */
+/** Memory allowed beyond the budget for modules, buffers and garbage. */
 const FREE_BYTES = 128 * 1024 ** 2;
 const MEMORY_PROBE_INTERVAL_NS = 10 * MILLISECOND;
 
 export type Exhaustion = 'time' | 'memory' | 'interrupted';
 
 export interface Limits {
-  /** Time for reading and checking one history. Default 60 s. */
+  /** The time budget for reading and checking one history. Default 60 s. */
   readonly budgetNs?: number | undefined;
-  /** Memory for one history. Default 2 GiB. */
+  /** The memory budget for one history. Default 2 GiB. */
   readonly memoryBytesMax?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** How long reading may take without using the budget. Default 1 s. */
+  /** Reading time that is not charged to the budget. Default 1 s. */
   readonly freeReadNs?: number | undefined;
-  /** True if other work runs in this process, so that its size does not measure the analysis. */
+  /**
+   * True if other work shares this process, so its resident size must not count against the budget.
+   */
   readonly isMemoryShared?: boolean;
-  /** Monotonic clock in nanoseconds. Default: the clock of the machine. */
+  /** A monotonic clock in nanoseconds. Defaults to the system's. */
   readonly now?: (() => number) | undefined;
 }
 
-/** The budget ended, or a signal arrived, before the history was read. */
+/** Thrown if the budget is exhausted or a signal arrives before the history has been read. */
 export class ReadingStopped extends Error {
   override readonly name = 'ReadingStopped';
   readonly reason: Exhaustion;
@@ -36,19 +40,19 @@ export class ReadingStopped extends Error {
   }
 }
 
-/** The time and the memory that remain for one history. All phases of an analysis share it. */
+/** Tracks the remaining time and memory for one history across all phases of an analysis. */
 export class Allowance {
   readonly budgetNs: number;
   readonly memoryBytesMax: number;
   readonly signal: AbortSignal | undefined;
   readonly now: () => number;
-  /** How long reading took. 0 until `endReading`. */
+  /** The time spent reading; 0 until `endReading`. */
   readNs = 0;
   readonly #begin: number;
   readonly #freeReadNs: number;
   readonly #residentBytes = process.memoryUsage.rss();
   #waitedNs = 0;
-  /** The free time that reading has used; all of it while reading goes on. */
+  /** The uncharged reading time: the full allowance during reading, then the amount used. */
   #grantedNs: number;
   #nextProbe: number;
   #isFull = false;
@@ -69,7 +73,7 @@ export class Allowance {
     return Math.max(0, this.budgetNs - usedNs);
   }
 
-  /** Waiting for the writer of a pipe does not use the budget. */
+  /** Excludes time spent waiting for the writer of a pipe from the budget. */
   readonly exclude = (waitedNs: number): void => {
     this.#waitedNs += waitedNs;
   };
@@ -79,7 +83,7 @@ export class Allowance {
     this.#grantedNs = Math.min(this.#freeReadNs, this.readNs - this.#waitedNs);
   }
 
-  /** Cheap enough to be polled often. @returns undefined while work may continue */
+  /** Returns why work must stop, or undefined if it may continue. Cheap enough to poll often. */
   exhaustion(): Exhaustion | undefined {
     if (this.signal?.aborted === true) return 'interrupted';
     if (!this.#isFull && this.now() >= this.#nextProbe) {
@@ -91,14 +95,13 @@ export class Allowance {
     return this.leftNs === 0 ? 'time' : undefined;
   }
 
-  /** @throws ReadingStopped */
+  /** Throws `ReadingStopped` if the budget is exhausted or the signal has aborted. */
   requireMore(): void {
     const reason = this.exhaustion();
     if (reason !== undefined) throw new ReadingStopped(reason);
   }
 }
 
-/** The machine's monotonic clock. */
 export function monotonicNs(): number {
   return performance.now() * MILLISECOND;
 }

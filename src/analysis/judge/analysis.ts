@@ -11,36 +11,36 @@ import type { Exhaustion, Limits } from './allowance.ts';
 import type { JudgeProgress } from './decide-all.ts';
 import type { RunFacts } from './interpretation.ts';
 
-/** A history in files, with what the user and its run say about it. */
+/** The files of a history, with the user's options and the facts of the run that recorded it. */
 export interface HistoryRequest extends Limits {
   /** The name of the history in messages. */
   readonly name: string;
   /** One file, or the logs of several clients. */
   readonly paths: readonly string[];
-  /** Orders events by their times, as for several logs. */
+  /** Whether to order events by timestamp, as is done for several logs. */
   readonly isMerged?: boolean | undefined;
-  /** The name of a model or of one of Elle's workloads, or the path of a custom model. */
+  /** The name of a model or an Elle workload, or the path of a custom model. */
   readonly model?: string | undefined;
-  /** The name of a level, in any spelling. */
+  /** The name of an isolation level, in any accepted spelling. */
   readonly isolation?: string | undefined;
-  /** Present for the history of a run. `model` overrides it. */
+  /** Set if the history belongs to a Gong run. `model` overrides the run's model. */
   readonly run?: RunFacts | undefined;
   readonly reading?: Reading | undefined;
   readonly onRead?: ReadHistoryOptions['onRead'];
 }
 
 export interface AnalysisRequest extends HistoryRequest {
-  /** How far each clock may have been off. Absent: the clocks are taken to agree. */
+  /** The maximum error of each client's clock. By default the clocks are assumed to agree. */
   readonly clockErrorNs?: number | undefined;
-  /** Forces one engine. Absent: the best one for each key. */
+  /** Forces a checking engine. By default the best engine is chosen for each key. */
   readonly engine?: EngineName | undefined;
-  /** Replays witnesses and cycles with a separate verifier. Default true. */
+  /** Whether an independent verifier replays witnesses and cycles. Default true. */
   readonly isVerified?: boolean | undefined;
-  /** Time for each violation to search for a small counterexample. Default: what is left. */
+  /** The time for minimizing each counterexample. Defaults to the remaining budget. */
   readonly explainNs?: number | undefined;
-  /** For transactions on registers: also returns the verdict of the model `multi-register`. */
+  /** For register transactions, also compute the verdict of the model `multi-register`. */
   readonly needsModelVerdict?: boolean | undefined;
-  /** Called after each key was decided. */
+  /** Called after each key has been checked. */
   readonly onProgress?: ((progress: JudgeProgress) => void) | undefined;
 }
 
@@ -49,19 +49,19 @@ export type Analysis = ModelAnalysis | IsolationAnalysis;
 interface Noted {
   /** Notes on how the files were read, and on flags that would change the verdict. */
   readonly remarks: readonly string[];
-  /** Present if the files were not read to their end. The verdict is then unknown. */
+  /** Set if reading stopped before the end of the files. The verdict is then unknown. */
   readonly stopped?: Exhaustion;
 }
 
-/** A verdict in the form of `verdict.json`: of a model, or of a run with transactions. */
+/** An analysis in the format of `verdict.json`: a model's verdict, or that of a transaction run. */
 export interface ModelAnalysis extends Noted {
   readonly type: 'model';
   /** Absent if reading stopped before the history could be interpreted. */
   readonly interpretation?: Interpretation;
   readonly verdict: JudgeVerdict;
-  /** The options with which the files give the same operations again. */
+  /** The read options that reproduce the same operations. */
   readonly reading?: Reading | undefined;
-  /** What became of the elements of queues and sets. */
+  /** For queues and sets, the accounting of which elements were delivered or lost. */
   readonly elements?: QueueElements | SetElements | undefined;
 }
 
@@ -69,15 +69,17 @@ export interface IsolationAnalysis extends Noted {
   readonly type: 'isolation';
   readonly interpretation?: IsolationInterpretation;
   readonly result: IsolationResult;
-  /** Why the requested level is undecided. */
+  /** Why the requested isolation level could not be decided. */
   readonly undecided?: 'budget' | 'clocks';
   readonly torn: boolean;
   readonly readNs: number;
   readonly elapsedNs: number;
-  /** Part of `elapsedNs`: the replay of the cycles that were found. */
+  /** The part of `elapsedNs` spent verifying the dependency cycles. */
   readonly verifyNs: number;
-  /** True if the level is broken only because reads of nil count, which the format leaves open. */
+  /**
+   * True if the level is violated only when nil reads mean "absent", which the format leaves open.
+   */
   readonly isBrokenByNil?: boolean;
-  /** Present if it was requested, and the model came to the same verdict in time. */
+  /** The verdict of `multi-register`, if it was requested, finished in time and agrees. */
   readonly byModel?: ModelAnalysis;
 }

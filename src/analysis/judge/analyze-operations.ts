@@ -8,8 +8,8 @@ import { judgeModelled } from './judge.ts';
 import type { LoadedOperations } from './load-operations.ts';
 
 /**
- * Checks operations for linearizability. If clocks may have been off, a history is invalid only if
- * no such error of the clocks explains it.
+ * Checks operations for linearizability. With `clockErrorNs`, a history is invalid only if no clock
+ * error of that size explains the violation.
  */
 export async function analyzeOperations(
   loaded: LoadedOperations,
@@ -26,18 +26,17 @@ export async function analyzeOperations(
     const { verdict, remarks, elements } = await judgeModelled(modelled, options);
     return { type: 'model', interpretation, reading, verdict, remarks, elements };
   };
-  // The model of a run is known, and so is the initial state of its objects.
+  // Hints about the model or initial state are useless for a Gong run, where both are known.
   const exact = await judge(loaded.modelled, request.run === undefined);
   if (clockErrorNs === 0 || exact.verdict.valid !== false) return exact;
   const apart = await judge(loaded.withSlack(clockErrorNs), false);
   if (apart.verdict.valid !== true) return apart;
   const remark =
-    `if clocks agreed it would not be linearizable: ${exact.verdict.failures[0]?.sentence}; clocks that are ` +
-    `${formatDuration(clockErrorNs)} off explain it`;
+    'with synchronized clocks the history would not be linearizable: ' + `${exact.verdict.failures[0]?.sentence}; a clock error of ${formatDuration(clockErrorNs)} ` + 'explains this';
   return { ...exact, verdict: undecided(exact.verdict), remarks: [...apart.remarks, remark] };
 }
 
-/** Turns failed keys into undecided ones, because an error of the clocks would explain the failures. */
+/** Marks the invalid keys as unknown, because clock error could explain their violations. */
 function undecided(verdict: JudgeVerdict): JudgeVerdict {
   const { keys, failures, unknown } = verdict;
   return {

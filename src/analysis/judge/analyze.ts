@@ -1,5 +1,5 @@
-// The entry point for the analysis of a recorded history. Most histories are small, so each module
-// is loaded when the history turns out to need it.
+// The entry point for analyzing a recorded history. Modules are loaded lazily, because most
+// histories are small and startup time dominates.
 import { isModulePath } from '../../lib/module-path.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import type { Interpretation } from '../../results/interpretation.ts';
@@ -11,10 +11,10 @@ import { loadHistory } from './load.ts';
 import { Logs } from './logs.ts';
 
 /**
- * Reads a history, decides from flags and from its shape what it is, and checks it. The time budget,
- * the memory budget and the signal apply to every phase.
+ * Reads a history, chooses a model or isolation level from the flags and the history's shape, and
+ * checks it. The time budget, the memory budget and the signal apply to every phase.
  *
- * @throws UserError (`usage`) if the files are no history, or if the flags do not fit it
+ * @throws UserError (`usage`) if the files are not a history or the flags do not apply to it
  */
 export async function analyze(request: AnalysisRequest): Promise<Analysis> {
   const { choice, known } = planOf(request);
@@ -29,7 +29,7 @@ export async function analyze(request: AnalysisRequest): Promise<Analysis> {
   return analyzeAs(choice, request);
 }
 
-/** `analyze` after the choice of the user or of the run is known. */
+/** Like `analyze`, for a model or isolation level that has already been chosen. */
 export async function analyzeAs(
   choice: LoadRequest['choice'],
   request: AnalysisRequest,
@@ -38,7 +38,7 @@ export async function analyzeAs(
   const { paths, clockErrorNs } = request;
   await using logs = new Logs(request, allowance);
   try {
-    // A pipe may stay silent, and then no piece of it reports the signal.
+    // An idle pipe yields no chunk, so the reader alone would never notice the signal.
     const loaded = await unlessAborted(
       loadHistory(logs, loadRequestOf(request, choice)),
       request.signal,
@@ -65,9 +65,9 @@ export async function analyzeAs(
 }
 
 /**
- * The first half of `analyze`, for callers that measure a history and do not check it.
+ * Loads a history like `analyze`, for callers that measure it without checking it.
  *
- * @returns the operations, or else the name of what the history is, if it is for no built-in model
+ * @returns the operations or, if no built-in model applies, the name of the kind of history
  * @throws UserError like `analyze`; ReadingStopped
  */
 export async function loadOperations(request: HistoryRequest): Promise<LoadedOperations | string> {
@@ -80,9 +80,11 @@ export async function loadOperations(request: HistoryRequest): Promise<LoadedOpe
 }
 
 const CLOCKS_AGREE =
-  'the clocks of all logs were taken to agree; where they may have been apart: --clock-error 5ms';
+  'the clocks of all logs are assumed to be synchronized; to allow for clock skew, pass --clock-error 5ms';
 
-/** The user's model wins over that of the run. @returns `known` if the run says what the history is */
+/**
+ * Chooses the user's model over the run's. `known` is set if the run determines the interpretation.
+ */
 function planOf(request: HistoryRequest): {
   readonly choice: Choice;
   readonly known?: Interpretation;
@@ -95,7 +97,6 @@ function planOf(request: HistoryRequest): {
 
 function loadRequestOf(request: AnalysisRequest, choice: LoadRequest['choice']): LoadRequest {
   const { name, reading = {}, engine, run } = request;
-  // A model that the user names replaces that of the run.
   const isOfRun = run !== undefined && choiceOf(request).model === undefined;
   return { name, reading, engine, choice, isOfRun };
 }

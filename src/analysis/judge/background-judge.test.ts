@@ -31,8 +31,8 @@ const OPTIONS: GenerateOptions = {
 const VALID = lines(OPTIONS);
 const STALE = lines({ ...OPTIONS, plant: { kind: 'stale-read', at: 0.3 } });
 /**
- * A history whose last read is wrong. It returns a value that is written often, so only a search of
- * the whole history finds the error.
+ * A history whose last read wrongly returns a frequently written value, so only a full search finds
+ * it.
  */
 const WRONG = wrongAtLast({ ...OPTIONS, keys: 1, operations: 6_000, values: 30 });
 
@@ -60,12 +60,11 @@ function scene(change: Partial<BackgroundJudgeOptions> = {}) {
   return { path, notes, judge };
 }
 
-/** Waits for a condition, and checks it every few milliseconds. */
 async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await setTimeout(5);
 }
 
-test('the background judge decides finished keys while the file grows, and agrees with judgeFile', async () => {
+test('the background judge checks finished keys while the file grows and agrees with judgeFile', async () => {
   const { path, notes, judge } = scene();
   await using _judge = judge;
   const half = VALID.length / 2;
@@ -82,7 +81,7 @@ test('the background judge decides finished keys while the file grows, and agree
   expect([verdict.valid, notes]).toEqual([true, []]);
 });
 
-test('a watching background judge finds a violation on a key that is not finished', async () => {
+test('with isWatching, the background judge finds a violation on an unfinished key', async () => {
   const { path, judge } = scene({ isWatching: true });
   await using _judge = judge;
   writeFileSync(path, STALE.join(''));
@@ -97,7 +96,7 @@ test('a watching background judge finds a violation on a key that is not finishe
   expect(verdict).toMatchObject({ valid: false, keys: { total: 8, invalid: 1 } });
 });
 
-test('a background judge that does not watch reports no violation before its verdict', async () => {
+test('without isWatching, the background judge reports no violation before its verdict', async () => {
   const { path, judge } = scene();
   await using _judge = judge;
   writeFileSync(path, STALE.join(''));
@@ -105,7 +104,7 @@ test('a background judge that does not watch reports no violation before its ver
   expect(judge.violated.aborted).toBe(false);
 });
 
-test('an interrupted background judge leaves undecided what it had no time for', async () => {
+test('an interrupted background judge reports unchecked keys as unknown', async () => {
   const { path, judge } = scene();
   await using _judge = judge;
   writeFileSync(path, VALID.join(''));
@@ -124,14 +123,14 @@ test.runIf(process.platform === 'linux')(
         const stat = readFileSync(`/proc/self/task/${thread}/stat`, 'latin1');
         return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[16]);
       } catch {
-        // The thread has ended since it was listed. It belonged to another test.
+        // The thread belonged to another test and has exited since it was listed.
         return NaN;
       }
     };
     const own = nice(String(process.pid));
     const lower = Math.min(19, own + 5);
     await until(() => readdirSync('/proc/self/task').some((thread) => nice(thread) === lower));
-    expect(nice(String(process.pid)), 'the clients keep theirs').toBe(own);
+    expect(nice(String(process.pid)), "the main thread's priority is unchanged").toBe(own);
   },
 );
 
@@ -140,7 +139,7 @@ describe('failures of the background thread', () => {
     ['an error', new URL('./testdata/failing-worker.ts', import.meta.url), 'planted in the thread'],
     ['a full heap', new URL('./testdata/hungry-worker.ts', import.meta.url), 'memory limit'],
     ['a missing program', new URL('file:///nowhere/worker.ts'), 'nowhere'],
-  ])('the file is still judged after %s', async (_, program, why) => {
+  ])('the history is still checked after the thread fails with %s', async (_, program, why) => {
     const { path, judge, notes } = scene({ program, heapMebibytesMax: 32 });
     await using _judge = judge;
     writeFileSync(path, STALE.join(''));
@@ -148,7 +147,7 @@ describe('failures of the background thread', () => {
     expect(notes).toEqual([expect.stringContaining(why)]);
   });
 
-  test('the verdict is unknown if the thread fails and an interruption comes before anything is read', async () => {
+  test('the verdict is unknown if the thread fails and the check is interrupted before reading', async () => {
     const program = new URL('./testdata/failing-worker.ts', import.meta.url);
     const { path, judge } = scene({ program });
     await using _judge = judge;
@@ -157,7 +156,7 @@ describe('failures of the background thread', () => {
   });
 
   test.each([false, true])(
-    'there is a verdict even when the thread is stuck (interrupted: %s)',
+    'a stuck thread does not prevent a verdict (interrupted: %s)',
     async (isInterrupted) => {
       const program = new URL('./testdata/stuck-worker.ts', import.meta.url);
       const { path, judge, notes } = scene({ program, patienceNs: SECOND / 20 });
@@ -172,12 +171,12 @@ describe('failures of the background thread', () => {
     },
   );
 
-  test('a history that the thread cannot judge is refused by judgeFile with the reason', async () => {
+  test('a malformed history that fails the thread is rejected with GONG-E103', async () => {
     const { path, judge, notes } = scene();
     await using _judge = judge;
     writeFileSync(path, VALID.toSpliced(5, 1).join(''));
     await expect(judge.verdict()).rejects.toMatchObject({ code: 'GONG-E103' });
-    expect(notes).toEqual([expect.stringContaining('index is 6, expected 5')]);
+    expect(notes).toEqual([expect.stringContaining('6, expected 5')]);
   });
 
   describe.each([true, false])(
@@ -192,7 +191,7 @@ describe('failures of the background thread', () => {
         return judge;
       }
 
-      test('counts even if the budget is too small to find it again', async () => {
+      test('the violation counts even if the budget is too small to find it again', async () => {
         await using judge = await told();
         const verdict = await judge.verdict({ budgetNs: 0, memoryBytesMax: 0 });
         expect(verdict).toMatchObject({
@@ -203,13 +202,13 @@ describe('failures of the background thread', () => {
         });
       });
 
-      test('counts even if an interruption comes before the file is read', async () => {
+      test('the violation counts even if the check is interrupted before the file is read', async () => {
         await using judge = await told();
         const verdict = await judge.verdict({ signal: AbortSignal.abort() });
         expect(verdict).toMatchObject({ valid: false, keys: { total: 1, invalid: 1 } });
       });
 
-      test('is part of the verdict on the whole file if that can be judged', async () => {
+      test('the violation is counted once when the complete file is rechecked', async () => {
         await using judge = await told();
         const verdict = await judge.verdict();
         expect(verdict).toMatchObject({ valid: false, keys: { total: 1, invalid: 1 } });

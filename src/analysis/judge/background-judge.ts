@@ -9,50 +9,52 @@ import type { JudgeVerdict, ReportedFailure } from '../../results/verdict.ts';
 import { Thread, ThreadLostError } from '../../lib/threads/thread.ts';
 
 const PROGRAM = new URL('./live-worker.ts', import.meta.url);
-/** Enough for the thread's heap: it keeps at most some hundred thousand operations. */
+/** The thread's heap limit. The thread holds at most a few hundred thousand operations. */
 const HEAP_MEBIBYTES_MAX = 512;
-/** The thread counts as stuck when it is silent for so much longer than its budget. */
+/** The thread is considered stuck after being silent for its budget plus this grace period. */
 const PATIENCE_NS = 60 * SECOND;
 
 export interface BackgroundJudgeOptions {
-  /** Path of the `history.jsonl`, which the run writes. The file may not exist yet. */
+  /** The path of the run's `history.jsonl`, which may not exist yet. */
   readonly path: string;
-  /** Name of a model. */
   readonly model: string;
-  /** Also looks for violations in keys that are not finished. Default false. */
+  /** Whether to also look for violations in unfinished keys. Default false. */
   readonly isWatching?: boolean;
-  /** Writes a line into the log of the run. */
+  /** Writes a line to the run's log. */
   readonly note: (text: string) => void;
-  /** Program of the thread. Tests replace it. */
+  /** The thread's entry module. Tests replace it. */
   readonly program?: URL;
-  /** Limit for the heap of the thread. Default 512. */
+  /** The heap limit of the thread. Default 512. */
   readonly heapMebibytesMax?: number;
-  /** The thread counts as stuck when it is silent for so much longer than its budget. Default 60 s. */
+  /**
+   * How long the thread may be silent beyond its budget before it is considered stuck. Default 60
+   * s.
+   */
   readonly patienceNs?: number;
 }
 
 export interface VerdictOptions {
-  /** Time for the remaining keys. Default 60 s. */
+  /** The time budget for the remaining keys. Default 60 s. */
   readonly budgetNs?: number;
-  /** Memory for the search on one key. Default 2 GiB. */
+  /** The memory budget for the search on one key. Default 2 GiB. */
   readonly memoryBytesMax?: number;
-  /** When it aborts, keys that are not decided yet become `unknown`. */
+  /** On abort, the keys that are still unchecked become `unknown`. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * Judges a history while it is being written, so that the verdict is ready soon after the run. It
- * uses a thread of low priority. When that thread fails, only time is lost: the whole file is
- * judged instead, and a violation that the thread had found still counts.
+ * Checks a history in a low-priority thread while it is being written, so that the verdict is ready
+ * soon after the run. A failure of the thread only costs time: the complete file is then checked
+ * instead, and a violation that the thread had already found still counts.
  */
 export class BackgroundJudge implements AsyncDisposable {
   readonly #options: BackgroundJudgeOptions;
   readonly #thread: Thread<LiveThread>;
-  /** The verdict of the thread. Undefined when the thread failed. */
+  /** The thread's verdict, or undefined if the thread failed. */
   readonly #judged: Promise<JudgeVerdict | undefined>;
   readonly #violated = new AbortController();
   #violation: Violation | undefined;
-  /** The first violation, also when `isWatching` is false. */
+  /** The first violation, recorded even if `isWatching` is false. */
   #failure: ReportedFailure | undefined;
   #counts: LiveCounts = { lines: 0, timeNs: 0, keysDecided: 0, keysInvalid: 0, keysOpen: 0 };
   /** How long the thread may be silent. There is no limit before `verdict` is called. */
@@ -81,20 +83,19 @@ export class BackgroundJudge implements AsyncDisposable {
     return this.#violated.signal;
   }
 
-  /** Progress of the judge, up to half a second old. */
+  /** The checker's progress, up to half a second old. */
   get counts(): LiveCounts {
     return this.#counts;
   }
 
-  /** Says that a key is finished: from this line (counted from 0) on, no operation on it begins. */
+  /** Reports that no operation on the key is invoked at or after this 0-based line. */
   keyFinished(key: string, line: number): void {
     this.#thread.notify({ type: 'finished', key, line });
   }
 
   /**
-   * The verdict on the complete file. It is the same as that of `judgeFile`, but takes less time.
-   *
-   * @throws what `judgeFile` throws
+   * Returns the same verdict as `judgeFile` on the complete file, but sooner. Throws like
+   * `judgeFile`.
    */
   async verdict(options: VerdictOptions = {}): Promise<JudgeVerdict> {
     const { budgetNs = BUDGET_NS, memoryBytesMax = MEMORY_BYTES_MAX, signal } = options;
@@ -123,23 +124,23 @@ export class BackgroundJudge implements AsyncDisposable {
   }
 
   async #judge(): Promise<JudgeVerdict | undefined> {
-    // End the thread after its answer, because that frees its memory.
+    // Stop the thread after its response to free its memory.
     await using thread = this.#thread;
     try {
       return await thread.ask();
     } catch (error) {
       if (error instanceof ThreadLostError && error.reason === 'disposed') return undefined;
       const { message, stack } = error instanceof Error ? error : new Error(String(error));
-      // An error that the thread threw is a bug in Gong: the log gets its stack.
+      // An error thrown by the thread is a bug in Gong, so its stack is logged.
       const why = error instanceof ThreadLostError ? message : stack;
       this.#options.note(
-        `the judge in the background gave up, the file is judged as a whole: ${why}`,
+        `the background checker failed, so the complete history is checked instead: ${why}`,
       );
       return undefined;
     }
   }
 
-  /** Ends the thread when it is silent for longer than this. */
+  /** Stops the thread if it is silent for longer than `patienceNs`. */
   #expectWord(patienceNs: number): void {
     this.#patienceNs = patienceNs;
     this.#thread.expectAnswer(patienceNs);

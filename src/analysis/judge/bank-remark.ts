@@ -1,10 +1,8 @@
 import { Cursor, NEVER, type Columns, type Model } from '../../../checker/linearizability.ts';
 
 /**
- * Without `--total`, the first read of a bank sets what its accounts must hold together. Only the
- * user can know whether that sum is right, so this remark names it.
- *
- * @returns undefined for other models, and when no read completed
+ * Returns a note with the bank's total balance, which without `--total` is taken from the first
+ * read and which only the user can confirm. Undefined for other models, or if no read completed.
  */
 export function remarkOnTotal(columns: Columns, { structure }: Model): string | undefined {
   if (structure !== 'bank') return undefined;
@@ -25,7 +23,6 @@ export function remarkOnTotal(columns: Columns, { structure }: Model): string | 
   );
   const where = key === undefined ? '' : ` of ${key.slice(0, 80)}`;
   return (
-    `what all accounts hold together is taken from the first read${where} (${sum}); ` +
-    '--total says what it has to be'
+    `the total balance is taken from the first read${where} (${sum}); pass --total to set the ` + 'expected total'
   );
 }

@@ -11,7 +11,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 
 type Call = readonly [f: string, input: Json, output: Json, more?: { key?: string; type?: string }];
 
-/** Judges calls that one client makes one after the other. */
+/** Checks the sequential calls of one client. */
 async function judged(
   calls: readonly Call[],
   firstStates?: FirstStates,
@@ -32,7 +32,7 @@ async function judged(
 const known = (state: Json): FirstState => ({ type: 'known', state });
 const UNKNOWN: FirstState = { type: 'unknown' };
 
-test('each key begins with its own initial state, and all others with the common one', async () => {
+test('a key uses its own initial state if it has one, and otherwise the default initial state', async () => {
   const calls: readonly Call[] = [
     ['read', null, 5, { key: 'x' }],
     ['read', null, 0, { key: 'y' }],
@@ -46,12 +46,12 @@ test('each key begins with its own initial state, and all others with the common
   expect(verdict).toMatchObject({ valid: true, completed: 3, keys: { total: 3 } });
   expect((await judged(calls, { all: known(0) })).verdict.keys).toMatchObject({ invalid: 2 });
   const { remarks } = await judged(calls, { byKey: new Map([['w', known(1)]]) });
-  expect(remarks[0]).toBe('--initial names keys that no operation has: w');
+  expect(remarks[0]).toBe('--initial names keys that do not occur in the history: w');
 });
 
 test.each([
   [
-    'a counter that began below 0',
+    'a counter that starts below 0',
     [
       ['add', 1, 1],
       ['read', null, -4],
@@ -61,11 +61,11 @@ test.each([
   ],
   ['a set that only its initial state reveals', [['add', 1, 1]], known([2]), 'set'],
   ['a counter that only its initial state reveals', [['add', 1, 1]], known(2), 'grow-counter'],
-] as const)('the initial state helps to guess the model: %s', async (_, calls, all, model) => {
+] as const)('model inference uses the initial state: %s', async (_, calls, all, model) => {
   expect((await judged(calls, { all })).verdict).toMatchObject({ valid: true, model });
 });
 
-test('failed operations help to guess the model', async () => {
+test('model inference uses failed operations', async () => {
   const refused = { type: 'fail' };
   const { verdict } = await judged([
     ['add', 12, 12, refused],
@@ -85,21 +85,21 @@ test('failed operations help to guess the model', async () => {
   expect(foreign.verdict).toMatchObject({ valid: true, model: 'register' });
 });
 
-test('an initial state that does not fit the model is refused, and the error says what does', async () => {
+test('an initial state that is invalid for the model is rejected with the expected form', async () => {
   const calls: readonly Call[] = [['enqueue', 1, 1]];
   await expect(judged(calls, { all: known(7) })).rejects.toMatchObject({
     code: 'GONG-E276',
-    message: '--initial 7 is no state of the model queue',
-    why: expect.stringContaining('expected an array'),
+    message: '--initial 7 is not a valid state of the model queue',
+    why: expect.stringContaining('array'),
   });
   const lease: readonly Call[] = [['acquire', null, 3]];
   await expect(judged(lease, { all: UNKNOWN }, 'lease-lock')).rejects.toMatchObject({
     code: 'GONG-E276',
-    why: 'its objects always begin the same',
+    why: 'objects of this model have a fixed initial state',
   });
 });
 
-test('violations are found even if nothing is known about the initial state', async () => {
+test('violations are found even if the initial state is unknown', async () => {
   const { verdict } = await judged(
     [
       ['read', null, 3],

@@ -15,26 +15,22 @@ import { CellStates, listed, remarksOnUnusedKeys } from './cell-states.ts';
 import { partsOf, tableOf, untouched, type Part } from './part.ts';
 import { unproved, type Proved } from './prove.ts';
 
-/** The size of one operation in columns. */
+/** The memory that one operation occupies in columnar storage. */
 const ROW_BYTES = 56;
 
 /**
- * A history with operations put before it that create the first states. When the first state of an
- * object is unknown, the object has several versions, one for each possible beginning.
+ * A history prefixed with synthetic operations that establish the initial states. An object whose
+ * initial state is unknown has one version per candidate state.
  */
 export interface BegunHistory {
   readonly grouped: GroupedColumns;
   readonly parts: readonly Part[];
-  /** How many objects there are. `parts` has more entries when objects have several versions. */
+  /** The number of objects. `parts` is longer if objects have several versions. */
   readonly objects: number;
-  /** All versions of an object. Objects are numbered as in the grouped history. */
+  /** Returns all versions of an object, given its index in the grouped history. */
   versions(object: number): readonly Part[];
   readonly remarks: readonly string[];
-  /**
-   * Picks for each object the version whose verdict counts.
-   *
-   * @param proved - one result for each part
-   */
+  /** Selects the version whose verdict counts for each object, given one result per partition. */
   choose(proved: readonly Proved[]): readonly Chosen[];
 }
 
@@ -44,12 +40,12 @@ export interface Chosen {
 }
 
 /**
- * Puts operations before the history of each object that lead a new object to its first state. When
- * the first state is unknown, the object gets one version for each beginning that could change the
- * verdict. It is linearizable when one version is.
+ * Prefixes each object's history with operations that bring a new object into its initial state. If
+ * the initial state is unknown, the object gets one version per candidate state that could change
+ * the verdict, and is linearizable if any version is.
  *
- * @param memoryBytesMax - half of it may hold additional versions
- * @throws UserError GONG-E276 when the model has no such first state
+ * @param memoryBytesMax - additional versions may use up to half of this budget
+ * @throws UserError GONG-E276 if the initial state is invalid for the model
  */
 export function beginHistory(
   grouped: GroupedColumns,
@@ -65,7 +61,7 @@ export function beginHistory(
     return { grouped, parts: objects, objects: objects.length, versions, remarks: [], choose };
   }
   const versions: BegunPart[] = [];
-  /** Where the versions of each object end. */
+  /** The end index of each object's versions in `versions`. */
   const ends: number[] = [];
   const tooMany = new Set<number>();
   const cells = new CellStates(states);
@@ -103,7 +99,7 @@ export function beginHistory(
         const from = object === 0 ? 0 : (ends[object - 1] ?? 0);
         const all = parts.slice(from, ends[object]).map((part, i) => ({
           part,
-          proved: defined(proved[from + i], 'every part has a verdict'),
+          proved: defined(proved[from + i], 'every partition has a verdict'),
         }));
         const best = all.reduce((one, other) => (saysMore(other, one) ? other : one));
         if (!tooMany.has(object) || best.proved.verdict.valid !== false) return best;
@@ -112,18 +108,18 @@ export function beginHistory(
   };
 }
 
-/** Whether objects of this model can begin in these states. Guessing a model prefers one that can. */
+/** Whether the initial states are valid for the model. Model inference prefers such models. */
 export function canBegin(model: Model, { all, byKey }: FirstStates = {}): boolean {
   const states = [...(all === undefined ? [] : [all]), ...(byKey?.values() ?? [])];
   return states.every((state) => {
-    // An unknown first value may be negative, and a counter that only grows has no such state.
+    // An unknown initial value may be negative, which a grow-only counter cannot represent.
     if (state.type === 'unknown') return model.name !== 'grow-counter';
     const beginning = model.begins?.at(state.state, () => []);
     return beginning !== undefined && typeof beginning !== 'string';
   });
 }
 
-/** @returns undefined when there are too many beginnings to try */
+/** Returns the candidate initial states, or undefined if there are too many to try. */
 function beginningsOf(
   model: Model,
   state: FirstState | undefined,
@@ -135,9 +131,9 @@ function beginningsOf(
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E276',
-      what: `--initial does not go with the model ${name}`,
-      why: 'its objects always begin the same',
-      fix: 'leave --initial out, or choose another model with --model',
+      what: `the model ${name} does not support --initial`,
+      why: 'objects of this model have a fixed initial state',
+      fix: 'omit --initial, or choose another model with --model',
     });
   }
   if (state.type === 'unknown') return begins.any(operations());
@@ -146,16 +142,15 @@ function beginningsOf(
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E276',
-    what: `--initial ${JSON.stringify(state.state)} is no state of the model ${name}`,
+    what: `--initial ${JSON.stringify(state.state)} is not a valid state of the model ${name}`,
     why: beginning,
-    fix: 'correct it, or choose another model with --model',
+    fix: 'correct the value, or choose another model with --model',
   });
 }
 
 /**
- * Whether the first version counts more than the second. A valid version makes the object valid;
- * otherwise an undecided one leaves it undecided. When all are invalid, the one that failed last is
- * reported.
+ * Whether the first version's verdict takes precedence: valid over unknown over invalid. Among
+ * invalid versions, the one that failed latest in the history is reported.
  */
 function saysMore({ proved: a }: Chosen, { proved: b }: Chosen): boolean {
   const rank = ({ verdict }: Proved): number =>
@@ -169,6 +164,6 @@ function remarksOnMany(objects: readonly Part[], tooMany: ReadonlySet<number>): 
   if (tooMany.size === 0) return [];
   const keys = [...tooMany].map((object) => objects[object]?.key ?? '(no key)');
   return [
-    `there are more beginnings than are tried: --initial can say what was there at first (${listed(keys)})`,
+    'too many possible initial states to try them all; specify the initial state with ' + `--initial (${listed(keys)})`,
   ];
 }

@@ -1,4 +1,4 @@
-// The clocks of these tests count work, so the speed of the machine decides nothing.
+// The clocks in these tests count work, so the results do not depend on machine speed.
 import { expect, test } from 'vitest';
 import {
   columnsOf,
@@ -18,7 +18,7 @@ import { partsOf } from './part.ts';
 import { prove } from './prove.ts';
 import { Tally } from './tally.ts';
 
-/** More than a function call takes as arguments. */
+/** More elements than a function call accepts as spread arguments. */
 const MANY = 150_000;
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
@@ -54,7 +54,7 @@ function operationsOf(calls: readonly Call[], isConcurrent = false): readonly Op
   });
 }
 
-/** A model whose clock advances with each step that is asked of it. */
+/** Wraps a model with a clock that advances by 1 ms per model step. */
 function clocked(model: Model): { readonly model: Model; readonly now: () => number } {
   let steps = 0;
   const step: Model['step'] = (state, operation) => {
@@ -84,7 +84,7 @@ test('a witness whose replay exceeds the budget leaves the key unknown', () => {
   expect(now()).toBeLessThan(2 * GRACE_NS);
 });
 
-test('small keys that remain after the deadline are unknown', async () => {
+test('keys not checked before the deadline are unknown, even small ones', async () => {
   const writes = operationsOf(times(2_000, (i) => ['write', i, i]));
   const parts = partsOf(
     groupByKey(columnsOf(writes.map((one) => ({ ...one, key: `k${one.id}` })))),
@@ -96,7 +96,7 @@ test('small keys that remain after the deadline are unknown', async () => {
   expect(proved.at(-1)?.verdict).toMatchObject({ valid: 'unknown', reason: 'time' });
 });
 
-test('only the stale reads that the verdict holds are described', () => {
+test('only the stale reads listed in the verdict are formatted', () => {
   const calls: readonly Call[] = [
     ['write', 1, 1],
     ['write', 2, 2],
@@ -113,7 +113,7 @@ test('only the stale reads that the verdict holds are described', () => {
   expect(described).toBeLessThan(100);
 });
 
-test('a value that stays in a stack is found after very many pops', () => {
+test('a skipped stack element is detected after 150,000 pops', () => {
   const pairs = times(2 * MANY, (i) =>
     i % 2 === 0 ? ['push', i + 2, i + 2] : ['pop', null, i + 1],
   );
@@ -126,7 +126,7 @@ test('a value that stays in a stack is found after very many pops', () => {
 test.each([
   ['one value', (): Call => ['dequeue', null, 1], MANY],
   ['nothing', (i: number): Call => ['dequeue', null, i === 0 ? 1 : null], 1],
-])('the initial state of a queue is found after very many dequeues of %s', (_, call, size) => {
+])('the initial state of a queue is inferred from 150,000 dequeues of %s', (_, call, size) => {
   const [initial] = modelNamed('queue').begins?.any(operationsOf(times(MANY, call))) ?? [];
   expect(initial?.flat()).toHaveLength(size);
 });

@@ -1,10 +1,10 @@
 import type { Json } from '../../../checker/index.ts';
 import type { FirstState, FirstStates } from '../histories/read.ts';
 
-/** The initial states of the keys inside transactions, which are called cells here. */
+/** The initial states of the keys that transactions access (cells). */
 export class CellStates {
   readonly #byKey: ReadonlyMap<string, FirstState>;
-  /** Names of `byKey` that a cell had. */
+  /** The names in `byKey` that matched a cell. */
   readonly used: Set<string> = new Set();
 
   constructor({ byKey = new Map() }: FirstStates) {
@@ -12,9 +12,10 @@ export class CellStates {
   }
 
   /**
-   * @param all - the state of the whole database: one value for all cells, or an object with a value
-   *   for each. For registers it may also be a list of `[cell, value]` pairs
-   * @returns undefined if the cell is absent at first
+   * Returns the initial state of a cell, or undefined if the cell starts absent.
+   *
+   * @param all - the database's state: one value for all cells, an object with a value per cell or,
+   *   for registers, a list of `[cell, value]` pairs
    */
   of(cell: Json, all: FirstState | undefined, isList = false): FirstState | undefined {
     const names = namesOf(cell);
@@ -29,14 +30,14 @@ export class CellStates {
   }
 }
 
-/** A flag names a cell by its JSON, or a string by its text. */
+/** Returns the names of a cell in `--initial`: its JSON and, for a string, its unquoted text. */
 function namesOf(cell: Json): readonly string[] {
   return typeof cell === 'string' ? [JSON.stringify(cell), cell] : [JSON.stringify(cell)];
 }
 
 const known = new WeakMap<object, ReadonlyMap<string, Json> | undefined>();
 
-/** @returns undefined if the state is one value for all cells */
+/** Returns the state per cell, or undefined if the state is a single value for all cells. */
 function entriesOf(state: Json, isList: boolean): ReadonlyMap<string, Json> | undefined {
   if (state === null || typeof state !== 'object') return undefined;
   if (isList && Array.isArray(state)) return undefined;
@@ -51,7 +52,7 @@ function pairsOf(list: readonly Json[]): ReadonlyMap<string, Json> | undefined {
   return new Map(pairs.map(([cell, value]) => [JSON.stringify(cell), value]));
 }
 
-/** A note on names in `--initial KEY=VALUE` that nothing in the history has. */
+/** Returns a note on keys in `--initial KEY=VALUE` that do not occur in the history. */
 export function remarksOnUnusedKeys(
   { byKey }: FirstStates,
   used: ReadonlySet<string | undefined>,
@@ -59,10 +60,10 @@ export function remarksOnUnusedKeys(
   const missing = [...(byKey?.keys() ?? [])].filter((key) => !used.has(key));
   return missing.length === 0
     ? []
-    : [`--initial names keys that no operation has: ${listed(missing)}`];
+    : [`--initial names keys that do not occur in the history: ${listed(missing)}`];
 }
 
-/** A remark names at most so many keys. */
+/** The maximum number of keys listed in a note. */
 const KEYS_MAX = 5;
 
 export function listed(keys: readonly string[]): string {

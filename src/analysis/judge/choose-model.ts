@@ -21,16 +21,16 @@ import { ownLine, type LineOf } from './verdict.ts';
 export interface ModelledHistory {
   /** The name of the history in messages. */
   readonly name: string;
-  /** Divided by the keys of the model, and with each drain replaced by single dequeues. */
+  /** The history, keyed as the model requires, with each drain expanded into dequeues. */
   readonly history: ReadHistory;
   readonly model: Model;
   readonly isGuessed: boolean;
-  /** Present if the history had drains: the operations as they were recorded. */
+  /** The operations as recorded, if the history had drains. */
   readonly recorded?: ReadHistory;
 }
 
 export interface ModelChoice {
-  /** Absent: chosen by the functions and values of the history. */
+  /** By default the model is inferred from the history's functions and values. */
   readonly model?: Model | undefined;
   readonly firstStates?: FirstStates | undefined;
   /** True if the history shows that an absent register reads as nil, so that 0 is an ordinary value. */
@@ -38,9 +38,9 @@ export interface ModelChoice {
 }
 
 /**
- * Chooses the model of a history from its shape, unless the caller names one.
+ * Binds a history to the given model, or to one inferred from its shape.
  *
- * @throws UserError GONG-E104 for a malformed operation, GONG-E106 if no model fits, GONG-E109
+ * @throws UserError GONG-E104 (malformed operation), GONG-E106 (no model) or GONG-E109 (model bug)
  */
 export function withModel(
   name: string,
@@ -50,7 +50,7 @@ export function withModel(
   const drained = withDrainsApart(recorded, choice.model);
   if (drained?.type === 'malformed') {
     const where = placeOf(name, recorded, drained.position);
-    throw malformedOperation(where, drained.message, 'of a queue');
+    throw malformedOperation(where, drained.message, 'queue');
   }
   const read = drained?.history ?? recorded;
   const isGuessed = choice.model === undefined;
@@ -61,10 +61,10 @@ export function withModel(
   } else if (isGuessed && model.name === 'queue' && drained !== undefined) {
     // Jepsen drains a queue for its total-queue checker, which expects no order.
     model = defined(MODELS.get('unordered-queue'), 'a built-in model');
-    remarks.push('a queue that is drained is checked without order; for FIFO order: --model queue');
+    remarks.push('a queue history with drains is checked without ordering; to check FIFO order, pass --model queue');
   } else if (model.name === 'queue' && drained !== undefined && drained.crowded > 0) {
     remarks.push(
-      `other operations overlap a drain (${drained.crowded}): the order within such a drain is not checked`,
+      `drains that overlap other operations (${drained.crowded}) are not checked for the ` + 'order of their elements',
     );
   }
   const columns = withFaults(name, read, model, () => {
@@ -92,7 +92,10 @@ function withFaults<T>(name: string, history: ReadHistory, model: Model, work: (
   }
 }
 
-/** Turns the failure of a custom model into an error that names the operation. Other errors stay. */
+/**
+ * Converts a custom model's failure into an error that names the operation. Returns other errors as
+ * is.
+ */
 export function blamed(
   cause: unknown,
   { name, history, model }: Pick<ModelledHistory, 'name' | 'history' | 'model'>,
@@ -115,17 +118,16 @@ function malformedOperation(where: string, message: string, model: string): User
     kind: 'usage',
     code: 'GONG-E104',
     what: `${where}: ${message}`,
-    why: `the model ${model} cannot judge that operation`,
-    fix: `correct it, or choose another model with --model (${[...MODELS.keys()].join(', ')})`,
+    why: `the operation is not valid for the model ${model}`,
+    fix: `correct the operation, or choose another model with --model (${[...MODELS.keys()].join(', ')})`,
   });
 }
 
-/** @throws UserError GONG-E105 */
 export function modelOf(model: string | Model): Model {
   return typeof model === 'string' ? modelNamed(model) : model;
 }
 
-/** Maelstrom's and Knossos's names of workloads that a model checks. */
+/** Maps Maelstrom and Knossos workload names to Gong's models. */
 const ALIASES: ReadonlyMap<string, string> = new Map([
   ['linkv', 'cas-register'],
   ['linearizableregister', 'cas-register'],
@@ -133,10 +135,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
   ['totalqueue', 'unordered-queue'],
 ]);
 
-/**
- * @param name - in any letter case, with any separators
- * @throws UserError `GONG-E105` when there is no such model; it names all that there are
- */
+/** Looks up a model, ignoring case and separators. Throws GONG-E105 if the name is unknown. */
 export function modelNamed(name: string): Model {
   const plain = plainName(ALIASES.get(plainName(name)) ?? name);
   const model = MODELS.values().find((its) => plainName(its.name) === plain);
@@ -145,15 +144,15 @@ export function modelNamed(name: string): Model {
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E105',
-    what: `there is no model "${name}"`,
+    what: `unknown model "${name}"`,
     why: `known models: ${[...MODELS.keys()].join(', ')}; for transactions list-append, rw-register`,
-    fix: level === undefined ? 'pass one of them with --model' : `pass --isolation ${level}`,
+    fix: level === undefined ? 'pass one of the known models with --model' : `pass --isolation ${level}`,
   });
 }
 
 /**
- * Guesses the model from the functions in the history. Failed operations did not happen, but they
- * show which functions the object has, so they count as long as some model has them all.
+ * Infers the model from the functions in the history. Failed operations had no effect but still
+ * reveal the object's functions, so they are included if some model supports them all.
  */
 export function guessModel(
   path: string,
@@ -181,22 +180,19 @@ export function guessModel(
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E106',
-    what: `${path}: no model knows ${isForeign ? foreign.join(', ') : `all of ${found}`}`,
+    what: `${path}: no model supports ${isForeign ? foreign.join(', ') : `all of ${found}`}`,
     why:
       `functions found: ${found}; ` +
-      models.map((each) => `${each.name} knows ${each.functions.join(', ')}`).join('; '),
+      models.map((each) => `${each.name} supports ${each.functions.join(', ')}`).join('; '),
     fix: isForeign
-      ? 'write them as functions of one model that do the same; another kind of object has no model'
-      : 'write all of them as functions of one model, or judge each kind of object by itself',
+      ? 'rename the functions to their equivalents in one model; other kinds of object have no built-in model'
+      : 'use the functions of a single model, or check each kind of object separately',
   });
 }
 
-/**
- * The error for a model of the user's own that throws, loops or answers nonsense. It is not a
- * verdict.
- */
+/** Returns the error for a custom model that throws, hangs or returns an invalid result. */
 export function modelFault(parts: {
-  /** The operation that the model was asked about, as `file:line`. */
+  /** The location of the operation that the model failed on, as `file:line`. */
   readonly where: string;
   readonly model: string;
   readonly why: string;
@@ -205,9 +201,9 @@ export function modelFault(parts: {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E109',
-    what: `${parts.where}: the model ${parts.model} cannot judge that operation`,
+    what: `${parts.where}: the model ${parts.model} failed on this operation`,
     why: parts.why,
-    fix: 'correct the model; checkModel (in checker/README.md) finds more of this kind',
+    fix: 'fix the model; checkModel (see checker/README.md) finds similar bugs',
     cause: parts.cause,
   });
 }

@@ -18,18 +18,18 @@ import { type ReadHistory, type Reading, readInput, textOf } from '../read.ts';
 import { drawRecording, type Recording } from './draw-recording.ts';
 import { spell, type Spelled } from './spell.ts';
 
-/** What happened in one case, so that a caller can see that all paths were reached. */
+/**
+ * The code path that a test case took, so that the caller can assert that all paths were covered.
+ */
 export type Path = 'objects' | 'fast' | 'declined' | 'damaged, fast' | 'damaged, declined';
 
 const INFERRING: Reading = { isIndependent: 'auto', isTransactional: 'auto' };
-/** Bytes that mean something in JSON or EDN. */
+/** The bytes used to corrupt a text: all are significant in JSON or EDN. */
 const DAMAGE = new TextEncoder().encode('{}[]():"\\ \n,09-.e#;_');
 
 /**
- * Writes one random history in a random spelling. Every reader must return the operations that were
- * written. If the text is damaged and the fast reader accepts it, the general reader must agree.
- *
- * @throws AssertionError with the seed and the text
+ * Serializes a random history in a random style and asserts that every reader returns the original
+ * operations. If the fast reader accepts a corrupted text, the general reader must agree.
  */
 async function compareReaders(seed: string): Promise<Path> {
   const random = makeRandom(seed);
@@ -54,7 +54,7 @@ async function read(bytes: Uint8Array, reading: Reading): Promise<ReadHistory> {
   return readInput({ path: 'history', head: textOf(bytes), source }, { reading });
 }
 
-/** A mapping, even an empty one, turns off all fast paths. */
+/** Disables all fast paths by setting an empty field mapping. */
 function general(reading: Reading): Reading {
   return { ...reading, mapping: {} };
 }
@@ -122,7 +122,7 @@ async function compareTransactions(
 ): Promise<Path> {
   const isDamaged = random.float() < 0.3;
   if (isDamaged) {
-    // Most of a padded text is its padding.
+    // Skip the padding, which makes up most of a padded text.
     const places = [...bytes.keys()].filter((at) => bytes[at] !== 0x20 || bytes[at + 1] !== 0x20);
     bytes[random.pick(places)] = random.pick([...DAMAGE]);
   }
@@ -170,7 +170,7 @@ function transactionsIn(history: ReadHistory): TransactionHistory {
   throw new UserError({ kind: 'usage', code: 'GONG-E391', what, why: '', fix: '' });
 }
 
-/** A description has the line, the client, the steps and the outcome. */
+/** Returns a comparable view of each transaction: its description, session and real-time order. */
 function viewOf(history: TransactionHistory) {
   const { size, invoke, complete, process } = history;
   const rows = Array.from({ length: size }, (_, row) => row);
@@ -203,7 +203,7 @@ function expected(
   return `process ${spelled.nameOf(client)}: ${steps.join(', ')}${fate}`;
 }
 
-/** Runs so many cases. @returns how many took each path */
+/** Runs `count` random cases and returns how many took each code path. */
 export async function compareMany(
   seed: string,
   count: number,

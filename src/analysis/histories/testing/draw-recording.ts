@@ -4,7 +4,7 @@ import type { Random } from '../../../lib/prng.ts';
 export const KINDS = ['registers', 'lists', 'list transactions', 'register transactions'] as const;
 export type Kind = (typeof KINDS)[number];
 
-/** One operation as it happened. No two events have the same time. */
+/** An operation of a generated history. No two events have the same timestamp. */
 export interface Recorded {
   readonly client: number;
   readonly f: string;
@@ -16,7 +16,7 @@ export interface Recorded {
   readonly end: number;
 }
 
-/** Operations in the order of their invocations. They need not be linearizable. */
+/** Generated operations in invocation order. They need not be linearizable. */
 export interface Recording {
   readonly kind: Kind;
   readonly operations: readonly Recorded[];

@@ -2,13 +2,13 @@ import type { Json } from '../../../../checker/index.ts';
 import type { Random } from '../../../lib/prng.ts';
 import type { Recorded, Recording } from './draw-recording.ts';
 
-/** A recording as some program may have written it. */
+/** A generated history, serialized as a third-party program might write it. */
 export interface Spelled {
   readonly text: string;
   readonly format: 'json' | 'edn' | 'csv';
   /** Whether values are pairs of a key and its value. */
   readonly hasPairs: boolean;
-  /** The name of each client in the text. */
+  /** Returns the name of a client in the text. */
   readonly nameOf: (client: number) => string;
 }
 
@@ -24,7 +24,10 @@ const ALIASES: Readonly<Partial<Record<Field, readonly string[]>>> = {
   output: ['result', 'Output', 'out'],
 };
 
-/** The general reader learns from this many characters, and only later lines reach a fast path. */
+/**
+ * The general reader infers field names from this many characters; only later lines use a fast
+ * path.
+ */
 const LEARNING_WINDOW = 1 << 15;
 
 export function spell({ kind, operations }: Recording, random: Random): Spelled {
@@ -109,7 +112,7 @@ export function spell({ kind, operations }: Recording, random: Random): Spelled 
   };
 }
 
-/** The key of an event is a name: a table and Gong's format cannot tell 7 from "7". */
+/** Makes the key a string, because CSV and Gong's format cannot distinguish 7 from "7". */
 function keyText({ key }: Recorded, format: Spelled['format']): Json {
   return format === 'edn' ? key : `k${JSON.stringify(key).replaceAll(/\W/g, '_')}`;
 }
@@ -120,7 +123,7 @@ function cellOf(field: Field, json = ''): string {
   return /^[\w.-]*$/.test(json) ? json : `"${json.replaceAll('"', '""')}"`;
 }
 
-/** Writes equal values in different ways. */
+/** Serializes values, randomly choosing among equivalent notations. */
 class ValueWriter {
   readonly #isEdn: boolean;
   readonly #random: Random;
@@ -176,7 +179,7 @@ class ValueWriter {
     return this.#pick(isKeyword ? `:${value}` : quoted, quoted, escaped);
   }
 
-  /** The first spelling, or another one at the rate of the oddity. */
+  /** Returns the default notation or, with probability `oddity`, an alternative. */
   #pick(usual: string, ...others: readonly string[]): string {
     return this.#random.float() < this.#oddity ? this.#random.pick(others) : usual;
   }
