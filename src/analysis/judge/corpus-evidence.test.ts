@@ -29,7 +29,7 @@ function isLegal(operations: readonly Operation[], model: Model): boolean | 'unk
 
 describe.runIf(isPresent)('counterexamples from the corpus', () => {
   test.each(invalid)(
-    '$file is refuted by a few operations, all of which are needed',
+    'the counterexample for $file is non-linearizable and minimal',
     async (entry) => {
       const model = defined(MODELS.get(entry.model), 'a model');
       const { columns } = await readHistory(`${CORPUS}${entry.file}`);

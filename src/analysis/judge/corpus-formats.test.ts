@@ -61,7 +61,7 @@ function isValid(events: readonly HistoryEvent[], model: string): boolean | 'unk
 }
 
 describe.runIf(isPresent)('corpus histories converted to other formats', () => {
-  test.each(entries)('$file keeps its verdict', ({ file, model, valid, initial = null, nil }) => {
+  test.each(entries)('$file keeps its verdict after conversion to EDN, CSV and text', ({ file, model, valid, initial = null, nil }) => {
     const text = readFileSync(`${CORPUS}${file}`, 'utf8');
     const events = eventsOf(text, {
       ...(initial === null ? {} : { initial }),
@@ -72,14 +72,13 @@ describe.runIf(isPresent)('corpus histories converted to other formats', () => {
     for (const format of ['edn', 'csv', 'txt'] satisfies WritableFormat[]) {
       const writer = defined(WRITERS.get(format), 'a writer')();
       const written = writer.head + events.map((event) => writer.write(event)).join('');
-      // The text format has keys only within pairs, and does not say what nil means.
+      // The text format stores keys only in pairs and does not record the meaning of nil.
       const hasKeys = events.some(({ key }) => key !== undefined);
       const read = eventsOf(
         written,
         format === 'txt' ? { nil: 'absent', isIndependent: hasKeys } : {},
       );
-      // An identical history has the same verdict. Judge it again only if the format lost
-      // something.
+      // An identical history has the same verdict, so only lossy conversions are rechecked.
       const isSame = read.map(writeJsonlLine).join('') === own;
       expect(isSame || format === 'txt', `${file} as ${format}`).toBe(true);
       expect(isSame ? valid : isValid(read, model), `${file} as ${format}`).toBe(valid);

@@ -25,18 +25,18 @@ const entries = isPresent
   : [];
 
 describe.runIf(isPresent)('the corpus of histories with known verdicts', () => {
-  test('has many valid and many invalid histories', () => {
+  test('the corpus has many valid and many invalid histories', () => {
     expect(entries.filter((entry) => entry.valid).length).toBeGreaterThan(50);
     expect(entries.filter((entry) => !entry.valid).length).toBeGreaterThan(40);
   });
 
-  test('has histories in four formats', () => {
+  test('the corpus has histories in four formats', () => {
     expect(new Set(entries.map(({ format }) => format)).size).toBe(4);
   });
 
-  test.each(entries)('has the right verdict for $file (valid: $valid)', async (entry) => {
+  test.each(entries)('the checker gives the known verdict for $file (valid: $valid)', async (entry) => {
     const { file, model, valid, ops, initial = null, nil } = entry;
-    // The format is detected. But no file says what nil means, or what a register held at first.
+    // The format is detected, but the files do not record the meaning of nil or the initial value.
     const reading = {
       ...(nil === undefined ? {} : { nil }),
       ...(initial === null ? {} : { initial }),

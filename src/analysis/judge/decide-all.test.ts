@@ -10,8 +10,8 @@ import { keyedHistory, type KeyedHistory } from './testing/keyed-histories.ts';
 const program = (name: string): URL => new URL(`./testdata/${name}.ts`, import.meta.url);
 
 /**
- * A history with one large key and many small ones, one of which is broken. The large key keeps
- * this thread busy while others begin.
+ * A history with one large key and many small keys, one of them invalid. The large key keeps the
+ * main thread busy while the workers start.
  */
 const UNEVEN: GenerateOptions = {
   seed: 4,
@@ -47,7 +47,7 @@ async function decide(
   });
 }
 
-/** The part of the verdicts that must not depend on the thread that decided them. */
+/** Extracts the fields of the verdicts that must not depend on which thread computed them. */
 function said(proved: readonly Proved[]): unknown {
   return proved.map(({ verdict, isVerified, wrong }) => {
     const { valid, key, operations } = verdict;
@@ -73,21 +73,21 @@ test('every key gets the same verdict with 0, 1 and 3 threads', async () => {
       const alone = await decide(history, { threads: 0 });
       for (const { verdict } of alone) seen[verdict.valid === true ? 'valid' : 'invalid']++;
       for (const threads of [1, 3]) {
-        // Let the clock jump, so that other threads join before the first key is decided.
+        // Advance the clock in jumps, so that workers start before the first key is done.
         let leap = 0;
         const now = (): number => monotonicNs() + (leap += SECOND / 20);
         const deadlineNs = Infinity;
         expect(said(await decide(history, { threads }, { now, deadlineNs }))).toEqual(said(alone));
       }
     }),
-    // A random plant may not be stale. These examples are violations for certain.
+    // A randomly planted read may not be stale; the fixed examples are certain violations.
     { numRuns: 4, examples: [[SURE], [{ ...SURE, seed: 10 }]] },
   );
   expect(seen.valid).toBeGreaterThan(10);
   expect(seen.invalid).toBeGreaterThan(1);
 }, 120_000);
 
-describe('when threads fail', () => {
+describe('worker thread failures', () => {
   const history = keyedHistory(UNEVEN);
   const leaping = (): Partial<DecideOptions> => {
     let leap = 0;
@@ -95,10 +95,10 @@ describe('when threads fail', () => {
   };
 
   test.each([
-    ['they die', program('dying-pool-thread')],
-    ['they throw an error for every key', program('refusing-pool-thread')],
-    ['their program does not exist', new URL('file:///nowhere/thread.ts')],
-  ])('every key is still decided, even if %s', async (_, file) => {
+    ['the workers exit', program('dying-pool-thread')],
+    ['the workers throw on every key', program('refusing-pool-thread')],
+    ['the worker module does not exist', new URL('file:///nowhere/thread.ts')],
+  ])('every key still gets a verdict if %s', async (_, file) => {
     const proved = await decide(history, { threads: 2, program: file }, leaping());
     expect(said(proved)).toEqual(said(await decide(history, { threads: 0 })));
   });
@@ -113,7 +113,7 @@ describe('when threads fail', () => {
   });
 });
 
-test('one hard key does not take the time of the others, but gets what they leave', async () => {
+test('a hard key does not starve the other keys, but gets the time that they leave', async () => {
   const history = keyedHistory({ ...UNEVEN, keys: 5, operations: 2_000 });
   // The clock moves only when it is read, which happens a few times for each key.
   let time = 0;
@@ -121,7 +121,7 @@ test('one hard key does not take the time of the others, but gets what they leav
   const budget = { now: () => (time += 1), deadlineNs: begin + 100_000 };
   const proved = await decide(history, { threads: 0 }, budget);
   expect(proved.every(({ verdict }) => verdict.valid !== 'unknown')).toBe(true);
-  // Even with almost no time, every key is tried and none is forgotten.
+  // Even with almost no time, every key gets a result.
   time = 0;
   const hasty = await decide(history, { threads: 0 }, { ...budget, deadlineNs: 1 });
   expect(hasty).toHaveLength(history.parts.length);
@@ -130,7 +130,7 @@ test('one hard key does not take the time of the others, but gets what they leav
   );
 });
 
-test('after an interruption, all keys that were not yet decided are unknown', async () => {
+test('an interruption makes all unchecked keys unknown', async () => {
   const history = keyedHistory(UNEVEN);
   for (const threads of [0, 2]) {
     const controller = new AbortController();
@@ -143,7 +143,7 @@ test('after an interruption, all keys that were not yet decided are unknown', as
     );
     expect(proved).toHaveLength(history.parts.length);
     const left = history.parts.length - 3;
-    // Other threads may decide more keys, or all, before this one counts the third.
+    // Workers may finish more keys, or all, before the main thread counts the third.
     expect(interrupted.length).toBeGreaterThanOrEqual(threads === 0 ? left : 0);
     expect(interrupted.length).toBeLessThanOrEqual(left);
   }

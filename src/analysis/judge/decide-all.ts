@@ -20,57 +20,49 @@ export interface JudgeProgress {
   readonly keysInvalid: number;
 }
 
-/** What other threads need to decide some of the keys. */
+/** The data and options that worker threads need to check some of the keys. */
 export interface Sharing extends Pick<
   PoolOptions,
   'threads' | 'program' | 'heapMebibytesMax' | 'patienceNs'
 > {
-  /** The history that contains the keys to decide. */
   readonly history: GroupedColumns;
-  /** Threads start when this one has worked for so long and expects to need as much time again. */
+  /** Workers start once the main thread has worked this long and expects as much work again. */
   readonly afterNs?: number | undefined;
 }
 
 export interface DecideOptions extends ProveOptions {
-  /** Monotonic clock in nanoseconds. */
+  /** A monotonic clock in nanoseconds. */
   readonly now: () => number;
-  /** When the time for all keys together is over, by the clock `now`. */
+  /** The deadline for all keys together, on the clock `now`. */
   readonly deadlineNs: number;
-  /** What the search may hold for all keys that are decided at once. */
+  /** The memory budget shared by all keys that are checked concurrently. */
   readonly memoryBytesMax: number;
-  /** When it aborts, keys that are not decided yet become `unknown`. */
+  /** On abort, the keys that are still unchecked become `unknown`. */
   readonly signal?: AbortSignal | undefined;
-  /** Called after each key. */
   readonly onProgress?: ((progress: JudgeProgress) => void) | undefined;
-  /** Absent: this thread decides all keys. */
+  /** If absent, the calling thread checks all keys. */
   readonly sharing?: Sharing | undefined;
 }
 
-/** The search lets the event loop run about this often. */
+/** The approximate interval at which the search yields to the event loop. */
 const TURN_NS = 20 * MILLISECOND;
-/** About twice the time that it takes to start a thread. */
+/** The minimum work that justifies worker threads: about twice a thread's startup time. */
 const SHARING_PAYS_NS = 60 * MILLISECOND;
-/** Share of the time for the first round. A single key may use all of it. */
+/** The fraction of the time budget for the first round. A lone key gets the entire budget. */
 const FIRST_ROUND = 0.25;
-/** A key is only tried again when it gets this many times as much time as before. */
+/** A key is retried only if its new time share exceeds the previous one by this factor. */
 const RETRY_GAIN = 1.5;
 
 /**
- * Decides every key, in rounds.
+ * Checks every key in rounds, without blocking the event loop. Returns one result per partition.
  *
- * 1. The first round uses a quarter of the time, and each key gets a share of it, so that one hard
- *    key does not take the time of all others. Large keys go first: otherwise one thread could be
- *    left with a large key at the end.
- * 2. Undecided keys share the remaining time equally, small keys first. Time that a key does not
- *    need goes to others.
- * 3. Keys that ran out of memory while others were searched at the same time are tried alone.
+ * 1. The first round divides a quarter of the budget among the keys, so that one hard key cannot
+ *    starve the others. Large keys go first, so that no thread is left with one at the end.
+ * 2. Undecided keys share the remaining time equally, smallest first; unused time goes to the rest.
+ * 3. Keys that ran out of memory while sharing it with other keys are retried alone.
  *
- * Keys that are still waiting shortly after the deadline become `unknown`.
- *
- * The event loop keeps running. The number of threads changes the verdict only for keys that run
- * out of time or memory.
- *
- * @returns one result for each part, in the same order
+ * Keys still queued shortly after the deadline become `unknown`. The number of threads affects the
+ * verdict only for keys that run out of time or memory.
  */
 export async function decideAll(
   parts: readonly Part[],
@@ -87,9 +79,9 @@ class Rounds implements Disposable {
   readonly #options: DecideOptions;
   readonly #begin: number;
   readonly #proved: (Proved | undefined)[];
-  /** How much time each key got in its last round, in nanoseconds. */
+  /** The time that each key was given in its last round, in nanoseconds. */
   readonly #shares: Float64Array;
-  /** Keys of this round that are not decided yet. */
+  /** The keys of the current round that have no result yet. */
   #open = new Set<number>();
   #queue: WorkQueue | undefined;
   #pool: Pool | undefined;
@@ -133,7 +125,7 @@ class Rounds implements Disposable {
     const bySize = keys.toSorted((a, b) => size(b) - size(a));
     await this.#round(bySize, { deadlineNs: first, memory, isBySize: true });
     const crowdedOut = (key: number): boolean =>
-      isCrowded && isShortOfMemory(defined(this.#proved[key], 'it was decided'));
+      isCrowded && isShortOfMemory(defined(this.#proved[key], 'the key has a result'));
     for (;;) {
       const left = deadlineNs - now();
       if (this.#isOver() || left <= 0) break;
@@ -161,7 +153,7 @@ class Rounds implements Disposable {
     this.#open = new Set(keys);
     this.#queue = workQueue(keys, (key) => this.#part(key).operations, limits.isBySize);
     const left = limits.deadlineNs - this.#options.now();
-    // An estimate for keys that other threads will take; this thread corrects its own.
+    // These shares are estimates for the workers' keys; this thread overwrites those of its own.
     for (const [at, key] of keys.entries()) {
       this.#shares[key] = shareNs(this.#queue, at, left, this.#lanes());
     }
@@ -171,7 +163,7 @@ class Rounds implements Disposable {
     for (const [key, reason] of this.#pool?.unbearable ?? []) {
       this.#record(key, unproved(untouched(this.#part(key), reason)));
     }
-    // A thread that ended or threw has left its key undecided: this thread decides it.
+    // The calling thread checks the keys that a crashed or failed worker left behind.
     if (this.#open.size > 0 && !this.#isOver() && !this.#isOverdue()) {
       this.#queue = workQueue(
         [...this.#open],
@@ -185,7 +177,7 @@ class Rounds implements Disposable {
       this.#proved[key] ??= unproved(untouched(this.#part(key), reason));
   }
 
-  /** Decides keys in this thread until the queue is empty. */
+  /** Checks keys in the calling thread until the queue is empty. */
   async #work(queue: WorkQueue, limits: RoundLimits): Promise<void> {
     const { now } = this.#options;
     if (this.#isOver()) interrupt(queue);
@@ -221,7 +213,7 @@ class Rounds implements Disposable {
     this.#turnEnds = this.#options.now() + TURN_NS;
   }
 
-  /** Whether other threads would save more time than it takes to start them. */
+  /** Whether worker threads would save more time than they take to start. */
   #pays(): boolean {
     const { now, sharing } = this.#options;
     const afterNs = sharing?.afterNs ?? SHARING_PAYS_NS;
@@ -233,7 +225,7 @@ class Rounds implements Disposable {
 
   async #startPool(): Promise<void> {
     const { sharing, engine, isVerified, explainNs } = this.#options;
-    const { history, ...rest } = defined(sharing, 'it is shared');
+    const { history, ...rest } = defined(sharing, 'sharing is enabled');
     const [{ Pool: Threads }, { share }] = await Promise.all([
       import('./pool.ts'),
       import('./shared-history.ts'),
@@ -278,7 +270,7 @@ class Rounds implements Disposable {
     return this.#options.now() >= this.#options.deadlineNs + GRACE_NS;
   }
 
-  /** How many keys are decided at once. */
+  /** Returns the number of keys that are checked concurrently. */
   #lanes(): number {
     return 1 + (this.#pool?.threads ?? 0);
   }
@@ -294,7 +286,7 @@ class Rounds implements Disposable {
 
 interface RoundLimits {
   readonly deadlineNs: number;
-  /** For each key that is decided at once. */
+  /** The memory budget of each concurrently checked key, in bytes. */
   readonly memory: number;
   readonly isBySize: boolean;
 }

@@ -7,7 +7,7 @@ import { judgeFile, type JudgeOptions, type Judgement } from './judge.ts';
 const directory = await mkdtemp(join(tmpdir(), 'gong-drains-'));
 afterAll(() => rm(directory, { recursive: true }));
 
-/** @param lines - `process type f value`, with the value as EDN */
+/** Checks a history whose lines have the form `process type f value`, with EDN values. */
 async function judged(lines: readonly string[], options: JudgeOptions = {}): Promise<Judgement> {
   const file = join(directory, 'history.edn');
   const entries = lines.map((line) => {
@@ -21,7 +21,7 @@ async function judged(lines: readonly string[], options: JudgeOptions = {}): Pro
 const PUT = ['0 invoke enqueue 1', '0 ok enqueue 1', '0 invoke enqueue 2', '0 ok enqueue 2'];
 const drained = (value: string): readonly string[] => ['1 invoke drain nil', `1 ok drain ${value}`];
 
-test('a drained queue is checked without order, and a remark names the model with order', async () => {
+test('a drained queue is checked without ordering, and a note suggests --model queue', async () => {
   const { verdict, remarks } = await judged([...PUT, ...drained('[1 2]')]);
   expect(verdict).toMatchObject({ valid: true, model: 'unordered-queue', isRearranged: true });
   // The counts are those of the file: a drain is one operation.
@@ -29,10 +29,10 @@ test('a drained queue is checked without order, and a remark names the model wit
   expect(remarks).toEqual([expect.stringMatching(/--model queue$/)]);
 });
 
-test('a drain in another order violates only the model queue', async () => {
+test('an out-of-order drain violates the model queue but not unordered-queue', async () => {
   const { verdict, remarks } = await judged([...PUT, ...drained('[2 1]')]);
   expect(verdict).toMatchObject({ valid: true, model: 'unordered-queue' });
-  expect(remarks).toEqual([expect.anything(), expect.stringMatching(/ queue .* does not/)]);
+  expect(remarks).toEqual([expect.anything(), expect.stringMatching(/--model queue\b/)]);
   const named = await judged([...PUT, ...drained('[2 1]')], { model: 'queue' });
   expect(named).toMatchObject({ verdict: { valid: false, model: 'queue' } });
   expect(named.remarks).toEqual([expect.stringContaining('--model unordered-queue')]);
@@ -47,19 +47,19 @@ test('a violation by a drain is reported with the line of the drain', async () =
   });
 });
 
-test('a remark says if others were at work during a drain, but only where order counts', async () => {
+test('a drain that overlaps other operations produces a note only if the model checks order', async () => {
   const [begun = '', ended = ''] = drained('[2 1]');
   const crowded = ['2 invoke drain nil', begun, '2 ok drain []', ended];
   const { verdict, remarks } = await judged([...PUT, ...crowded], { model: 'queue' });
   expect(verdict).toMatchObject({ valid: true, model: 'queue' });
-  expect(remarks).toEqual([expect.stringMatching(/overlap a drain \(2\)/)]);
+  expect(remarks).toEqual([expect.stringMatching(/overlap.*\(2\)/)]);
   const unordered = await judged([...PUT, ...crowded], { model: 'unordered-queue' });
   expect(unordered).toMatchObject({ verdict: { valid: true }, remarks: [] });
 });
 
-test('a drain that does not say which elements it took is refused with its line', async () => {
+test('a drain that does not list its elements is rejected with its line number', async () => {
   await expect(judged([...PUT, ...drained(':exhausted')])).rejects.toMatchObject({
     code: 'GONG-E104',
-    message: expect.stringMatching(/:5: drain returned "exhausted", expected an array/),
+    message: expect.stringMatching(/:5: .*"exhausted"/),
   });
 });

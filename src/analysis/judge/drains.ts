@@ -7,19 +7,17 @@ import {
 } from '../../../checker/linearizability.ts';
 import type { ReadHistory } from '../histories/read.ts';
 
-/** A history in which each drain was replaced by single dequeues. */
+/** A history in which each drain has been expanded into single dequeues. */
 export interface DrainedHistory {
   readonly type: 'drained';
   readonly history: ReadHistory;
-  /** How many drains ran while other operations used the same queue. */
+  /** The number of drains that overlapped other operations on the same queue. */
   readonly crowded: number;
 }
 
 /**
- * Replaces each drain of a queue by single dequeues (see `withoutDrains`).
- *
- * @param model - undefined when it will be guessed
- * @returns undefined when there are no drains, or when the model is not that of a queue
+ * Expands each drain into dequeues. Returns undefined if there are no drains or `model` is not a
+ * queue; `model` is undefined if it has yet to be inferred.
  */
 export function withDrainsApart(
   history: ReadHistory,

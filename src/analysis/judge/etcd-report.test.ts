@@ -8,7 +8,7 @@ import { judgeFile } from './judge.ts';
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-etcd-report-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-/** One operation in the form that `json.MarshalIndent` gives it, which includes unset members. */
+/** Formats an operation as Go's `json.MarshalIndent` does, including unset members. */
 function operation(
   ClientId: number,
   [Call, Return]: readonly [number, number],
@@ -50,7 +50,7 @@ const found = (Revision: number, Key: string, text: string, ModRevision: number)
   Range: { KVs: [{ Key, Value: value(text), ModRevision }], Count: 1 },
 });
 
-/** @param seen - what the last read of the second client returns */
+/** Writes a two-client report in which the last read returns `seen`. */
 function report(name: string, seen: { readonly [name: string]: Json }): string {
   const clients = [
     [
@@ -79,18 +79,18 @@ beforeAll(() => {
   good = report('good', found(4, 'x', 'c', 4));
 });
 
-test("a report of etcd's robustness tests is judged with the operations of all clients", async () => {
+test('an etcd robustness report is checked with the operations of all clients', async () => {
   const judged = await judgeFile(good);
   expect(judged.verdict).toMatchObject({ valid: true, model: 'etcd', completed: 6, crashed: 1 });
-  expect(judged.remarks).toEqual([expect.stringContaining('reads of old revisions')]);
-  // The write that timed out may be lost, too. But the value before it must not come back.
+  expect(judged.remarks).toEqual([expect.stringContaining('revisions')]);
+  // The write that timed out may be lost, but an older value must not reappear.
   const lost = await judgeFile(report('lost', found(3, 'x', 'b', 3)));
   expect(lost.verdict.valid).toBe(true);
   const stale = await judgeFile(report('stale', found(2, 'x', 'a', 2)));
   expect(stale.verdict).toMatchObject({ valid: false });
 });
 
-test('the operations of a single etcd client are refused, because they prove nothing alone', async () => {
+test('the operations file of a single etcd client is rejected', async () => {
   const one = path.join(good, 'client-2', 'operations.json');
   await expect(judgeFile(one)).rejects.toMatchObject({ code: 'GONG-E110' });
 });

@@ -7,48 +7,43 @@ import type {
   ReportedStaleRead,
 } from '../../results/verdict.ts';
 
-/** Limits for `verdict.json`: without them it would grow with the number of failures. */
+/** These limits keep `verdict.json` from growing with the number of failures. */
 export const FAILURES_MAX = 100;
 export const STALE_READS_MAX = 5;
 
-/** A failed key with one of its stale reads. */
+/** An invalid key with one of its stale reads. */
 interface Headline {
   readonly failure: ReportedFailure;
   readonly stale: ReportedStaleRead;
 }
 
 export interface SelectedFailures extends Pick<JudgeVerdict, 'failures' | 'stale'> {
-  /** How many keys failed, including those that were left out. */
+  /** The number of invalid keys, including those omitted from `failures`. */
   readonly keys: number;
 }
 
 /**
- * Chooses which failed keys the verdict reports. Keys may come in any order. It keeps the
- * `FAILURES_MAX` keys that failed first in the history, and the key of the worst stale read.
+ * Selects the invalid keys that the verdict lists: the `FAILURES_MAX` keys that failed earliest,
+ * and the key with the worst stale read. Keys may be added in any order.
  *
- * The worst stale read is one across a partition: a node that was cut off served a value that had
- * been overwritten on the other side during the same fault. Without such a read, it is the one that
- * was stale for the longest time, which proves less, because slow replication is enough to explain
- * it.
+ * The worst stale read is one across a partition: an isolated node served a value that the other
+ * side had overwritten during the same fault. Failing that, it is the stalest read, which is weaker
+ * evidence because slow replication can explain it.
  */
 export class FailureSelection {
-  /** Sorted by position in the history. */
+  /** The earliest failures, sorted by position in the history. */
   readonly #first: ReportedFailure[] = [];
   #acrossTheCut: Headline | undefined;
   #mostStale: Headline | undefined;
   #staleReads = 0;
   #keys = 0;
 
-  /** Failed keys so far. */
+  /** The number of invalid keys so far. */
   get keys(): number {
     return this.#keys;
   }
 
-  /**
-   * Counts a failed key without describing it, if the verdict would leave it out anyway.
-   *
-   * @returns false if the key has to be added
-   */
+  /** Only counts an invalid key that the verdict would omit. Returns false if it needs `add`. */
   countIfLeftOut({ stuck, staleReads }: Extract<KeyVerdict, { readonly valid: false }>): boolean {
     const last = this.#first[FAILURES_MAX - 1]?.couldNotPlace.id ?? Infinity;
     if (stuck.operation.id < last || staleReads.length > 0) return false;
@@ -73,7 +68,7 @@ export class FailureSelection {
     if (this.#first.length > FAILURES_MAX) this.#first.pop();
   }
 
-  /** @param windows - all faults of the history, with the times at which they ended */
+  /** @param windows - all faults of the history, with their final end times */
   selected(windows: readonly FaultWindow[]): SelectedFailures {
     const headline = this.#acrossTheCut ?? this.#mostStale;
     const kept = [...this.#first];
@@ -92,8 +87,8 @@ export class FailureSelection {
 }
 
 /**
- * The stale reads of a key that a verdict may hold, most stale first: the `STALE_READS_MAX` most stale
- * ones, and the most stale one across a partition. A key may have millions of others.
+ * Selects the stale reads of a key that a verdict may list, stalest first: the `STALE_READS_MAX`
+ * stalest, and the stalest across a partition. A key may have millions.
  */
 export function reportableStaleReads(
   staleReads: readonly StaleRead[],
@@ -114,8 +109,8 @@ function worse(a: Headline | undefined, b: Headline): Headline {
 }
 
 /**
- * Uses only the start of each fault, because a fault may still be in force while the history is
- * judged live.
+ * Whether a read missed a write across a partition. Only fault start times are used, because a
+ * fault may still be active during live checking.
  */
 function isAcrossTheCut(
   { read, overwrittenBy }: StaleRead | ReportedStaleRead,
@@ -148,8 +143,8 @@ function staleWithFaults(
 }
 
 /**
- * Fills in when faults ended. A key can be judged while a fault is in force; the fault ends after
- * all operations on that key, so it still counts as in force during them.
+ * Fills in the end times of faults that were still active when their key was checked. Such a fault
+ * ends after all operations on the key, so it still overlaps them.
  */
 function asTheyEnded(
   faults: readonly FaultWindow[],

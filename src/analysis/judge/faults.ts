@@ -1,10 +1,7 @@
 import type { HistoryEvent, Json } from '../../../checker/index.ts';
 import type { FaultWindow } from '../../results/verdict.ts';
 
-/**
- * Finds when each fault was in force, by pairing its `start` and `heal` events. Other events of the
- * nemesis are ignored.
- */
+/** Computes when each fault was active by pairing the nemesis's `start` and `heal` events. */
 export function faultWindows(nemesis: readonly HistoryEvent[]): readonly FaultWindow[] {
   const windows: FaultWindow[] = [];
   const open = new Map<string, number>();
@@ -35,7 +32,7 @@ export function faultWindows(nemesis: readonly HistoryEvent[]): readonly FaultWi
   return windows;
 }
 
-/** Faults that were in force at some moment between two positions of the history. */
+/** Returns the faults that were active at some point between two history positions. */
 export function overlapping(
   windows: readonly FaultWindow[],
   interval: { readonly from: number; readonly to: number },

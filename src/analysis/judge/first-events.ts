@@ -17,18 +17,17 @@ import { readHistory, type ReadHistory, type Reading } from '../histories/read.t
 import { STANDARD_INPUT } from '../histories/source.ts';
 
 /**
- * Like `historyEvents`, but writes the first states of objects as operations before all others. So
- * a checker that takes objects for new ones reaches the same verdict. The model is guessed from the
- * functions. When the first state of an object is unknown, one possible beginning is written: one
- * that makes the object linearizable, if there is any.
+ * Like `streamHistoryEvents`, but prepends operations that establish the initial states, so that a
+ * checker that assumes empty objects reaches the same verdict. The model is inferred. For an
+ * unknown initial state, one candidate is written: one that makes the object linearizable, if any.
  *
- * @throws UserError like `historyEvents` and `beginHistory`; GONG-E106 no model knows the functions
+ * @throws UserError like `streamHistoryEvents` and `applyInitialStates`; GONG-E106 if no model fits
  */
 export async function* eventsFromBeginning(
   path: string,
   reading: Reading,
 ): AsyncGenerator<readonly HistoryEvent[], EventsRead, void> {
-  // Standard input can be read only once, so its events are kept.
+  // Standard input can be read only once, so its events are buffered.
   const held = path === STANDARD_INPUT ? await allEvents(path, reading) : undefined;
   const history = held === undefined ? await readHistory(path, { reading }) : paired(held.events);
   const { first, remarks } = await firstEvents(path, history, reading);
@@ -62,7 +61,7 @@ async function allEvents(
 
 function paired(events: readonly HistoryEvent[]): Pick<ReadHistory, 'columns' | 'events'> {
   const result = pair(events);
-  // This cannot fail: reading them has already paired them.
+  // Pairing cannot fail here, because the reader has already validated the events.
   const { operations, refused } = result.ok ? result.history : { operations: [], refused: [] };
   return { columns: columnsOf(operations, refused), events: events.length };
 }
@@ -72,7 +71,7 @@ async function firstEvents(
   history: Pick<ReadHistory, 'columns' | 'events'>,
   { firstStates }: Reading,
 ): Promise<EventsRead & { readonly first: readonly HistoryEvent[] }> {
-  // Drains are replaced by dequeues, from which the model is recognized as a queue.
+  // Drains are expanded into dequeues so that the model is inferred as a queue.
   const apart = withoutDrains(history.columns, history.events);
   const columns = apart?.type === 'undrained' ? apart.columns : history.columns;
   if (columns.size === 0) return { first: [], remarks: [] };
@@ -89,8 +88,7 @@ async function firstEvents(
     const open = decided.filter(({ proved }) => proved.verdict.valid === 'unknown');
     if (open.length > 0) {
       remarks.push(
-        `it could not be decided what ${open[0]?.part.key ?? 'the object'} held at first` +
-          `${open.length > 1 ? `, nor of ${open.length - 1} more keys` : ''}: one possible beginning is written`,
+        'could not determine the initial state of ' + `${open[0]?.part.key ?? 'the object'}${open.length > 1 ? ` and ${open.length - 1} more keys` : ''}; ` + 'one possible initial state is written',
       );
     }
   }
@@ -107,15 +105,15 @@ async function firstEvents(
 }
 
 /**
- * The first states may have decided which model was guessed. Readers of the converted history see
- * only its functions and could guess another model, so this remark names the right one.
+ * Returns a note that names the model if it was inferred from the initial states. A reader of the
+ * converted history sees only the functions and could infer another model.
  */
 function remarkOnModel(path: string, columns: Columns, model: Model): readonly string[] {
   const told = guessModel(path, { columns });
   const areCounters = [told, model].every(({ functions }) => functions.includes('incr'));
   if (told.name === model.name || areCounters) return [];
   return [
-    `what it held at first is a state of the model ${model.name}: judge it with --model ${model.name}`,
+    `the initial state belongs to the model ${model.name}; check the output with --model ${model.name}`,
   ];
 }
 

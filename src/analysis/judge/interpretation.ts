@@ -7,21 +7,21 @@ import type { RunIsolation } from '../../results/run-isolation.ts';
 
 export const STRICT: IsolationLevel = 'strict-serializable';
 
-/** What a run knows about its history, from its configuration or from its manifest. */
+/** The facts about a run's history, from its configuration or its manifest. */
 export interface RunFacts {
   readonly model: string;
-  /** The level that the run was checked at. */
+  /** The isolation level that the run was checked against. */
   readonly isolation?: string | undefined;
-  /** How the workload shows isolation. Absent if it has no transactions. */
+  /** How the workload's isolation is checked. Absent if it has no transactions. */
   readonly isolationBy?: RunIsolation['by'] | undefined;
 }
 
-/** What the user has said about a history. */
+/** The model or isolation level that the user selected. */
 export interface Choice<Model = string> {
   /** The name of a built-in model, or the path of a custom one. */
   readonly model?: Model;
   readonly isolation?: IsolationLevel;
-  /** Set by the name of one of Elle's workloads. */
+  /** Set if the user named an Elle workload. */
   readonly objects?: 'lists' | 'registers';
 }
 
@@ -35,7 +35,7 @@ const TRANSACTION_WORKLOADS: ReadonlyMap<string, 'lists' | 'registers'> = new Ma
   ),
 ]);
 
-/** @throws UserError GONG-E390 for an unknown level; GONG-E392 if the two flags contradict each other */
+/** Parses `--model` and `--isolation`. Throws GONG-E390 (unknown level) or GONG-E392 (conflict). */
 export function choiceOf(flags: {
   readonly model?: string | undefined;
   readonly isolation?: string | undefined;
@@ -50,10 +50,11 @@ export function choiceOf(flags: {
 }
 
 /**
- * How the history of a run is checked. `gong run` asks before the history exists, and `gong check`
- * and `gong stale` ask for a run directory.
+ * Determines how a run's history is checked. `gong run` calls this before the history exists;
+ * `gong check` and `gong stale` call it for a run directory.
  *
- * @throws UserError GONG-E392 if the user asks for isolation and the workload has no transactions
+ * @throws UserError GONG-E392 if an isolation level is requested for a workload without
+ *   transactions
  */
 export function interpretRun(run: RunFacts, choice: Choice = {}): Interpretation {
   const { model, isolationBy } = run;
@@ -67,23 +68,23 @@ export function interpretRun(run: RunFacts, choice: Choice = {}): Interpretation
   } as const;
   if (isolation === undefined) return byModel;
   if (isolationBy === undefined) throw notOfTransactions(model);
-  // A bank is strictly serializable exactly when it is linearizable, and its model decides that in full.
+  // A bank is strictly serializable if and only if it is linearizable, which its model checks
+  // fully.
   if (isolationBy === 'balances' && isolation === STRICT) return byModel;
   const objects =
     isolationBy === 'balances' ? 'balances' : model === 'list-append' ? 'lists' : 'registers';
   return { type: 'isolation', isolation, objects, decidedBy: 'run', hasRealTime: true };
 }
 
-/** @throws UserError GONG-E390 */
 function levelNamed(name: string): IsolationLevel {
   const level = levelCalled(name);
   if (level !== undefined) return level;
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E390',
-    what: `there is no isolation level "${name}"`,
+    what: `unknown isolation level "${name}"`,
     why: `known levels: ${ISOLATION_LEVELS.join(', ')}`,
-    fix: 'pass one of them with --isolation',
+    fix: 'pass one of the known levels with --isolation',
   });
 }
 
@@ -92,7 +93,7 @@ function notOfTransactions(model: string): UserError {
     kind: 'usage',
     code: 'GONG-E392',
     what: `--isolation does not apply to a history of the model ${model}`,
-    why: 'that model is checked for linearizability; isolation is checked on transactions on lists or registers',
-    fix: 'leave --isolation out',
+    why: 'this model is checked for linearizability; isolation levels apply to transactions on ' + 'lists or registers',
+    fix: 'omit --isolation',
   });
 }

@@ -9,11 +9,10 @@ const TIMEOUT_MS_MAX = 2 ** 32 - 1;
 let runner: { readonly script: Script; readonly context: { work?: () => unknown } } | undefined;
 
 /**
- * Runs synchronous work that has no point at which it could poll, such as sorting millions of events.
- * V8 aborts the work when the time budget ends or SIGINT arrives.
+ * Runs synchronous work that cannot poll for cancellation, such as sorting millions of events. V8
+ * aborts it when the time budget expires or SIGINT arrives, and `ReadingStopped` is thrown.
  *
  * @param work - must leave no shared state inconsistent if it is aborted
- * @throws ReadingStopped
  */
 export function interruptible<T>(work: () => T, allowance: Allowance): T {
   allowance.requireMore();
@@ -30,7 +29,7 @@ export function interruptible<T>(work: () => T, allowance: Allowance): T {
     const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : '';
     if (code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw new ReadingStopped('time');
     if (code !== 'ERR_SCRIPT_EXECUTION_INTERRUPTED') throw error;
-    // The listeners of the process were suspended, and have not seen the signal.
+    // `breakOnSigint` suspended the process's listeners, so the signal is emitted again for them.
     process.emit('SIGINT', 'SIGINT');
     throw new ReadingStopped('interrupted');
   } finally {

@@ -36,34 +36,33 @@ import { secondLook } from './second-look.ts';
 import { Tally } from './tally.ts';
 
 export interface JudgeOptions {
-  /** A model or its name. Absent: guessed from the functions in the history. */
+  /** A model or its name. By default it is inferred from the functions in the history. */
   readonly model?: string | Model | undefined;
-  /** Time for the whole history, without reading it. Default 60 s. */
+  /** The time budget for checking, excluding reading. Default 60 s. */
   readonly budgetNs?: number;
-  /** Memory for the search, shared by all keys that are decided at the same time. Default 2 GiB. */
+  /** The memory budget shared by all concurrently checked keys. Default 2 GiB. */
   readonly memoryBytesMax?: number;
-  /** Forces one engine. Absent: the best one for each key. */
+  /** Forces a checking engine. By default the best engine is chosen for each key. */
   readonly engine?: EngineName | undefined;
-  /** Replays the witness of every valid key with the separate verifier. Default true. */
+  /** Whether an independent verifier replays the witness of every valid key. Default true. */
   readonly isVerified?: boolean | undefined;
-  /** Time for each violation to look for a small counterexample. Default: what is left. */
+  /** The time for minimizing each counterexample. Defaults to the remaining budget. */
   readonly explainNs?: number | undefined;
-  /** How many further threads to use, and when to start them. Default: one for each other core. */
+  /** The number of worker threads and when to start them. Default: one per additional core. */
   readonly threads?: Partial<Omit<Sharing, 'history'>> | undefined;
-  /** How to read the file. Absent: its format is recognized. */
+  /** How to read the file. By default its format is detected. */
   readonly reading?: Reading | undefined;
-  /** When it aborts, keys that are not decided yet become `unknown`. */
+  /** On abort, the keys that are still unchecked become `unknown`. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Looks for flags that would change the verdict and names them in the remarks. This takes up to a
-   * twentieth of the budget in addition. Default true.
+   * Whether to suggest flags that would change the verdict, at up to 5 % extra time. Default true.
    */
   readonly isHinting?: boolean | undefined;
-  /** Called after each piece of the file was read. */
+  /** Called after each chunk of the file has been read. */
   readonly onRead?: ReadHistoryOptions['onRead'];
-  /** Called after each key was decided. */
+  /** Called after each key has been checked. */
   readonly onProgress?: ((progress: JudgeProgress) => void) | undefined;
-  /** Monotonic clock in nanoseconds. Default: the clock of the machine. */
+  /** A monotonic clock in nanoseconds. Defaults to the system's. */
   readonly now?: () => number;
 }
 
@@ -71,28 +70,24 @@ export interface Judgement {
   readonly verdict: JudgeVerdict;
   /** False when an interruption left the rest of the file unread. */
   readonly isWhole: boolean;
-  /**
-   * Sentences for people: what was left out of the file, how ambiguous input was read, and which
-   * flags would change the verdict.
-   */
+  /** Notes on skipped or ambiguous input, and on flags that would change the verdict. */
   readonly remarks: readonly string[];
-  /** What became of the elements of queues and sets. Absent for other models. */
+  /** For queues and sets, the accounting of which elements were delivered or lost. */
   readonly elements?: QueueElements | SetElements;
   /**
-   * For each valid key, ids of its operations in a legal order. The key is undefined in a history
-   * without keys.
+   * The operation ids of each valid key in linearization order. A keyless history uses `undefined`.
    */
   readonly witnesses: ReadonlyMap<string | undefined, Int32Array>;
 }
 
 /**
- * Decides whether the history in a file is linearizable. It decides key by key under one budget and
- * replays the witness of every valid key. The event loop keeps running. It infers nothing but the
- * model: histories of unknown origin go through `analyze`.
+ * Checks whether the history in a file is linearizable, key by key under one budget, and replays
+ * the witness of every valid key. Does not block the event loop. Only the model is inferred; use
+ * `analyze` for histories of unknown origin. The file may be growing or truncated.
  *
- * @param path - path of a history, which may still be growing or may have been cut short
- * @throws UserError (`usage`) `GONG-E101` … `GONG-E106`: unreadable, malformed, unknown model
- * @throws InvariantError when a witness does not replay (a bug in Gong) and no key is invalid
+ * @throws UserError GONG-E101 to GONG-E106 if the file is unreadable or malformed, or the model
+ *   unknown
+ * @throws InvariantError if a witness fails to replay (a bug in Gong) and no key is invalid
  */
 export async function judgeFile(path: string, options: JudgeOptions = {}): Promise<Judgement> {
   const now = options.now ?? monotonicNs;
@@ -106,14 +101,10 @@ export async function judgeFile(path: string, options: JudgeOptions = {}): Promi
 type ModelledOptions = Omit<JudgeOptions, 'model' | 'onRead'> &
   Pick<ReadHistoryOptions, 'guard'> & { readonly readNs: number };
 
-/** The initial states of a smaller history are prepared within a fraction of a second. */
+/** Below this size, preparing initial states takes under a second and need not be interruptible. */
 const GUARDED_OPERATIONS_MIN = 20_000;
 
-/**
- * Like `judgeFile`, for a history that was already read.
- *
- * @throws UserError GONG-E109 and GONG-E276; InvariantError like `judgeFile`
- */
+/** Like `judgeFile`, for a history in memory. May also throw GONG-E109 and GONG-E276. */
 export async function judgeModelled(
   modelled: ModelledHistory,
   options: ModelledOptions,
@@ -134,7 +125,7 @@ async function judgeHistory(
 ): Promise<Judgement> {
   const { now = monotonicNs, readNs } = options;
   const { columns } = history;
-  // Other threads find their model by its name.
+  // Workers look up the model by name, so only built-in models can use them.
   const isBuiltIn = MODELS.get(model.name) === model;
   const threads = isBuiltIn
     ? { threads: availableParallelism() - 1, ...options.threads }
@@ -201,7 +192,7 @@ async function judgeHistory(
   const ofTotal = firstStates === undefined ? remarkOnTotal(columns, model) : undefined;
   const told = ofTotal === undefined ? [] : [ofTotal];
   const remarks = [...history.remarks, ...begun.remarks, ...told, ...hints];
-  // With several possible beginnings it is not known which elements an object held at first.
+  // With several candidate initial states, an object's initial elements are unknown.
   const isKnown = begun.parts.length === begun.objects;
   const elements = isKnown ? elementsOf(begun.grouped, model) : {};
   return { witnesses, verdict, isWhole, remarks, ...elements };

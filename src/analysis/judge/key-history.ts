@@ -2,21 +2,18 @@ import type { Operation } from '../../../checker/index.ts';
 import type { Part } from './part.ts';
 import type { Proved } from './prove.ts';
 
-/** The operations on one key, kept until the key is decided. */
+/** The operations on one key, buffered until the key has been checked. */
 export class KeyHistory {
   readonly key: string | undefined;
-  /**
-   * Operations in the order of their invocations. Undefined for those that are under way or have
-   * failed.
-   */
+  /** The operations in invocation order; undefined for pending and failed operations. */
   readonly #slots: (Operation | undefined)[] = [];
   readonly #refused: Operation[] = [];
   #underWay = 0;
-  /** True when an operation ended since this was last set to false. */
+  /** Whether an operation has completed since the key was last checked. */
   hasNews: boolean = false;
-  /** When to judge this key again, unless it is finished before. */
+  /** The earliest time at which the unfinished key is checked again. */
   restsUntilNs: number = 0;
-  /** A violation that was found before, with the operations that show it. */
+  /** A previously found violation, with the operations that prove it. */
   known: { readonly proved: Proved; readonly part: Part } | undefined;
 
   constructor(key: string | undefined) {
@@ -31,15 +28,15 @@ export class KeyHistory {
     return this.#slots.length;
   }
 
-  /** @returns the slot of the operation that begins */
+  /** Records an invocation and returns its slot. */
   begin(): number {
     this.#underWay++;
     return this.#slots.push(undefined) - 1;
   }
 
   /**
-   * @param operation - undefined when it certainly did not happen
-   * @param refused - the failed operation, when it may help to explain a violation
+   * @param operation - undefined if the operation failed
+   * @param refused - the failed operation, if it may help to explain a violation
    */
   end(slot: number, operation: Operation | undefined, refused?: Operation): void {
     if (refused !== undefined) this.#refused.push(refused);
@@ -48,15 +45,12 @@ export class KeyHistory {
     this.hasNews = true;
   }
 
-  /** Operations that failed although others may have seen their effect. */
+  /** The failed operations whose effect another operation might have observed. */
   get refused(): readonly Operation[] {
     return this.#refused;
   }
 
-  /**
-   * @param underWay - by slot, how operations that have not ended count. Others that have not ended
-   *   are left out.
-   */
+  /** @param underWay - stand-ins for pending operations, by slot; those without one are omitted */
   operations(underWay?: ReadonlyMap<number, Operation>): readonly Operation[] {
     const all = this.#slots.map((operation, slot) => operation ?? underWay?.get(slot));
     return all.filter((operation) => operation !== undefined);

@@ -20,7 +20,7 @@ const FOR_EVER = { budgetNs: 1e15, memoryBytesMax: 2 ** 30, now: () => performan
 
 interface Feeding {
   readonly model: string;
-  /** The sizes of the pieces in which the file arrives. They repeat. */
+  /** The sizes of the chunks in which the file arrives, used cyclically. */
   readonly chunks: readonly number[];
   /**
    * How many lines after its last invocation a key is reported as finished; undefined means never.
@@ -37,7 +37,7 @@ interface Judged {
   readonly violations: readonly Violation[];
 }
 
-/** Feeds a file to the judge piece by piece, as a run would write it. */
+/** Feeds a history to the live judge chunk by chunk, as a run would write it. */
 async function judgeLive(text: string, feeding: Feeding): Promise<Judged> {
   const { model, chunks, delay, isWatching = false, limits = {}, keyNs = 1e15 } = feeding;
   const violations: Violation[] = [];
@@ -140,7 +140,7 @@ const feeding = fc.record({
   isWatching: fc.boolean(),
 });
 
-test('judging a history while it grows gives the verdict of judgeFile, however it arrives or breaks off', async () => {
+test('live checking gives the verdict of judgeFile for any chunking or truncation of the history', async () => {
   let decidedBefore = 0;
   await fc.assert(
     fc.asyncProperty(history, feeding, async ({ model, text }, { chunks, delays, isWatching }) => {
@@ -170,13 +170,13 @@ describe.each([
   const text = readFileSync(`${KEPT}${name}.jsonl`, 'utf8');
   const model = name.startsWith('cas') ? 'cas-register' : name.startsWith('kv') ? 'kv' : 'register';
 
-  test('gets the same verdict when judged while it grows', async () => {
+  test('live checking gives the same verdict as judgeFile', async () => {
     const live = await judgeLive(text, { model, chunks: [100, 1], delay: () => 0 });
     expect(untimed(live.verdict)).toEqual(untimed(await judgeWhole(text, model)));
   });
 
-  test('has its violation reported as soon as it occurs, even if no key is finished', async () => {
-    // Give it enough time even on a busy machine: otherwise it would explain less.
+  test('live checking reports any violation immediately, even if no key is finished', async () => {
+    // The limit is generous so that a busy machine does not shorten the explanation.
     const limits = { prefixRest: 0, prefixNs: 1e15 };
     const feed = { model, chunks: [100], delay: () => undefined, isWatching: true, limits };
     const { violations, verdict, decidedBefore } = await judgeLive(text, feed);
@@ -205,7 +205,7 @@ describe('limits of the live judge', () => {
   const long = generateHistory(options).map(writeJsonlLine).join('');
   const feed = { model: options.model, chunks: [50_000], delay: () => 0 };
 
-  test('a key that is too hard to decide in the background is decided at the end', async () => {
+  test('a key that exceeds the live memory limit is checked at the end', async () => {
     const limits = { keyMemoryBytes: 1 };
     const live = await judgeLive(long, { ...feed, limits });
     expect(live.decidedBefore).toBe(0);
@@ -213,7 +213,7 @@ describe('limits of the live judge', () => {
     expect(live.verdict.keys.valid).toBe(4);
   });
 
-  test('keys are unknown when too many undecided operations would have to be kept', async () => {
+  test('undecided keys become unknown when keeping them would exceed the operation limit', async () => {
     const limits = { keyMemoryBytes: 1, operationsHeld: 16_100 };
     const { verdict } = await judgeLive(long, { ...feed, limits });
     expect(verdict.valid).toBe('unknown');
@@ -222,7 +222,7 @@ describe('limits of the live judge', () => {
     expect(verdict.operations).toBe((await judgeWhole(long, options.model)).operations);
   });
 
-  test('the live judge gives up when keys never finish, instead of keeping every operation', async () => {
+  test('the live judge throws at the operation limit if keys never finish', async () => {
     const judged = judgeLive(long, {
       ...feed,
       delay: () => undefined,

@@ -19,9 +19,9 @@ import type { FaultWindow, JudgeVerdict, ReportedFailure } from '../../results/v
 
 export interface LiveJudgeOptions {
   readonly model: Model;
-  /** Monotonic clock in nanoseconds, used while the history grows. */
+  /** A monotonic clock in nanoseconds, used while the history grows. */
   readonly now: () => number;
-  /** Also judges keys that are not finished, again and again. Default false. */
+  /** Whether to also check unfinished keys periodically. Default false. */
   readonly isWatching?: boolean;
   /** Called once, with the first violation that is found. */
   readonly onViolation?: ((violation: Violation, failure: ReportedFailure) => void) | undefined;
@@ -31,21 +31,23 @@ export interface LiveJudgeOptions {
 /** The first proof that the history is not linearizable. */
 export interface Violation {
   readonly key: string | null;
-  /** Says what happened. */
+  /** The explanation of the violation. */
   readonly sentence: string;
-  /** When the operation completed that fits into no legal order, in nanoseconds since the run began. */
+  /** The completion time of the operation that cannot be linearized, in ns since the run began. */
   readonly time: number;
 }
 
-/** Limits that apply while the history grows. Keys that stay undecided are tried again at the end. */
+/** Limits that apply while the history grows. Keys that remain undecided are retried at the end. */
 export interface LiveLimits {
-  /** Memory for the search on one key. */
+  /** The memory budget for the search on one key. */
   readonly keyMemoryBytes: number;
-  /** Time for judging a key that is not finished, each time. */
+  /** The time budget for each check of an unfinished key. */
   readonly prefixNs: number;
-  /** Such a key is judged again after a pause of so many times the time that it took. */
+  /**
+   * The pause before an unfinished key is rechecked, as a multiple of the last check's duration.
+   */
   readonly prefixRest: number;
-  /** How many operations may be in memory. Finished keys that stay undecided may use half of it. */
+  /** The maximum number of buffered operations. Finished but undecided keys may use half. */
   readonly operationsHeld: number;
 }
 
@@ -57,42 +59,36 @@ export const LIVE_LIMITS: LiveLimits = {
 };
 
 export interface LiveCounts {
-  /** How many lines of the history were read. */
+  /** The number of history lines read so far. */
   readonly lines: number;
-  /** Time of the last line, in nanoseconds since the run began. */
+  /** The timestamp of the last line, in nanoseconds since the run began. */
   readonly timeNs: number;
   readonly keysDecided: number;
-  /** How many of these are invalid. */
   readonly keysInvalid: number;
-  /** Keys whose operations are in memory. */
+  /** The number of keys whose operations are buffered. */
   readonly keysOpen: number;
 }
 
 export interface FinishOptions {
   readonly budgetNs: number;
   readonly memoryBytesMax: number;
-  /** Monotonic clock for the budget, in nanoseconds. */
+  /** A monotonic clock for the budget, in nanoseconds. */
   readonly now: () => number;
-  /** When it aborts, keys that are not decided yet become `unknown`. */
+  /** On abort, the keys that are still unchecked become `unknown`. */
   readonly signal?: AbortSignal | undefined;
-  /** False when the file has more than what was pushed. Default true. */
+  /** False if only a prefix of the file was pushed. Default true. */
   readonly isWhole?: boolean;
 }
 
-/**
- * How many decided keys are remembered. They are needed to notice operations on a key that counted
- * as finished.
- */
+/** The number of checked keys remembered in order to detect operations on a finished key. */
 const DECIDED_REMEMBERED = 100_000;
 
 /**
- * Judges a history while it is being written, so that the verdict is ready soon after the run.
- * Finished keys are decided and then dropped from memory, which therefore does not grow with the
- * run. The verdict is the same as that of `judgeFile` for the whole file.
+ * Checks a history while it is being written, and reaches the same verdict as `judgeFile`. Finished
+ * keys are checked and then dropped, so memory does not grow with the run.
  *
- * It does no I/O: the caller passes the bytes of the file, says which keys are finished, and lets
- * it work in slices. When it throws, it cannot judge this history. `judgeFile` can then judge the
- * file, or say what is wrong with it.
+ * This class does no I/O: the caller pushes bytes, reports finished keys and drives the work in
+ * slices. If a method throws, the caller must fall back to `judgeFile`.
  */
 export class LiveJudge {
   readonly #options: LiveJudgeOptions;
@@ -100,12 +96,9 @@ export class LiveJudge {
   readonly #reader = new JsonlReader();
   readonly #matching: Matching<{ readonly history: KeyHistory; readonly slot: number }>;
   readonly #tally: Tally;
-  /** Keys that are not decided yet, in the order of their first invocations. */
+  /** The undecided keys, in the order of their first invocations. */
   readonly #open = new Map<string | undefined, KeyHistory>();
-  /**
-   * Finished keys that are not decided yet. The value is the line from which on no operation on the
-   * key begins.
-   */
+  /** Maps each finished but unchecked key to the line from which it has no more invocations. */
   readonly #finishing = new Map<string, number>();
   readonly #decided = new Set<string>();
   readonly #nemesis: HistoryEvent[] = [];
@@ -144,7 +137,7 @@ export class LiveJudge {
     };
   }
 
-  /** Takes the next bytes of the file. They may end in the middle of a line. */
+  /** Consumes the next bytes of the file, which may end in the middle of a line. */
   push(chunk: Uint8Array): void {
     const { events, error } = this.#reader.push(chunk);
     this.#add(events);
@@ -152,18 +145,13 @@ export class LiveJudge {
   }
 
   /**
-   * Says that a key is finished: from this line (counted from 0) on, no operation on it begins.
-   * Operations that began before may still end.
+   * Reports that the key has no invocation at or after this 0-based line. Completions may follow.
    */
   finished(key: string, line: number): void {
     this.#finishing.set(key, line);
   }
 
-  /**
-   * Decides the keys that are finished. Between two steps the caller can do something else.
-   *
-   * @param keyNs - time for each key
-   */
+  /** Checks the finished keys with `keyNs` for each, yielding between slices of work. */
   *decideFinished(keyNs: number): Generator<void, void> {
     for (const [key, line] of this.#finishing) {
       if (this.#matching.events < line) continue;
@@ -174,7 +162,7 @@ export class LiveJudge {
       const part = partOfOperations(history.operations(), history.refused);
       const proved = yield* this.#decide(part, keyNs);
       if (proved.verdict.valid === false) this.#found(proved, history, part);
-      // Undecided keys are tried again at the end, as long as there is memory to keep them.
+      // Undecided keys are retried at the end if there is enough memory to keep them.
       const isForTheEnd = proved.verdict.valid === 'unknown' || isUnsettled(proved);
       if (isForTheEnd && this.#held <= this.#limits.operationsHeld / 2) continue;
       this.#settleBest(history, proved, part);
@@ -182,9 +170,8 @@ export class LiveJudge {
   }
 
   /**
-   * Judges keys that are not finished, with the operations that are known so far. Operations that
-   * are under way count as crashed: they may have happened or not. A violation that is found so is
-   * final, because every beginning of a linearizable history is linearizable, too.
+   * Checks unfinished keys, treating pending operations as indeterminate. A violation found this
+   * way is final, because every prefix of a linearizable history is linearizable.
    */
   *decideUnfinished(): Generator<void, void> {
     const { now, isWatching = false } = this.#options;
@@ -201,9 +188,9 @@ export class LiveJudge {
   }
 
   /**
-   * Ends the history, decides all remaining keys, and returns the verdict.
+   * Ends the history, checks all remaining keys and returns the verdict.
    *
-   * @throws InvariantError when a witness does not replay (a bug in Gong) and no key is invalid
+   * @throws InvariantError if a witness fails to replay (a bug in Gong) and no key is invalid
    */
   async finish(options: FinishOptions): Promise<JudgeVerdict> {
     const { now } = options;
@@ -258,7 +245,7 @@ export class LiveJudge {
     this.#held++;
     assert(
       this.#held <= this.#limits.operationsHeld,
-      `more than ${this.#limits.operationsHeld} operations belong to keys that are not decided`,
+      `more than ${this.#limits.operationsHeld} operations belong to keys that are still undecided`,
     );
     return { history, slot: history.begin() };
   }
@@ -304,7 +291,7 @@ export class LiveJudge {
     return history.operations(underWay);
   }
 
-  /** Remembers the violation of a key. The first violation of the history is reported at once. */
+  /** Stores a key's violation, and reports it immediately if it is the history's first. */
   #found(proved: Proved, history: KeyHistory, part: Part): void {
     const { verdict } = proved;
     assert(verdict.valid === false, 'a violation was found');
@@ -322,11 +309,11 @@ export class LiveJudge {
     onViolation?.({ key, sentence, time: stuck.operation.returnTime }, failure);
   }
 
-  /** Records the verdict on a key. A violation that was found before counts, whatever came out now. */
+  /** Records the final verdict of a key. An earlier violation overrides the latest result. */
   #settleBest(history: KeyHistory, after: Proved, part: Part): void {
     const { known } = history;
     const best = settled(known?.proved, after);
-    assert(known === undefined || best.verdict.valid === false, 'a violation stays one');
+    assert(known === undefined || best.verdict.valid === false, 'a violation is never retracted');
     this.#settle(history, best, best.verdict === known?.proved.verdict ? known.part : part);
   }
 

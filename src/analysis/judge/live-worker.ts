@@ -1,4 +1,4 @@
-// The thread that judges a history while it is being written.
+// The worker thread that checks a history while it is being written.
 import { closeSync, openSync, readlinkSync, readSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 import { setImmediate, setTimeout } from 'node:timers/promises';
@@ -11,25 +11,21 @@ import { modelNamed } from './choose-model.ts';
 import { LiveJudge } from './live-judge.ts';
 import type { LiveThread } from './live-messages.ts';
 
-/** How much of the file is read at a time. */
 const CHUNK_BYTES = 256 * 1024;
-/** How often to look whether the file has grown. */
+/** The interval for polling the file for new data. */
 const POLL_MS = 100;
-/** How often to judge keys that are not finished. */
+/** The interval for checking unfinished keys. */
 const LOOK_NS = SECOND;
-/**
- * Time for one finished key. It is shorter while the file has more to read, so that the judge does
- * not fall behind.
- */
+/** The time budget per finished key. It is shorter while unread data is waiting, to keep up. */
 const KEY_NS = SECOND;
 const KEY_NS_BEHIND = 50 * MILLISECOND;
 const COUNTS_NS = 500 * MILLISECOND;
-/** Messages wait about so long at most. */
+/** The interval for yielding to the event loop, which bounds the delay of messages. */
 const TURN_NS = 20 * MILLISECOND;
 /**
- * Lower priority than clients and the store, so that judging does not slow them down. It must not
- * be much lower: to keep up with 30,000 requests per second, judging needs a seventh of a core. At
- * this priority it still gets a quarter of a core that others keep busy.
+ * The checker runs at a lower priority so that it does not slow down the clients and the store. It
+ * needs a seventh of a core to keep up with 30,000 requests per second, and at this nice value it
+ * still gets a quarter of a busy core.
  */
 const NICE = 5;
 const NICE_MAX = 19;
@@ -64,16 +60,13 @@ function take(notice: LiveThread['notice']): void {
   }
 }
 
-/**
- * Lowers the priority of this thread. That works on Linux only, where a thread can be named by its
- * id.
- */
+/** Lowers this thread's priority. Works only on Linux, where `setPriority` accepts a thread id. */
 function yieldToOthers(): void {
   try {
     const thread = Number(readlinkSync('/proc/thread-self').split('/').at(-1));
     setPriority(thread, Math.min(NICE_MAX, getPriority() + NICE));
   } catch {
-    // Without it, judging only takes more time from the others.
+    // Without the lower priority, checking merely takes more CPU time from the run.
   }
 }
 
@@ -84,7 +77,7 @@ async function pause(): Promise<void> {
   }
 }
 
-/** Does the work in slices. Between them it handles messages and reports progress. */
+/** Runs the work in slices, handling messages and reporting progress in between. */
 async function drain(work: Generator<void, void>): Promise<void> {
   let turnEnds = now() + TURN_NS;
   for (const _ of work) {
@@ -98,7 +91,7 @@ async function drain(work: Generator<void, void>): Promise<void> {
 
 const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
 
-/** Reads the next piece of the file. @returns true when there may be more */
+/** Reads the next chunk of the file. Returns true if more data may be available. */
 function readOn(file: number): boolean {
   const length = readSync(file, buffer, 0, CHUNK_BYTES, null);
   judge.push(buffer.subarray(0, length));
@@ -140,7 +133,7 @@ async function watch(file: number): Promise<void> {
 }
 
 async function end(file: number): Promise<JudgeVerdict> {
-  const { budgetNs, memoryBytesMax } = defined(woken.end, 'the end was asked for');
+  const { budgetNs, memoryBytesMax } = defined(woken.end, 'the end notice was received');
   const { signal } = interruption;
   let leftNs = budgetNs;
   let isWhole = false;

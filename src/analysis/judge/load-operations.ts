@@ -6,15 +6,15 @@ import type { ModelChoice, ModelledHistory } from './choose-model.ts';
 import type { Choice } from './interpretation.ts';
 import type { Logs } from './logs.ts';
 
-/** What the user or a run says about a history. */
+/** The options for loading a history, from the user or from the run that recorded it. */
 export interface LoadRequest {
   /** The name of the history in messages. */
   readonly name: string;
   readonly choice: Choice<string | Model>;
-  /** True if a run recorded the history. Its shape is then known. */
+  /** True if a Gong run recorded the history, so that its shape is known. */
   readonly isOfRun: boolean;
   readonly reading: Reading;
-  /** Only a model has engines. */
+  /** Applies only to linearizability checks. */
   readonly engine?: EngineName | undefined;
 }
 
@@ -22,14 +22,14 @@ export interface LoadRequest {
 export interface LoadedOperations {
   readonly type: 'operations';
   readonly interpretation: ModelInterpretation;
-  /** The options with which the files give these operations again. */
+  /** The read options that reproduce these operations. */
   readonly reading: Reading;
   readonly modelled: ModelledHistory;
-  /** The same history if each clock may be off by so much. */
+  /** Returns the history with each operation widened by a clock error of `slackNs`. */
   withSlack(slackNs: number): ModelledHistory;
 }
 
-/** The options for the reader. A custom model and a run define their values, so nothing is inferred for them. */
+/** Returns the reader options. The shape is not inferred for a custom model or a Gong run. */
 export function readingFor({ choice, isOfRun, reading }: LoadRequest, model?: Model): Reading {
   // Custom models may check the response to a write. Built-in models do not.
   if (typeof choice.model === 'object') return { ...reading, isAnswerApart: true };
@@ -38,7 +38,7 @@ export function readingFor({ choice, isOfRun, reading }: LoadRequest, model?: Mo
   return { isIndependent: 'auto', isTransactional: mayBeTransactional && 'auto', ...reading };
 }
 
-/** Reads a history for a model. @throws like `loadHistory` */
+/** Reads a history for a linearizability check. Throws like `loadHistory`. */
 export async function loadForModel(
   logs: Logs,
   { name, isOfRun }: LoadRequest,
@@ -66,8 +66,8 @@ export function noRealTime(name: string, property: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E391',
-    what: `${name} does not say when its transactions started`,
-    why: `${property} depends on real time, which needs an invocation before each completion, and times in merged logs`,
-    fix: 'pass a level without real time, such as --isolation serializable, or record an invoke before each completion',
+    what: `${name} does not record when its transactions started`,
+    why: `${property} depends on real time, which requires an invocation before each completion, ` + 'and timestamps in merged logs',
+    fix: 'pass a level that ignores real time, such as --isolation serializable, or record an ' + 'invoke before each completion',
   });
 }

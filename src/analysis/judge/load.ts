@@ -8,17 +8,16 @@ import {
 import type { Logs } from './logs.ts';
 
 /**
- * Reads a history, and decides what it is. It never checks the history to do so.
+ * Reads a history and classifies it as operations or transactions, without checking it.
  *
- * @throws UserError (`usage`) if the files are no history, if the flags do not fit it, or if its
- *   shape is ambiguous; ReadingStopped
+ * @throws UserError if the input is invalid or ambiguous or the flags do not apply; ReadingStopped
  */
 export async function loadHistory(
   logs: Logs,
   request: LoadRequest,
 ): Promise<LoadedOperations | LoadedTransactions> {
   const { choice } = request;
-  // A wrong name must not wait for a pipe.
+  // Resolve the model first, so that a wrong name is reported without waiting for a pipe.
   const model =
     choice.model === undefined
       ? undefined

@@ -6,11 +6,14 @@ import type { Allowance } from './allowance.ts';
 import type { AnalysisRequest } from './analysis.ts';
 import { interruptible } from './interruptible.ts';
 
-/** The files of one history. They can be read in several ways, within one allowance. */
+/**
+ * The files of one history, which can be read several times with different options under one
+ * budget.
+ */
 export class Logs implements AsyncDisposable {
   readonly #inputs: HistoryInput[] = [];
   readonly #paths: readonly string[];
-  /** Orders the events by their times, as for several logs or uncertain clocks. */
+  /** Whether events are ordered by timestamp, as for several logs or with clock error. */
   readonly #isByTime: boolean;
   readonly #allowance: Allowance;
   readonly #onRead: NonNullable<ReadHistoryOptions['onRead']>;
@@ -30,13 +33,13 @@ export class Logs implements AsyncDisposable {
     };
   }
 
-  /** Runs work that does not yield, within the allowance. */
+  /** Runs synchronous work and aborts it if the budget is exhausted. */
   readonly guard = <T>(work: () => T): T => interruptible(work, this.#allowance);
 
   async open(): Promise<void> {
     for (const path of this.#paths) {
       const input = await HistoryInput.open(path, this.#allowance.exclude);
-      // After a signal the caller does not wait for a file to open.
+      // After a signal, the caller may have disposed of this object while the file was opening.
       if (this.#isDisposed) await input[Symbol.asyncDispose]();
       else this.#inputs.push(input);
       this.#allowance.requireMore();
@@ -47,13 +50,16 @@ export class Logs implements AsyncDisposable {
     return this.#inputs.some((input) => input.mayHaveTransactions);
   }
 
-  /** Whether a read of nil says nothing in one of the files, as in Knossos, unless a flag says otherwise. */
+  /** Whether a nil read means "unknown value", as in Knossos, in any of the files. */
   async isNilUnknown(reading: Reading): Promise<boolean> {
     const { nilOf } = await import('../histories/read.ts');
     return this.#inputs.some(({ path, head }) => nilOf(path, head, reading) === 'unknown');
   }
 
-  /** @returns undefined unless the fast reader understands the history and the options completely */
+  /**
+   * Reads transactions with the fast reader. Returns undefined if it cannot handle the input or
+   * options.
+   */
   async readPlain(reading: Reading): Promise<ReadTransactions | undefined> {
     const [input] = this.#inputs;
     const { firstStates: _, ...options } = reading;
@@ -63,7 +69,7 @@ export class Logs implements AsyncDisposable {
     return readPlainTransactions(input, { onRead: this.#onRead });
   }
 
-  /** Reads by the general reader. A second call with the same options reads nothing. */
+  /** Reads with the general reader. The result for the most recent options is cached. */
   async read(reading: Reading): Promise<MergedHistory> {
     const text = JSON.stringify(Object.entries(reading).toSorted(([a], [b]) => (a < b ? -1 : 1)));
     if (this.#last?.reading === text) return this.#last.history;

@@ -27,7 +27,7 @@ async function judgeLogs(paths: readonly string[], options: Partial<AnalysisRequ
   return analysis;
 }
 
-/** The log that one client would write. Every client calls itself process 1. */
+/** Extracts the log of one client, renumbered as process 1. */
 function logOf(events: readonly HistoryEvent[], process: number): readonly object[] {
   return events
     .filter((event) => event.process === process)
@@ -71,7 +71,7 @@ test('merged logs of three clients get the verdict of the single log, even if al
 
 const WRITER = 'process,type,f,value,start,end\n1,ok,write,1,100,104\n1,ok,write,2,110,114\n';
 
-test('a violation that clock errors could explain is unknown, and any other stays a violation', async () => {
+test('a violation is unknown if clock error can explain it, and invalid otherwise', async () => {
   const paths = [
     file('writer.csv', WRITER),
     file('reader.csv', 'process,type,f,value,start,end\n1,ok,read,1,117,118\n'),
@@ -88,22 +88,22 @@ test('a violation that clock errors could explain is unknown, and any other stay
     unknown: [{ reason: 'clocks' }],
     failures: [],
   });
-  expect(open.remarks.join()).toContain('if clocks agreed it would not be linearizable');
+  expect(open.remarks.join()).toContain('synchronized clocks');
 });
 
-test('a merged verdict names processes with their log, and operations with their line in it', async () => {
+test('a verdict on merged logs identifies the log of each process and the line within that log', async () => {
   const paths = [
     file('writer.csv', WRITER),
     file('reader.csv', '\nprocess,type,f,value,start,end\n1,ok,read,1,117,118\n'),
   ];
   const { verdict } = await judgeLogs(paths);
   const failure = defined(verdict.failures[0], 'it failed');
-  expect(failure.sentence).toContain('read by process 1 of reader.csv');
-  expect(failure.sentence).toContain('by process 1 of writer.csv');
+  expect(failure.sentence).toContain('reader.csv');
+  expect(failure.sentence).toContain('writer.csv');
   expect(failure.couldNotPlace.line).toBe(3);
 });
 
-test('logs with whole and with fractional seconds can be merged', async () => {
+test('a log with integer seconds can be merged with a log with fractional seconds', async () => {
   const paths = [
     file('writer.csv', 'process,type,f,value,start,end\na,ok,write,1,3,4\na,ok,write,2,5,6\n'),
     file('reader.csv', 'process,type,f,value,start,end\nb,ok,read,1,4.5,4.75\n'),
@@ -111,7 +111,7 @@ test('logs with whole and with fractional seconds can be merged', async () => {
   expect((await judgeLogs(paths)).verdict.valid).toBe(true);
 });
 
-test('a log without times, or with another kind of time, cannot be merged', async () => {
+test('a log without timestamps or with a different kind of clock cannot be merged', async () => {
   const dated =
     'process,type,f,value,start,end\n1,ok,read,1,2026-03-01T10:00:00Z,2026-03-01T10:00:01Z\n';
   const writer = file('writer.csv', WRITER);

@@ -4,21 +4,21 @@ import { ModelFault, modelOf, type Model, type ModelWatch } from '../../../check
 import { UserError } from '../../lib/user-error.ts';
 import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
 
-/** Model files can import `gong/checker` from any directory, and get the one of this Gong. */
+/** Resolves `gong/checker` to this installation, wherever the model file is located. */
 const PROVIDED: ReadonlyMap<string, string> = new Map([
   ['gong/checker', new URL('../../../checker/index.ts', import.meta.url).href],
 ]);
 
 /**
- * Loads a model from a file, as for `--model ./my-model.ts`. The file exports it as `model` or as
- * its default. It can import `gong/checker` from any directory.
+ * Loads a custom model, as for `--model ./my-model.ts`, from the export `model` or the default
+ * export.
  *
- * @throws UserError (`usage`): GONG-E265 the file cannot be loaded, GONG-E266 it exports no model
+ * @throws UserError GONG-E265 if the file cannot be loaded, GONG-E266 if it exports no valid model
  */
 export async function loadModelFile(word: string, watch?: ModelWatch): Promise<Model> {
   const file = path.resolve(word);
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) {
-    throw notLoaded(word, 'there is no such file (as seen from here)');
+    throw notLoaded(word, 'the file does not exist (relative to the working directory)');
   }
   let loaded: LoadedModule;
   try {
@@ -50,40 +50,40 @@ const OPTIONAL = {
 } as const;
 const REQUIRED = ['name', 'functions', 'initial', 'step'];
 
-/** Says what is missing or wrong. Undefined when the export is a model. */
+/** Returns why the export is not a valid model, or undefined if it is valid. */
 function wrongModel(exported: unknown): string | undefined {
   if (typeof exported !== 'object' || exported === null) {
     return exported === undefined
-      ? 'it exports neither "model" nor a default'
-      : `what it exports is a ${typeof exported}, expected an object`;
+      ? 'the file exports neither "model" nor a default'
+      : `the export is a ${typeof exported}, expected an object`;
   }
   const members = exported as Readonly<Record<string, unknown>>;
   const missing = REQUIRED.filter((name) => members[name] === undefined);
-  if (missing.length > 0) return `it has no ${missing.join(', no ')}`;
+  if (missing.length > 0) return `the model lacks ${missing.join(', ')}`;
   const { name, functions, step } = members;
-  if (typeof name !== 'string') return 'name is no text';
-  if (typeof step !== 'function') return 'step is no function';
+  if (typeof name !== 'string') return 'name must be a string';
+  if (typeof step !== 'function') return 'step must be a function';
   const areNames = Array.isArray(functions) && functions.every((f) => typeof f === 'string');
-  if (!areNames || functions.length === 0) return 'functions is no list of names';
+  if (!areNames || functions.length === 0) return 'functions must be a non-empty array of strings';
   for (const [member, type] of Object.entries(OPTIONAL)) {
     const value = members[member];
-    if (value !== undefined && typeof value !== type) return `${member} is no ${type}`;
+    if (value !== undefined && typeof value !== type) return `${member} must be a ${type}`;
   }
   const known = [...REQUIRED, ...Object.keys(OPTIONAL)];
   const unknown = Object.keys(members).find((member) => !known.includes(member));
-  // Refuse unknown members: a misspelt optional one would otherwise be ignored silently.
+  // Reject unknown members, because a misspelled optional member would be silently ignored.
   return unknown === undefined
     ? undefined
-    : `${unknown} is not known, a model has ${known.join(', ')}`;
+    : `unknown member ${unknown}; the members of a model are ${known.join(', ')}`;
 }
 
 function notLoaded(word: string, why: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E265',
-    what: `the model ${word} cannot be loaded`,
+    what: `cannot load the model ${word}`,
     why,
-    fix: 'name a file that exports a model; see "Models of your own" in checker/README.md',
+    fix: 'pass a file that exports a model; see checker/README.md',
     cause,
   });
 }
@@ -92,7 +92,7 @@ function noModel(word: string, why: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E266',
-    what: `${word} exports no model`,
+    what: `${word} does not export a valid model`,
     why,
     fix: 'export const model = { name, functions, initial, step }; see checker/README.md',
   });

@@ -2,13 +2,13 @@ import type { Conversation } from '../../lib/threads/thread.ts';
 import type { AnalysisRequest, ModelAnalysis } from './analysis.ts';
 import type { JudgeProgress } from './decide-all.ts';
 
-/** The thread that judges a history by a model of the user's own. */
+/** The protocol of the thread that checks a history with a custom model. */
 export interface OwnJudgeThread extends Conversation {
   readonly question: {
-    /** Path of the file with the model. */
+    /** The path of the model file. */
     readonly model: string;
     readonly request: Omit<AnalysisRequest, 'signal' | 'now' | 'onRead' | 'onProgress'>;
-    /** See `WATCHED`. */
+    /** Shared counters that detect a hanging model; see `WATCH_SLOTS`. */
     readonly watch: Int32Array;
   };
   readonly answer: ModelAnalysis;
@@ -23,7 +23,7 @@ export interface OwnJudgeThread extends Conversation {
 }
 
 /**
- * Indexes into `watch`. `operation` is 1 more than the operation that the model is asked about, and
- * 0 between calls. `calls` counts the calls.
+ * Indexes into `watch`: the id + 1 of the operation in progress (0 between calls), and a call
+ * count.
  */
 export const WATCHED = { operation: 0, calls: 1 } as const;

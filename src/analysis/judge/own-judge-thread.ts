@@ -1,5 +1,4 @@
-// Judges a history by a model of the user's own. It is a thread of its own so that such code can
-// end no more than that.
+// Checks a history with a custom model, in a thread so that user code cannot crash the process.
 import { assert } from '../../lib/assert.ts';
 import { Host } from '../../lib/threads/host.ts';
 import { analyzeAs } from './analyze.ts';

@@ -6,25 +6,22 @@ import { modelFault } from './choose-model.ts';
 import { WATCHED, type OwnJudgeThread } from './own-judge-messages.ts';
 
 const PROGRAM = new URL('./own-judge-thread.ts', import.meta.url);
-/** Models answer within microseconds, so one that takes this long is in an endless loop. */
+/** Models return within microseconds, so a call that takes this long is an infinite loop. */
 const ANSWER_LIMIT_NS = 5 * SECOND;
 const LOOK_EVERY_MS = 250;
 const HEAP_MEBIBYTES_MAX = 4096;
 
-/** Options for judging by a model of the user's own. */
 export interface OwnJudgeOptions extends Omit<AnalysisRequest, 'now'> {
-  /** How long the model may take for one answer. Default 5 s. */
+  /** The time limit for one call of the model. Default 5 s. */
   readonly answerLimitNs?: number;
 }
 
 /**
- * Judges like `analyze`, by a model that the user wrote. The model runs on a thread of its own,
- * because it may throw, loop, exit or use up all memory. Then the error names the operation that
- * the model was asked about.
+ * Like `analyze`, with the custom model in the file `model`. The model runs in its own thread
+ * because it may throw, hang, exit or run out of memory.
  *
- * @param model - path of the file with the model
- * @throws UserError like `analyze` and `loadModelFile`; GONG-E109 when the model does one of
- *   these things
+ * @throws UserError like `analyze` and `loadModelFile`; GONG-E109, naming the operation, if the
+ *   model fails
  */
 export async function judgeByOwnModel(
   model: string,
@@ -33,7 +30,7 @@ export async function judgeByOwnModel(
   const { name } = request;
   const watch = new Int32Array(new SharedArrayBuffer(8));
   await using thread = new Thread<OwnJudgeThread>(PROGRAM, {
-    name: 'judge by an own model',
+    name: 'custom model checker',
     hasStdin: request.paths.includes(STANDARD_INPUT),
     heapMebibytesMax: HEAP_MEBIBYTES_MAX,
     onProgress(said) {
@@ -49,9 +46,9 @@ export async function judgeByOwnModel(
   } catch (error) {
     if (!(error instanceof ThreadLostError)) throw error;
     const operation = Atomics.load(watch, WATCHED.operation);
-    // Only the thread knows the line of an event, so name its position instead.
+    // Only the thread knows line numbers, so the error names the event's position instead.
     const where = operation === 0 ? name : `${name}, event ${operation}`;
-    const late = `it did not answer within ${answerLimitNs / SECOND} s`;
+    const late = `the model did not return within ${answerLimitNs / SECOND} s`;
     throw modelFault({ where, model, why: error.reason === 'time' ? late : error.message });
   } finally {
     clearInterval(guard);

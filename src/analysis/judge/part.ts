@@ -7,15 +7,15 @@ import {
   type Operation,
 } from '../../../checker/linearizability.ts';
 
-/** The operations on one key. The table is built on request, because most keys need it only once. */
+/** The operations on one key. The table is built lazily, because most keys need it only once. */
 export interface Part {
   readonly key: string | undefined;
   readonly operations: number;
   readonly firstId: number;
-  /** Nanoseconds since the run began. */
+  /** The time of the first invocation, in nanoseconds since the run began. */
   readonly firstTime: number;
   readonly table: () => Table;
-  /** How many operations completed. */
+  /** Counts the completed operations. */
   readonly completions: () => number;
 }
 
@@ -36,12 +36,12 @@ export function partsOf(grouped: GroupedColumns): readonly Part[] {
   });
 }
 
-/** The operations on one key. @param key - its number in the grouped history */
+/** Returns the operations of the key with the given index in the grouped history. */
 export function tableOf({ columns, starts }: GroupedColumns, key: number): Table {
   return new Table(sliceColumns(columns, starts[key] as number, starts[key + 1] as number));
 }
 
-/** @param returns - the column `return` of a history */
+/** Counts the completed operations, given the `return` column of a history. */
 export function completionsOf(returns: Int32Array): number {
   let count = 0;
   for (const position of returns) if (position !== NEVER) count++;
@@ -49,8 +49,8 @@ export function completionsOf(returns: Int32Array): number {
 }
 
 /**
- * @param operations - operations on one key, at least one, ordered by invocation
- * @param refused - operations on the same key that certainly did not happen
+ * @param operations - the operations on one key (at least one), in invocation order
+ * @param refused - the failed operations on the same key
  */
 export function partOfOperations(
   operations: readonly Operation[],
@@ -66,7 +66,7 @@ export function partOfOperations(
   };
 }
 
-/** The verdict `unknown` for a key that was not searched at all. */
+/** Returns the verdict `unknown` for a key that was never searched. */
 export function untouched(
   part: Part,
   reason: 'interrupted' | 'memory' | 'time',

@@ -1,4 +1,4 @@
-// Decides keys of a history. All threads of a pool take them from the same queue until it is empty.
+// A pool worker: checks keys from the shared queue until the queue is empty.
 import { MODELS } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { Host } from '../../lib/threads/host.ts';
@@ -22,7 +22,7 @@ host.serve((task) => {
       const proved = decide(key, shareNs(queue, at, deadlineNs - now(), lanes), task);
       host.report({ key, proved });
     } catch {
-      // Leave the key to the host: it decides the key again and reports the error.
+      // The main thread rechecks the key and reports the error.
     }
     busy[lane] = IDLE;
   }

@@ -34,7 +34,7 @@ function scene({ model, parts, grouped }: KeyedHistory, change: Partial<PoolOpti
   return { pool, answers, queue, begin };
 }
 
-test('threads decide and verify every key as the main thread does', async () => {
+test('pool workers reach the same verified verdicts as the main thread', async () => {
   const { pool, answers, begin } = scene(BROKEN);
   using _pool = pool;
   begin(1_000 * SECOND);
@@ -53,7 +53,7 @@ test('threads decide and verify every key as the main thread does', async () => 
   expect(valid.length).toBe(BROKEN.parts.length - 1);
 });
 
-test('threads use the requested engine, and skip verification on request', async () => {
+test('pool workers use the requested engine and skip verification on request', async () => {
   const { pool, answers, begin } = scene(BROKEN, { isVerified: false, engine: 'wgl' });
   using _pool = pool;
   begin(1_000 * SECOND);
@@ -63,7 +63,7 @@ test('threads use the requested engine, and skip verification on request', async
   expect(all.some(({ isVerified }) => isVerified)).toBe(false);
 });
 
-test('a thread reports an unknown verdict when its time is over', async () => {
+test('a pool worker reports an unknown verdict when its time runs out', async () => {
   const { pool, answers, begin } = scene(LONG, { engine: 'wgl' });
   using _pool = pool;
   begin(0);
@@ -74,7 +74,7 @@ test('a thread reports an unknown verdict when its time is over', async () => {
   }
 });
 
-test('after an interruption, threads leave the remaining keys alone', async () => {
+test('pool workers take no more keys after an interruption', async () => {
   const { pool, answers, begin, queue } = scene(LONG);
   using _pool = pool;
   interrupt(queue);
@@ -84,7 +84,7 @@ test('after an interruption, threads leave the remaining keys alone', async () =
   expect(answers.size).toBe(0);
 });
 
-test('threads can work on one queue after another', async () => {
+test('a pool can process several queues in sequence', async () => {
   const { pool, answers, begin } = scene(BROKEN);
   using _pool = pool;
   begin(1_000 * SECOND);
@@ -96,14 +96,14 @@ test('threads can work on one queue after another', async () => {
   expect(new Set(answers.keys())).toEqual(new Set([1, 3]));
 });
 
-describe('waiting for threads ends', () => {
+describe('pool worker failures', () => {
   const program = (name: string): URL => new URL(`./testdata/${name}.ts`, import.meta.url);
 
   test.each([
-    ['they die', program('dying-pool-thread'), undefined],
-    ['their memory is full', program('hungry-pool-thread'), 'memory'],
-    ['their program does not exist', new URL('file:///nowhere/thread.ts'), undefined],
-  ])('even if %s', async (_, file, reason) => {
+    ['the workers exit', program('dying-pool-thread'), undefined],
+    ['the workers run out of memory', program('hungry-pool-thread'), 'memory'],
+    ['the worker module does not exist', new URL('file:///nowhere/thread.ts'), undefined],
+  ])('waiting for the pool returns if %s', async (_, file, reason) => {
     const { pool, answers, begin } = scene(BROKEN, { program: file, heapMebibytesMax: 32 });
     using _pool = pool;
     begin(1_000 * SECOND);
@@ -111,12 +111,12 @@ describe('waiting for threads ends', () => {
     expect(answers.size).toBe(0);
     expect(pool.threads).toBe(0);
     expect([...new Set(pool.unbearable.values())]).toEqual(reason === undefined ? [] : [reason]);
-    // Dead threads get no more work, and nobody waits for them.
+    // Dead workers get no more work and are not awaited.
     begin(1_000 * SECOND);
     await pool.through();
   });
 
-  test('even if they are stuck', async () => {
+  test('waiting for the pool returns if the workers are stuck', async () => {
     const stuck = { program: program('stuck-pool-thread'), patienceNs: SECOND / 20 };
     const { pool, begin, queue } = scene(BROKEN, stuck);
     using _pool = pool;
@@ -133,7 +133,7 @@ describe('waiting for threads ends', () => {
     );
   });
 
-  test('even if an error is thrown for every key', async () => {
+  test('waiting for the pool returns if the workers throw on every key', async () => {
     const { pool, answers, begin } = scene(BROKEN, { program: program('refusing-pool-thread') });
     using _pool = pool;
     begin(1_000 * SECOND);

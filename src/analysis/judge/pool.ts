@@ -6,49 +6,47 @@ import type { Proved } from './prove.ts';
 import type { SharedHistory } from './shared-history.ts';
 
 const PROGRAM = new URL('./pool-thread.ts', import.meta.url);
-/** Enough for the heap of a thread: most memory of the search lies outside of it. */
+/** A worker's heap limit. The search keeps most of its memory outside the heap. */
 const HEAP_MEBIBYTES_MAX = 512;
-/** A thread counts as stuck so long after the end of its time, or after an interruption. */
+/** A worker is considered stuck this long after its deadline or after an interruption. */
 const PATIENCE_NS = 30 * SECOND;
 const PATIENCE_INTERRUPTED_NS = SECOND;
 
 export interface PoolOptions {
   readonly history: SharedHistory;
-  /** Name of a model. */
   readonly model: string;
-  /** How many threads to start. */
   readonly threads: number;
   readonly engine?: EngineName | undefined;
   readonly isVerified?: boolean | undefined;
   readonly explainNs?: number | undefined;
   readonly onProved: (key: number, proved: Proved) => void;
-  /** Program of the threads. Tests replace it. */
+  /** The workers' entry module. Tests replace it. */
   readonly program?: URL | undefined;
-  /** Limit for the heap of each thread. Default 512. */
+  /** The heap limit of each worker. Default 512. */
   readonly heapMebibytesMax?: number | undefined;
   /**
-   * A thread counts as stuck so long after the end of its time (default 30 s) or an interruption (1
-   * s).
+   * How long after the deadline (default 30 s) or an interruption (1 s) a worker is considered
+   * stuck.
    */
   readonly patienceNs?: number | undefined;
 }
 
-/** The keys to decide, and the limits for that. */
+/** A queue of keys to check, with the limits that apply. */
 export interface PoolWork extends Omit<PoolTask, 'deadlineNs'> {
-  /** Time for all keys, from now on. */
+  /** The remaining time for all keys. */
   readonly leftNs: number;
 }
 
 /**
- * Threads that decide keys of one history. When a thread fails, the caller decides its key instead.
- * It must not do so for keys in `unbearable`, which would bring down the calling thread as well.
+ * Worker threads that check the keys of one history. If a worker fails, the caller checks its key
+ * instead, except for `fatalKeys`, which would bring down the calling thread too.
  */
 export class Pool implements Disposable {
   readonly #options: PoolOptions;
   readonly #busy: Int32Array;
   readonly #threads: readonly Thread<PoolThread>[];
   #through: Promise<unknown> = Promise.resolve();
-  /** Keys that filled the heap of a thread, or whose search did not stop at the end of its time. */
+  /** The keys that exhausted a worker's heap or whose search ignored the deadline. */
   readonly unbearable: Map<number, 'memory' | 'time'> = new Map();
 
   constructor(options: PoolOptions) {
@@ -68,12 +66,12 @@ export class Pool implements Disposable {
     );
   }
 
-  /** How many threads are alive. */
+  /** The number of live workers. */
   get threads(): number {
     return this.#threads.filter(({ isAlive }) => isAlive).length;
   }
 
-  /** Lets all threads take keys from a queue. */
+  /** Starts all workers on a queue. */
   begin({ leftNs, ...work }: PoolWork): void {
     const task = { ...work, deadlineNs: sharedClockNs() + leftNs };
     const withinNs = leftNs + (this.#options.patienceNs ?? PATIENCE_NS);
@@ -91,13 +89,13 @@ export class Pool implements Disposable {
     this.#through = Promise.all(working);
   }
 
-  /** Call this after interrupting the queue: threads that do not stop soon are ended. */
+  /** Terminates workers that do not stop soon. Call this after interrupting the queue. */
   interrupted(): void {
     const patienceNs = this.#options.patienceNs ?? PATIENCE_INTERRUPTED_NS;
     for (const thread of this.#threads) thread.expectAnswer(patienceNs);
   }
 
-  /** Resolves when no thread works on the queue any more, also when threads failed. */
+  /** Resolves when all workers have finished the queue or failed. */
   async through(): Promise<void> {
     await this.#through;
   }

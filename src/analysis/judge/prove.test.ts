@@ -14,7 +14,7 @@ const BROKEN = keyedHistory({
   plant: { kind: 'stale-read', at: 0.6 },
 });
 
-/** Decides the key with the violation. Each look at the clock takes a millisecond. */
+/** Checks the invalid key with a clock that advances by 1 ms per reading. */
 function proved(explainNs: number | undefined): Proved {
   let timeNs = 0;
   const budget = {
@@ -31,7 +31,7 @@ function proved(explainNs: number | undefined): Proved {
   throw new Error('one key has a violation');
 }
 
-test('a violation stays one when there is no time to explain it, and is told at once', () => {
+test('a violation is reported immediately if there is no time to minimize its counterexample', () => {
   const whole = proved(undefined);
   const hasty = proved(0);
   expect(hasty.verdict).toMatchObject({ valid: false, key: whole.verdict.key });

@@ -12,38 +12,36 @@ import {
 } from '../../../checker/linearizability.ts';
 import { SECOND } from '../../lib/duration.ts';
 
-/** How a key is decided. */
 export interface ProveOptions {
-  /** Forces one engine; the best is chosen when absent. */
+  /** Forces a checking engine. By default the best engine is chosen. */
   readonly engine?: EngineName | undefined;
-  /** Replays the witness of a valid key with the separate verifier. Default true. */
+  /** Whether an independent verifier replays the witness of a valid key. Default true. */
   readonly isVerified?: boolean | undefined;
-  /** Time to look for a small counterexample once a violation is certain. Default: what is left. */
+  /**
+   * The time for minimizing the counterexample of a violation. Defaults to the remaining budget.
+   */
   readonly explainNs?: number | undefined;
 }
 
-/** Enough for most violations; nobody should wait for more before a run ends. */
+/** The time for minimizing a counterexample during a run. It suffices for most violations. */
 export const EXPLAIN_NS: number = 5 * SECOND;
 
-/** The verdict on one key, and what the verifier says about it. Can be posted to another thread. */
+/** The verdict on one key with the verifier's result. Can be posted to another thread. */
 export interface Proved {
   readonly verdict: KeyVerdict;
   /** True when the key is valid and the verifier has replayed its witness. */
   readonly isVerified: boolean;
-  /** What is wrong with the witness. Undefined when nothing is, or when it was not replayed. */
+  /** Why the witness failed to replay. Undefined if it replayed or was not verified. */
   readonly wrong: string | undefined;
   /** Nanoseconds spent on the decision, on evidence for a violation, and on replaying the witness. */
   readonly decideNs: number;
   readonly evidenceNs: number;
   readonly verifyNs: number;
-  /** True when the time ran out before all of this was done. */
+  /** True if the deadline passed before the decision and its evidence were complete. */
   readonly isCutShort: boolean;
 }
 
-/**
- * Decides one key and replays its witness. It works in slices, so that the caller can do other
- * things between them.
- */
+/** Checks one key and replays its witness, yielding between slices of work. */
 export function* prove(
   table: Table,
   model: Model,
@@ -78,7 +76,7 @@ export function* prove(
   if (verdict.valid === true && isVerified) {
     replayed = yield* within(withGrace(budget), verifyInSlices(table, model, verdict.witness));
     if (replayed === undefined) {
-      // An order that was not replayed proves nothing.
+      // A linearization that has not been verified does not count as proof.
       const { key, operations, engine: decidedBy } = verdict;
       const progress = { completionsProven: 0, completions: table.completed };
       verdict = { valid: 'unknown', reason: 'time', key, operations, engine: decidedBy, progress };

@@ -21,38 +21,32 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { beginHistory, canBegin } from './beginnings.ts';
 import type { FirstState, FirstStates, Reading } from '../histories/read.ts';
 
-/** In larger histories only keys that failed are tried again. */
+/** For histories with more operations, only the invalid keys are rechecked. */
 const WHOLE_MAX = 20_000;
-/**
- * At most so many failed keys are tried, the smallest first, and only those with at most so many
- * operations.
- */
+/** Limits on the number of invalid keys that are rechecked (smallest first) and on their size. */
 const FAILED_MAX = 8;
 const OPERATIONS_MAX = 5_000;
-/** Larger valid histories are not tried with other models. */
+/** Valid histories with more operations are not rechecked with other models. */
 const VALID_MAX = 2_000;
-/** How many first states are tried for one key. */
+/** The maximum number of initial states tried per key. */
 const BEGINNINGS_MAX = 16;
-/** At most so many keys are named with a first state of their own. */
+/** The maximum number of keys for which a hint suggests individual initial states. */
 const NAMED_MAX = 3;
-/** Share of the budget, and the longest time that it may be. */
+/** The hint search may use this fraction of the time budget, up to an absolute limit. */
 const SHARE = 0.05;
 const LIMIT_NS = 3 * SECOND;
 const TURN_NS = 20 * MILLISECOND;
 
-/** What was judged, and how. */
+/** The history that was checked, with its model, verdict and limits. */
 export interface Judged {
-  /** The history as it was read, divided by the keys of the model. */
+  /** The history as read, keyed as the model requires. */
   readonly columns: Columns;
   readonly model: Model;
-  /**
-   * Guesses the model again, because another flag may lead to another model. Undefined when the
-   * user named the model.
-   */
+  /** Infers the model again, since a flag may change it. Undefined if the user chose the model. */
   readonly guess: ((columns: Columns, states: FirstStates | undefined) => Model) | undefined;
   readonly reading: Reading | undefined;
   readonly valid: boolean;
-  /** Keys that failed. It contains undefined for operations without a key. */
+  /** The invalid keys; `undefined` stands for operations without a key. */
   readonly failed: ReadonlySet<string | undefined>;
   readonly budgetNs: number;
   readonly memoryBytesMax: number;
@@ -60,10 +54,10 @@ export interface Judged {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Another way to read the same history, and the flags that ask for it. */
+/** An alternative interpretation of the history, and the flags that select it. */
 interface Change {
   readonly flags: string;
-  /** Completes the sentence "linearizable …", such as `where every object held 0 at first`. */
+  /** Completes the hint "linearizable …", for example `if every object starts as 0`. */
   readonly condition: string;
   readonly model?: Model;
   readonly states?: FirstStates;
@@ -71,12 +65,10 @@ interface Change {
 }
 
 /**
- * Looks for flags that would change the verdict, because many first runs fail only for lack of one.
- * For failed keys these are flags that make them linearizable. For a valid history whose model was
- * guessed, it is a stricter model that it breaks. Each suggestion was tried. The search takes a
- * small part of the budget and finds nothing when that is too short.
- *
- * @returns one sentence for each suggestion
+ * Returns hints about flags that would change the verdict, because many first checks fail only for
+ * lack of a flag. For an invalid history, the flags make invalid keys linearizable; for a valid
+ * history with an inferred model, the hint is a stricter model that it violates. Every hint is
+ * verified, within a small part of the budget.
  */
 export async function secondLook(judged: Judged): Promise<readonly string[]> {
   const look = new Look(judged);
@@ -86,7 +78,7 @@ export async function secondLook(judged: Judged): Promise<readonly string[]> {
 class Look {
   readonly #judged: Judged;
   readonly #budget: Budget;
-  /** The operations to try: all of the history, or some keys that failed. */
+  /** The operations to recheck: the entire history, or some of the invalid keys. */
   readonly #columns: Columns;
   readonly #isWhole: boolean;
   #turnEnds: number;
@@ -108,8 +100,7 @@ class Look {
       const { illegal } = await this.#outcome({ flags: '', condition: '', model: other });
       if (illegal > 0) {
         return [
-          `the model was guessed: ${model.name} accepts this history, ${other.name} (${other.about ?? ''}) ` +
-            `does not; --model ${other.name} judges by that`,
+          `the inferred model ${model.name} accepts this history, but ${other.name} ` + `(${other.about ?? ''}) does not; to check against it, pass --model ${other.name}`,
         ];
       }
     }
@@ -136,19 +127,18 @@ class Look {
     return told;
   }
 
-  /** Says how many failed keys the change would make linearizable. Undefined when these are too few. */
+  /** Describes how many invalid keys a change makes linearizable. Undefined if too few. */
   async #sentence(change: Change): Promise<string | undefined> {
     const { failed } = this.#judged;
     const { legal, illegal, isAll } = await this.#outcome(change);
     const { condition, flags } = change;
     if (isAll && this.#isWhole) return `linearizable ${condition}: ${flags}`;
     if (legal === 0 || legal < illegal) return undefined;
-    return `of ${failed.size} ${failed.size === 1 ? 'key' : 'keys'} that failed ${legal} ${legal === 1 ? 'is' : 'are'} linearizable ${condition}: ${flags}`;
+    return `${legal} of ${plural(failed.size, 'invalid key')} ${legal === 1 ? 'is' : 'are'} ` + `linearizable ${condition}: ${flags}`;
   }
 
   /**
-   * Counts how many failed keys are legal after a change. `isAll` is true when all other keys are
-   * still legal, too.
+   * Counts the invalid keys that a change makes valid. `isAll` means that every key is then valid.
    */
   async #outcome({ model, states, values }: Change): Promise<{
     readonly legal: number;
@@ -186,7 +176,7 @@ class Look {
     return { legal, illegal, isAll };
   }
 
-  /** Whether one of the versions of an object is linearizable. Undefined when that is not known. */
+  /** Whether any version of an object is linearizable. Undefined if that could not be decided. */
   async #isLegal(tables: readonly Table[], model: Model): Promise<boolean | undefined> {
     let isOpen = false;
     for (const table of tables) {
@@ -197,10 +187,7 @@ class Look {
     return isOpen ? undefined : false;
   }
 
-  /**
-   * Ids of the operations in a legal order. False when there is none, undefined when the time was
-   * too short.
-   */
+  /** Returns a linearization as operation ids, false if none exists, or undefined on timeout. */
   async #order(table: Table, model: Model): Promise<Int32Array | false | undefined> {
     const { now, deadlineNs } = this.#budget;
     const deciding = decideKey(table, model, this.#budget);
@@ -215,7 +202,9 @@ class Look {
     }
   }
 
-  /** Other models that have the same functions and fit the history. */
+  /**
+   * Returns the other models that have the same functions and accept all operations as well formed.
+   */
   #otherModels(): readonly Model[] {
     const { model, reading } = this.#judged;
     const functions = new Set(model.functions);
@@ -230,8 +219,8 @@ class Look {
   }
 
   /**
-   * Some stores return numbers as text. Suggests to treat them as equal when the history contains
-   * both.
+   * Suggests `--values text` if the history has both numbers and numeric strings, as some stores
+   * return.
    */
   #asTexts(): readonly Change[] {
     if (this.#judged.reading?.values === 'text') return [];
@@ -246,13 +235,13 @@ class Look {
       }
     }
     if (!hasNumbers || !hasTexts) return [];
-    const condition = 'where a number and its text (7 and "7") are one value';
+    const condition = 'if a number equals its string form (7 and "7")';
     return [{ flags: '--values text', condition, values: 'text' }];
   }
 
   /**
-   * Suggests first states with which failed keys are legal: the same one for all, or one for each
-   * of a few keys.
+   * Suggests initial states that make invalid keys valid: one for all keys, or one for each of a
+   * few.
    */
   async #beginnings(): Promise<readonly Change[]> {
     const { model, reading, failed } = this.#judged;
@@ -274,26 +263,26 @@ class Look {
     if (common === undefined) return [];
     const known = (state: Json): FirstState => ({ type: 'known', state });
     const [text] = common;
-    const object = failed.has(undefined) && failed.size === 1 ? 'it' : 'every object';
+    const object = failed.has(undefined) && failed.size === 1 ? 'the object' : 'every object';
     const forAll: Change = {
       flags: flag(text),
-      condition: `where ${object} held ${text} at first`,
+      condition: `if ${object} starts as ${text}`,
       states: { all: known(JSON.parse(text) as Json) },
     };
     const named = [...states].flatMap(([key, state]) =>
       key === undefined ? [] : [[key, state] as const],
     );
     if (named.length !== failed.size || named.length > NAMED_MAX) return [forAll];
-    const texts = named.map(([key, state]) => `${key} held ${JSON.stringify(state)}`);
+    const texts = named.map(([key, state]) => `${key} starts as ${JSON.stringify(state)}`);
     const forEach: Change = {
       flags: named.map(([key, state]) => flag(`${key}=${JSON.stringify(state)}`)).join(' '),
-      condition: `where ${texts.join(' and ')} at first`,
+      condition: `if ${texts.join(' and ')}`,
       states: { byKey: new Map(named.map(([key, state]) => [key, known(state)])) },
     };
     return [forAll, forEach];
   }
 
-  /** Finds a first state that makes an object legal. It differs from the state of a new object. */
+  /** Finds a non-default initial state that makes an object linearizable. */
   async #firstState(table: Table, model: Model): Promise<Json | undefined> {
     const { begins } = model;
     const operations = table.operations();
@@ -301,8 +290,8 @@ class Look {
     const refused = refusedValues(table);
     for (const beginning of likely.slice(0, BEGINNINGS_MAX)) {
       const first = firstOf(beginning, operations);
-      // Do not suggest the value of a failed write: it was most likely written after all, which is
-      // a violation.
+      // Never suggest the value of a failed write: it most likely took effect, which is a
+      // violation.
       if (first.length === 0 || first.some(({ input }) => refused.has(JSON.stringify(input)))) {
         continue;
       }
@@ -317,7 +306,7 @@ function firstOf(beginning: Beginning, [operation]: readonly Operation[]): reado
   return operation === undefined ? [] : operationsOf(beginning, operation);
 }
 
-/** Values that failed operations tried to write, as JSON. */
+/** Returns the values that failed operations tried to write, as JSON. */
 function refusedValues({ columns }: Table): ReadonlySet<string> {
   const { refused, values, key } = columns;
   const found = new Set<string>();
@@ -332,11 +321,7 @@ function refusedValues({ columns }: Table): ReadonlySet<string> {
   return found;
 }
 
-/**
- * The state after the operations `first`.
- *
- * @param order - ids in the order in which operations took effect
- */
+/** Returns the state after applying the operations `first` in the linearization `order`. */
 function stateAfter(first: readonly Operation[], order: Int32Array, model: Model): Json {
   const byId = new Map(first.map((operation) => [operation.id, operation]));
   let state = model.initial;
@@ -349,7 +334,7 @@ function stateAfter(first: readonly Operation[], order: Int32Array, model: Model
   return state;
 }
 
-/** The smallest keys that failed. */
+/** Returns the operations of the smallest invalid keys. */
 function failedOf({ columns, failed }: Judged): Columns {
   const keys = rowsByKey(columns)
     .filter((rows) => rows.length <= OPERATIONS_MAX)
@@ -360,7 +345,7 @@ function failedOf({ columns, failed }: Judged): Columns {
   return pickColumns(columns, rows);
 }
 
-/** The flag with its value quoted for a shell. */
+/** Formats `--initial VALUE`, quoted for a shell. */
 function flag(value: string): string {
   const isPlain = /^[\w=.:/-]+$/.test(value);
   return `--initial ${isPlain ? value : `'${value.replaceAll("'", `'\\''`)}'`}`;

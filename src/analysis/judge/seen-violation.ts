@@ -3,17 +3,16 @@ import { FailureSelection } from './failure-selection.ts';
 import type { JudgeVerdict, ReportedFailure } from '../../results/verdict.ts';
 
 /**
- * Adds a violation that was proved while the history was being written. It must not get lost when
- * the whole file is judged again and the budget ends, or the user interrupts, before that key is
- * decided.
+ * Adds a violation that live checking found, so that it survives if the recheck of the complete
+ * file runs out of time or is interrupted before reaching that key.
  *
- * @throws InvariantError when the verdict on the whole file is valid (a bug in Gong)
+ * @throws InvariantError if the recheck found the history valid (a bug in Gong)
  */
 export function withSeen(verdict: JudgeVerdict, failure: ReportedFailure): JudgeVerdict {
   if (verdict.valid === false) return verdict;
   assert(
     verdict.valid === 'unknown',
-    `a violation that was seen while the run went on is gone: ${failure.sentence}`,
+    `the final check missed a violation that live checking found: ${failure.sentence}`,
   );
   const unknown = verdict.unknown.filter(({ key }) => key !== failure.key);
   const { keys } = verdict;

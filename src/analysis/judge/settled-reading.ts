@@ -4,11 +4,11 @@ import { UserError } from '../../lib/user-error.ts';
 import { loadOperations } from './analyze.ts';
 
 /**
- * The options with which a stream of events means what `gong check` takes the file to mean. A stream
- * cannot revise its start, so this reads the file beforehand. For a pipe, only the first entries
- * decide.
+ * Determines read options with which a streaming reader interprets a file as `gong check` does. A
+ * stream cannot revise earlier events, so the file is read once in advance. For a pipe, only the
+ * first entries are considered.
  *
- * @returns the options, and the order that counts; that is undefined if a pipe leaves it open
+ * @returns the options and the event order, which may be undefined for a pipe
  * @throws UserError like `readHistory`
  */
 export async function settledReading(
@@ -28,7 +28,7 @@ export async function settledReading(
   return { reading: { ...reading, nil: isOfElle ? 'absent' : 'unknown' }, order };
 }
 
-/** In a history that is checked by isolation, a read of nil found its key absent. */
+/** Whether the history is checked for isolation, in which case a nil read means an absent key. */
 async function isCheckedByIsolation(
   path: string,
   reading: Reading,
@@ -41,7 +41,7 @@ async function isCheckedByIsolation(
       'transactions'
     );
   } catch (error) {
-    // A history that `gong check` refuses can still be converted, and keeps all of its reads.
+    // A history that `gong check` rejects can still be converted, with all of its reads.
     if (error instanceof UserError) return true;
     throw error;
   }

@@ -7,7 +7,7 @@ import type { Proved } from './prove.ts';
 import { ownLine, reportFailure, type LineOf, type Telling } from './verdict.ts';
 import type { FaultWindow, JudgeVerdict, UndecidedReason } from '../../results/verdict.ts';
 
-/** Counts of a whole history. */
+/** The totals of a complete history. */
 export interface HistoryCounts {
   readonly operations: number;
   readonly completed: number;
@@ -15,13 +15,13 @@ export interface HistoryCounts {
   readonly torn: boolean;
   /** False when an interruption left the rest of the history unread. */
   readonly isWhole: boolean;
-  /** Time for deciding all keys, in nanoseconds. */
+  /** The time spent checking all keys. */
   readonly elapsedNs: number;
-  /** Time for reading the history before that. 0 when it was read while it was written. */
+  /** The time spent reading the history beforehand; 0 for live checking. */
   readonly readNs: number;
 }
 
-/** An error describes at most so many witnesses that do not replay. */
+/** The maximum number of failed witness replays described in an error. */
 const UNPROVED_MAX = 5;
 
 interface UndecidedKey {
@@ -58,9 +58,9 @@ export class Tally {
   }
 
   /**
-   * @param part - all operations on the key
-   * @param windows - must contain all faults that began before the last completion on the key
-   * @returns true when the key is valid and no witness failed to replay
+   * Adds a key's result. Returns true if the key is valid and its witness did not fail to replay.
+   *
+   * @param windows - must contain all faults that began before the key's last completion
    */
   add(proved: Proved, part: Part, windows: readonly FaultWindow[]): boolean {
     const { verdict, wrong } = proved;
@@ -108,10 +108,9 @@ export class Tally {
   }
 
   /**
-   * The verdict on all keys that were added.
+   * Returns the verdict on all added keys, given all faults of the history.
    *
-   * @param windows - all faults of the history
-   * @throws InvariantError when a witness did not replay (a bug in Gong) and no key is invalid
+   * @throws InvariantError if a witness failed to replay (a bug in Gong) and no key is invalid
    */
   verdict(counts: HistoryCounts, windows: readonly FaultWindow[]): JudgeVerdict {
     const { failures, stale, keys: invalid } = this.#failures.selected(windows);

@@ -34,7 +34,7 @@ function textOf(
   return lines.join('');
 }
 
-test('a dirty read is explained in the same words during the run and after it', async () => {
+test('live checking and the final check give the same explanation of a dirty read', async () => {
   const text = textOf([
     ['invoke', 3, 'write', 55],
     ['fail', 3, 'write', 55],
@@ -48,11 +48,11 @@ test('a dirty read is explained in the same words during the run and after it', 
   judge.push(Buffer.from(text));
   const live = await judge.finish({ budgetNs: 1e15, memoryBytesMax: 2 ** 30, now });
   const sentences = [verdict, live].map(({ failures }) => failures[0]?.sentence);
-  expect(sentences[0]).toContain('which only a write that failed had written (by process 3 at');
+  expect(sentences[0]).toContain('process 3');
   expect(sentences[1]).toBe(sentences[0]);
 });
 
-/** Judges a history with some columns replaced, as other sources would fill them. */
+/** Checks a fixed history with some columns replaced, as other input formats would fill them. */
 function judged(source: Partial<Columns>): JudgeVerdict {
   const scanner = new HistoryScanner({});
   const text = textOf([
@@ -79,16 +79,16 @@ function judged(source: Partial<Columns>): JudgeVerdict {
   return tally.verdict({ ...counts, elapsedNs: 0, readNs: 0 }, []);
 }
 
-test('the name of a process is shown everywhere, and stands beside its number in JSON', () => {
+test('a process name replaces the number in the explanation and accompanies it in JSON', () => {
   const verdict = judged({ processNames: new Map([[0, 'client-0']]) });
   expect(verdict.failures[0]?.couldNotPlace).toMatchObject({ process: 0, processName: 'client-0' });
   const text = explain(verdict);
-  expect(text).toContain('read of k → 5, client-0, 0.004 s to 0.005 s, line 14');
+  expect(text).toContain('client-0');
   expect(text).toContain('process 2');
   expect(text).not.toContain('process 0');
 });
 
-test('a verdict on a history without times gives lines instead, and no durations', () => {
+test('a verdict on a history without timestamps shows line numbers and no durations', () => {
   const verdict = judged({ linesForTimes: Int32Array.of(10, 11, 12, 13, 14, 15) });
   const [failure] = verdict.failures;
   expect(failure?.couldNotPlace).toMatchObject({
