@@ -6,8 +6,8 @@ import { type Choice, STRICT } from './interpretation.ts';
 import { refutedBy } from './isolation/verdict.ts';
 
 /**
- * The result for a history that was not read to its end. Its first part proves nothing: in a table
- * or in joined logs, a later line may have happened earlier.
+ * Returns the unknown verdict for a partially read history. A prefix proves nothing, because in a
+ * table or in concatenated logs a later line may have an earlier timestamp.
  */
 export function unread(
   choice: Choice<string | Model>,
@@ -19,7 +19,7 @@ export function unread(
   const times = { torn: false, readNs: Math.round(readNs), elapsedNs: 0, verifyNs: 0 };
   if (choice.isolation !== undefined || choice.objects !== undefined) {
     const found = refutedBy({ ...counts, anomalies: [] }, choice.isolation ?? STRICT);
-    const result = { ...found, caveat: 'the history was not read to its end' };
+    const result = { ...found, caveat: 'the history was not read completely' };
     return { type: 'isolation', ...common, ...times, result, undecided: 'budget' };
   }
   const progress = { operations: 0, engine: null, completionsProven: 0, completions: 0 };

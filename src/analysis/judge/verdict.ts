@@ -26,19 +26,19 @@ import type {
   ReportedStaleRead,
 } from '../../results/verdict.ts';
 
-/** Maps the index of an event to its line in the file. Lines count from 1. */
+/** Maps an event's index to its 1-based line number in the file. */
 export type LineOf = (index: number) => number;
 
-/** For files with one event on each line. */
+/** The line mapping for files with exactly one event per line. */
 export const ownLine: LineOf = (index) => index + 1;
 
-/** What is needed to describe failures. */
+/** The model and line mapping needed to describe a violation. */
 export interface Telling {
   readonly model: Model;
   readonly lineOf: LineOf;
 }
 
-/** Describes a failed key for the verdict: its evidence, stale reads, and faults that were in force. */
+/** Describes an invalid key for the verdict: its evidence, stale reads and active faults. */
 export function reportFailure(
   verdict: Extract<KeyVerdict, { readonly valid: false }>,
   table: Table,
@@ -101,7 +101,9 @@ export function reportFailure(
   };
 }
 
-/** Describes every operation as it was recorded, and marks those whose results are not needed. */
+/**
+ * Describes a counterexample's operations as recorded, marking those whose results are irrelevant.
+ */
 function reportCounterexample(
   { isMinimal, operations, before }: Counterexample,
   telling: Telling,

@@ -7,11 +7,11 @@ import { InvariantError } from '../../lib/assert.ts';
 import { explain } from '../../report/text/verdict.ts';
 import { judgeFile } from './judge.ts';
 
-// Test files share their modules. Reset them, so that the mock stays in this file.
+// Test files share a module cache. Reset it so that the mock does not leak into other files.
 vi.hoisted(() => vi.resetModules());
 afterAll(() => void vi.resetModules());
 
-/** Rejects every order that the search finds for the key "bad", as if the search had a bug. */
+/** Rejects every witness for the key "bad", as if the search had a bug. */
 vi.mock(import('../../../checker/linearizability.ts'), async (original) => {
   const checker = await original();
   return {
@@ -46,15 +46,15 @@ async function history(reads: Readonly<Record<string, number>>): Promise<string>
   return file;
 }
 
-test('a witness that cannot be replayed is an error of Gong, not a verdict', async () => {
+test('a witness that fails to replay raises an internal error instead of a verdict', async () => {
   const judged = judgeFile(await history({ bad: 1, good: 1 }));
   await expect(judged).rejects.toThrow(InvariantError);
   await expect(judged).rejects.toThrow(
-    'the witness of key bad does not replay: the order is wrong',
+    'key bad does not replay: the order is wrong',
   );
 });
 
-test('a witness that cannot be replayed does not hide a violation of another key', async () => {
+test('a witness that fails to replay does not hide a violation on another key', async () => {
   for (const reads of [
     { bad: 1, good: 1, broken: 2 },
     { broken: 2, good: 1, bad: 1 },
@@ -70,7 +70,7 @@ test('a witness that cannot be replayed does not hide a violation of another key
     expect([...witnesses.keys()]).toEqual(['good']);
     expect(explain(verdict)).toMatch(/^NOT LINEARIZABLE\n/);
     expect(explain(verdict)).toContain(
-      'not decided (the order that was found does not replay: a bug in Gong): bad',
+      'bug in Gong',
     );
   }
 });

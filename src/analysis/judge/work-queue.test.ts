@@ -17,7 +17,7 @@ function queue(isBySize = true): WorkQueue {
   return workQueue(ORDER, (key) => SIZES[key] ?? 0, isBySize);
 }
 
-test('every key is taken once and in order, and the remaining operations are counted', () => {
+test('the work queue returns each key once and in order, and tracks the remaining operations', () => {
   const its = queue();
   const left: number[] = [operationsLeft(its)];
   const taken: (number | undefined)[] = [];
@@ -31,13 +31,13 @@ test('every key is taken once and in order, and the remaining operations are cou
   expect(operationsLeft(its)).toBe(0);
 });
 
-test('another thread takes from the same queue, because posting it does not copy its memory', () => {
+test('a work queue posted to another thread shares its state with the original', () => {
   const its = queue();
   const posted = structuredClone(its);
   expect([take(its), take(posted), take(its), take(posted)]).toEqual([0, 1, 2, undefined]);
 });
 
-test('nothing can be taken from a queue after an interruption', () => {
+test('an interrupted work queue returns no more keys', () => {
   const its = queue();
   expect(isInterrupted(its)).toBe(false);
   interrupt(its);
@@ -46,7 +46,7 @@ test('nothing can be taken from a queue after an interruption', () => {
 });
 
 describe("a key's share of the time", () => {
-  test('depends half on its size and half on the number of keys, and the last key gets all that is left', () => {
+  test("the share depends equally on the key's size and the key count, and the last key gets the rest", () => {
     expect(shareNs(queue(), 0, 600, 1)).toBeCloseTo(600 * (0.6 / 2 + 1 / 6));
     expect(shareNs(queue(), 1, 600, 1)).toBeCloseTo(600 * (0.75 / 2 + 1 / 4));
     expect(shareNs(queue(), 2, 600, 1)).toBeCloseTo(600);
@@ -57,7 +57,7 @@ describe("a key's share of the time", () => {
     expect(shareNs(queue(), 0, -5, 2)).toBe(0);
   });
 
-  test('never becomes too small, even if every earlier key uses up its share', () => {
+  test('the share has a lower bound even if every earlier key uses up its own', () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 1_000_000 }), { minLength: 1, maxLength: 50 });
     fc.assert(
       fc.property(sizes, fc.boolean(), (all, isBySize) => {

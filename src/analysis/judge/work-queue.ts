@@ -1,22 +1,21 @@
-/**
- * Keys to decide, in order. The queue is in shared memory, so that each thread takes the next key
- * when it is free.
- */
+/** A queue of keys to check. It is in shared memory, so any idle thread can take the next key. */
 export interface WorkQueue {
-  /** The keys, by number. */
+  /** The key indexes in processing order. */
   readonly order: Int32Array;
-  /** For each position in `order`: how many operations the keys from there on have together. */
+  /**
+   * For each position in `order`, the total number of operations of that key and all later keys.
+   */
   readonly operationsFrom: Float64Array;
-  /** Two numbers: the position of the next key, and 1 when the queue is interrupted. */
+  /** Two slots: the position of the next key, and 1 if the queue is interrupted. */
   readonly control: Int32Array;
-  /** Whether a key's share grows with its size. */
+  /** Whether a key's share of the time grows with its number of operations. */
   readonly isBySize: boolean;
 }
 
 const NEXT = 0;
 const INTERRUPTED = 1;
 
-/** @param sizes - how many operations a key has */
+/** @param sizes - returns the number of operations of a key */
 export function workQueue(
   order: readonly number[],
   sizes: (key: number) => number,
@@ -33,18 +32,14 @@ export function workQueue(
   return { order: numbers, operationsFrom, control, isBySize };
 }
 
-/**
- * Takes the next key.
- *
- * @returns its position in `order`; undefined when no key is left or the queue is interrupted
- */
+/** Claims the next key and returns its position in `order`; undefined if empty or interrupted. */
 export function take(queue: WorkQueue): number | undefined {
   if (isInterrupted(queue)) return undefined;
   const at = Atomics.add(queue.control, NEXT, 1);
   return at < queue.order.length ? at : undefined;
 }
 
-/** How many operations the keys have that no thread has taken. */
+/** Returns the total number of operations of the unclaimed keys. */
 export function operationsLeft({ control, order, operationsFrom }: WorkQueue): number {
   return operationsFrom[Math.min(Atomics.load(control, NEXT), order.length)] as number;
 }
@@ -58,13 +53,12 @@ export function isInterrupted(queue: WorkQueue): boolean {
 }
 
 /**
- * How long the key at this position may take. The remaining time of all threads is divided among
- * the remaining keys, so that one hard key leaves time for the others. Keys get equal parts; with
- * `isBySize`, half of the time is divided by their numbers of operations instead. Time that a key
- * does not need goes to those after it.
+ * Returns the time budget of the key at a position. The remaining time of all threads is divided
+ * equally among the remaining keys, so that one hard key cannot starve the others. With `isBySize`,
+ * half of the time is divided by operation count instead.
  *
- * @param leftNs - time until the end of the budget for all keys
- * @param lanes - how many keys are decided at the same time
+ * @param leftNs - the remaining time for all keys
+ * @param lanes - the number of keys that are checked concurrently
  */
 export function shareNs(queue: WorkQueue, at: number, leftNs: number, lanes: number): number {
   const { order, operationsFrom, isBySize } = queue;

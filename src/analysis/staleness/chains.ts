@@ -3,22 +3,25 @@ import { NONE, READ } from './effects.ts';
 import { INITIAL, type Versions } from './versions.ts';
 
 /**
- * The versions that took effect, in chains: a write, then the compare-and-set that found its value, and so on. Nothing
- * comes between the versions of a chain.
+ * The versions that took effect, grouped into chains: a write, then the compare-and-set that
+ * expected its value, and so on. No other version can come between the versions of a chain.
  */
 export interface Chains {
-  /** Versions, chain after chain. */
+  /** The versions of all chains, concatenated. */
   readonly order: Int32Array;
-  /** Where each chain begins in `order`, and where the last one ends. By the first completion in each. */
+  /**
+   * The offset of each chain in `order`, plus the end offset. Chains are sorted by first
+   * completion.
+   */
   readonly starts: Int32Array;
 }
 
-/** When the operations on each version began and ended, as ranks. */
+/** The invocation and completion ranks of the operations on each version. */
 export interface Spans {
   readonly writeBegins: Float64Array;
-  /** When it showed; Infinity if it never did. */
+  /** The rank at which each version was confirmed; Infinity if it never was. */
   readonly firstEnds: Float64Array;
-  /** The row of the read that was invoked last; NONE if it has no reads. */
+  /** The row of each version's last-invoked read; NONE if it has no reads. */
   readonly lastReads: Int32Array;
 }
 
@@ -26,7 +29,7 @@ export function spansOf({ table, count, writer, of, kind, shownAt }: Versions): 
   const writeBegins = new Float64Array(count).fill(-Infinity);
   const firstEnds = new Float64Array(count).fill(Infinity);
   const lastReads = new Int32Array(count).fill(NONE);
-  // It was there before everything.
+  // The initial version precedes every event.
   firstEnds[INITIAL] = -Infinity;
   for (let version = INITIAL + 1; version < count; version++) {
     writeBegins[version] = table.invoke[writer[version] as number] as number;
@@ -39,7 +42,9 @@ export function spansOf({ table, count, writer, of, kind, shownAt }: Versions): 
   return { writeBegins, firstEnds, lastReads };
 }
 
-/** @returns undefined when the mutations contradict one another: two found one version, or they go round in a circle */
+/**
+ * Builds the chains. Returns undefined if two mutations replaced the same version or form a cycle.
+ */
 export function chainsOf(versions: Versions): Chains | undefined {
   const { count, from, shownAt } = versions;
   const next = new Int32Array(count).fill(NONE);
@@ -53,7 +58,7 @@ export function chainsOf(versions: Versions): Chains | undefined {
     else if (next[expected] === NONE) next[expected] = version;
     else return undefined;
   }
-  // A chain shows no later than any of its versions.
+  // The root of a chain is confirmed no later than any other version in the chain.
   roots.sort((a, b) => (shownAt[a] as number) - (shownAt[b] as number));
   const order = new Int32Array(shown);
   const starts = new Int32Array(roots.length + 1);

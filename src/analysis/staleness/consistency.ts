@@ -11,14 +11,14 @@ import {
 } from './guarantees.ts';
 import { hasTies, type Register } from './register.ts';
 
-/** How consistent a history is as a whole. Its worst register decides each figure. */
+/** The consistency measures of a history. Each is determined by the worst register. */
 export interface Consistency {
   /**
-   * The smallest Δ, in nanoseconds, for which the history is Δ-atomic. Undefined: it has no times,
-   * and is not linearizable.
+   * The smallest Δ (ns) for which the history is Δ-atomic; undefined if untimed and not
+   * linearizable.
    */
   readonly delta: Smallest | undefined;
-  /** The smallest k for which it is k-atomic. */
+  /** The smallest k for which the history is k-atomic. */
   readonly k: Smallest;
   readonly guarantees: Readonly<Record<Guarantee, GuaranteeResult>>;
 }
@@ -57,7 +57,7 @@ class Totals {
     broken: 0,
     undecided: null as Undecided | null,
   }));
-  /** False once a register has no valid order of its writes. Then no Δ and no k is enough. */
+  /** False once a register has no valid write order, in which case no finite Δ or k exists. */
   #hasOrder = true;
   /** False once a register without times is not linearizable. */
   #hasDelta = true;
@@ -76,7 +76,7 @@ class Totals {
     }
     for (const { lateNs, versionsBehind } of late) {
       this.#delta.value = Math.max(this.#delta.value, Math.ceil(lateNs ?? 0));
-      // A read that is behind by n versions returns none of the n newest ones.
+      // A read that is n versions behind returns none of the n newest versions.
       this.#raiseK(versionsBehind + 1);
     }
     if (mayBeAtomic || !mayHaveOrder || times === undefined) return;

@@ -6,9 +6,9 @@ import type { Register } from './register.ts';
 import { hasLegalOrder, type ReadRules } from './search.ts';
 
 /**
- * Checks one register for linearizability; undefined if that takes too long.
+ * Checks one register for linearizability. Returns undefined if that takes too long.
  *
- * @param buildTable - takes linear time, so it is only called when the check will run
+ * @param buildTable - takes linear time, so it is called only if the check will run
  */
 export type Linearizability = (buildTable: () => Table) => boolean | undefined;
 
@@ -33,14 +33,14 @@ export class Decider {
     this.#isLinearizable = isLinearizable;
   }
 
-  /** Adds the share of one register to the budget. */
+  /** Adds one register's share to the step budget. */
   fund({ effects }: Register): void {
     this.#steps += STEPS_SHARED_PER_OPERATION * effects.table.size;
   }
 
   /**
-   * @param isShortcut - a positive answer only saves other searches, so the effort is small. A
-   *   refutation must exhaust all orders and usually costs more than those searches
+   * @param isShortcut - limits the effort, because a positive result would only save other searches
+   *   and a refutation, which must exhaust all orders, usually costs more than they do
    */
   isAtomic(register: Register, isShortcut: boolean): boolean | undefined {
     if (register.isExact || !register.mayBeAtomic) return register.mayBeAtomic;
@@ -50,7 +50,7 @@ export class Decider {
     return this.#search(register, rules) ?? this.#isLinearizable(() => table);
   }
 
-  /** @param deltaNs - positive */
+  /** @param deltaNs - must be positive */
   isDeltaAtomic(register: Register, deltaNs: number): boolean | undefined {
     const { effects, times } = register;
     if (times === undefined) return undefined;
@@ -76,7 +76,7 @@ export class Decider {
     return this.#search(register, {});
   }
 
-  /** Whether such an order satisfies a guarantee that the linear-time checks did not refute. */
+  /** Whether some write order satisfies a guarantee that the linear-time checks did not refute. */
   satisfies(register: Register, guarantee: ReadGuarantee): boolean | undefined {
     const after = register.predecessors[guarantee];
     const result = register.isExact ? register.mayHaveOrder : this.#search(register, { after });

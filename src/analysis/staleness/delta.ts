@@ -1,8 +1,8 @@
-/** A figure of a whole history, or a lower bound for it. */
+/** A measure of a history (Δ or k), or a lower bound on it. */
 export interface Smallest {
-  /** Null: no number is enough. */
+  /** Null if no finite value suffices. */
   readonly value: number | null;
-  /** False: the true figure may be larger. */
+  /** False if `value` is only a lower bound. */
   readonly isExact: boolean;
 }
 
@@ -27,7 +27,7 @@ export function findSmallestDelta(
   for (;;) {
     // The result is usually close to the lower bound, so the probe at most doubles it.
     const probe = Math.min(2 * tooSmall, tooSmall + Math.floor((enough - tooSmall) / 2));
-    // Above 2^53, adjacent doubles differ by more than 1, so the width cannot end the loop.
+    // Above 2^53, adjacent doubles differ by more than 1, so the loop cannot wait for a width of 1.
     if (!(tooSmall < probe && probe < enough)) return { value: enough, isExact: true };
     const isEnough = isDeltaAtomic(probe);
     if (isEnough === undefined) return { value: tooSmall + 1, isExact: false };

@@ -1,7 +1,7 @@
 import { pickColumns, Table } from '../../../checker/index.ts';
 import { READ, type Effects } from './effects.ts';
 
-/** The time of each event by its rank; undefined if there are no times, or if they decrease. */
+/** Returns the timestamp of each event by rank; undefined if timestamps are absent or decrease. */
 export function eventTimes({ events, columns }: Table): Float64Array | undefined {
   if (columns.linesForTimes !== undefined) return undefined;
   const times = new Float64Array(events.length);
@@ -36,7 +36,7 @@ export function earlierBegins(table: Table, times: Float64Array, deltaNs: number
   return begins;
 }
 
-/** The history of one register in which each read is invoked just before the event `readBegins[row]`. */
+/** Returns a register's history with each read invoked just before the event `readBegins[row]`. */
 export function withEarlierReads({ table, kind }: Effects, readBegins: Int32Array): Table {
   const { events, columns, size } = table;
   const invoke = new Int32Array(size);

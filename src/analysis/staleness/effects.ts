@@ -1,13 +1,13 @@
 import { Cursor, REJECTED, type Json, type Model, type Table } from '../../../checker/index.ts';
 
-/** No value, version or row. */
+/** The sentinel for a missing value, version or row. */
 export const NONE = -1;
 
-/** A read whose outcome is unknown. It constrains nothing. */
+/** The kind of a read whose outcome is unknown. Such a read constrains nothing. */
 export const IGNORED = 0;
 /** A completed read. A delete that found the key absent counts as a read of `null`. */
 export const READ = 1;
-/** A mutation, completed or crashed. */
+/** The kind of a mutation, whether completed or indeterminate. */
 export const WRITE = 2;
 /** A compare-and-set that was not applied: it found a value other than the expected one. */
 export const MISMATCH = 3;
@@ -23,7 +23,7 @@ export interface Effects {
   readonly written: Int32Array;
   /** The initial value; NONE if it is unknown. */
   readonly initial: number;
-  /** Number of distinct values in `expected`, `written` and `initial`. */
+  /** The number of distinct values in `expected`, `written` and `initial`. */
   readonly valueCount: number;
   /** Per value: its id in the table's `values`. */
   readonly valueIds: readonly number[];
@@ -55,7 +55,7 @@ export function findEffects(table: Table, model: Model, initial: Json | undefine
   const kind = new Uint8Array(size);
   const expected = new Int32Array(size).fill(NONE);
   const written = new Int32Array(size).fill(NONE);
-  /** Rows that the model does not describe by an expected and a written value. */
+  /** These rows cannot be described by an expected and a written value. */
   const open: number[] = [];
   for (let row = 0; row < size; row++) {
     const effect = model.overwrite?.(cursor.at(row));

@@ -18,18 +18,22 @@ export type ReadGuarantee = (typeof READ_GUARANTEES)[number];
 export type Undecided =
   /** No order of the writes explains the history, however stale the reads may be. */
   | 'no-version-order'
-  /** It holds only if the unknown initial value equals a value that was written later. */
+  /**
+   * The guarantee holds only if the unknown initial value equals a value that was written later.
+   */
   | 'unknown-initial-value'
   /** The search for a version order reached its limit. */
   | 'search-limit';
 
-/** The result for one guarantee. It is kept if `tested > 0`, `broken` is 0 and `undecided` is null. */
+/**
+ * The result for one guarantee, which holds if `tested > 0`, `broken` is 0 and `undecided` is null.
+ */
 export interface GuaranteeResult {
-  /** Operations that could have broken it. */
+  /** The number of operations that could have violated the guarantee. */
   readonly tested: number;
-  /** A lower bound on the operations that broke it. */
+  /** A lower bound on the number of operations that violated the guarantee. */
   readonly broken: number;
-  /** Null if it is kept, broken or untested. */
+  /** Null if the guarantee is satisfied, violated or untested. */
   readonly undecided: Undecided | null;
 }
 

@@ -2,20 +2,20 @@ import { spansOf, type Chains } from './chains.ts';
 import { NONE, READ } from './effects.ts';
 import { INITIAL, type Versions } from './versions.ts';
 
-/** The initial version ends before everything; but after nothing, which begins at -1. */
+/** The end rank of the initial version: before every event, but after the sentinel -1. */
 const BEFORE_ALL = -0.5;
 
 /**
- * Decides whether a register is 2-atomic: whether there is one order of its operations, in agreement with real time,
- * in which each read returns one of the two newest versions. A compare-and-set must find the newest.
+ * Decides whether a register is 2-atomic: whether some order of its operations respects real time
+ * and lets each read return one of the two newest versions. A compare-and-set must find the newest.
  *
- * This is the algorithm LBT of Golab, Hurwitz and Li (On the k-atomicity-verification problem, ICDCS 2013). It builds
- * the order from its end. Whichever write comes last, all reads that begin after its end follow it, so they may return
- * its version and one other, which must then be the one before. So one write leads to the next, until nothing says
- * which comes before: an *epoch* is complete. What is left has fewer versions to choose from, and is 2-atomic if the
- * whole is: no epoch that was completed has to be taken back.
+ * This is the LBT algorithm (Golab, Hurwitz, Li: On the k-atomicity-verification problem, ICDCS
+ * 2013), which builds the order backwards. All reads invoked after the last write ends follow it,
+ * so they may return its version and one other, which must be its predecessor. Each write thus
+ * forces the previous one until no predecessor is forced, which completes an *epoch*. The remaining
+ * history is 2-atomic if the whole is, so a completed epoch is never undone.
  *
- * A write counts as ended when a read of it has ended: it was there by then.
+ * A write counts as ended as soon as a read of its value has ended.
  */
 export function isTwoAtomic(versions: Versions, chains: Chains): boolean {
   return new Epochs(versions, chains.order).canPlaceAll();
@@ -27,18 +27,18 @@ class Epochs {
   readonly #versions: Versions;
   readonly #ends: Float64Array;
   readonly #begins: Float64Array;
-  /** Versions that took effect, by the beginning of their writes. */
+  /** The versions that took effect, sorted by the invocation of their writes. */
   readonly #byBegin: Int32Array;
-  /** All in #byBegin from here on are placed. */
+  /** All entries of `#byBegin` from this index on are placed. */
   #beginsLeft: number;
-  /** Versions outside of complete epochs by their ends, the last first: each leads to the next one, and back. */
+  /** A doubly linked list of the versions outside completed epochs, sorted by end rank. */
   readonly #endsBefore: Int32Array;
   readonly #endsAfter: Int32Array;
   #lastEnd: number;
-  /** Completed reads by their beginning, as rows. */
+  /** The rows of the completed reads, in invocation order. */
   readonly #reads: Int32Array;
   readonly #isPlaced: Uint8Array;
-  /** Per version: how many compare-and-set that expect it are not placed. */
+  /** Per version: the number of unplaced compare-and-set operations that expect it. */
   readonly #waiting: Uint8Array;
   #readsLeft: number;
   #left: number;
@@ -84,8 +84,8 @@ class Epochs {
   }
 
   /**
-   * Tries each write that may come last. All get the same number of steps, and then more, so that none which leads
-   * far and then fails takes much longer than the one that succeeds.
+   * Tries each write that could come last, with iterative deepening, so that a candidate that fails
+   * late cannot take much longer than the candidate that succeeds.
    */
   #completeEpoch(): boolean {
     const candidates = this.#candidates();
@@ -100,7 +100,7 @@ class Epochs {
     }
   }
 
-  /** Versions that no remaining write must follow. */
+  /** Returns the versions that no unplaced write must follow. */
   #candidates(): readonly number[] {
     const found: number[] = [];
     const lastBegin = this.#lastBegin();
@@ -111,7 +111,7 @@ class Epochs {
     return found;
   }
 
-  /** When the last of the writes began that are not placed. */
+  /** Returns the latest invocation among the unplaced writes. */
   #lastBegin(): number {
     for (; this.#beginsLeft > 0; this.#beginsLeft--) {
       const version = at(this.#byBegin, this.#beginsLeft - 1);
@@ -145,7 +145,7 @@ class Epochs {
     return end;
   }
 
-  /** Places a version before all that are placed. @returns the one that must come before it, if any must */
+  /** Prepends a version to the order and returns its forced predecessor, if there is one. */
   #place(version: number): number | 'complete' | 'impossible' {
     if (this.#waiting[version] === 1 || at(this.#ends, version) <= this.#lastBegin()) {
       return 'impossible';
@@ -166,7 +166,7 @@ class Epochs {
     return before === NONE ? 'complete' : before;
   }
 
-  /** Takes a version of a complete epoch from those that may come last. */
+  /** Removes a version of a completed epoch from the list of candidates. */
   #forget(version: number): void {
     const before = at(this.#endsBefore, version);
     const after = at(this.#endsAfter, version);

@@ -2,44 +2,48 @@ import { NEVER } from '../../../checker/index.ts';
 import { NONE, READ } from './effects.ts';
 import { INITIAL, type Versions } from './versions.ts';
 
-/** A read of a version that had certainly been overwritten before the read began. Rows are those of the table. */
+/**
+ * A read of a version that was certainly overwritten before the read began. Fields are table rows.
+ */
 export interface LateRead {
   readonly row: number;
-  /** The mutation that overwrote it, or one of those after it. */
+  /** A mutation that overwrote the version, directly or later. */
   readonly newer: number;
-  /** The operation whose completion proves it first: that mutation, or a read that saw what it wrote. */
+  /**
+   * The first operation whose completion proves the overwrite: that mutation, or a read of its
+   * value.
+   */
   readonly proof: number;
-  /** From the completion of the proof to the invocation of the read; null without times. */
+  /**
+   * The time from the completion of `proof` to the invocation of the read; null without timestamps.
+   */
   readonly lateNs: number | null;
-  /** At least so many newer versions were there. */
+  /** A lower bound on the number of newer versions when the read began. */
   readonly versionsBehind: number;
 }
 
-/** Limits the work per read. The number of versions that it is behind stays a lower bound. */
+/** Limits the work per read. `versionsBehind` remains a lower bound. */
 const EARLY_SUCCESSORS_MAX = 64;
 
 /**
- * Finds reads that are stale by proof, each with the earliest proof. Assumed of the store is only this:
+ * Finds the provably stale reads in invocation order, each with its earliest proof. It assumes
+ * only:
  *
- * - A mutation takes effect at one instant at most, after its invocation. An acknowledged one does, and before its
- *   completion. A compare-and-set takes effect only in the state that it expects.
- * - A read returns what the state was at some instant before its completion: it may be old, but it was there.
+ * - A mutation takes effect at most once, after its invocation; an acknowledged one does so before
+ *   its completion. A compare-and-set takes effect only in the state that it expects.
+ * - A read returns the state at some instant before its completion, however old.
  *
- * Take a version `v` whose value only one operation wrote. It was the state for one stretch of time, which has begun
- * when `v` shows. A mutation that was invoked after that takes effect later, so `v` is over when that mutation's own
- * version shows. `v` is over, too, when a compare-and-set from `v` shows. A read that begins after the first of these
- * moments is stale.
+ * A version `v` with a unique value was current for one interval, which began before `v` was
+ * confirmed. A mutation invoked after that takes effect later, so `v` is overwritten once that
+ * mutation's version is confirmed, or once a compare-and-set from `v` is. A read of `v` that begins
+ * after the first of these moments is stale. A write that overlaps the write of `v` proves nothing,
+ * because their order is unknown; of two reads that disagree about it, neither is reported.
  *
- * A write that overlaps that of `v` proves nothing, though one of the two was overwritten: nobody knows which.
- * So one of two reads that disagree about such writes must be stale, and neither is named.
+ * A read is behind by the mutations that were invoked after `v` was confirmed and were confirmed
+ * before the read began, plus the confirmed compare-and-sets from `v` that were invoked earlier.
  *
- * The versions that a read is behind are the mutations that were invoked after `v` had shown, and have shown before
- * the read began: all of them took effect in between. So did the compare-and-set operations that continue from `v`
- * and were invoked earlier, if they have shown.
- *
- * @param overwriters - from `overwritersOf`
+ * @param overwriters - from `findOverwriters`
  * @param times - from `eventTimes`
- * @returns in the order of invocation
  */
 export function findLateReads(
   versions: Versions,
@@ -48,7 +52,7 @@ export function findLateReads(
 ): readonly LateRead[] {
   const { table, count, of, kind, shownAt, shownBy, writer, invokedBefore } = versions;
   const late: LateRead[] = [];
-  // The versions that have shown so far, counted by the rows of their writes.
+  // Counts the versions confirmed so far, by the rows of their writes.
   const shown = new SuffixCounts(table.size);
   let byShowing: Int32Array | undefined;
   let successors: Int32Array | undefined;
@@ -83,7 +87,7 @@ export function findLateReads(
   return late;
 }
 
-/** Per version: a compare-and-set that replaced it; NONE if none has shown. */
+/** Returns for each version a confirmed compare-and-set that replaced it, or NONE. */
 function findSuccessors({ count, from, shownAt }: Versions): Int32Array {
   const successors = new Int32Array(count).fill(NONE);
   for (let version = INITIAL + 1; version < count; version++) {
@@ -98,7 +102,7 @@ function inOrderOfShowing({ count, shownAt }: Versions): Int32Array {
   return Int32Array.from(versions.sort((a, b) => (shownAt[a] as number) - (shownAt[b] as number)));
 }
 
-/** Per version: of those that are certainly newer, the first that shows; NONE where none does. */
+/** Returns for each version the first confirmed version that is certainly newer, or NONE. */
 export function overwritersOf({
   table,
   count,
@@ -112,7 +116,7 @@ export function overwritersOf({
     if (a === NONE || b === NONE) return a === NONE ? b : a;
     return (shownAt[a] as number) <= (shownAt[b] as number) ? a : b;
   };
-  // Per row: of the versions written by it and by later rows, the first that shows.
+  // Per row: the first confirmed version among those written by this row and later rows.
   const firstSince = new Int32Array(table.size + 1).fill(NONE);
   for (let row = table.size - 1; row >= 0; row--) {
     const version = kind[row] === READ ? NONE : (of[row] as number);
@@ -133,7 +137,7 @@ export function overwritersOf({
   return overwriters;
 }
 
-/** Counts rows, and tells how many there are from one row on (a Fenwick tree). */
+/** A Fenwick tree that counts the added rows at or after a given row. */
 class SuffixCounts {
   readonly #sums: Int32Array;
 

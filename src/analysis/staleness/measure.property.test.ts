@@ -13,7 +13,7 @@ import { measureStaleness, type Staleness } from './measure.ts';
 import { runLaggingStore } from './testing/lagging-store.ts';
 
 function measured(operations: readonly Operation[], model = 'cas-register'): Staleness {
-  return measureStaleness(columnsOf(operations), defined(MODELS.get(model), 'it is known'));
+  return measureStaleness(columnsOf(operations), defined(MODELS.get(model), 'the model exists'));
 }
 
 function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
@@ -22,8 +22,8 @@ function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
   return paired.history.operations;
 }
 
-describe('a store that knows when each value was overwritten', () => {
-  test('has no read that is reported later than it was, or more than two request times too early', () => {
+describe('a simulated store with known overwrite times', () => {
+  test('measured staleness never exceeds the true staleness and is within two request times of it', () => {
     const requestNs = 1_000;
     let checked = 0;
     for (let seed = 0; seed < 40; seed++) {
@@ -31,7 +31,7 @@ describe('a store that knows when each value was overwritten', () => {
       const options = { requestNs, lagNs, writers: 1 + (seed % 3), readers: 4 };
       const run = runLaggingStore({ ...options, seed, durationNs: 60_000 });
       const reported = new Map(measured(run.operations).stale.map((each) => [each.read.id, each]));
-      // The last writes have none after them that could prove anything.
+      // The last writes have no later writes that could prove staleness.
       const reads = run.operations.filter(
         ({ f, invokeTime }) => f === 'read' && invokeTime < 55_000,
       );
@@ -53,7 +53,7 @@ describe('a store that knows when each value was overwritten', () => {
     expect(checked).toBeGreaterThan(2_000);
   });
 
-  test('has no stale read when it answers from its newest value', () => {
+  test('no stale read is reported if the store always returns its newest value', () => {
     for (let seed = 0; seed < 50; seed++) {
       const load = { requestNs: 1_000, writers: 3, readers: 3, durationNs: 30_000 };
       const { stale, delta, k } = measured(runLaggingStore({ ...load, seed, lagNs: 0 }).operations);
@@ -66,7 +66,7 @@ describe('a store that knows when each value was overwritten', () => {
   });
 });
 
-test('a linearizable history has no stale read, keeps every guarantee and needs no Δ', () => {
+test('a linearizable history has no stale read, satisfies every session guarantee and has Δ = 0', () => {
   for (let seed = 0; seed < 600; seed++) {
     const model = seed % 2 === 0 ? 'cas-register' : 'kv';
     const isRepeating = seed % 3 === 0;
@@ -94,7 +94,7 @@ test('a linearizable history has no stale read, keeps every guarantee and needs 
   }
 });
 
-test('each read that is called stale missed a newer value, which had shown before the read began', () => {
+test('every reported stale read missed a newer value that was confirmed before the read began', () => {
   let claims = 0;
   for (let seed = 0; seed < 400; seed++) {
     const load = { operations: 30, processes: 4, crashRate: 0.1, values: Infinity };
@@ -103,11 +103,11 @@ test('each read that is called stale missed a newer value, which had shown befor
     for (const { read, newer, proof } of measured(operations).stale) {
       claims++;
       const where = `seed ${seed}, operation ${read.id}`;
-      const overwrittenAs = defined(indexOf.get(newer.id), 'it took effect');
-      expect(overwrittenAs, where).toBeGreaterThan(defined(seenBy.get(read.id), 'it was answered'));
+      const overwrittenAs = defined(indexOf.get(newer.id), 'the write took effect');
+      expect(overwrittenAs, where).toBeGreaterThan(defined(seenBy.get(read.id), 'the read completed'));
       const proving = defined(
         operations.find(({ id }) => id === proof),
-        'it is in the history',
+        'the proof is in the history',
       );
       expect(proving.return, where).toBeLessThan(read.invoke);
       const provenBy = seenBy.get(proof) ?? indexOf.get(proof);

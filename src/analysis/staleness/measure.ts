@@ -14,19 +14,21 @@ import { findEffects, NONE, READ } from './effects.ts';
 import { analyzeRegister, type Register } from './register.ts';
 import type { Corruption } from './versions.ts';
 
-/** A read that is stale by proof. */
+/** A provably stale read. */
 export interface StaleRead {
   readonly read: Operation;
   /**
-   * From the first proof that its value was overwritten to the beginning of the read, nanoseconds. It is never later
-   * than it was. Null: the history has no times.
+   * The time from the first proof of the overwrite to the read's invocation, which is a lower bound
+   * on the true staleness. Null if the history has no timestamps.
    */
   readonly lateNs: number | null;
-  /** At least so many newer versions were there when it began. */
+  /** A lower bound on the number of newer versions when the read began. */
   readonly versionsBehind: number;
-  /** Index of the invocation of a mutation that had overwritten the value, and what that left; null: nothing. */
+  /** The invocation index of a mutation that had overwritten the value, and the value it wrote. */
   readonly newer: { readonly id: number; readonly value: Json };
-  /** Index of the invocation of the operation that proves it: that mutation, or a read that saw its value. */
+  /**
+   * The invocation index of the operation that proves the overwrite: the mutation or a read of it.
+   */
   readonly proof: number;
   readonly missedOwnWrite: boolean;
   readonly wentBack: boolean;
@@ -38,7 +40,7 @@ export interface CorruptRead {
   readonly why: Corruption;
 }
 
-/** How many completed reads say nothing, and why. */
+/** The number of completed reads whose staleness cannot be measured, for one reason. */
 export interface UnmeasuredReads {
   readonly why: 'repeated' | 'unknown-beginning' | 'depends-on-state';
   readonly reads: number;
@@ -47,18 +49,23 @@ export interface UnmeasuredReads {
 export interface Staleness extends Consistency {
   /** False if the history records only the order of its events. */
   readonly hasTimes: boolean;
-  /** Completed reads that were measured, by the node that served them; null where the history names none. */
+  /**
+   * The number of measured reads per serving node; the key is null if the history names no node.
+   */
   readonly readsByNode: ReadonlyMap<string | null, number>;
   readonly unmeasured: readonly UnmeasuredReads[];
-  /** In the order in which they began. */
+  /** The stale reads in invocation order. */
   readonly stale: readonly StaleRead[];
   readonly corrupt: readonly CorruptRead[];
 }
 
 export interface MeasureOptions {
-  /** What a key held at first; undefined: nobody knows. Default: what new ones hold. */
+  /** Returns a key's initial value, or undefined if it is unknown. Defaults to the model's. */
   readonly initialOf?: (key: string | undefined) => Json | undefined;
-  /** Called for a register that the built-in search does not decide. Default: it never knows. */
+  /**
+   * The fallback for registers that the built-in search cannot decide. By default they stay
+   * undecided.
+   */
   readonly isLinearizable?: Linearizability;
 }
 
@@ -86,7 +93,7 @@ export function measureStaleness(
   return { hasTimes: history.linesForTimes === undefined, ...reads.result(), ...consistency };
 }
 
-/** What writes that certainly failed were to write, as ids of values, by the number of the key. */
+/** Returns the ids of the values that failed writes attempted, by key index. */
 function refusedValues(
   { refused }: Columns,
   model: Model,
@@ -104,7 +111,7 @@ function refusedValues(
   return byKey;
 }
 
-/** The reads of all registers so far. */
+/** Accumulates the read statistics of all registers. */
 class ReadTotals {
   readonly #readsByNode = new Map<string | null, number>();
   readonly #unmeasured = new Map<UnmeasuredReads['why'], number>();

@@ -1,10 +1,12 @@
 import { IGNORED, MISMATCH, NONE, READ, WRITE, type Effects } from './effects.ts';
 
-/** The list of mutations that expect no particular value. */
+/** The list id for unconditional mutations. */
 export const BLIND_WRITES = 0;
-/** The list of read-only operations that accept more than one value. */
+/** The list id for read-only operations that accept more than one value. */
 export const OBSERVERS = 1;
-/** The list of crashed writes whose values no operation expects. They are interchangeable. */
+/**
+ * The list id for indeterminate writes whose values no operation expects. They are interchangeable.
+ */
 export const SPARE_WRITES = 2;
 
 /**
@@ -17,9 +19,9 @@ export class Pending {
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   readonly #isRemoved: Uint8Array;
-  /** Per value: pending mutations that write it. */
+  /** Per value: the number of pending mutations that write it. */
   readonly #writers: Int32Array;
-  /** Per value: pending completed operations that must find it. */
+  /** Per value: the number of unplaced completed operations that must observe it. */
   readonly #finders: Int32Array;
 
   constructor(effects: Effects) {
@@ -94,12 +96,12 @@ export class Pending {
   }
 }
 
-/** The list of reads that returned a value. */
+/** Returns the list id for the reads that returned a value. */
 export function readsOf(value: number): number {
   return 3 + 2 * value;
 }
 
-/** The list of compare-and-set operations that expect a value, completed or crashed. */
+/** Returns the list id for the compare-and-set operations that expect a value. */
 export function swapsOf(value: number): number {
   return 4 + 2 * value;
 }

@@ -1,13 +1,13 @@
 import { GUARANTEES, type Guarantee } from './guarantees.ts';
 import type { StalenessReport } from './report.ts';
 
-/** What a store may still promise after a history: the strongest that the history does not refute. */
+/** The strongest consistency model that a history does not refute. */
 export type StillPossible =
-  /** One copy, as far as this history shows. */
+  /** The history is consistent with a single copy of the data. */
   | { readonly type: 'linearizable' }
-  /** Reads may be old; these hold for each client, as far as anything could have shown the contrary. */
+  /** Reads may be stale, but the history does not refute these session guarantees. */
   | { readonly type: 'sessions'; readonly guarantees: readonly Guarantee[] }
-  /** Reads returned what was never there, or mutations contradict one another. */
+  /** Reads returned values that never existed, or mutations contradict each other. */
   | { readonly type: 'nothing' };
 
 export function stillPossible({

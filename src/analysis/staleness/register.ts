@@ -13,7 +13,7 @@ import { isLinearizableByZones } from './zones.ts';
 /** What the linear-time checks establish about one register. Every violation is certain. */
 export interface Register {
   readonly effects: Effects;
-  /** From `eventTimes`. */
+  /** The timestamp of each event, from `eventTimes`. */
   readonly times: Float64Array | undefined;
   /** Undefined if the effect of an operation depends on the state. */
   readonly versions: Versions | undefined;
@@ -29,7 +29,7 @@ export interface Register {
   readonly mayHaveOrder: boolean;
   readonly late: readonly LateRead[];
   readonly predecessors: Readonly<Record<ReadGuarantee, Predecessors>>;
-  /** Rows of the reads that broke a guarantee. */
+  /** The rows of the reads that violated each guarantee. */
   readonly violations: Readonly<Record<ReadGuarantee, ReadonlySet<number>>>;
   readonly tested: Readonly<Record<Guarantee, number>>;
   readonly broken: Readonly<Record<Guarantee, number>>;
@@ -46,7 +46,7 @@ const NO_VIOLATIONS: Pick<Register, 'late' | 'violations' | 'broken' | 'needsRep
   needsRepeatedInitial: false,
 };
 
-/** @param failed - ids of the values of writes that certainly failed */
+/** @param failed - the ids of the values that failed writes attempted */
 export function analyzeRegister(
   effects: Effects,
   failed: ReadonlySet<number> | undefined,
@@ -123,7 +123,7 @@ function findViolations(
     violations: { readYourWrites: ownWrites.rows, monotonicReads: monotonic.rows },
     broken: {
       ...NO_VIOLATIONS.broken,
-      // A valid order of the writes satisfies the two guarantees about writes.
+      // A valid write order satisfies both monotonic writes and writes follow reads.
       ...(chains === undefined ? countWriteViolations(versions, sessions) : {}),
       readYourWrites: Math.max(ownWrites.rows.size, Number(ownWrites.isBroken)),
       monotonicReads: Math.max(monotonic.rows.size, Number(monotonic.isBroken)),

@@ -5,37 +5,39 @@ import type { UnmeasuredReads } from './measure.ts';
 import type { StaleRow } from './rows.ts';
 import type { Corruption } from './versions.ts';
 
-/** Version of the document that `gong stale --json` prints. */
+/** The schema version of the output of `gong stale --json`. */
 export const STALENESS_SCHEMA = 1;
 
-/** One read, with where it was answered. Times are nanoseconds since the run began; null: the history has none. */
+/**
+ * A read and the node that served it. Times are nanoseconds since the run began, or null if absent.
+ */
 export interface ReportedRead {
-  /** Of the file: where its invocation stands, from 1. */
+  /** The 1-based line of the invocation in the history file. */
   readonly line: number;
   readonly key: string | null;
   readonly process: string;
   readonly atNs: number | null;
-  /** The node that served it, or else the one that was asked. */
+  /** The node that served the read if known, otherwise the node that received the request. */
   readonly node: string | null;
-  /** What that node had last said of itself; null where nobody had asked it. */
+  /** The node's last reported role before the read; null if its status was never polled. */
   readonly role: string | null;
   readonly term: number | null;
   readonly readMode: string | null;
-  /** In force while the read was under way: `partition:leader-minority`. */
+  /** The faults active during the read, such as `partition:leader-minority`. */
   readonly faults: readonly string[];
   readonly value: Json;
 }
 
 export interface ReportedStaleRead extends ReportedRead {
-  /** From the first proof that its value was overwritten; null: the history has no times. */
+  /** The time since the first proof that the value was overwritten; null without timestamps. */
   readonly lateNs: number | null;
-  /** At least so many newer versions were there. */
+  /** A lower bound on the number of newer versions when the read began. */
   readonly versionsBehind: number;
   readonly newerValue: Json;
-  /** Where the mutation stands that had overwritten the value, and the operation that proves it. */
+  /** The lines of the overwriting mutation and of the operation that proves the overwrite. */
   readonly newerLine: number;
   readonly proofLine: number;
-  /** Guarantees to its own process that it broke. */
+  /** The session guarantees that the read violated. */
   readonly broke: readonly Guarantee[];
 }
 
@@ -43,18 +45,18 @@ export interface ReportedCorruptRead extends ReportedRead {
   readonly why: Corruption;
 }
 
-/** How stale the reads of one history were. */
+/** The staleness of the reads in one history. */
 export interface StalenessReport {
   readonly schema: typeof STALENESS_SCHEMA;
   readonly model: string;
   readonly readMode: string | null;
-  /** All nodes together, then each. */
+  /** One row for all nodes together, followed by one row per node. */
   readonly rows: readonly StaleRow[];
   readonly unmeasured: readonly UnmeasuredReads[];
-  /** In the order in which they began. */
+  /** The stale reads in invocation order. */
   readonly stale: readonly ReportedStaleRead[];
   readonly corrupt: readonly ReportedCorruptRead[];
-  /** Nanoseconds; null: not linearizable, and without times nobody can say more. */
+  /** Δ in nanoseconds; null if the history is not linearizable and has no timestamps. */
   readonly delta: Smallest | null;
   readonly k: Smallest;
   readonly guarantees: Readonly<Record<Guarantee, GuaranteeResult>>;

@@ -1,25 +1,27 @@
 import type { StaleRead, Staleness } from './measure.ts';
 
-/** How stale the reads of one node were, or those of all. Times are nanoseconds. */
+/** The staleness statistics of one node or of all nodes. */
 export interface StaleRow {
-  /** Null: all nodes together. */
+  /** Null in the row for all nodes. */
   readonly node: string | null;
-  /** Reads that were measured. */
+  /** The number of measured reads. */
   readonly reads: number;
   readonly stale: number;
-  /** Quantiles of all reads that were measured: one that is not stale counts as 0. Null: there are no times. */
+  /**
+   * Staleness quantiles over all measured reads, with fresh reads as 0. Null without timestamps.
+   */
   readonly p50Ns: number | null;
   readonly p99Ns: number | null;
   readonly maxNs: number | null;
-  /** The same quantiles of how many versions a read was behind. They need no times. */
+  /** Quantiles of the number of versions that a read was behind. They need no timestamps. */
   readonly versionsP50: number;
   readonly versionsP99: number;
   readonly versionsMax: number;
-  /** When the latest one began; null where none was stale. */
+  /** The invocation time of the stalest read; null if no read was stale. */
   readonly worstAtNs: number | null;
 }
 
-/** All nodes together first, then each by its name. Reads that name no node are in the first row alone. */
+/** Returns the total row, then one row per node. Reads without a node count only in the total. */
 export function staleRows({ readsByNode, stale, hasTimes }: Staleness): readonly StaleRow[] {
   const all = readsByNode.values().reduce((sum, reads) => sum + reads, 0);
   const byNode = Map.groupBy(stale, ({ read }) => nodeOf(read));
@@ -32,12 +34,12 @@ export function staleRows({ readsByNode, stale, hasTimes }: Staleness): readonly
   ];
 }
 
-/** The node that served a read, or else the one that was asked. */
+/** Returns the node that served a read if known, otherwise the node that received the request. */
 export function nodeOf({ servedBy, node }: StaleRead['read']): string | null {
   return servedBy ?? node ?? null;
 }
 
-/** n2 before n10. */
+/** Orders node names naturally, so that n2 precedes n10. */
 function byName(a: string, b: string): number {
   return a.length === b.length ? (a < b ? -1 : 1) : a.length - b.length;
 }
@@ -60,7 +62,7 @@ function rowOf(
   }
   late.sort();
   behind.sort();
-  // The smallest value that this share of all reads does not exceed. Fresh reads come first, as 0.
+  // Quantiles are over all reads; fresh reads sort first, as 0.
   const quantile = (sorted: Float64Array, share: number): number =>
     sorted[Math.ceil(share * reads) - 1 - (reads - sorted.length)] ?? 0;
   return {

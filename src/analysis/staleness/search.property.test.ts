@@ -32,7 +32,7 @@ test('the search, the linear-time checks and the checker agree on longer histori
     const versions = defined(register.versions, 'a register has versions');
     const isTwo = isTwoAtomic(versions, defined(register.chains, 'no write is lost'));
     expect(search({ begins: effects.table.invoke, k: 2 }), `seed ${seed}`).toBe(isTwo);
-    const begins = earlierBegins(effects.table, defined(register.times, 'it has times'), 50);
+    const begins = earlierBegins(effects.table, defined(register.times, 'the history has timestamps'), 50);
     const { valid } = checkKey(withEarlierReads(effects, begins), model, budget);
     expect([search({ begins }), register.mayBeLinearizable(begins)], `seed ${seed}`).toEqual([
       valid,
@@ -42,7 +42,7 @@ test('the search, the linear-time checks and the checker agree on longer histori
   expect(cycles).toBeGreaterThan(10);
 });
 
-test('a search without enough steps decides nothing', () => {
+test('the order search returns undefined when its step budget is too small', () => {
   const { effects } = laggingRegister(0);
   expect(hasLegalOrder(effects, {}, { steps: effects.table.size + 10 })).toBeUndefined();
 });

@@ -2,11 +2,13 @@ import { MISMATCH, NONE, READ, type Effects } from './effects.ts';
 import { BLIND_WRITES, OBSERVERS, Pending, readsOf, SPARE_WRITES, swapsOf } from './pending.ts';
 import type { Predecessors } from './session-order.ts';
 
-/** Where an order may place reads. All other operations stay between invocation and completion. */
+/**
+ * The rules for placing reads in an order. Other operations stay between invocation and completion.
+ */
 export interface ReadRules {
   /** Per row: the rank at which a read counts as invoked; ascending. Default: before all events. */
   readonly begins?: Int32Array | undefined;
-  /** Operations that must be placed before each read. */
+  /** The operations that must be placed before each read. */
   readonly after?: Predecessors;
   /** A read may return one of this many newest versions. Default: 1. */
   readonly k?: 1 | 2;
@@ -17,7 +19,7 @@ export interface StepBudget {
   steps: number;
 }
 
-/** Cost of one call of the model, and of one configuration, relative to visiting a list entry. */
+/** The step costs of a model call and of a configuration, relative to visiting a list entry. */
 const MODEL_STEPS = 16;
 const CONFIGURATION_STEPS = 4;
 
@@ -53,7 +55,7 @@ export function hasLegalOrder(
   return false;
 }
 
-/** The placed operations, the last one first. Configurations share their common part. */
+/** The placed operations as a linked list, newest first. Configurations share a common tail. */
 interface Trail {
   readonly row: number;
   readonly rest: Trail | undefined;
@@ -161,7 +163,7 @@ class Search {
       if ((begin ?? 0) <= this.#frontier) {
         if (this.#isLegal(row)) this.#place(row);
       } else if (kind[row] === READ || !this.#effects.dependsOnState) {
-        // All later rows begin later. That is not so if reads follow a compare-and-set in one list.
+        // All later rows are invoked later, unless reads follow a compare-and-set in the same list.
         return;
       }
     }
@@ -263,7 +265,9 @@ class Search {
     return this.#failed.get(this.#hash())?.some((failed) => this.#isAt(failed)) ?? false;
   }
 
-  /** Compares in full, but only as far back as the two trails differ. */
+  /**
+   * Whether the search is at this configuration. Compares only the parts of the trails that differ.
+   */
   #isAt({ trail, current, previous }: Configuration): boolean {
     if (current !== this.#current || previous !== this.#previous) return false;
     if (trail?.length !== this.#trail?.length) return false;

@@ -7,9 +7,9 @@ export interface Predecessors {
   /** The predecessors of a row are `rows[starts[row]]` up to, but excluding, `rows[starts[row + 1]]`. */
   readonly starts: Int32Array;
   readonly rows: readonly number[];
-  /** Number of reads that have a predecessor. */
+  /** The number of reads that have a predecessor. */
   readonly reads: number;
-  /** False if some were dropped because too many operations of one session overlap. */
+  /** False if predecessors were dropped because too many operations of one session overlap. */
   readonly isComplete: boolean;
   /** True if a predecessor ended when its successor started. Linearizability does not order such a pair. */
   readonly hasTies: boolean;
@@ -56,7 +56,7 @@ export function findPredecessors(
   const { events, invoke, return: returns } = table;
   const starts = new Int32Array(table.size + 1);
   const rows: number[] = [];
-  /** Per session, in the order of completion. */
+  /** Per session: its latest completed operations, in completion order. */
   const latest: (number[] | undefined)[] = [];
   let reads = 0;
   let isComplete = true;

@@ -6,7 +6,7 @@ import { measureStaleness } from './measure.ts';
 
 type Step = readonly [process: number, f: 'read' | 'write' | 'cas', value: Json];
 
-/** Which guarantees are broken where these operations follow one another. */
+/** Returns the session guarantees that a sequential history violates. */
 function brokenBy(...steps: readonly Step[]): readonly string[] {
   const events = steps.flatMap(([process, f, value], i) => [
     { process, f, value: f === 'read' ? null : value, type: 'invoke' as const, time: 20 * i },
@@ -14,16 +14,16 @@ function brokenBy(...steps: readonly Step[]): readonly string[] {
   ]);
   const paired = pair(events.map((event, index) => ({ index, ...event })));
   if (!paired.ok) throw new Error(paired.error.message);
-  const model = defined(MODELS.get('cas-register'), 'it is known');
+  const model = defined(MODELS.get('cas-register'), 'the model exists');
   const { guarantees } = measureStaleness(columnsOf(paired.history.operations), model);
   return GUARANTEES.filter((name) => guarantees[name].broken > 0);
 }
 
-test('a process that misses its own write has lost read-your-writes', () => {
+test('a process that misses its own write violates read-your-writes', () => {
   expect(brokenBy([1, 'write', 1], [2, 'write', 2], [2, 'read', 1])).toEqual(['readYourWrites']);
 });
 
-test('a process that goes back behind what it has read has lost monotonic reads', () => {
+test('a process that reads an older value after a newer one violates monotonic reads', () => {
   const writes: readonly Step[] = [
     [1, 'write', 1],
     [1, 'write', 2],
@@ -31,7 +31,7 @@ test('a process that goes back behind what it has read has lost monotonic reads'
   expect(brokenBy(...writes, [2, 'read', 2], [2, 'read', 1])).toEqual(['monotonicReads']);
 });
 
-test('old reads by processes that saw nothing newer break no guarantee', () => {
+test('stale reads by processes that saw no newer value violate no session guarantee', () => {
   expect(brokenBy([1, 'write', 1], [1, 'write', 2], [2, 'read', 1], [3, 'read', 2])).toEqual([]);
 });
 
@@ -41,7 +41,7 @@ test('a compare-and-set that finds the older of two writes by one process breaks
   ]);
 });
 
-test('a compare-and-set that finds what a writer had read before it wrote breaks writes-follow-reads', () => {
+test('a compare-and-set that finds a value after its reader overwrote it violates writes-follow-reads', () => {
   const steps: readonly Step[] = [
     [1, 'write', 1],
     [2, 'read', 1],

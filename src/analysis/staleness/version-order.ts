@@ -7,9 +7,8 @@ const VISITING = 1;
 const ORDERED = 2;
 
 /**
- * Constraints on the order of the versions of a register, in addition to those of the history: a
- * version that showed before a write was invoked precedes that write, and each chain of
- * compare-and-set operations is contiguous.
+ * Constraints on the version order of a register, in addition to those of the history: a version
+ * confirmed before a write was invoked precedes that write, and each chain is contiguous.
  */
 export class VersionOrder {
   readonly #versions: Versions;
@@ -22,7 +21,7 @@ export class VersionOrder {
   readonly #nextEdge: number[] = [];
   readonly #source: number[] = [];
 
-  /** @param chains - the history alone allows an order of them */
+  /** @param chains - must have a valid order under the history's own constraints */
   constructor(versions: Versions, chains: Chains) {
     const { order, starts } = chains;
     this.#versions = versions;
@@ -38,9 +37,8 @@ export class VersionOrder {
   }
 
   /**
-   * Requires that `older` is not newer than `newer`. Both must have shown.
-   *
-   * @returns false, and adds nothing, if their chain has them in the opposite order
+   * Requires that `older` is not newer than `newer`; both must be confirmed. Returns false, and
+   * adds no constraint, if one chain contains them in the opposite order.
    */
   require(older: number, newer: number): boolean {
     const source = this.#chain[older] as number;
@@ -52,9 +50,9 @@ export class VersionOrder {
   }
 
   /**
-   * Whether a total order satisfies all constraints. This is a depth-first topological sort of the
-   * chains in linear time. The real-time edges are implicit: chains are sorted by when they showed,
-   * so a chain has an unordered real-time predecessor only if the first other unordered chain is one.
+   * Whether a total order satisfies all constraints, by a linear-time depth-first topological sort
+   * of the chains. Real-time edges are implicit: chains are sorted by confirmation, so a chain has
+   * an unordered real-time predecessor only if the first other unordered chain is one.
    */
   isSatisfiable(): boolean {
     const { shownAt, writer, table } = this.#versions;

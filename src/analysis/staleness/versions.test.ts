@@ -15,7 +15,7 @@ function measured(
   const paired = pair(events);
   if (!paired.ok) throw new Error(paired.error.message);
   const { operations, refused } = paired.history;
-  const model = defined(MODELS.get('cas-register'), 'it is known');
+  const model = defined(MODELS.get('cas-register'), 'the model exists');
   const options = initial === undefined ? {} : { initialOf: () => initial.value };
   return measureStaleness(columnsOf(operations, refused), model, options);
 }
@@ -29,7 +29,7 @@ const read = (process: number, value: Json): readonly Step[] => [
   ['ok', process, 'read', value],
 ];
 
-test('values that were never there are corrupt, each for its reason, and not stale', () => {
+test('reads of values that never existed are reported as corrupt, with a reason, and not as stale', () => {
   const { corrupt, stale } = measured([
     ...read(1, 7),
     ...read(1, 1),
@@ -42,7 +42,7 @@ test('values that were never there are corrupt, each for its reason, and not sta
   expect(stale).toEqual([]);
 });
 
-test('a read is not called stale that may have seen a value from before the history', () => {
+test('a read that may have returned an unknown initial value is not reported as stale', () => {
   const steps: readonly Step[] = [
     ['invoke', 1, 'write', 5],
     ...read(2, 5),
@@ -60,7 +60,7 @@ test('a read is not called stale that may have seen a value from before the hist
   expect(unmeasured).toEqual([{ why: 'unknown-beginning', reads: 2 }]);
 });
 
-test('a write without an answer overwrites from the first read on that saw it', () => {
+test('an indeterminate write counts as an overwrite once a read has observed it', () => {
   const { stale } = measured([
     ...write(1, 1),
     ['invoke', 2, 'write', 2],
@@ -73,7 +73,7 @@ test('a write without an answer overwrites from the first read on that saw it', 
   expect(stale.map(({ read: { id }, lateNs, proof }) => [id, lateNs, proof])).toEqual([[8, 10, 6]]);
 });
 
-test('of two writes at the same time neither makes a read of the other stale', () => {
+test('neither of two concurrent writes makes a read of the other provably stale', () => {
   const { stale, delta, k } = measured([
     ['invoke', 1, 'write', 1],
     ['invoke', 2, 'write', 2],
@@ -83,7 +83,7 @@ test('of two writes at the same time neither makes a read of the other stale', (
     ...read(3, 1),
   ]);
   expect(stale).toEqual([]);
-  // One of the reads is stale all the same: only the history as a whole shows it.
+  // One of the two reads must be stale, which only Δ and k reveal.
   expect({ delta, k }).toEqual({
     delta: { value: 20, isExact: true },
     k: { value: 2, isExact: true },

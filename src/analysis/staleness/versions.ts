@@ -1,57 +1,61 @@
 import { NEVER, type Table } from '../../../checker/index.ts';
 import { MISMATCH, NONE, READ, WRITE, type Effects } from './effects.ts';
 
-/** The version that was there before the first write. */
+/** The version of the register before the first write. */
 export const INITIAL = 0;
 
-/** Why a read says nothing about how old its value is. */
+/** Why the staleness of a read cannot be measured. */
 export type Unmeasured = 'repeated' | 'unknown-beginning';
 
-/** Why a value that was read is no version of the register. */
+/** Why a value that was read cannot be a version of the register. */
 export type Corruption =
-  /** No operation wrote it. */
+  /** No operation wrote the value. */
   | 'never-written'
-  /** The read had returned before the write began. */
+  /** The read returned before the write was invoked. */
   | 'written-later'
-  /** Only a write that certainly failed had it. */
+  /** Only a failed write had the value. */
   | 'write-failed';
 
 /**
- * The values of one register as versions. Each write makes one, numbered in the order in which the
- * writes began. Positions are ranks of events, as in `Table`.
+ * The versions of one register. Each write creates one, numbered in invocation order. Positions are
+ * event ranks, as in `Table`.
  *
- * A version *shows* when the first operation completes which proves that it had been written: its own
- * write, a read of it, or a compare-and-set from it that shows itself. Nobody knows the order of two
- * writes that overlap, so the order of versions is a partial one: see `findLateReads`.
+ * A version is *confirmed* at the first completion that proves it was written: of its write, of a
+ * read of it, or of a confirmed compare-and-set from it. The order of overlapping writes is
+ * unknown, so versions are only partially ordered; see `findLateReads`.
  */
 export interface Versions {
   readonly table: Table;
   readonly count: number;
-  /** Per version: the row of its write; NONE for the initial one. */
+  /** Per version: the row of its write; NONE for the initial version. */
   readonly writer: Int32Array;
-  /** Per version: the id of its value; 0 for the initial one. */
+  /** Per version: the id of its value; 0 for the initial version. */
   readonly value: Int32Array;
-  /** Per version: the one that its write, a compare-and-set, expects; NONE where it expects none. */
+  /**
+   * Per version: the version that its compare-and-set expected; NONE for an unconditional write.
+   */
   readonly from: Int32Array;
-  /** Per version: the rank at which it shows; NEVER where nothing proves that it was written. */
+  /**
+   * Per version: the rank at which it is confirmed; NEVER if nothing proves that it was written.
+   */
   readonly shownAt: Int32Array;
-  /** Per version: the row whose completion shows it first. */
+  /** Per version: the row whose completion confirms it. */
   readonly shownBy: Int32Array;
-  /** Per version: how many operations had been invoked when it showed. */
+  /** Per version: the number of operations invoked before it was confirmed. */
   readonly invokedBefore: Int32Array;
-  /** Per row: the version that it wrote or read; NONE for what says nothing. */
+  /** Per row: the version that the operation wrote or read; NONE if that is unknown. */
   readonly of: Int32Array;
-  /** Per row, as in `Effects`. */
+  /** Per row: the kind of operation, as in `Effects`. */
   readonly kind: Uint8Array;
-  /** Reads of values that are no version, by completion. */
+  /** The reads of values that match no version, in completion order. */
   readonly corrupt: readonly { readonly row: number; readonly why: Corruption }[];
-  /** Compare-and-set operations that found another value than the one of this version, by their rows. */
+  /** The compare-and-set operations that failed, each with the version that it expected. */
   readonly notFound: readonly { readonly row: number; readonly version: number }[];
-  /** Completed reads that say nothing, and why. */
+  /** The number of completed reads that cannot be measured, by reason. */
   readonly unmeasured: ReadonlyMap<Unmeasured, number>;
   /**
-   * True when every operation counts. Otherwise the history may be worse than its versions show: a read of a
-   * value that was written twice, say, is left out.
+   * True if the versions account for every operation. Otherwise the history may be worse than they
+   * indicate; for example, a read of a value that was written twice is ignored.
    */
   readonly isWhole: boolean;
   /**
@@ -61,14 +65,14 @@ export interface Versions {
   readonly hasImpossibleValue: boolean;
 }
 
-/** Stands for the version of a value that was written more than once. */
+/** The sentinel version of a value that was written more than once. */
 const REPEATED = -2;
 
 /**
  * Finds the versions of one register.
  *
- * @param effects - none of them depends on the state
- * @param failed - ids of the values of writes that certainly failed
+ * @param effects - must not depend on the state
+ * @param failed - the ids of the values that failed writes attempted
  */
 export function findVersions(effects: Effects, failed: ReadonlySet<number> | undefined): Versions {
   const { table, kind, expected, initial, valueIds } = effects;
@@ -151,7 +155,7 @@ function numberWrites({ table, kind, written, initial, valueCount, valueIds }: E
   return { count, writer, value, of, byValue };
 }
 
-/** Looks at the completions in order: each version shows at the first that proves it. */
+/** Finds the first completion that confirms each version. */
 function showings(
   { events }: Table,
   { count, from, of }: Pick<Versions, 'count' | 'from' | 'of'>,
@@ -168,7 +172,7 @@ function showings(
       continue;
     }
     const row = event >>> 1;
-    // A compare-and-set that took effect found the version which it expects, and so on backwards.
+    // A compare-and-set that took effect also confirms the version that it expected, recursively.
     for (
       let version = of[row] as number;
       version !== NONE && shownAt[version] === NEVER;

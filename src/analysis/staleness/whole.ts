@@ -3,14 +3,12 @@ import { NONE } from './effects.ts';
 import type { Versions } from './versions.ts';
 
 /**
- * Whether the versions of a register say all that its history does. Then the figures that are found from them are exact, and
- * otherwise they are lower bounds.
+ * Whether the versions capture every constraint of a register's history. If so, the measures
+ * derived from them are exact; otherwise they are lower bounds.
  *
- * A compare-and-set that found another value than that of version `v` says that there was an instant while it was under
- * way at which `v` was not the state. It adds nothing where every order has such an instant: where the write of `v`
- * began later than it or need not have taken effect, or `v` was certainly overwritten before it ended.
- *
- * @param overwriters - from `overwritersOf`
+ * A compare-and-set that failed to find version `v` requires that `v` was not current at some
+ * instant during it. Every order satisfies this if the write of `v` was invoked later, or may not
+ * have taken effect, or if `v` was certainly overwritten before the compare-and-set ended.
  */
 export function isAllSaid(versions: Versions, overwriters: Int32Array): boolean {
   const { table, notFound, writer, shownAt, isWhole } = versions;

@@ -3,12 +3,13 @@ import { NONE } from './effects.ts';
 import { INITIAL } from './versions.ts';
 
 /**
- * Decides a register with unique values in one pass (Gibbons & Korach 1997, with compare-and-set; the proof is in
- * `checker/engines/zones.ts`).
+ * Decides linearizability of a register with unique values in one pass (Gibbons & Korach 1997,
+ * extended to compare-and-set; the proof is in `checker/engines/zones.ts`).
  *
- * Within a chain no operation may end before one on an earlier version begins. A chain as a whole has a zone between
- * its first end `f` and its last begin `s`. It is *forward* when `f < s`: then the register held the chain all that
- * time. So forward zones must not overlap, and no other zone may lie within one.
+ * Within a chain, no operation may end before an operation on an earlier version begins. Each chain
+ * has a zone between its first completion `f` and its last invocation `s`. If `f < s` the zone is
+ * *forward*: the register held that chain throughout. Forward zones must not overlap or contain
+ * another zone.
  *
  * @param readBegins - per row: the rank at which a read counts as invoked; ascending
  */
@@ -41,9 +42,9 @@ export function isLinearizableByZones(
   return areApart(ends, begins);
 }
 
-/** @param ends - of each zone its `f`, ascending. @param begins - its `s` */
+/** Whether no zones conflict, given each zone's `f` (ascending) in `ends` and `s` in `begins`. */
 function areApart(ends: Float64Array, begins: Float64Array): boolean {
-  // Forward zones do not overlap so far: only the last of them can reach as far as the next zone.
+  // The forward zones so far are disjoint, so only the last one can reach the next zone.
   let heldFrom = -Infinity;
   let heldUntil = -Infinity;
   for (let zone = 0; zone < ends.length; zone++) {

@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import { makeRandom, type Random } from '../../lib/prng.ts';
 import { comparePairs, type Comparison, type Pair, pValueOfPairs } from './comparison.ts';
 
-/** Approximately normal, mean 0 and standard deviation 1. */
+/** Returns an approximately standard normal variate. */
 function scatter(random: Random): number {
   return Array.from({ length: 12 }, () => random.float()).reduce((sum, x) => sum + x, -6);
 }
 
-/** Log-normal runs on a machine that becomes slower; which variant runs first does not matter to them. */
+/** Draws pairs of log-normal measurements on a machine that gradually slows down. */
 function drawPairs(random: Random, count: number, ratio: number, spread: number): Pair[] {
   return Array.from({ length: count }, (_, i) => {
     const run = (): number => (10 + i / 10) * Math.exp((spread / Math.SQRT2) * scatter(random));
@@ -15,7 +15,7 @@ function drawPairs(random: Random, count: number, ratio: number, spread: number)
   });
 }
 
-/** Asks after every pair, as a measurement does. */
+/** Tests after every pair and stops when done, as `gong compare` does. */
 function measure(pairs: readonly Pair[], precision: number): Comparison {
   for (let count = 1; count < pairs.length; count++) {
     const found = comparePairs(pairs.slice(0, count), { precision });
@@ -27,7 +27,7 @@ function measure(pairs: readonly Pair[], precision: number): Comparison {
 const share = <T>(all: readonly T[], is: (one: T) => boolean): number =>
   all.filter(is).length / all.length;
 
-test('asked after every pair, identical variants are seldom called different', () => {
+test('testing after every pair reports identical variants as different in under 6 % of trials', () => {
   const random = makeRandom(1);
   const found = Array.from({ length: 300 }, () => measure(drawPairs(random, 60, 1, 0.1), 0.05));
   expect(share(found, ({ answer }) => answer === 'greater' || answer === 'less')).toBeLessThan(
@@ -36,7 +36,7 @@ test('asked after every pair, identical variants are seldom called different', (
   expect(share(found, ({ answer }) => answer === 'same')).toBeGreaterThan(0.5);
 });
 
-test('all intervals together hold the true ratio nearly always', () => {
+test('the repeated confidence intervals jointly cover the true ratio in about 95 % of trials', () => {
   const random = makeRandom(2);
   const isOnceWrong = Array.from({ length: 300 }, () => {
     const pairs = drawPairs(random, 40, 1.3, 0.2);
@@ -49,7 +49,7 @@ test('all intervals together hold the true ratio nearly always', () => {
   expect(share(isOnceWrong, Boolean)).toBeGreaterThan(0.01);
 });
 
-test('a slow-down of 10 % is found in 60 pairs that scatter by 15 %, a speed-up as well', () => {
+test('a 10 % slowdown or speedup is detected within 60 pairs with 15 % noise', () => {
   const random = makeRandom(3);
   const answers = (ratio: number): string[] =>
     Array.from({ length: 80 }, () => measure(drawPairs(random, 60, ratio, 0.15), 0.05).answer);
@@ -57,7 +57,7 @@ test('a slow-down of 10 % is found in 60 pairs that scatter by 15 %, a speed-up 
   expect(share(answers(1 / 1.1), (answer) => answer === 'less')).toBeGreaterThan(0.8);
 });
 
-test('a great difference ends the measurement long before it is known to the precision', () => {
+test('a large difference ends the comparison long before the target precision is reached', () => {
   const random = makeRandom(4);
   const found = measure(drawPairs(random, 400, 3, 0.3), 0.05);
   expect(found.answer).toBe('greater');
@@ -65,7 +65,7 @@ test('a great difference ends the measurement long before it is known to the pre
   expect(found.ratio).toBeCloseTo(3, 0);
 });
 
-test('it says how many more pairs it takes, about', () => {
+test('the estimate of the remaining pairs is accurate to a factor of two', () => {
   const random = makeRandom(5);
   const told: number[] = [];
   for (let round = 0; round < 30; round++) {
@@ -79,7 +79,7 @@ test('it says how many more pairs it takes, about', () => {
   expect(median).toBeLessThan(2);
 });
 
-test('sides swapped give the mirrored answer', () => {
+test('swapping the variants inverts the comparison result', () => {
   const random = makeRandom(6);
   const pairs = drawPairs(random, 30, 1.4, 0.1);
   const swapped = pairs.map(({ base, other }) => ({ base: other, other: base }));
@@ -90,13 +90,13 @@ test('sides swapped give the mirrored answer', () => {
   expect(mirrored.isDone).toBe(found.isDone);
 });
 
-test('a difference smaller than the precision is none, however certain it is', () => {
+test('a significant difference smaller than the precision is reported as `same`', () => {
   const pairs = Array.from({ length: 20 }, (_, i) => ({ base: 100, other: 101 + (i % 5) / 10 }));
   expect(comparePairs(pairs, { precision: 0.05 })).toMatchObject({ answer: 'same', isDone: true });
   expect(comparePairs(pairs, { precision: 0.005 })).toMatchObject({ answer: 'greater' });
 });
 
-test('too few pairs have no interval, and fewer than eight no answer', () => {
+test('fewer than eight pairs yield no confidence interval and no result', () => {
   const pairs = Array.from({ length: 8 }, (_, i) => ({ base: 1, other: 5 + i / 10 }));
   expect(comparePairs(pairs.slice(1), { precision: 0.05 })).toEqual({
     pairs: 7,
@@ -112,15 +112,15 @@ test('too few pairs have no interval, and fewer than eight no answer', () => {
   expect(comparePairs(pairs, { precision: 0.05, alpha: 0.01 }).answer).toBe('unknown');
 });
 
-test('0 counts as the resolution of the measurement, and without one it is refused', () => {
+test('a measurement of 0 is raised to the resolution, and rejected if no resolution is given', () => {
   const pairs = Array.from({ length: 12 }, () => ({ base: 0, other: 0.4 }));
   expect(comparePairs(pairs, { precision: 0.05, floor: 0.5 }).answer).toBe('same');
   expect(comparePairs(pairs, { precision: 0.05, floor: 0.01 }).ratio).toBeCloseTo(40, 8);
-  expect(() => comparePairs(pairs, { precision: 0.05 })).toThrow(/0\.4 to 0: both must be/);
+  expect(() => comparePairs(pairs, { precision: 0.05 })).toThrow(/0\.4 to 0:/);
   expect(() => comparePairs([{ base: 1, other: NaN }], { precision: 0.05 })).toThrow(RangeError);
 });
 
-test('p-values hold at any look, and are below alpha when the answer says so', () => {
+test('the sequential p-value is below alpha exactly when the comparison reports a difference', () => {
   const random = makeRandom(7);
   for (let round = 0; round < 60; round++) {
     const pairs = drawPairs(random, 8 + round, 1.1, 0.1);

@@ -1,55 +1,53 @@
 import { chanceOfAnyLook, levelAt, LOOKS_MAX, strictnessFor } from './repeated-looks.ts';
 import { type Location, locate, signedRankPValue } from './signed-ranks.ts';
 
-/** What the metric was in two runs that followed each other, one of each variant. */
+/** The value of a metric in two consecutive runs, one of each variant. */
 export interface Pair {
   readonly base: number;
   readonly other: number;
 }
 
 export interface ComparisonOptions {
-  /** Half the width, as a share, to which the difference is to be known: 0.05. */
+  /** The target half-width of the confidence interval as a fraction, such as 0.05. */
   readonly precision: number;
-  /** Chance of being wrong, over all looks together; default 0.05 */
+  /** The overall type I error rate across all interim analyses. Default 0.05. */
   readonly alpha?: number;
-  /** Smaller than this counts as this (a resolution of measurement), so that 0 has a logarithm. */
+  /** The measurement resolution. Smaller values are raised to it, so that 0 has a logarithm. */
   readonly floor?: number;
 }
 
 export interface Comparison {
   readonly pairs: number;
-  /** other / base: estimate and interval (null while too few pairs). The interval holds at all looks together. */
+  /** The estimate of other / base and its repeated confidence interval; null with too few pairs. */
   readonly ratio: number | null;
   readonly low: number | null;
   readonly high: number | null;
   /**
-   * - `same`: the whole interval lies within `precision`, also when it excludes 1: a difference that small
-   *   is none;
-   * - `greater`, `less`: other is significantly greater, or less;
-   * - `unknown`: cannot tell yet.
+   * - `same`: the entire interval lies within `precision` of 1, even if it excludes 1.
+   * - `greater`, `less`: `other` is significantly greater or less than `base`.
+   * - `unknown`: there is not enough data yet.
    */
   readonly answer: 'greater' | 'less' | 'same' | 'unknown';
   /**
-   * Whether more pairs are not worth their time. There is an answer, and the difference is known to
-   * `precision` or to half of itself, whichever is wider: "20 % more" may mean 10 % to 30 %. So no
-   * difference takes longer than finding out that there is none.
+   * Whether measuring can stop: there is a result, and the difference is known to `precision` or to
+   * half its own size, whichever is wider ("20 % more" may mean 10 % to 30 %). Thus no difference
+   * takes longer to establish than equivalence does.
    */
   readonly isDone: boolean;
-  /** How many more pairs it will probably take; null when nothing can be said. */
+  /** The estimated number of additional pairs needed; null if it cannot be estimated yet. */
   readonly pairsLeft: number | null;
 }
 
 /**
- * Whether `other` differs from `base`, and by how much. May be asked after every pair, and the answer may
- * end the measurement: the chance of ever being wrong stays `alpha` (see `levelAt`).
+ * Tests whether `other` differs from `base`, and by how much. The caller may test after every pair
+ * and stop early; the overall error rate stays `alpha` (see `levelAt`).
  *
- * The sample is the run, since requests of one run share what befell it. Wilcoxon's signed ranks on the
- * logarithms of other / base need no normal distribution, and a run that was disturbed moves them little.
- * They need one thing: which variant of a pair runs first must be left to chance. Then, when nothing
- * differs, neither variant is favoured, whatever the machine does meanwhile.
+ * The sampling unit is the run, because requests within a run are correlated. The Wilcoxon
+ * signed-rank test on log(other / base) needs no normal distribution and is robust to a disturbed
+ * run. It requires a random order of the variants within each pair, so that drift favors neither.
  *
- * @param pairs - in the order in which they were measured
- * @throws RangeError for a value that has no logarithm
+ * @param pairs - in measurement order
+ * @throws RangeError if a value is not positive
  */
 export function comparePairs(pairs: readonly Pair[], options: ComparisonOptions): Comparison {
   const { precision, alpha = 0.05, floor = 0 } = options;
@@ -77,10 +75,8 @@ export function comparePairs(pairs: readonly Pair[], options: ComparisonOptions)
 }
 
 /**
- * How probable so great a difference is at any look when there is none: for metrics beside the one that
- * decides, whose p-values `adjustHolm` then corrects for being many. Never below 0.001.
- *
- * @throws RangeError for a value that has no logarithm
+ * Returns the sequential p-value (at least 0.001) of a secondary metric. `adjustHolm` then corrects
+ * for multiple metrics. Throws RangeError if a value is not positive.
  */
 export function pValueOfPairs(
   pairs: readonly Pair[],
@@ -90,7 +86,9 @@ export function pValueOfPairs(
   return ratios.length === 0 ? 1 : chanceOfAnyLook(ratios.length, signedRankPValue(ratios));
 }
 
-/** The result of `pValueOfPairs` if all of so many pairs differ in the same direction. */
+/**
+ * Returns the smallest p-value attainable with this many pairs: all differ in the same direction.
+ */
 export function smallestPValue(pairs: number): number {
   return pValueOfPairs(Array.from({ length: pairs }, () => ({ base: 1, other: 2 })));
 }
@@ -98,7 +96,7 @@ export function smallestPValue(pairs: number): number {
 function logRatio({ base, other }: Pair, floor: number): number {
   const ratio = Math.log(Math.max(other, floor) / Math.max(base, floor));
   if (!Number.isFinite(ratio)) {
-    throw new RangeError(`no ratio of ${other} to ${base}: both must be numbers above 0`);
+    throw new RangeError(`cannot compute the ratio of ${other} to ${base}: both must be positive numbers`);
   }
   return ratio;
 }
@@ -109,7 +107,10 @@ function answerOf({ low, high }: Location, tolerance: number): Comparison['answe
   return high < 0 ? 'less' : 'unknown';
 }
 
-/** Half the width at which the interval will say enough, if the estimate stays where it is. */
+/**
+ * Returns the interval half-width at which the result will be conclusive, if the estimate stays
+ * put.
+ */
 function widthWanted(
   { estimate }: Location,
   answer: Comparison['answer'],
@@ -118,12 +119,15 @@ function widthWanted(
   const difference = Math.abs(estimate);
   const ofDifference = Math.max(tolerance, difference / 2);
   if (answer !== 'unknown') return ofDifference;
-  // It will lie within the tolerance, or exclude 1.
+  // At this width the interval lies within the tolerance or excludes 1.
   const undecided = difference < tolerance / 2 ? tolerance - difference : difference;
   return Math.min(undecided, ofDifference);
 }
 
-/** Intervals narrow with the root of the number of pairs. */
+/**
+ * Estimates the remaining pairs, given that an interval narrows with the square root of their
+ * number.
+ */
 function pairsUntil(wanted: number, width: number, pairs: number): number {
   const total = Math.ceil(pairs * (width / wanted) ** 2);
   return Math.max(1, Math.min(total, LOOKS_MAX) - pairs);

@@ -6,7 +6,7 @@ test.each([
   { values: [0.02, 0.02, 0.02], adjusted: [0.06, 0.06, 0.06] },
   { values: [0.0001, 0.9, 0.6, 0.04], adjusted: [0.0004, 1, 1, 0.12] },
   { values: [], adjusted: [] },
-])('corrected p-values are those of R, p.adjust(…, "holm"): $values', ({ values, adjusted }) => {
+])("Holm-adjusted p-values match R's p.adjust for $values", ({ values, adjusted }) => {
   adjustHolm(values).forEach((value, i) => expect(value).toBeCloseTo(adjusted[i] ?? NaN, 12));
   expect(adjustHolm(values)).toHaveLength(adjusted.length);
 });

@@ -1,7 +1,6 @@
 /**
- * P-values of several tests, corrected so that the chance of one wrong finding among all of them is kept.
+ * Adjusts p-values to control the family-wise error rate. Keeps their order and caps them at 1.
  *
- * @returns in the same order, at most 1
  * @see Holm 1979, A simple sequentially rejective multiple test procedure
  */
 export function adjustHolm(pValues: readonly number[]): number[] {

@@ -1,17 +1,19 @@
-/** Nanoseconds in one unit. */
+/** The histogram's resolution in nanoseconds. */
 const UNIT_NS = 1_000;
-/** 128 buckets to a power of two: a bucket is at most 0.8 % wide. */
+/** Each power of two has 128 buckets, so a bucket is at most 0.8 % wide. */
 const SUB_BITS = 7;
 const DIRECT = 2 << SUB_BITS;
 const LARGEST = 2 ** 32 - 1;
 const BUCKETS = ((32 - SUB_BITS) << SUB_BITS) + (1 << SUB_BITS);
 
-/** Bucket numbers and their counts by turns, buckets rising: `[bucket, count, bucket, count, …]`. */
+/**
+ * Alternating bucket numbers and counts, in ascending bucket order: `[bucket, count, bucket, …]`.
+ */
 export type SparseCounts = Uint32Array;
 
 export const NO_COUNTS: SparseCounts = new Uint32Array(0);
 
-/** @param latencyNs - more than 71 minutes count as that */
+/** Returns the bucket of a latency. Latencies above 71 minutes are clamped. */
 function bucketOf(latencyNs: number): number {
   const units = Math.min(Math.round(latencyNs / UNIT_NS), LARGEST);
   if (units < DIRECT) return units;
@@ -19,7 +21,7 @@ function bucketOf(latencyNs: number): number {
   return (shift << SUB_BITS) + (units >>> shift);
 }
 
-/** The largest latency that falls into the bucket, as HDR histograms answer it. */
+/** Returns the largest latency in a bucket, which is the value that HDR histograms report. */
 function highestNs(bucket: number): number {
   if (bucket < DIRECT) return bucket * UNIT_NS;
   const shift = (bucket >>> SUB_BITS) - 1;
@@ -27,8 +29,8 @@ function highestNs(bucket: number): number {
 }
 
 /**
- * Latencies of one short interval, over and over: a histogram of two significant digits that is emptied
- * into as few numbers as it needs. `LatencyHistogram` is finer, and too large to keep one per second.
+ * A reusable two-digit latency histogram for one short interval, exported as sparse counts.
+ * `LatencyHistogram` is more precise but too large to keep one per second.
  */
 export class LatencyCells {
   readonly #counts = new Uint32Array(BUCKETS);
@@ -58,7 +60,6 @@ export class LatencyCells {
   }
 }
 
-/** Both together. */
 export function mergeCounts(a: SparseCounts, b: SparseCounts): SparseCounts {
   if (a.length === 0) return b;
   if (b.length === 0) return a;
@@ -82,10 +83,9 @@ export function mergeCounts(a: SparseCounts, b: SparseCounts): SparseCounts {
 }
 
 /**
- * The latency that at least `fraction` of all do not exceed, to two significant digits.
+ * Returns a latency quantile in nanoseconds, to two significant digits; 0 if the counts are empty.
  *
- * @param maxNs - the largest that was recorded: the answer never lies above it
- * @returns nanoseconds; 0 when nothing was recorded
+ * @param maxNs - the largest recorded latency, which caps the result
  */
 export function quantileNs(counts: SparseCounts, fraction: number, maxNs: number): number {
   let total = 0;
@@ -100,8 +100,9 @@ export function quantileNs(counts: SparseCounts, fraction: number, maxNs: number
 }
 
 /**
- * For JSON: `5k:3,1,2:7`. Base 36; each bucket as its distance from the one before, its count behind a
- * colon unless that is 1. Bucket b holds b µs below 256, above that 128 buckets to a power of two.
+ * Encodes counts for JSON in base 36, as in `5k:3,1,2:7`: each bucket's delta from the previous
+ * one, then `:count` unless the count is 1. Bucket b < 256 is b µs; above, 128 buckets span a power
+ * of two.
  */
 export function encodeCounts(counts: SparseCounts): string {
   const parts: string[] = [];
@@ -116,7 +117,6 @@ export function encodeCounts(counts: SparseCounts): string {
   return parts.join(',');
 }
 
-/** Reads what `encodeCounts` wrote. */
 export function decodeCounts(text: string): SparseCounts {
   if (text === '') return NO_COUNTS;
   let bucket = 0;

@@ -7,7 +7,7 @@ const latencies = fc.array(fc.integer({ min: 1_000, max: 100_000_000_000 }), {
   maxLength: 300,
 });
 
-/** Three significant digits, and half a microsecond for what is below the resolution. */
+/** Compares to three significant digits, with a microsecond of tolerance for the resolution. */
 function isClose(actual: number, expected: number): boolean {
   return Math.abs(actual - expected) <= expected * 0.001 + 1_000;
 }
@@ -18,7 +18,7 @@ function histogramOf(values: readonly number[]): LatencyHistogram {
   return histogram;
 }
 
-test('quantiles, extremes and mean agree with sorting, to three digits', () => {
+test('histogram quantiles, extremes and mean match the exact values to three digits', () => {
   fc.assert(
     fc.property(latencies, (values) => {
       const sorted = values.toSorted((a, b) => a - b);
@@ -42,7 +42,7 @@ test('quantiles, extremes and mean agree with sorting, to three digits', () => {
   );
 });
 
-test('a merged histogram is the histogram of everything, also through its text', () => {
+test('merging an encoded and decoded histogram equals recording all values in one histogram', () => {
   fc.assert(
     fc.property(latencies, latencies, (a, b) => {
       const merged = histogramOf(a);
@@ -58,6 +58,6 @@ test('a merged histogram is the histogram of everything, also through its text',
   );
 });
 
-test('an empty histogram answers zero everywhere', () => {
+test('an empty histogram reports zero for every statistic', () => {
   expect(Object.values(new LatencyHistogram().summary()).every((value) => value === 0)).toBe(true);
 });

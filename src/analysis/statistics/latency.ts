@@ -5,11 +5,11 @@ import {
   type Histogram,
 } from 'hdr-histogram-js';
 
-/** Nanoseconds in one unit of the histogram. A microsecond: loopback round trips take tens of them. */
+/** The histogram's resolution is one microsecond; a loopback round trip takes tens of them. */
 const UNIT_NS = 1_000;
 const SIGNIFICANT_DIGITS = 3;
 
-/** Latencies in nanoseconds, each true to three significant digits; all zero when `count` is 0. */
+/** Latency statistics to three significant digits. All are zero if `count` is 0. */
 export interface LatencySummary {
   readonly count: number;
   readonly minNs: number;
@@ -23,8 +23,8 @@ export interface LatencySummary {
 }
 
 /**
- * Latencies in an HDR histogram: constant memory, three significant digits, microsecond resolution.
- * Histograms of several runs merge exactly; quantiles do not average.
+ * An HDR histogram of latencies: constant memory, three significant digits, microsecond resolution.
+ * Histograms of several runs can be merged exactly, whereas quantiles cannot be averaged.
  */
 export class LatencyHistogram {
   readonly #histogram: Histogram;
@@ -33,7 +33,6 @@ export class LatencyHistogram {
     this.#histogram = histogram;
   }
 
-  /** Reads what `encode` wrote. */
   static decode(text: string): LatencyHistogram {
     const merged = emptyHistogram();
     merged.add(decodeFromCompressedBase64(text));
@@ -44,25 +43,22 @@ export class LatencyHistogram {
     return this.#histogram.totalCount;
   }
 
-  /** @param latencyNs - not negative; an open loop may see 0 */
+  /** @param latencyNs - must not be negative; may be 0 in an open loop */
   record(latencyNs: number): void {
     this.#histogram.recordValue(Math.round(latencyNs / UNIT_NS));
   }
 
-  /** Adds all of the other's values. */
   merge(other: LatencyHistogram): void {
     this.#histogram.add(other.#histogram);
   }
 
   /**
-   * The smallest recorded latency that at least `fraction` of all do not exceed.
-   *
-   * @param fraction - 0.99 for p99
-   * @returns nanoseconds; 0 when nothing was recorded
+   * Returns a latency quantile in nanoseconds (`fraction` is 0.99 for p99); 0 if the histogram is
+   * empty.
    */
   quantileNs(fraction: number): number {
     if (this.count === 0) return 0;
-    // The library answers the top of a bucket, which may lie above everything recorded.
+    // The library returns a bucket's upper bound, which may exceed every recorded value.
     const value = this.#histogram.getValueAtPercentile(fraction * 100);
     return Math.min(value, this.#histogram.maxValue) * UNIT_NS;
   }
@@ -84,7 +80,9 @@ export class LatencyHistogram {
     };
   }
 
-  /** Compressed base64 of the HDR format, values in microseconds: other HDR tools read it. */
+  /**
+   * Encodes the histogram (in microseconds) in the compressed base64 format that HDR tools read.
+   */
   encode(): string {
     return encodeIntoCompressedBase64(this.#histogram);
   }
@@ -94,7 +92,7 @@ export class LatencyHistogram {
   }
 }
 
-/** Of whole numbers, each true to three significant digits. */
+/** Creates an HDR histogram of integers with three significant digits. */
 export function emptyHistogram(): Histogram {
   return build({
     autoResize: true,

@@ -1,36 +1,40 @@
 import type { RunStatisticsSnapshot } from './run-statistics.ts';
 
-/** What load the clients put on the store, and what kept them from more. Shares are 0 … 1. */
+/** The load that the clients generated and what limited it. Shares range from 0 to 1. */
 export interface LoadReport {
-  /** Operations per second that were asked for; null for a closed loop, which takes what it gets. */
+  /** The requested operations per second; null for a closed loop. */
   readonly askedPerSecond: number | null;
-  /** Operations whose time had come when clients stopped; null for a closed loop. */
+  /** The number of operations scheduled before the clients stopped; null for a closed loop. */
   readonly due: number | null;
   readonly started: number;
   readonly startedPerSecond: number;
-  /** Due and never started. They are in no latency: nobody knows how long they would have waited. */
+  /**
+   * The number of scheduled operations that never started. They are excluded from the latencies.
+   */
   readonly neverStarted: number;
-  /** How long after their intended time operations started; all 0 for a closed loop. */
+  /** The delay between intended and actual start times; all 0 for a closed loop. */
   readonly lateNs: { readonly p50: number; readonly p99: number; readonly max: number };
-  /** Of the clients' time, how much went by with an operation under way. */
+  /** The share of client time spent with an operation in flight. */
   readonly clientsBusyShare: number;
   readonly concurrency: number;
-  /** Of one core, what this process's main thread used: near 1 it is the limit itself. */
+  /** The CPU use of the load generator's main thread. Near 1, the generator is the bottleneck. */
   readonly generatorCpuShare: number;
   /**
-   * CPU that all nodes together used while clients worked. Null where nobody knows: nodes run elsewhere, or one was
-   * started again. Absent in older runs.
+   * The total CPU time of all nodes under load. Null if nodes are remote or restarted; absent in
+   * old runs.
    */
   readonly nodesCpuNs?: number | null;
 }
 
-/** `stats.json`: what was measured, and under which load. */
+/** The content of `stats.json`: the measurements and the load under which they were taken. */
 export type StatsFile = RunStatisticsSnapshot & { readonly load: LoadReport };
 
-/** Operations that are due in the last moment wait for their timer, and are no shortfall. */
+/**
+ * Operations scheduled this close to the end are still waiting for their timer and do not count.
+ */
 const LAST_MOMENT_SECONDS = 0.02;
 
-/** How many due operations were never sent because all clients were busy. */
+/** Counts the scheduled operations that were never sent because all clients were busy. */
 export function countUnsent({ askedPerSecond, neverStarted }: LoadReport): number {
   return neverStarted > Math.max(1, (askedPerSecond ?? 0) * LAST_MOMENT_SECONDS) ? neverStarted : 0;
 }

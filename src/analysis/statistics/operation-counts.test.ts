@@ -7,7 +7,7 @@ function countErrors(messages: readonly string[]) {
   return tally.counts();
 }
 
-test('an error is unanswered only if it took as long as the timeout', () => {
+test('an error counts as unanswered only if it took as long as the timeout', () => {
   const tally = new Tally(1000);
   tally.recordSuccess();
   tally.recordError('overloaded', 900);
@@ -24,7 +24,7 @@ test('an error is unanswered only if it took as long as the timeout', () => {
   expect(errorRateOf(counts)).toBe(0.75);
 });
 
-test('messages that differ only in numbers are one kind, but HTTP statuses stay apart', () => {
+test('error messages that differ only in numbers are grouped, except for HTTP status codes', () => {
   const messages = [
     'bench-101 is locked',
     'bench-7 is locked',
@@ -41,14 +41,14 @@ test('messages that differ only in numbers are one kind, but HTTP statuses stay 
   ]);
 });
 
-test('unique messages are all counted in a bounded number of kinds', () => {
+test('unique error messages are all counted within a bounded number of kinds', () => {
   const { failed, errorKinds } = countErrors(Array.from({ length: 100 }, (_, i) => 'x'.repeat(i)));
   expect(failed).toBe(100);
   expect(errorKinds).toHaveLength(21);
   expect(errorKinds[0]).toMatchObject({ kind: 'other', count: 80 });
 });
 
-test("a store's message cannot start a line or control the terminal", () => {
+test("newlines and terminal escape codes in a store's error message are escaped", () => {
   const { errorKinds } = countErrors(['no\n::error::\u001B[2J']);
   expect(errorKinds[0]?.kind).toBe('no\\u000a::error::\\u001b[2J');
 });

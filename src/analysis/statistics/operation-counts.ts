@@ -1,7 +1,7 @@
 import { formatPercent } from '../../lib/text.ts';
 import { onOneLine } from '../../lib/one-line.ts';
 
-/** Errors with the same outcome and the same message, apart from the numbers in it. */
+/** A group of errors with the same outcome and the same message, ignoring numbers. */
 export interface ErrorKind {
   readonly outcome: 'failed' | 'unanswered';
   readonly kind: string;
@@ -15,11 +15,11 @@ export interface OperationCounts {
   /** In an open loop an operation starts when it is due, even if no client is free to send it. */
   readonly started: number;
   readonly succeeded: number;
-  /** Ended with an error before the timeout: an error response, or a refused or lost connection. */
+  /** The operations that ended in an error response or a connection error before the timeout. */
   readonly failed: number;
-  /** Timed out, or were due and never sent. */
+  /** The operations that timed out, or were scheduled and never sent. */
   readonly unanswered: number;
-  /** The most frequent kind comes first. */
+  /** The errors by kind, most frequent first. */
   readonly errorKinds: readonly ErrorKind[];
 }
 
@@ -28,7 +28,7 @@ export function errorRateOf({ started, succeeded }: OperationCounts): number {
   return started === 0 ? 0 : (started - succeeded) / started;
 }
 
-/** `400 started, 390 succeeded, 8 failed, 2 unanswered (error rate 2.5 %)`. */
+/** Formats counts as `400 started, 390 succeeded, 8 failed, 2 unanswered (error rate 2.5 %)`. */
 export function describeCounts(counts: OperationCounts): string {
   const { started, succeeded, failed, unanswered } = counts;
   const rate = formatPercent(errorRateOf(counts));
@@ -45,12 +45,12 @@ export function summarizeErrors(counts: OperationCounts | null | undefined): str
   return `${describeCounts(counts)}: ${[...kinds.slice(0, KINDS_LISTED), ...more].join('; ')}`;
 }
 
-/** The kind of operations of an open loop that were due while every client was busy. */
+/** The error kind of open-loop operations that were scheduled while every client was busy. */
 export const NEVER_SENT = 'never sent: all connections were busy';
 
-/** A client's timer starts before ours and may fire early, so a timeout can look a little short. */
+/** A client's timer starts earlier and may fire early, so a timeout can appear slightly shorter. */
 const TIMEOUT_SHARE = 0.95;
-/** Further kinds are counted as `other`: a store may put a unique text into every message. */
+/** Further kinds are counted as `other`, because a store may make every error message unique. */
 const KINDS_MAX = 20;
 const KIND_LENGTH_MAX = 120;
 /** Matches every number, and captures a number that looks like an HTTP status. */
@@ -96,7 +96,7 @@ export class Tally {
   recordErrors(errors: ErrorKind): void {
     const { outcome, count, maxNs } = errors;
     const pattern = errors.kind.replace(NUMBER, (_, status?: string) => status ?? '#');
-    // The few kinds of unanswered operations are Gong's own.
+    // Unanswered operations are exempt from the limit: Gong itself names their few kinds.
     const fits =
       outcome === 'unanswered' ||
       this.#kinds.size < KINDS_MAX ||
@@ -105,7 +105,7 @@ export class Tally {
     const known = this.#kinds.get(`${outcome} ${group}`);
     this.#kinds.set(`${outcome} ${group}`, {
       outcome,
-      // The numbers stay as long as all messages of the kind are equal.
+      // The kind keeps its numbers as long as all its messages are identical.
       kind: fits && (known?.kind ?? errors.kind) === errors.kind ? errors.kind : group,
       count: (known?.count ?? 0) + count,
       maxNs: Math.max(known?.maxNs ?? 0, maxNs),

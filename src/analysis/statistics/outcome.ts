@@ -1,4 +1,4 @@
-/** How an operation ended: happened, certainly did not, may have. */
+/** The outcome of an operation: took effect (`ok`), did not (`fail`), or may have (`info`). */
 export type Outcome = 'ok' | 'fail' | 'info';
 
 export const OUTCOMES: readonly Outcome[] = ['ok', 'fail', 'info'];

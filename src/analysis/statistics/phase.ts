@@ -1,43 +1,41 @@
 import { joined, stretch } from './stretch.ts';
 
 /**
- * Where in the life of a run an operation falls. An operation lasts from its intended start to its
- * completion, and the worst of what it touches names it:
- * - `fault`: any of it lies between the injection of a fault and the end of its heal;
- * - `recovery`: otherwise, any of it lies in the time after a heal (`PhaseTracker`, `recoveryNs`);
- * - `steady`: nothing of it does.
+ * The phase of a run that an operation, from intended start to completion, is attributed to:
+ * - `fault`: it overlaps the time from a fault's injection to the end of its heal;
+ * - `recovery`: otherwise, it overlaps the `recoveryNs` after a heal;
+ * - `steady`: it overlaps neither.
  *
- * Recovery is a fixed time, and does not wait for the cluster to look well again: so phases mean the
- * same in every run, runs and shards compare and merge, and a cluster that needs longer cannot hide
- * that, because it shows in what is called steady.
+ * Recovery has a fixed length rather than lasting until the cluster is healthy. This keeps phases
+ * comparable across runs, and a slow recovery shows up in the steady phase.
  */
 export type Phase = 'steady' | 'fault' | 'recovery';
 
 export const PHASES: readonly Phase[] = ['steady', 'fault', 'recovery'];
 
-/** How long after a heal counts as recovery. */
+/** The length of the recovery phase after a heal. */
 export const RECOVERY_NS = 2_000_000_000;
 
-/** The time in which a fault was in force. */
+/** The interval during which a fault was active. */
 export interface FaultStretch {
-  /** Position in the plan, from 0. */
+  /** The fault's 0-based index in the plan. */
   readonly fault: number;
-  /** `partition:leader-minority`. */
+  /** The fault's kind and shape, such as `partition:leader-minority`. */
   readonly name: string;
-  /** When its injection began: it bites a moment before it is known to be in force. */
+  /** The start of the injection. A fault takes effect shortly before the injection is confirmed. */
   readonly beganNs: number;
-  /** When its heal was done; null while it is in force. */
+  /** The end of the heal; null while the fault is active. */
   readonly healedNs: number | null;
 }
 
 export type PhaseLengths = Readonly<Record<Phase, number>>;
 
-/** Knows which faults are in force. It is told of every change before the completions that follow it. */
+/** Tracks the active faults. Each change must be reported before the completions that follow it. */
 export class PhaseTracker {
   readonly recoveryNs: number;
   readonly #stretches: FaultStretch[] = [];
   #inForce = 0;
-  /** The latest heal. */
+  /** The time of the latest heal. */
   #healedNs = -Infinity;
 
   constructor(recoveryNs: number = RECOVERY_NS) {
@@ -49,7 +47,7 @@ export class PhaseTracker {
     this.#inForce++;
   }
 
-  /** Nothing when this fault is not in force. */
+  /** Records a heal. Does nothing if the fault is not active. */
   healed(fault: number, timeNs: number): void {
     const at = this.#stretches.findLastIndex((one) => one.fault === fault && one.healedNs === null);
     const begun = this.#stretches[at];
@@ -60,8 +58,8 @@ export class PhaseTracker {
   }
 
   /**
-   * The phase of an operation that completes now. It touched a fault if one is in force, or the latest
-   * heal came after its start; earlier faults healed before that.
+   * Returns the phase of an operation that completes now. It overlapped a fault if one is active or
+   * the latest heal came after its start; all earlier faults healed before that.
    */
   phaseOf(intendedNs: number): Phase {
     if (this.#inForce > 0 || intendedNs < this.#healedNs) return 'fault';
@@ -79,7 +77,7 @@ export interface PhaseBounds {
   readonly recoveryNs: number;
 }
 
-/** How much of the time from start to end each phase has, in nanoseconds: they add up to it. */
+/** Divides the time from `startNs` to `endNs` among the phases. */
 export function phaseLengths(
   stretches: readonly FaultStretch[],
   { startNs, endNs, recoveryNs }: PhaseBounds,

@@ -28,7 +28,7 @@ test.each([
     most: 0.1555372374,
     least: 0.08918179787,
   },
-])('bounds are those of R, binom.test: $count of $of', ({ count, of, ...known }) => {
+])("Clopper-Pearson bounds match R's binom.test for $count of $of", ({ count, of, ...known }) => {
   const { low, high } = shareInterval({ count, of });
   expect(low).toBeCloseTo(known.low, 9);
   expect(high).toBeCloseTo(known.high, 9);
@@ -36,8 +36,8 @@ test.each([
   expect(shareAtLeast({ count, of }, 0.99)).toBeCloseTo(known.least, 9);
 });
 
-test('no runs at all rule nothing out, and no share is above all', () => {
+test('an empty sample gives the interval [0, 1], and an invalid count is rejected', () => {
   expect(shareInterval({ count: 0, of: 0 })).toEqual({ low: 0, high: 1 });
-  expect(() => shareAtMost({ count: 3, of: 2 })).toThrow('3 of 2 is no share');
+  expect(() => shareAtMost({ count: 3, of: 2 })).toThrow('3 of 2');
   expect(() => shareAtLeast({ count: -1, of: 2 })).toThrow(RangeError);
 });

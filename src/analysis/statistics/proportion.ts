@@ -1,28 +1,27 @@
-/** So often something was seen in so many runs. */
+/** A binomial sample: `count` occurrences in `of` runs. */
 export interface Observed {
   readonly count: number;
   readonly of: number;
 }
 
 /**
- * The greatest share that is not ruled out: of 20 runs without a violation, "at most 14 %".
+ * Returns the one-sided upper confidence bound of a proportion: 0 of 20 gives 14 %.
  *
- * @param confidence - chance that the true share is no greater
  * @see Clopper & Pearson 1934, The use of confidence or fiducial limits
  */
 export function shareAtMost({ count, of }: Observed, confidence = 0.95): number {
   check({ count, of });
   if (count === of) return 1;
-  // The greater the share, the less probable are so few.
+  // The probability of so few occurrences decreases as the proportion grows.
   return whereTrueEnds((share) => chanceOfAtMost({ count, of }, share) > 1 - confidence);
 }
 
-/** The smallest share that is not ruled out. */
+/** Returns the one-sided lower confidence bound of a proportion. */
 export function shareAtLeast({ count, of }: Observed, confidence = 0.95): number {
   return 1 - shareAtMost({ count: of - count, of }, confidence);
 }
 
-/** Both at once: the true share lies between them with this confidence. */
+/** Returns the two-sided Clopper-Pearson confidence interval of a proportion. */
 export function shareInterval(
   observed: Observed,
   confidence = 0.95,
@@ -33,11 +32,11 @@ export function shareInterval(
 
 function check({ count, of }: Observed): void {
   if (!(Number.isInteger(count) && Number.isInteger(of) && 0 <= count && count <= of)) {
-    throw new RangeError(`${count} of ${of} is no share`);
+    throw new RangeError(`${count} of ${of} is not a valid proportion`);
   }
 }
 
-/** Halves [0, 1] until the numbers have no more digits. @param is - true below some point, false above */
+/** Bisects [0, 1] to machine precision for the point at which `is` changes from true to false. */
 function whereTrueEnds(is: (share: number) => boolean): number {
   let [low, high] = [0, 1];
   for (let i = 0; i < 60; i++) {
@@ -48,7 +47,7 @@ function whereTrueEnds(is: (share: number) => boolean): number {
   return low;
 }
 
-/** Binomial distribution, added up in logarithms: its terms may be smaller than any number. */
+/** The binomial distribution function. Terms are computed as logarithms to avoid underflow. */
 function chanceOfAtMost({ count, of }: Observed, share: number): number {
   let term = of * Math.log1p(-share);
   let chance = Math.exp(term);

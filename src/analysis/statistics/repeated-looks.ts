@@ -1,50 +1,50 @@
 import { LEVELS } from './repeated-levels.ts';
 
-/** What is measured later changes no answer: more than a night's worth of pairs. */
+/** The maximum number of interim analyses. A nightly comparison needs fewer. */
 export const LOOKS_MAX = 1000;
 
-/** Fewer pairs cannot tell anything with the usual chance to be wrong. */
+/** Fewer pairs cannot reach significance at the default error rate. */
 export const PAIRS_MIN = 8;
-/** Until then looks err about equally often; later ones less and less, as few measurements get there. */
+/**
+ * Interim analyses after this many pairs get stricter levels, since few comparisons get that far.
+ */
 const FAVOURED = 50;
 
 /**
- * How strict a look is, that is the chance that it alone finds a difference where there is none.
+ * Returns the nominal significance level of the interim analysis after `pairCount` pairs.
  *
- * Who looks after every pair, and ends as soon as a test says "different", is wrong far more often than
- * that test's level says. Group sequential methods give each look a stricter level, such that the chance of
- * ever being wrong is kept; intervals at these levels hold at all looks together (Jennison & Turnbull 1989,
- * Interim analyses: the repeated confidence interval approach).
+ * Testing after every pair and stopping at the first significant result inflates the error rate.
+ * Group sequential methods use stricter levels that preserve the overall rate, and intervals at
+ * those levels hold simultaneously (Jennison & Turnbull 1989, Interim analyses: the repeated
+ * confidence interval approach).
  *
- * How strict that must be depends on how the rank sums of successive looks hang together. Where nothing
- * differs, the sign of each value is the toss of a coin, whatever its size. So this is the same for all
- * measurements, and was simulated once: `npm run statistics:levels` writes the table. One thing is assumed,
- * that values scatter equally at all times. In simulations of 60 looks in which they scatter more and more,
- * 5.6 % were wrong instead of 4.6 %, and 7 % where each value outweighed all before it.
+ * Under the null hypothesis each sign is a fair coin toss, so the required levels do not depend on
+ * the data; `npm run statistics:levels` simulates them. The simulation assumes constant variance.
+ * Over 60 analyses, the error rate was 5.6 % instead of 4.6 % with growing variance, and 7 % when
+ * each value outweighed all earlier ones.
  *
- * The shape was chosen among several: it tells a great difference after eight pairs, and has the best chance
- * with 20 to 60 of them.
+ * Of several shapes tried, this one detects a large difference after eight pairs and has the most
+ * power at 20 to 60 pairs.
  *
- * @param strictness - level of the first look that can tell anything
+ * @param strictness - the nominal level at `PAIRS_MIN` pairs
  */
 export function levelAt(look: number, strictness: number): number {
   return strictness * Math.sqrt(PAIRS_MIN / look) * Math.min(1, FAVOURED / look);
 }
 
-/** The level of the first look with which all together are wrong with this chance. */
+/** Returns the nominal level of the first analysis that yields the given overall error rate. */
 export function strictnessFor(chance: number): number {
   const [first, last] = [LEVELS[0], LEVELS.at(-1)];
   if (first === undefined || last === undefined) return 0;
   if (!(chance <= first.chance && chance >= last.chance)) {
-    throw new RangeError(`a chance to be wrong from ${last.chance} to ${first.chance}: ${chance}`);
+    throw new RangeError(`the error rate must be between ${last.chance} and ${first.chance}, got ${chance}`);
   }
   return between(chance, 'chance', 'level');
 }
 
 /**
- * How probable it is, when nothing differs, that any look finds what one found whose own test gave `pValue`.
- *
- * @returns nothing below the smallest chance of the table: that one instead
+ * Converts the nominal p-value of one interim analysis to a sequential p-value over all analyses.
+ * The result is never below the smallest error rate in the table.
  */
 export function chanceOfAnyLook(look: number, pValue: number): number {
   const strictness = pValue / levelAt(look, 1);
@@ -53,7 +53,7 @@ export function chanceOfAnyLook(look: number, pValue: number): number {
   return strictness <= last.level ? last.chance : between(strictness, 'level', 'chance');
 }
 
-/** Reads the table between its rows, along a line of logarithms. */
+/** Interpolates log-linearly between the rows of the table. */
 function between(value: number, from: 'chance' | 'level', to: 'chance' | 'level'): number {
   const next = Math.max(
     1,

@@ -4,10 +4,10 @@ import { type Phase, type PhaseLengths, PHASES } from './phase.ts';
 import type { FunctionSummary, LatencyRow, PhaseRow } from './snapshot.ts';
 import type { UnavailabilitySnapshot } from './unavailability.ts';
 
-/** Histograms by outcome and phase of one f; absent where nothing was recorded. */
+/** Looks up one function's histogram by outcome and phase; undefined if nothing was recorded. */
 export type FunctionHistograms = (outcome: Outcome, phase: Phase) => LatencyHistogram | undefined;
 
-/** Times for rates. */
+/** The durations that rates are computed from. */
 export interface Span {
   readonly startNs: number;
   readonly endNs: number;
@@ -23,7 +23,7 @@ export function okRatio(counts: OutcomeCounts): number | null {
   return total === 0 ? null : counts.ok / total;
 }
 
-/** A row per outcome that occurred, and one per outcome and phase; both by outcome, then by phase. */
+/** Builds one latency row per outcome and one per outcome and phase, skipping empty ones. */
 export function rowsOf(
   f: string,
   histograms: FunctionHistograms,

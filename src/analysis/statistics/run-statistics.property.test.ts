@@ -7,7 +7,7 @@ import { drawnRuns, faultsOf, operationsOf, recorded, START_NS } from './testing
 
 const RECOVERY_NS = 900_000_000;
 
-test('counts, rates and shares agree with a pass over all operations', () => {
+test('recorded counts, rates and ratios match a direct computation over all operations', () => {
   fc.assert(
     fc.property(drawnRuns, (run) => {
       const statistics = recorded(run);
@@ -36,7 +36,7 @@ test('counts, rates and shares agree with a pass over all operations', () => {
   );
 });
 
-test('an operation belongs to the worst phase that it touches', () => {
+test('an operation is attributed to the most severe phase that it overlaps', () => {
   fc.assert(
     fc.property(drawnRuns, (run) => {
       const statistics = recorded(run, { recoveryNs: RECOVERY_NS });
@@ -70,7 +70,7 @@ test('an operation belongs to the worst phase that it touches', () => {
   );
 });
 
-test('the phases of an f and outcome add up to its row', () => {
+test('the per-phase latency rows of a function and outcome add up to its total row', () => {
   fc.assert(
     fc.property(drawnRuns, (run) => {
       const { rows, phases } = recorded(run).snapshot(run.endNs);
@@ -84,7 +84,7 @@ test('the phases of an f and outcome add up to its row', () => {
   );
 });
 
-test('the rate of a phase counts its own time only', () => {
+test("the throughput of a phase is computed from that phase's duration only", () => {
   const phases = new PhaseTracker(1e9);
   const statistics = new RunStatistics({ startNs: 0, phases });
   const ok = (completedNs: number): void => {
@@ -107,7 +107,7 @@ test('the rate of a phase counts its own time only', () => {
   ]);
 });
 
-test('phases share the time of the run: each moment has the phase that it is in', () => {
+test("the phase lengths partition the run's duration", () => {
   fc.assert(
     fc.property(drawnRuns, fc.integer({ min: 0, max: 3_000_000_000 }), (run, recoveryNs) => {
       const faults = faultsOf(run);
@@ -136,7 +136,7 @@ test('phases share the time of the run: each moment has the phase that it is in'
   );
 });
 
-test('of faults that overlap, the phase ends with the heal of the last', () => {
+test('with overlapping faults, the fault phase lasts until the last fault heals', () => {
   const phases = new PhaseTracker(10);
   phases.began(0, 'kill:one', 100);
   phases.began(1, 'pause:one', 150);
@@ -158,7 +158,7 @@ test('of faults that overlap, the phase ends with the heal of the last', () => {
   });
 });
 
-test('a run in which nothing completed has no rows, no share and no unavailability', () => {
+test('a run without completed operations has no latency rows, success ratio or unavailability', () => {
   const snapshot = new RunStatistics({ startNs: 5 }).snapshot(5);
   expect(snapshot).toMatchObject({
     okPerSecond: 0,

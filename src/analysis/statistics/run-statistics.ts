@@ -16,29 +16,31 @@ export type { Outcome, OutcomeCounts } from './outcome.ts';
 export type { Phase, PhaseLengths } from './phase.ts';
 export type { RunStatisticsSnapshot, ThresholdResult } from './snapshot.ts';
 
-/** What is counted of one operation. Times in nanoseconds since the run began. */
+/** The measurement of one operation. Times are nanoseconds since the run began. */
 export interface Measurement {
   readonly f: string;
   readonly outcome: Outcome;
-  /** Whether it may change the object: unavailability is told apart for these. */
+  /**
+   * Whether the operation may change the object. Mutations have their own unavailability figure.
+   */
   readonly isMutation: boolean;
-  /** When it was meant to start: with an open loop earlier than it was sent (coordinated omission). */
+  /**
+   * The scheduled start. In an open loop it may precede the send, which avoids coordinated
+   * omission.
+   */
   readonly intendedNs: number;
   readonly completedNs: number;
 }
 
 export interface StatisticsParts {
-  /** When clients began. */
+  /** The time at which the clients started. */
   readonly startNs: number;
-  /** Told of faults by whoever injects them; without it there are none. */
+  /** Tracks the injected faults. If omitted, the entire run is steady. */
   readonly phases?: PhaseTracker;
   readonly seriesBounds?: SeriesBounds;
 }
 
-/**
- * Counts and times operations as they complete, in that order; memory grows neither with their number
- * nor with the length of the run.
- */
+/** Counts and times operations, recorded in completion order, in bounded memory. */
 export class RunStatistics {
   readonly #startNs: number;
   readonly #phases: PhaseTracker;
@@ -70,7 +72,7 @@ export class RunStatistics {
     return sum;
   }
 
-  /** How many operations of `f` ended so, in all or in one phase. */
+  /** Counts the operations of function `f` with an outcome, overall or in one phase. */
   count(f: string, outcome: Outcome, phase?: Phase): number {
     const one = this.#functions.get(f);
     if (one === undefined) return 0;
@@ -78,13 +80,13 @@ export class RunStatistics {
     return one.histogram(outcome, phase)?.count ?? 0;
   }
 
-  /** How much of the time until `endNs` each phase had, in nanoseconds. */
+  /** Returns the time spent in each phase until `endNs`. */
   phaseNs(endNs: number): PhaseLengths {
     const { stretches, recoveryNs } = this.#phases;
     return phaseLengths(stretches, { startNs: this.#startNs, endNs, recoveryNs });
   }
 
-  /** @param endNs - when clients stopped: rates and the last stretches end there */
+  /** @param endNs - the time at which the clients stopped, which ends all rates and intervals */
   snapshot(endNs: number): RunStatisticsSnapshot {
     const { stretches, recoveryNs } = this.#phases;
     const startNs = this.#startNs;
@@ -126,7 +128,7 @@ export class RunStatistics {
   }
 }
 
-/** One f. */
+/** The statistics of one operation function, such as `read`. */
 class FunctionStatistics {
   readonly counts: Record<Outcome, number> = { ok: 0, fail: 0, info: 0 };
   readonly series: FunctionSeries;

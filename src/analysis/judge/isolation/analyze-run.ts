@@ -7,9 +7,10 @@ import { judgeRun } from './judge.ts';
 import { taskOf } from './verdict.ts';
 
 /**
- * Checks the transactions of a run directory as the run did.
+ * Checks the transactions of a run directory in the same way as the run did.
  *
- * @throws UserError GONG-E392 for a flag that has no meaning there: to ignore it could change the verdict
+ * @throws UserError GONG-E392 for a flag that does not apply, since ignoring it could change the
+ *   verdict
  */
 export async function analyzeRun(
   interpretation: IsolationInterpretation,
@@ -30,8 +31,8 @@ export async function analyzeRun(
       kind: 'usage',
       code: 'GONG-E392',
       what: `${flag} does not apply to ${name}, a run with transactions`,
-      why: 'a run has one clock, its keys are empty at first, and its isolation is checked without a model',
-      fix: `leave ${flag} out`,
+      why: 'a run has one clock, its keys start empty, and its isolation is checked without a model',
+      fix: `omit ${flag}`,
     });
   }
   const [path] = paths;

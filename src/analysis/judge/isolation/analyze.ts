@@ -9,10 +9,11 @@ import type { AnalysisRequest, IsolationAnalysis, ModelAnalysis } from '../analy
 import type { LoadedTransactions } from './load.ts';
 import { decideLevels } from './decide.ts';
 
-/** Work that only adds to a known verdict takes at most this long, and stays within the budget. */
+/**
+ * The time limit for optional work after the verdict is known. The overall budget still applies.
+ */
 const EXTRA_NS_MAX = 5 * SECOND;
 
-/** Checks transactions for isolation. */
 export async function analyzeTransactions(
   loaded: LoadedTransactions,
   request: AnalysisRequest,
@@ -68,7 +69,7 @@ function extra({ leftNs, memoryBytesMax, signal, now }: Allowance): Allowance {
   return new Allowance({ budgetNs, memoryBytesMax, signal, now, freeReadNs: 0 });
 }
 
-/** Levels that only an error of the clocks breaks are undecided. */
+/** Marks levels as unknown if clock error can explain their violations. */
 function explainedByClocks(
   exact: IsolationAnalysis,
   apart: IsolationAnalysis,
@@ -80,14 +81,15 @@ function explainedByClocks(
   ]);
   const levels = Object.fromEntries(entries) as IsolationResult['levels'];
   const caveat =
-    `if clocks agreed, the level would be broken (${worstAnomalySentence(exact.result)}); ` +
-    `clocks that are ${formatDuration(clockErrorNs)} off explain that`;
+    'with synchronized clocks the level would be violated ' + `(${worstAnomalySentence(exact.result)}); a clock error of ` + `${formatDuration(clockErrorNs)} explains this`;
   const { strongest } = exact.result;
   const result = { ...apart.result, valid: 'unknown', levels, strongest, caveat } as const;
   return { ...apart, result, undecided: 'clocks' };
 }
 
-/** Whether the history would keep its level if reads of nil had no result, as they have for Knossos. */
+/**
+ * Whether the history would satisfy its level if nil reads meant "unknown value", as in Knossos.
+ */
 async function dependsOnNil(loaded: LoadedTransactions, allowance: Allowance): Promise<boolean> {
   if (!(await loaded.overridesNil())) return false;
   const history = withoutNilReads(loaded.read.history);
@@ -96,7 +98,9 @@ async function dependsOnNil(loaded: LoadedTransactions, allowance: Allowance): P
   return result.valid === true;
 }
 
-/** Programs read the JSON and the files of the model `multi-register`, so those stay available. */
+/**
+ * Also checks with `multi-register`, because scripts rely on that model's JSON and output files.
+ */
 async function modelVerdict(
   loaded: LoadedTransactions,
   request: AnalysisRequest,
@@ -107,7 +111,7 @@ async function modelVerdict(
     const operations = await loaded.asOperations();
     return await analyzeOperations(operations, request, extra(allowance));
   } catch (error) {
-    // The model takes fewer spellings of a transaction than the isolation checker.
+    // The model accepts fewer transaction notations than the isolation checker.
     if (error instanceof ReadingStopped || error instanceof UserError) return undefined;
     throw error;
   }

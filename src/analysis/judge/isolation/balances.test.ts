@@ -23,7 +23,7 @@ test.each([
   ['txn-lost-update', 'read-committed', true, ['wrong-total', 'lost-update']],
   ['txn-dirty-update', 'read-committed', false, ['G1a', 'lost-update']],
   ['txn-dirty-update', 'read-uncommitted', true, ['G1a', 'lost-update']],
-] as const)('a bank on %s keeps %s: %s, with %j', async (store, level, valid, names) => {
+] as const)('the bank workload on store %s satisfies %s: %s, with the anomalies %j', async (store, level, valid, names) => {
   const result = judged(await recordPlanted({ store, workload: 'bank' }), level);
   expect(result.anomalies.map(({ name }) => name)).toEqual(names);
   expect(result).toMatchObject({ valid, strongest: [] });
@@ -34,7 +34,7 @@ test.each([
   ['info', 5, []],
   ['fail', 5, ['G1a']],
   ['ok', 6, ['unwritten-balance', 'wrong-total']],
-] as const)('after an opening with 5 that ends %s, a read of %i shows %j', (end, read, names) => {
+] as const)('if opening an account with 5 completes as %s, a read of %i yields the anomalies %j', (end, read, names) => {
   const opening = [
     ['if', 'a', null],
     ['write', 'a', 5],
@@ -62,7 +62,7 @@ test.each([
     false,
   ],
   [
-    'a balance that comes back and is replaced again',
+    'a balance that recurs and is overwritten again',
     [
       [null, 5],
       [5, 4],
@@ -81,14 +81,14 @@ test.each([
     false,
   ],
   [
-    'a transfer that finds a balance that nobody wrote',
+    'a transfer that reads a never-written balance',
     [
       [null, 5],
       [6, 4],
     ],
     false,
   ],
-] as const)('%s: %j keeps snapshot isolation: %s', (_, changes, valid) => {
+] as const)('%s (%j) satisfies snapshot isolation: %s', (_, changes, valid) => {
   const events = changes.flatMap(([from, to], i) =>
     (['invoke', 'ok'] as const).map((type, j) => {
       const value = [
@@ -105,7 +105,7 @@ test.each([
   ['ok', [{ name: 'lost-update', lines: [1, 3], isAllowed: false }]],
   ['info', []],
   ['fail', []],
-] as const)('a second opening that ends %s shows %j', (end, anomalies) => {
+] as const)('opening an account a second time with outcome %s yields the anomalies %j', (end, anomalies) => {
   const value = [
     ['if', 'a', null],
     ['write', 'a', 5],

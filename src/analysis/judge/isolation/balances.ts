@@ -17,39 +17,40 @@ const BREAKS = {
 } as const satisfies Record<string, readonly IsolationLevel[]>;
 
 const CAVEAT =
-  'only balances were checked: they can refute a level, but it takes list-append to prove one';
+  'only balances were checked; they can refute an isolation level, but proving one requires the list-append workload';
 
-/** One balance of one account. Several transactions may write the same. */
+/**
+ * The history of one balance value in one account. Several transactions may write the same value.
+ */
 interface Written {
-  /** How many of them have not aborted. */
+  /** The number of transactions that wrote this balance and have not aborted. */
   writers: number;
   aborted?: HistoryEvent;
   reader?: HistoryEvent;
-  /** The committed transfers that found this balance and replaced it. */
+  /** The committed transfers that read this balance and overwrote it. */
   readonly replacers: HistoryEvent[];
 }
 
 /**
- * Judges the workload `bank` by the rules that hold below strict serializability. Balances repeat,
- * so a read does not tell which transfer it saw, and no dependencies can be drawn.
+ * Checks the `bank` workload against levels below strict serializability. Balances repeat, so a
+ * read does not identify the transfer that it observed, and no dependency graph can be built.
  *
- * - At every level, a balance that is read was written by somebody.
- * - From read committed on, not all of its writers aborted.
- * - From snapshot isolation and repeatable read on, a read of all accounts finds the opening total,
- *   or no account yet. A transfer writes both accounts that it reads, so write skew cannot occur.
- *   Also, transfers replace a balance no more often than it was written, and only one transaction
- *   opens an account.
+ * - At every level, each balance that is read was written by some transaction.
+ * - From read committed up, at least one of its writers did not abort.
+ * - From snapshot isolation and repeatable read up, a read of all accounts finds the opening total
+ *   or no accounts. (A transfer writes both accounts that it reads, so write skew cannot occur.)
+ *   Also, a balance is overwritten no more often than written, and an account is opened only once.
  *
  * The condition of a committed transaction counts as a read.
  */
 export class BalanceCheck {
   readonly #counts = { completed: 0, crashed: 0, failed: 0 };
   readonly #pending = new Map<HistoryEvent['process'], HistoryEvent>();
-  /** By bank. */
+  /** The opening total of each bank. */
   readonly #totals = new Map<string | undefined, number>();
-  /** By the words of `balanceOf`. */
+  /** Keyed by `describeBalance`. */
   readonly #written = new Map<string, Written>();
-  /** By the words of `accountOf`: the committed transactions that found the account absent. */
+  /** The committed transactions that found an account absent, keyed by `describeAccount`. */
   readonly #openers = new Map<string, HistoryEvent[]>();
   readonly #found = new Map<string, Found['anomalies'][number]>();
 
@@ -74,11 +75,11 @@ export class BalanceCheck {
     }
   }
 
-  /** Call it once, after the last event. */
+  /** Returns the result. Call this once, after the last event. */
   finish(isolation: IsolationLevel): IsolationResult {
     for (const [balance, { writers, reader, aborted, replacers }] of this.#written) {
       if (writers > 0 && replacers.length > writers) {
-        const sentence = `${replacers.length} transfers each found ${balance} and replaced it, but only ${writers} wrote it`;
+        const sentence = `${replacers.length} transfers each read ${balance} and overwrote it, but only ${writers} wrote that balance`;
         this.#note('lost-update', sentence, replacers);
       }
       if (writers > 0 || reader === undefined || aborted === undefined) continue;
@@ -133,7 +134,7 @@ export class BalanceCheck {
     const balance = balanceOf(reader, part);
     const written = this.#written.get(balance);
     if (written !== undefined) written.reader ??= reader;
-    else this.#note('unwritten-balance', `T1 read ${balance}, which nobody had written`, [reader]);
+    else this.#note('unwritten-balance', `T1 read ${balance}, which no transaction had written`, [reader]);
     return written;
   }
 

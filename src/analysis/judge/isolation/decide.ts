@@ -9,10 +9,10 @@ import { noTransactions } from '../../histories/transactions.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import type { Allowance } from '../allowance.ts';
 
-/** The event loop runs at this interval, so that signals are handled. */
+/** The interval for yielding to the event loop, so that signals are handled. */
 const TURN_NS = 20 * MILLISECOND;
 
-/** Runs a computation to its end. It must end by itself when the allowance is exhausted. */
+/** Runs a generator to completion, yielding to the event loop. The task must enforce the budget. */
 export async function inTurns<T>(task: Generator<void, T>, { now }: Allowance): Promise<T> {
   for (let turnEnds = now() + TURN_NS; ;) {
     const step = task.next();
@@ -24,9 +24,9 @@ export async function inTurns<T>(task: Generator<void, T>, { now }: Allowance): 
 }
 
 /**
- * Checks one level first, and then the others. Levels that the allowance does not reach are unknown.
+ * Checks the requested level, then the others. Levels not reached within the budget are unknown.
  *
- * @param name - of the history in messages
+ * @param name - the name of the history in messages
  * @throws UserError GONG-E391 if a value was written twice to a key
  */
 export async function decideLevels(

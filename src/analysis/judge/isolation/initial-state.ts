@@ -5,10 +5,10 @@ import { UserError } from '../../../lib/user-error.ts';
 import { CellStates, remarksOnUnusedKeys } from '../cell-states.ts';
 
 /**
- * Adds the initial state of `--initial` to a history of transactions.
+ * Adds the `--initial` states to a transaction history.
  *
  * @param hasEventKeys - true if each key is a pair of a database and a key within it
- * @throws UserError GONG-E276 if the initial state of a list is no list
+ * @throws UserError GONG-E276 if the initial state of a list is not an array
  */
 export function withInitialState(
   read: ReadTransactions,
@@ -45,7 +45,7 @@ function noList(state: Json): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E276',
-    what: `--initial ${JSON.stringify(state)} is no state of a list`,
+    what: `--initial ${JSON.stringify(state)} is not a list`,
     why: 'the transactions append to lists',
     fix: "pass a list, such as --initial '[0]' or --initial 'x=[1,2]'",
   });

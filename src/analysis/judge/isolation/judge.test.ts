@@ -22,13 +22,13 @@ async function taskOf(store: string, length = Infinity): Promise<IsolationTask> 
   return { path, model: 'list-append', by: 'dependencies', isolation: 'serializable' };
 }
 
-test('a correct history that ends in the middle of its transactions is not accused', async () => {
+test('a correct history that is truncated in the middle of transactions is valid', async () => {
   const verdict = await judgeRun(await taskOf('txn-none', 30_001), BUDGET);
   expect(verdict).toMatchObject({ valid: true, torn: true });
   expect(verdict.crashed).toBeGreaterThan(0);
 });
 
-test('a history beyond the memory budget is unknown, unless its beginning has a violation', async () => {
+test('a history that exceeds the memory budget is unknown unless its prefix has a violation', async () => {
   const small = { ...BUDGET, memoryBytesMax: 1024 };
   expect(await judgeRun(await taskOf('txn-none'), small)).toMatchObject({
     valid: 'unknown',
@@ -38,7 +38,7 @@ test('a history beyond the memory budget is unknown, unless its beginning has a 
   expect((await judgeRun(await taskOf('txn-g2-item'), small)).valid).toBe(false);
 });
 
-test('an interrupted judge says unknown', async () => {
+test('an interrupted isolation check returns an unknown verdict', async () => {
   const verdict = await judgeRun(await taskOf('txn-none'), {
     ...BUDGET,
     signal: AbortSignal.abort(),
@@ -46,7 +46,7 @@ test('an interrupted judge says unknown', async () => {
   expect(verdict).toMatchObject({ valid: 'unknown', unknown: [{ reason: 'interrupted' }] });
 });
 
-test('a violation that was seen during the run counts when the judge is interrupted', async () => {
+test('an anomaly found during the run counts even if the final check is interrupted', async () => {
   const options = { ...BUDGET, isWatching: true, now: () => 0, note: expect.unreachable };
   await using judge = new IsolationJudge(await taskOf('txn-g2-item'), options);
   await once(judge.violated, 'abort');

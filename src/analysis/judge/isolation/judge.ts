@@ -6,17 +6,17 @@ import { type Counts, type IsolationTask, partialVerdict } from './verdict.ts';
 
 const PROGRAM = new URL('./thread.ts', import.meta.url);
 const MEBIBYTE = 1024 ** 2;
-/** The thread needs so much to start. */
+/** The minimum heap that the thread needs to start. */
 const HEAP_MEBIBYTES_MIN = 128;
-/** The checker's search ends with the budget. The thread is ended when it takes so much longer. */
+/** The thread is terminated if it overruns its budget by this much. */
 const GRACE_NS = 10 * SECOND;
 
 export interface IsolationBudget {
   readonly budgetNs: number;
-  /** How long reading may take without using the budget. Default: as for any history. */
+  /** Reading time that is not charged to the budget. Default 1 s. */
   readonly freeReadNs?: number;
   readonly memoryBytesMax: number;
-  /** When it aborts, the verdict is `unknown`. */
+  /** On abort, the verdict is `unknown`. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -27,10 +27,9 @@ export interface IsolationThread extends Conversation {
 }
 
 /**
- * Judges the transactions in the history of a run, in a thread. When the budget ends, the verdict is
- * `unknown`.
+ * Checks a run's transactions in a thread. The verdict is `unknown` if the budget runs out.
  *
- * @throws UserError when the file cannot be read, or holds something else
+ * @throws UserError if the file is unreadable or does not contain transactions
  */
 export async function judgeRun(
   task: IsolationTask,

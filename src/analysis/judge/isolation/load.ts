@@ -20,24 +20,21 @@ import type { Logs } from '../logs.ts';
 import { withInitialState } from './initial-state.ts';
 import { meaningOfZero, needsModel } from './shape.ts';
 
-/** Transactions that are checked for isolation. */
+/** A transaction history that is ready for isolation checking. */
 export interface LoadedTransactions {
   readonly type: 'transactions';
   readonly interpretation: IsolationInterpretation;
   readonly read: ReadTransactions;
   withSlack(slackNs: number): Promise<ReadTransactions>;
-  /** Whether the format takes a read of nil for one without a result, which isolation does not. */
+  /** Whether the file format treats a nil read as "unknown value", unlike the isolation checker. */
   overridesNil(): Promise<boolean>;
-  /** The same history for the model `multi-register`. */
+  /** Loads the same history as operations of the model `multi-register`. */
   asOperations(): Promise<LoadedOperations>;
 }
 
 /**
- * Reads a history that may have transactions. Unless the user asked for isolation, its shape may
- * still call for a model.
- *
- * @param isRequired - true if the user asked for isolation
- * @throws like `loadHistory`
+ * Reads a history that may contain transactions. Unless the user requested isolation checking
+ * (`isRequired`), its shape may still select a model. Throws like `loadHistory`.
  */
 export async function loadTransactions(
   logs: Logs,
@@ -47,7 +44,7 @@ export async function loadTransactions(
   const { name, engine, reading } = request;
   const { guard } = logs;
   const byModel = readingFor(request);
-  // For Elle a read of nil found its key absent.
+  // In Elle histories, a read of nil means that the key was absent.
   const byElle = async (): Promise<Reading> => ({
     ...byModel,
     ...((await logs.isNilUnknown(reading)) && { nil: 'absent' }),
@@ -67,7 +64,7 @@ export async function loadTransactions(
     const converted = await convert(merged, 0);
     if ('message' in converted) {
       if (isRequired || converted.hasLists) throw noTransactions(name, converted);
-      // Other steps, such as comparisons, may be those of a model.
+      // Other steps, such as comparisons, may belong to a model like `txn-kv`.
       return loadForModel(logs, request, { ...byModel, isTransactional: false });
     }
     [read, hasEventKeys] = [converted, merged.hasKeys];
@@ -94,7 +91,7 @@ export async function loadTransactions(
   };
 }
 
-/** @throws UserError GONG-E391 or GONG-E392 if the history cannot be checked as the flags say */
+/** Determines the isolation check. Throws GONG-E391 or GONG-E392 if the flags do not apply. */
 function interpret(
   request: LoadRequest,
   { history }: ReadTransactions,
@@ -111,7 +108,7 @@ function interpret(
       code: 'GONG-E392',
       what: `--model names a workload on ${choice.objects}, but ${name} has transactions on ${objects}`,
       why: 'list-append appends to lists, and rw-register writes registers',
-      fix: 'leave --model out: the steps show which of the two a history has',
+      fix: 'omit --model; Gong infers lists or registers from the transaction steps',
     });
   }
   const hasRealTime = history.lacksRealTime !== true;
@@ -132,7 +129,7 @@ function notApplicable(flag: string, name: string): UserError {
     kind: 'usage',
     code: 'GONG-E392',
     what: `${flag} does not apply to ${name}, whose transactions are checked for isolation`,
-    why: 'that flag is for histories that a model checks for linearizability',
-    fix: `leave ${flag} out`,
+    why: 'the flag applies only to linearizability checks',
+    fix: `omit ${flag}`,
   });
 }

@@ -8,34 +8,37 @@ import type { Violation } from '../live-judge.ts';
 import { type IsolationBudget, judgeRun } from './judge.ts';
 import { type Found, type IsolationTask, partialVerdict } from './verdict.ts';
 
-/** After a look at the growing history, the judge rests so many times as long as the look took. */
+/** The pause between live checks, as a multiple of the duration of the last check. */
 const REST_FACTOR = 3;
 const REST_NS_MIN = 2 * SECOND;
-/** The time for one look, plus so many times the time for reading: both grow with the history. */
+/**
+ * A live check's budget is a constant plus this multiple of the read time, which grows with the
+ * history.
+ */
 const LOOK_READ_FACTOR = 3;
 const LOOK_BUDGET_NS = SECOND;
 
 export interface IsolationJudgeOptions {
-  /** Also looks for violations while the history grows. */
+  /** Whether to also check for violations while the history grows. */
   readonly isWatching: boolean;
   readonly memoryBytesMax: number;
-  /** Nanoseconds since the run began. */
+  /** Returns the nanoseconds since the run began. */
   readonly now: () => number;
-  /** Writes a line into the log of the run. */
+  /** Writes a line to the run's log. */
   readonly note: (text: string) => void;
 }
 
 /**
- * The judge of a run with transactions. They connect all keys, so the history is judged as a whole.
- * An anomaly in a history that still grows is final: transactions under way count as crashed, and
- * whatever becomes of them only adds to what is known.
+ * Checks a run with transactions. Transactions span keys, so the history is checked as a whole. An
+ * anomaly in a growing history is final: pending transactions count as indeterminate, and their
+ * outcomes can only add information.
  */
 export class IsolationJudge implements AsyncDisposable {
   readonly #task: IsolationTask;
   readonly #violated = new AbortController();
   readonly #ended = new AbortController();
   readonly #watching: Promise<void> | undefined;
-  /** The result of the look that found `violation`. */
+  /** The result of the live check that found `violation`. */
   #seen: Found | undefined;
   violation: Violation | undefined;
   readonly violated: AbortSignal = this.#violated.signal;
@@ -45,16 +48,19 @@ export class IsolationJudge implements AsyncDisposable {
     if (!options.isWatching) return;
     this.#watching = this.#watch(options).catch((error: unknown) => {
       if (this.#ended.signal.aborted) return;
-      options.note(`transactions are judged only at the end of the run: ${String(error)}`);
+      options.note(`live checking failed, so transactions are checked only at the end of the run: ${String(error)}`);
     });
   }
 
-  /** The verdict on the complete file. A violation that was seen counts even if the budget ends. */
+  /**
+   * Returns the verdict on the complete file. A violation found live counts even if the budget runs
+   * out.
+   */
   async verdict(budget: IsolationBudget): Promise<JudgeVerdict> {
     await this[Symbol.asyncDispose]();
     const verdict = await judgeRun(this.#task, budget);
     if (this.#seen === undefined || verdict.valid === false) return verdict;
-    assert(verdict.valid === 'unknown', `a violation is gone: ${this.violation?.sentence}`);
+    assert(verdict.valid === 'unknown', `the final check missed a violation that live checking found: ${this.violation?.sentence}`);
     const why = verdict.unknown[0]?.reason;
     const reason = why === 'memory' || why === 'interrupted' ? why : 'time';
     return partialVerdict(this.#task, this.#seen, { elapsedNs: verdict.elapsedNs, reason });

@@ -1,4 +1,4 @@
-// The program of the thread that judges the transactions of a run.
+// The worker thread that checks the transactions of a run.
 import { historyEvents } from '../../histories/events.ts';
 import { HistoryInput } from '../../histories/input.ts';
 import { readTransactions } from '../../histories/transactions.ts';
@@ -13,7 +13,7 @@ import { isolationVerdict, partialVerdict } from './verdict.ts';
 
 type Question = IsolationThread['question'];
 
-/** The checker needs about so many bytes of memory for each byte of a run's history. */
+/** The approximate memory that the checker needs per byte of history file. */
 const MEMORY_PER_BYTE = { lists: 2, registers: 4 };
 
 const host = new Host<IsolationThread>();
@@ -34,7 +34,10 @@ async function judgeBalances(task: Question): Promise<JudgeVerdict> {
   return isolationVerdict(task, check.finish(task.isolation), { elapsedNs: now() - begin });
 }
 
-/** Judges as much of the history as fits into memory: an anomaly in its beginning is one of the whole. */
+/**
+ * Checks the longest prefix that fits in memory. An anomaly in a prefix is an anomaly of the
+ * history.
+ */
 async function judgeDependencies(task: Question): Promise<JudgeVerdict> {
   const begin = now();
   const perByte = MEMORY_PER_BYTE[task.model === 'list-append' ? 'lists' : 'registers'];

@@ -10,8 +10,7 @@ import type { HistoryRequest } from '../analysis.ts';
 import { inTurns } from './decide.ts';
 
 /**
- * For a history in which a read returned a value that no transaction wrote: names the flag that
- * would account for such values.
+ * Suggests a flag that would explain reads of values that no transaction wrote.
  *
  * @throws UserError GONG-E391 if a transaction without recorded steps may have written the value
  */
@@ -36,7 +35,7 @@ export async function hintsOnUnwritten(
   const unwritten = await inTurns(unwrittenValues(history, twinOf, isOver), allowance);
   if (unwritten.length === 0) return [];
   if (reading?.values !== 'text' && unwritten.every(({ hasTwin }) => hasTwin)) {
-    return ['the unwritten values equal written ones if 7 and "7" are one value: --values text'];
+    return ['the unwritten values match written values if 7 and "7" are equal: --values text'];
   }
   if (reading?.firstStates !== undefined || !unwritten.every(({ isLeading }) => isLeading))
     return [];
@@ -46,11 +45,11 @@ export async function hintsOnUnwritten(
   const state =
     history.hasRegisters === true && isOneNumber ? history.nameOfValue(value) : 'unknown';
   return [
-    `keys count as empty at first; if the unwritten values are initial values: --initial ${state}`,
+    `keys are assumed to start empty; if the unwritten values are initial values: --initial ${state}`,
   ];
 }
 
-/** A number as text, or the text of a number as that number. */
+/** Converts a number or boolean to its string form, and such a string back. */
 function otherSpelling(value: Json): Json {
   if (typeof value !== 'string') return plainTexts(value);
   if (value === 'true' || value === 'false') return value === 'true';

@@ -8,9 +8,8 @@ import type { IsolationInterpretation } from '../../../results/interpretation.ts
 import type { RunIsolation } from '../../../results/run-isolation.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 
-/** Which history is judged, and how. */
+/** The history to check for isolation, with the level and the method. */
 export interface IsolationTask extends Pick<RunIsolation, 'isolation' | 'by'> {
-  /** Path of the `history.jsonl`. */
   readonly path: string;
   readonly model: string;
 }
@@ -25,18 +24,18 @@ export function taskOf(
 
 export type Counts = Pick<IsolationResult, 'completed' | 'crashed' | 'failed'>;
 
-/** Anomalies, and how many transactions were searched for them. */
+/** The anomalies found, with the counts of the transactions that were checked. */
 export interface Found extends Counts {
   readonly anomalies: readonly Omit<ReportedAnomaly, 'isAllowed'>[];
 }
 
 const CUT_SHORT = {
-  time: 'the time of --budget ended before all transactions were judged',
-  memory: 'the memory of --budget does not hold all transactions',
-  interrupted: 'the judge was interrupted: gong check judges the run again',
+  time: 'the time limit of --budget expired before all transactions were checked',
+  memory: 'the transactions do not fit in the memory limit of --budget',
+  interrupted: 'the check was interrupted; run gong check on the run directory to repeat it',
 };
 
-/** What anomalies say by themselves: they refute levels, and prove none. */
+/** Builds a result from anomalies alone, which can refute isolation levels but prove none. */
 export function refutedBy(found: Found, isolation: IsolationLevel): IsolationResult {
   const levels = Object.fromEntries(
     ISOLATION_LEVELS.map((level) => [
@@ -54,7 +53,7 @@ function forbids(level: IsolationLevel, { breaks }: Pick<ReportedAnomaly, 'break
 
 type Reading = Pick<JudgeVerdict, 'elapsedNs'> & Partial<Pick<JudgeVerdict, 'readNs' | 'torn'>>;
 
-/** The verdict when not all of the history was judged: a violation, or `unknown`. */
+/** Returns the verdict on a partially checked history: invalid or `unknown`. */
 export function partialVerdict(
   task: IsolationTask,
   found: Found,
@@ -65,7 +64,10 @@ export function partialVerdict(
   return { ...verdict, unknown: verdict.unknown.map((its) => ({ ...its, reason })) };
 }
 
-/** The verdict of a run. Transactions count as operations, and the whole history as one key. */
+/**
+ * Converts a result to a run's verdict. Transactions count as operations, and the history as one
+ * key.
+ */
 export function isolationVerdict(
   { model, by }: IsolationTask,
   result: IsolationResult,

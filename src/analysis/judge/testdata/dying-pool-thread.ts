@@ -1,4 +1,4 @@
-// A thread that takes a key and dies.
+// A pool worker that takes a key and exits.
 import { Host } from '../../../lib/threads/host.ts';
 import type { PoolThread } from '../pool-messages.ts';
 import { take } from '../work-queue.ts';

@@ -1,4 +1,4 @@
-// A judge's thread that fails when it is asked for the verdict.
+// A live checking thread that throws when the verdict is requested.
 import { Host } from '../../../lib/threads/host.ts';
 import type { LiveThread } from '../live-messages.ts';
 

@@ -1,4 +1,4 @@
-// A judge's thread that finds a violation, reports it, and fails when it is asked for the verdict.
+// A live checking thread that reports a violation and then throws when the verdict is requested.
 import { readFileSync } from 'node:fs';
 import { Host } from '../../../lib/threads/host.ts';
 import { monotonicNs as now } from '../allowance.ts';

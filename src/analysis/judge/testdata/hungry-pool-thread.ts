@@ -1,4 +1,4 @@
-// A thread that takes a key and holds more and more, until its heap is full.
+// A pool worker that takes a key and allocates until its heap is exhausted.
 import { Host } from '../../../lib/threads/host.ts';
 import type { PoolThread } from '../pool-messages.ts';
 import { take } from '../work-queue.ts';

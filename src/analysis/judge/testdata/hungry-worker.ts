@@ -1,4 +1,4 @@
-// A judge's thread that holds more and more, until its heap is full.
+// A live checking thread that allocates until its heap is exhausted.
 import { Host } from '../../../lib/threads/host.ts';
 import type { LiveThread } from '../live-messages.ts';
 

@@ -1,4 +1,4 @@
-// A thread in which every key makes something throw.
+// A pool worker that takes every key and reports no result, as if each had thrown.
 import { Host } from '../../../lib/threads/host.ts';
 import type { PoolThread } from '../pool-messages.ts';
 import { take } from '../work-queue.ts';

@@ -1,4 +1,4 @@
-// A thread that takes a key and never comes back.
+// A pool worker that takes a key and hangs.
 import { Host } from '../../../lib/threads/host.ts';
 import type { PoolThread } from '../pool-messages.ts';
 import { take } from '../work-queue.ts';

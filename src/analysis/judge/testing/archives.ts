@@ -2,10 +2,10 @@ import { buffer } from 'node:stream/consumers';
 import { crc32, deflateRawSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 
-/** The content of files, by name. */
+/** File contents by path. */
 export type Packed = Readonly<Record<string, string | Uint8Array>>;
 
-/** Makes a zip archive. @param flags - for each file; 1 marks it as encrypted */
+/** Builds a zip archive. `flags` are the general-purpose bits of each entry; 1 means encrypted. */
 export function zipOf(files: Packed, flags = 0): Buffer {
   const parts: Buffer[] = [];
   const directory: Buffer[] = [];
@@ -14,7 +14,7 @@ export function zipOf(files: Packed, flags = 0): Buffer {
     const bytes = Buffer.from(content);
     const packed = deflateRawSync(bytes);
     const path = Buffer.from(name);
-    // Version, flags, method, time, date, checksum, sizes and length of the name. Both headers contain these.
+    // The local and central headers share version, flags, method, time, CRC, sizes and name length.
     const about = Buffer.alloc(26);
     about.writeUInt16LE(20, 0);
     about.writeUInt16LE(flags | 0x800, 2);
@@ -39,7 +39,7 @@ export function zipOf(files: Packed, flags = 0): Buffer {
   return Buffer.concat([...parts, listed, Buffer.from('PK\u0005\u0006'), end]);
 }
 
-/** Makes a tar archive. @param links - the target of each link, by name */
+/** Builds a tar archive. `links` maps the path of each symbolic link to its target. */
 export async function tarOf(
   files: Packed,
   links: Readonly<Record<string, string>> = {},

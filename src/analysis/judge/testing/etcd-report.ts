@@ -2,14 +2,14 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Json } from '../../../../checker/index.ts';
 
-/** The largest int64. It is a text, because a number in JavaScript cannot hold it. */
+/** The largest int64, as a string because a JavaScript number cannot represent it. */
 export const NEVER = '9223372036854775807';
 
 export type Members = { readonly [name: string]: Json };
 /** One operation as JSON text. */
 export type Operation = string;
 
-/** @param end - a text of digits when a number cannot hold it */
+/** Formats an operation. A time may be a string of digits if it exceeds the range of a number. */
 function written(client: number, [start, end]: readonly [Json, Json], parts: Members): Operation {
   const { Input = null, Output = null, ...more } = parts;
   const operation = { ClientId: client, Input, Call: start, Output, Return: end, ...more };
@@ -17,7 +17,7 @@ function written(client: number, [start, end]: readonly [Json, Json], parts: Mem
   return `${text.replaceAll(/"(Call|Return)": "(\d+)"/g, '"$1": $2')}\n`;
 }
 
-/** An operation in the format of etcd 3.7, which also writes members that are not set, except in values. */
+/** Formats an operation as etcd 3.7 does, including unset members outside of values. */
 export function operation(
   client: number,
   times: readonly [Json, Json],
@@ -41,7 +41,7 @@ export function operation(
   });
 }
 
-/** An operation in the format of etcd's first robustness tests (etcd 3.5). Times count from 1970. */
+/** Formats an operation as etcd 3.5's first robustness tests did, with Unix timestamps. */
 export function oldestOperation(
   client: number,
   times: readonly [Json, Json],
@@ -96,13 +96,13 @@ export function found(Revision: number, KVs: readonly Json[], Count: number = KV
   return { Revision, Range: { KVs, Count } };
 }
 
-/** The output of a transaction. */
+/** Returns the output of a successful transaction. */
 export function done(Revision: number, ...results: readonly Members[]): Members {
   const Results = results.map((each) => ({ KVs: null, Count: 0, Deleted: 0, ...each }));
   return { Revision, Txn: { Failure: false, Results } };
 }
 
-/** Writes a report with the operations of these clients. @returns its directory */
+/** Writes a report with one operation list per client, and returns its directory. */
 export function writeReport(root: string, clients: readonly (readonly Operation[])[]): string {
   for (const [i, operations] of clients.entries()) {
     const folder = path.join(root, `client-${i + 1}`);

@@ -10,7 +10,7 @@ import { generateHistory, type GenerateOptions } from '../../../../checker/testi
 import { assert, defined } from '../../../lib/assert.ts';
 import { partsOf, type Part } from '../part.ts';
 
-/** A history with several keys, divided by key. */
+/** A multi-key history, partitioned by key. */
 export interface KeyedHistory {
   readonly model: Model;
   readonly parts: readonly Part[];
@@ -19,8 +19,8 @@ export interface KeyedHistory {
 
 export function keyedHistory(options: GenerateOptions): KeyedHistory {
   const paired = pair(generateHistory(options));
-  assert(paired.ok, 'what is generated is a history');
+  assert(paired.ok, 'the generated events form a history');
   const grouped = groupByKey(columnsOf(paired.history.operations));
-  const model = defined(MODELS.get(options.model), 'there is such a model');
+  const model = defined(MODELS.get(options.model), 'the model exists');
   return { model, parts: partsOf(grouped), grouped };
 }

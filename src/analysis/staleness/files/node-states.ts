@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readClusterLog } from '../../../results/cluster-log.ts';
 
-/** What a node said of itself. */
+/** The role and term that a node reported. */
 export interface NodeState {
   readonly role: string | null;
   readonly term: number | null;
@@ -9,11 +9,11 @@ export interface NodeState {
 
 const UNKNOWN: NodeState = { role: null, term: null };
 
-/** What each node of a run had last said of itself at any time. */
+/** Looks up the most recently reported state of each node at any time in a run. */
 export class NodeStates {
   readonly #byNode = new Map<string, { readonly times: number[]; readonly states: NodeState[] }>();
 
-  /** @param path - of a `cluster.jsonl`. What is damaged ends it; where there is none nothing is known. */
+  /** Reads a `cluster.jsonl` up to its first damaged line. A missing file yields no states. */
   static async read(path: string): Promise<NodeStates> {
     const states = new NodeStates();
     if (!existsSync(path)) return states;
@@ -22,7 +22,7 @@ export class NodeStates {
         if (event.type === 'status') states.#add(event.node, event.time, event);
       }
     } catch {
-      // Whoever reads the whole run tells that its log is damaged.
+      // The run's reports show that the log is damaged.
     }
     return states;
   }

@@ -21,35 +21,34 @@ import { nodeOf, staleRows } from '../rows.ts';
 import type { NodeStates } from './node-states.ts';
 
 export interface StalenessContext {
-  /** How reads were asked for; null: the history does not say. */
+  /** The read mode of the run; null if the history does not record it. */
   readonly readMode: string | null;
-  /** Absent where no nodes were observed. */
+  /** Absent if the nodes were not monitored. */
   readonly nodes?: NodeStates | undefined;
   readonly firstStates?: FirstStates | undefined;
 }
 
 /**
- * How often the checker may read its clock, for all registers that are left to it: some seconds at most.
- * It is no real clock, so that the same history has the same figures on every machine.
+ * The checker's budget for all registers, in readings of a logical clock (a few seconds at most). A
+ * logical clock makes the results identical on every machine.
  */
 const SEARCH_TICKS = 1_000;
 const SEARCH_BYTES = 512 * 1024 ** 2;
 
 /**
- * The model by which the staleness of a history is measured: a register of one value, or more of them by key.
- *
- * @returns undefined where objects are no registers
+ * Returns the register model for measuring staleness, or undefined if the objects are not
+ * registers.
  */
 export function registerModelOf(model: Model): Model | undefined {
-  // It has the operations of a register, and lets old reads pass, which are to be found here.
+  // `lagging-register` accepts the stale reads that are to be measured, so use its strict version.
   if (model.name === 'lagging-register') return MODELS.get('cas-register');
   return model.overwrite === undefined ? undefined : model;
 }
 
 /**
- * Measures a history, and tells of each stale read where it was answered.
+ * Measures the staleness of a history and annotates each stale read with its node and faults.
  *
- * @param model - by `registerModelOf`; its operations are well formed
+ * @param model - from `findRegisterModel`; all operations must be well formed for it
  */
 export function reportStaleness(
   history: ReadHistory,
@@ -132,7 +131,7 @@ function checkerFor(model: Model, states: FirstStates | undefined): Linearizabil
     const decision = decideKey(table, model, budget);
     for (;;) {
       const step = decision.next();
-      // Why it is none would take as long again.
+      // Computing the counterexample would take as long again, and is not needed.
       if (step.value === 'refuted') return false;
       if (step.done === true) return step.value.valid === 'unknown' ? undefined : step.value.valid;
     }

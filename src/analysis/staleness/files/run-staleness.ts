@@ -6,17 +6,17 @@ import type { StalenessReport } from '../report.ts';
 import { NodeStates } from './node-states.ts';
 import { registerModelOf, reportStaleness } from './report-staleness.ts';
 
-/** Whether the objects of a run are registers, so that a read can be compared with what was written. */
+/** Whether a run's objects are registers, so that the staleness of its reads can be measured. */
 export function isMeasurable({ model }: Pick<Manifest, 'model'>): boolean {
   const known = MODELS.get(model);
   return known !== undefined && registerModelOf(known) !== undefined;
 }
 
 /**
- * How stale the reads of a run were; the same for the same directory.
+ * Measures the staleness of a run's reads, deterministically. Undefined if its objects are not
+ * registers.
  *
- * @returns undefined when its objects are no registers
- * @throws UserError when its history cannot be read
+ * @throws UserError if the history cannot be read
  */
 export async function stalenessOfRun(
   paths: Pick<RunPaths, 'history' | 'cluster'>,

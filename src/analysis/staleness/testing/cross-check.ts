@@ -118,7 +118,7 @@ function compareGuarantee(
   }
   if (tested === 0) return 'untested';
   if (undecided === null) {
-    assert(unordered.length === 0, `${name} is not kept without a version order`);
+    assert(unordered.length === 0, `${name} is not reported as satisfied without a version order`);
     return 'kept';
   }
   const isAllowed =

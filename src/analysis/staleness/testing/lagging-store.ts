@@ -3,21 +3,21 @@ import { mulberry32 } from '../../../../checker/testing/generate.ts';
 
 export interface LaggingStoreOptions {
   readonly seed: number;
-  /** No request takes longer, nanoseconds. */
+  /** The maximum duration of a request. */
   readonly requestNs: number;
-  /** How far the slowest replica is behind, nanoseconds; 0: all reads are fresh. */
+  /** The lag of the slowest replica; with 0, all reads are fresh. */
   readonly lagNs: number;
   readonly writers: number;
   readonly readers: number;
   readonly durationNs: number;
 }
 
-/** A history, and what only the store knows. */
+/** A simulated history with the store's ground truth. */
 export interface LaggingStoreRun {
   readonly operations: readonly Operation[];
-  /** When each value was overwritten; absent for the last one. */
+  /** The time at which each value was overwritten; absent for the last value. */
   readonly overwrittenAt: ReadonlyMap<number | null, number>;
-  /** Values in the order in which they were written. */
+  /** The values in write order. */
   readonly log: readonly (number | null)[];
 }
 
@@ -31,8 +31,8 @@ interface Request {
 }
 
 /**
- * Clients that ask a register without a pause, simulated. Writes take effect at a random instant while they are under
- * way. Each read is answered by a replica that shows what the register held a while ago.
+ * Simulates closed-loop clients of a replicated register. Each write takes effect at a random
+ * instant during its request, and each read is served by a lagging replica.
  */
 export function runLaggingStore(options: LaggingStoreOptions): LaggingStoreRun {
   const { seed, requestNs, lagNs, writers, readers, durationNs } = options;

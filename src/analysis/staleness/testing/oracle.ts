@@ -1,5 +1,5 @@
-// Brute force from the definitions, for one key of a small history. It imports nothing of the
-// implementation and uses none of its shortcuts.
+// A brute-force oracle, written from the definitions, for one key of a small history. It shares no
+// code with the implementation.
 import type { Json } from '../../../../checker/index.ts';
 import type { Guarantee } from '../guarantees.ts';
 import { appended, type Call } from './random-history.ts';
@@ -10,7 +10,7 @@ export interface OracleRegister {
   readonly initialValues: readonly Json[];
 }
 
-/** @param initial - undefined if it is unknown */
+/** @param initial - undefined if the initial value is unknown */
 export function oracleRegister(all: readonly Call[], initial: Json | undefined): OracleRegister {
   const calls = all.filter(
     ({ f, outcome }) => outcome !== 'fail' && (f !== 'read' || outcome === 'ok'),
@@ -92,7 +92,9 @@ export function smallestDelta(register: OracleRegister, times: readonly number[]
   return [...new Set(gaps)].sort((a, b) => a - b).find(isEnough) ?? Infinity;
 }
 
-/** An explanation of a history: which version each call wrote and found. The initial one is 0. */
+/**
+ * An explanation of a history: the version that each call wrote and observed. Version 0 is initial.
+ */
 interface Execution {
   readonly wrote: ReadonlyMap<Call, number>;
   readonly found: ReadonlyMap<Call, number>;
@@ -108,7 +110,7 @@ const DEFINITIONS: Readonly<Record<Guarantee, (a: Call, b: Call, run: Execution)
   writesFollowReads: (a, b, run) => isAppliedBefore(run.found.get(a), run.wrote.get(b), run),
 };
 
-/** `older` comes first, and no compare-and-set after `newer` finds it again. */
+/** Whether `older` precedes `newer` and no compare-and-set after `newer` observes `older` again. */
 function isAppliedBefore(
   older: number | undefined,
   newer: number | undefined,

@@ -1,7 +1,7 @@
 import type { Json } from '../../../../checker/index.ts';
 import { mulberry32 } from '../../../../checker/testing/generate.ts';
 
-/** One operation, in a form that shares nothing with the code under test. */
+/** One operation, in a representation that is independent of the code under test. */
 export interface Call {
   readonly key: string;
   /** Processes with the same session belong to one client, whose operations may overlap. */
@@ -14,10 +14,10 @@ export interface Call {
   readonly expected: Json;
   /** The value that was written or appended, or that a read returned. */
   value: Json;
-  /** Positions in the order of events. */
+  /** The positions of the invocation and the completion in the event order. */
   readonly invoke: number;
   complete: number;
-  /** In a table: the times of its start and its end, which order the calls of one session. */
+  /** For table formats: the start and end times, which order the calls of one session. */
   interval?: readonly [number, number];
 }
 
@@ -111,7 +111,7 @@ class Store {
       open.delete(process);
       call.complete = position++;
       if (random() < 0.1) {
-        // It may still take effect later. The client continues as another process.
+        // The call may still take effect later. The client continues as a new process.
         call.outcome = 'info';
         processes[processes.indexOf(process)] = process + 4;
       } else if (unapplied.delete(call)) {
@@ -155,7 +155,7 @@ class Store {
     return this.#pick(log.slice(this.#random() < staleShare ? -3 : -1));
   }
 
-  /** A value that may have been written, may be written later, or may never be. */
+  /** Returns a value that may be already written, written later, or never written. */
   #anyValue(): Json {
     return `v${Math.max(0, this.#written + this.#pick([-1, 0, 0, 0, 1]))}`;
   }
@@ -165,7 +165,6 @@ class Store {
   }
 }
 
-/** The value of a key after an append. */
 export function appended(value: Json, suffix: Json): string {
   return [value, suffix].filter((part) => typeof part === 'string').join('');
 }
