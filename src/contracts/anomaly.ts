@@ -1,6 +1,6 @@
 /**
- * The kinds of violation that an excuse can name, and by which findings are grouped. The most serious
- * kind comes first.
+ * The kinds of violation, most serious first. Excuses refer to them and findings are grouped by
+ * them.
  */
 export const ANOMALY_KINDS = [
   /** A read returned a value that no operation wrote. */
@@ -36,13 +36,16 @@ export const ANOMALY_KINDS = [
 
 export type AnomalyKind = (typeof ANOMALY_KINDS)[number];
 
-/** Anomalies that the documentation of a store admits, although the store promises more otherwise. */
+/** Anomalies that a store's documentation admits as exceptions to its consistency promise. */
 export interface Weakness {
   readonly allows: readonly AnomalyKind[];
   /** The reason, as a clause: `a standby may show commits in another order than the primary`. */
   readonly note: string;
   /** The weakness applies only to runs with a fault of one of these kinds, such as `kill`. */
   readonly faults?: readonly string[] | undefined;
-  /** True if the anomaly needs a replaced leader that still runs. It then cannot follow a kill of the leader. */
+  /**
+   * True if the anomaly requires a deposed leader that is still running, which a leader kill rules
+   * out.
+   */
   readonly needsOldLeader?: boolean | undefined;
 }

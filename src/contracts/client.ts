@@ -1,36 +1,39 @@
 import type { Json } from '../../checker/index.ts';
 
-/** What a workload asks of the store. */
+/** An operation that a workload requests from the store. */
 export interface Invocation {
   readonly f: string;
   readonly key?: string;
   readonly value: Json;
 }
 
-/** Who answered, where the target tells. */
+/** The node that served an operation and its state, if the target reports them. */
 export interface Served {
   readonly servedBy?: string;
   readonly term?: number;
   readonly appliedIndex?: number;
 }
 
-/** How an operation ended. Ambiguity is data: see DESIGN 4. */
+/** The outcome of an operation. An ambiguous outcome is a regular result, not an exception. */
 export type Completion =
   | ({ readonly type: 'ok'; readonly value: Json; readonly applied?: boolean } & Served)
-  /** Certainly did not happen: refused before a byte was sent, or an answer that says so. */
+  /** The operation certainly did not happen: it was never sent, or the response says so. */
   | ({ readonly type: 'fail'; readonly error: string } & Served)
-  /** May have happened, may happen later: time-out, reset, empty answer, 5xx without more. */
+  /**
+   * The operation may have happened or may happen later: a timeout, reset, empty response or bare
+   * 5xx.
+   */
   | ({ readonly type: 'info'; readonly error: string } & Served);
 
 /**
- * One logical client on one connection to one node; one operation at a time. It never retries.
- * After a completion of type `info` its owner disposes it and opens another under a new process id.
+ * A logical client with one connection to one node. It runs one operation at a time and never
+ * retries. After an `info` completion, its owner replaces it with a client under a new process id.
  */
 export interface Client extends AsyncDisposable {
   /**
-   * Never rejects for what the store or the network did.
+   * Performs an operation. Never rejects because of the store or the network.
    *
-   * @param deadlineNs - how long this operation may take, in nanoseconds from now
+   * @param deadlineNs - the time limit of the operation, in nanoseconds from now
    */
   invoke(invocation: Invocation, deadlineNs: number): Promise<Completion>;
 }

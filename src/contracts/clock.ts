@@ -1,7 +1,7 @@
-/** Time as the harness sees it: real, or simulated. */
+/** The harness's source of time, either real or simulated. */
 export interface Clock {
-  /** Nanoseconds since the run began, monotonic. */
+  /** Returns the monotonic time in nanoseconds since the run began. */
   now(): number;
-  /** Resolves after `ns`; at once (it never rejects) when `signal` is or becomes aborted. */
+  /** Resolves after `ns`, or as soon as `signal` aborts. Never rejects. */
   sleep(ns: number, signal?: AbortSignal): Promise<void>;
 }

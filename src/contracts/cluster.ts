@@ -2,106 +2,101 @@ import type { Json } from '../../checker/index.ts';
 import type { ClockControl, ResourceControl, RestartControl, VersionControl } from './machine.ts';
 import type { Link, NodeId } from './names.ts';
 
-/** Killing, stopping and starting a node's process. */
+/** Kills, stops, pauses and starts the processes of nodes. */
 export interface ProcessControl {
-  /** The operating system's id of the node's process; undefined while it is down. */
+  /** Returns the process id of a node, or undefined while the node is down. */
   pid(node: NodeId): number | undefined;
-  /** SIGKILL; resolves when the process is gone. */
+  /** Sends SIGKILL and resolves when the process has exited. */
   kill(node: NodeId): Promise<void>;
   /**
-   * Asks the node to end in good order (SIGTERM), and SIGKILLs it when it runs on for `graceNs`. Resolves
-   * when the process is gone. Absent where nobody can ask.
-   *
-   * @returns whether it ended by itself
+   * Sends SIGTERM, then SIGKILL after `graceNs`. Resolves after the exit, with true if SIGTERM
+   * sufficed. Absent if the cluster cannot stop nodes gracefully.
    */
   stop?(node: NodeId, graceNs: number): Promise<boolean>;
-  /** Starts a node that is down, with the same data and ports; resolves when its process runs. */
+  /** Starts a stopped node with the same data and ports. Resolves when its process is running. */
   start(node: NodeId): Promise<void>;
   /**
-   * SIGSTOP; resolves when the process is seen to be stopped. Rejects when the node is down. Not
-   * counted: one `resume` ends any number of them, and so does `kill`.
+   * Sends SIGSTOP and resolves when the process is stopped. Rejects if the node is down. Pauses do
+   * not nest: one `resume` or `kill` ends them all.
    */
   pause(node: NodeId): Promise<void>;
-  /** SIGCONT; resolves when it is seen not to be stopped. Does nothing to a node that runs or is down. */
+  /** Sends SIGCONT and resolves when the process runs. Does nothing unless the node is paused. */
   resume(node: NodeId): Promise<void>;
 }
 
 /**
- * How long each chunk of bytes waits on its way: `delayNs` ± up to `jitterNs`, drawn anew for each,
- * order kept. `jitterNs` is at most `delayNs`.
+ * The delay of each chunk on a link: `delayNs` plus or minus a random amount up to `jitterNs`,
+ * which is at most `delayNs`. Chunks are not reordered.
  */
 export interface LinkDelay {
   readonly delayNs: number;
   readonly jitterNs: number;
 }
 
-/** What a link has done since the cluster came up; every figure only grows. */
+/** The cumulative traffic counters of a link since the cluster started. */
 export interface LinkTraffic {
   readonly forwardedBytes: number;
-  /** Bytes that a cut made wait, delivered later or not. */
+  /** The bytes that a cut held back, whether or not they were delivered later. */
   readonly heldBytes: number;
-  /** Of the forwarded ones those that a slow link let through after their delay, and not before. */
+  /** The forwarded bytes that a slow link delayed for the full time. */
   readonly delayedBytes: number;
-  /** Connections accepted from the node that dials. */
+  /** The number of connections accepted from the dialing node. */
   readonly connections: number;
-  /** Connections that `reset` ended. */
+  /** The number of connections that `reset` ended. */
   readonly resets: number;
-  /** Packets that `lose` dropped; absent where the cluster cannot. */
+  /** The number of packets that `lose` dropped. Absent if the cluster cannot drop packets. */
   readonly lostPackets?: number;
-  /** Bytes that `throttle` made wait for their turn; absent where the cluster cannot. */
+  /** The bytes that `throttle` queued. Absent if the cluster cannot throttle. */
   readonly throttledBytes?: number;
 }
 
-/** What may be done to the links between nodes (not to those between clients and nodes). */
+/** Injects faults into the links between nodes. Client connections are not affected. */
 export interface LinkControl {
   /**
-   * Cuts the links until disposal. While cut nothing crosses: no bytes, no FIN, no RST, no new
-   * connection; what was under way is held, and at the heal it is delivered or the connection is
-   * reset. Cuts may overlap: a link is open when no cut holds it. Resolves when the cut is in force.
+   * Cuts the links until disposal, and resolves when the cut is active. Nothing crosses a cut: no
+   * data, FIN, RST or new connection. Data in flight is held; on healing it is delivered or its
+   * connection is reset. Cuts may overlap, and a link reopens when all its cuts have healed.
    */
   cut(links: readonly Link[]): Promise<AsyncDisposable>;
   /**
-   * Delays what crosses the links, both ways of their connections, FIN and RST too, until disposal.
-   * The time counts from the arrival at the link; what still waits at the disposal goes on at once, in
-   * order. May overlap: the longest delay counts, and a cut holds what has waited long enough.
+   * Delays all traffic on the links in both directions, including FIN and RST, until disposal,
+   * which delivers the queued data immediately and in order. The delay counts from arrival at the
+   * link. If delays overlap, the longest applies; a cut still holds data whose delay has passed.
    */
   slow(links: readonly Link[], delay: LinkDelay): Promise<AsyncDisposable>;
   /**
-   * Ends (RST to both sides, whatever is under way is lost) every connection of the links, now; new
-   * ones may be made at once. Those of a link that is cut are ended at its heal, so that nothing
-   * crosses the cut.
-   *
-   * @returns how many were ended now
+   * Resets every connection on the links (RST to both sides; data in flight is lost) and returns
+   * how many were reset now. New connections are accepted immediately. Connections on a cut link
+   * are reset when it heals, so that nothing crosses the cut.
    */
   reset(links: readonly Link[]): Promise<number>;
-  /** `reset`, now and every `everyNs` again until disposal. */
+  /** Calls `reset` now and then every `everyNs` until disposal. */
   resetEvery(links: readonly Link[], everyNs: number): Promise<AsyncDisposable>;
   /**
-   * Loses packets of the links, both ways of their connections, each with this probability, until
-   * disposal. No byte is missing in the end: whoever sent them sends them again, and that takes time. May
-   * overlap: each of them loses its share. Absent where the cluster has no packets in its hands.
+   * Drops packets on the links in both directions until disposal. TCP retransmits them, so data is
+   * delayed but not lost. Overlapping faults drop independently. Absent if the cluster has no
+   * packet-level control.
    *
-   * @param probability - above 0, below 1
+   * @param probability - the loss probability per packet, strictly between 0 and 1
    */
   lose?(links: readonly Link[], probability: number): Promise<AsyncDisposable>;
   /**
-   * Lets each of the links carry so many bytes a second at most, in either direction of its connections,
-   * until disposal; short bursts may pass. What is too much waits, in order, and nothing is lost. May
-   * overlap: the narrowest counts. Absent where the cluster cannot.
+   * Limits the bandwidth of each link in each direction until disposal; short bursts may pass.
+   * Excess data is queued in order. If limits overlap, the lowest applies. Absent if unsupported.
    *
-   * @param bytesPerSecond - a whole number above 0
+   * @param bytesPerSecond - a positive integer
    */
   throttle?(links: readonly Link[], bytesPerSecond: number): Promise<AsyncDisposable>;
-  /** Heals every cut, delay, repeated reset, loss and throttle, whoever made it. */
+  /** Heals every cut, delay, repeated reset, packet loss and throttle. */
   healAll(): Promise<void>;
   traffic(link: Link): Promise<LinkTraffic>;
 }
 
-/** What one call of a user's own fault script said. */
+/** The result of one invocation of a user's fault script. */
 export interface HookCall {
-  /** `start 4711` or `heal`. */
+  /** The script's arguments: `start 4711` or `heal`. */
   readonly words: readonly string[];
-  /** Undefined when a signal ended it, as at its time limit. */
+  /** The exit code; undefined if a signal ended the script, as on a timeout. */
   readonly code: number | undefined;
   /** Standard output and error, at most 64 KiB. */
   readonly output: string;
@@ -109,111 +104,107 @@ export interface HookCall {
   readonly endedNs: number;
 }
 
-/** A fault by script that is in force; disposal calls `heal`, and rejects when that fails. */
+/** An active script fault. Disposal runs the script's `heal`, and rejects if that fails. */
 export interface HookedFault extends AsyncDisposable {
-  /** `start`, and after the disposal `heal`. */
+  /** The `start` call and, after disposal, the `heal` call. */
   readonly calls: readonly HookCall[];
 }
 
-/** Faults by the user's own script: `SCRIPT start SEED`, later `SCRIPT heal`. */
+/** Injects faults with a user's script, by running `SCRIPT start SEED` and later `SCRIPT heal`. */
 export interface HookControl {
   /**
-   * Resolves when `start` has ended with 0. Disposal calls `heal`.
+   * Runs the executable `script` with `start`, and resolves when it exits with 0.
    *
-   * @param script - path of an executable file
-   * @throws UserError (`infrastructure`) when it cannot be run, fails, or takes too long; `heal` was called then
+   * @throws UserError (`infrastructure`) if it cannot run, fails or times out; `heal` has then been
+   *   run
    */
   start(script: string, seed: string): Promise<HookedFault>;
-  /**
-   * Calls `heal` of every script of the run, whether it was started or not.
-   *
-   * @throws UserError (`infrastructure`) when one fails
-   */
+  /** Runs `heal` for every script of the run, started or not. Throws a UserError if one fails. */
   healAll(): Promise<void>;
 }
 
-/** Who decides in a cluster, as one of its nodes knows it. */
+/** The membership configuration of a cluster, as one node knows it. */
 export interface Members {
-  /** Whose votes count; while a change is under way the new ones. */
+  /** The voting members; during a change, those of the new configuration. */
   readonly voters: readonly NodeId[];
-  /** While a change is under way: the voters of the configuration that is left. Else empty. */
+  /** During a change, the voters of the old configuration; otherwise empty. */
   readonly outgoing: readonly NodeId[];
-  /** Who is sent everything and has no vote. */
+  /** The non-voting members, which only replicate the log. */
   readonly learners: readonly NodeId[];
-  /** False while it may still be taken back: another leader may not know of it. Otherwise it is not. */
+  /** False while the configuration is uncommitted and a new leader could still discard it. */
   readonly isCommitted?: boolean;
 }
 
-/** How a request to change the cluster itself ended. Ambiguity is data here as well. */
+/** The outcome of an admin operation, such as a membership change. */
 export type AdminOutcome =
   | { readonly type: 'done' }
-  /** Certainly did not happen. */
+  /** The change certainly did not happen. */
   | { readonly type: 'refused'; readonly error: string }
-  /** May have happened, may happen later. */
+  /** The change may have happened or may happen later. */
   | { readonly type: 'unknown'; readonly error: string };
 
-/** A request to change the cluster itself, and what came of it. */
+/** An admin operation (a membership change or leadership transfer) and its outcome. */
 export interface AdminRequest {
-  /** `["n1","n2","n6"]`: who shall vote; `"n3"`: who shall lead. */
+  /** The requested voters, such as `["n1","n2","n6"]`, or the requested leader, such as `"n3"`. */
   readonly asked: Json;
-  /** Of a hand-over: the term in which the node was seen to lead, and that of whoever led before. */
+  /** For a leadership transfer, the terms of the new and the previous leader. */
   readonly led?: { readonly term: number; readonly termBefore: number };
   readonly outcome: AdminOutcome;
-  /** How often a node was asked: who is no leader, or has none, refuses. */
+  /** The number of attempts. A node rejects the request if it is not the leader. */
   readonly attempts: number;
   readonly startedNs: number;
   readonly endedNs: number;
 }
 
-/** A change of the cluster that is no damage: its disposal need not take anything back. */
+/** A fault that consists of admin operations. Its disposal need not undo them. */
 export interface Steered extends AsyncDisposable {
   readonly requests: readonly AdminRequest[];
 }
 
-/** Who the members are, while the cluster serves. */
+/** Reads and changes the membership of a running cluster. */
 export interface MembershipControl {
-  /** The voters that the cluster began with; the nodes beside them are spare. */
+  /** The initial voters. All other nodes are spares. */
   readonly first: readonly NodeId[];
-  /** What this node knows; undefined when it does not tell in time. */
+  /** Returns the membership that a node reports, or undefined if it does not respond in time. */
   readonly members: (node: NodeId) => Promise<Members | undefined>;
   /**
-   * Has exactly these vote, whoever does now. Asks whoever leads, again while that may help, and
-   * resolves when the change is complete or its time is up. Never rejects for what the store did.
+   * Asks the leader to make exactly these nodes the voters, retrying while that may help. Resolves
+   * on completion or timeout, and never rejects because of the store.
    */
   change(voters: readonly NodeId[]): Promise<AdminRequest>;
 }
 
-/** Who leads, while the cluster serves. */
+/** Changes the leader of a running cluster. */
 export interface LeadershipControl {
   /**
-   * Has the leader hand over to this node. Resolves when that leads, or when its time is up. Never
-   * rejects for what the store did.
+   * Transfers leadership to a node. Resolves when it leads or on timeout; store errors never
+   * reject.
    */
   transfer(to: NodeId): Promise<AdminRequest>;
 }
 
-/** What a disk does to those who write to it. */
+/** A way in which a disk fails writes. */
 export type DiskTrouble =
-  /** No room is left: ENOSPC. */
+  /** The disk is full: writes fail with ENOSPC. */
   | { readonly type: 'full' }
-  /** It has failed, and can only be read: EROFS. */
+  /** The disk is read-only: writes fail with EROFS. */
   | { readonly type: 'read-only' }
-  /** So many writes a second reach it, and a sync waits for its own. */
+  /** The disk accepts only this many writes per second, and a sync waits for its writes. */
   | { readonly type: 'slow'; readonly writesPerSecond: number };
 
-/** What was seen of a node's disk from outside of the node. */
+/** An observation of a node's disk, made from outside the node. */
 export type DiskLook =
-  /** A few small writes, each of them synced. */
+  /** A probe of a few small, synced writes. */
   | {
       readonly type: 'write';
       readonly node: NodeId;
-      /** True after the heal, false while the fault was in force. */
+      /** True if the probe ran after the heal, false if it ran during the fault. */
       readonly isHealed: boolean;
-      /** `ENOSPC`; null when they went through. */
+      /** The error code, such as `ENOSPC`; null if the writes succeeded. */
       readonly error: string | null;
       readonly tookNs: number;
     }
-  /** Of two files that were written right before the power failed: which of them are there afterwards. */
+  /** Whether a synced and an unsynced file, written just before a power failure, survived it. */
   | {
       readonly type: 'power-failure';
       readonly node: NodeId;
@@ -222,98 +213,105 @@ export type DiskLook =
     }
   | DamageLook;
 
-/** A node was started on a damaged file. */
+/** The result of starting a node on a damaged data file. */
 export interface DamageLook {
   readonly type: 'damage';
   readonly node: NodeId;
-  /** What was asked for. */
+  /** The requested kind of damage. */
   readonly wanted: string;
-  /** What was done; another thing when there was nothing to do the wanted one to. Null when neither could be. */
+  /**
+   * The kind of damage applied: a substitute if the requested kind had no target, or null if none
+   * had.
+   */
   readonly done: string | null;
-  /** Its path in the node's data, and for a flipped bit `@` and the byte. */
+  /** The file's path in the data directory, followed by `@OFFSET` for a bit flip. */
   readonly file: string | null;
-  /** It ended by itself, it answers, or neither in time. */
+  /**
+   * Whether the node exited (`refused`), responded (`served`) or did neither in time (`silent`).
+   */
   readonly answer: 'refused' | 'served' | 'silent';
 }
 
-/** A fault of disks that is in force. */
+/** An active disk fault. */
 export interface DiskFault extends AsyncDisposable {
-  /** More come with the disposal. */
+  /** The observations so far. Disposal adds more. */
   readonly looks: readonly DiskLook[];
 }
 
 /**
- * What may be done to the disks of nodes. A node that ends because it cannot write is no unexpected exit, and
- * the disposal starts it again; one that ends after that could not recover, and is one.
+ * Injects faults into the disks of nodes. A node that exits because it cannot write is expected,
+ * and disposal restarts it. If it exits again, it failed to recover, which is an unexpected exit.
  */
 export interface DiskControl {
-  /** Resolves when the trouble is seen from outside; disposal ends it. */
+  /** Makes the disks fail until disposal. Resolves once the failure is observable. */
   trouble(nodes: readonly NodeId[], trouble: DiskTrouble): Promise<DiskFault>;
   /**
-   * The power of these nodes fails at one moment: their processes are gone, and whatever was not synced.
-   * They are down until disposal.
+   * Cuts the power of the nodes simultaneously, losing unsynced data. They stay down until
+   * disposal.
    */
   failPower(nodes: readonly NodeId[]): Promise<DiskFault>;
   healAll(): Promise<void>;
 }
 
-/** A file of a node's data. */
+/** A file in a node's data directory. */
 export interface DataFile {
-  /** Relative to the node's data directory. */
+  /** The path relative to the data directory. */
   readonly path: string;
   readonly bytes: number;
 }
 
-/** The files of a node that is down, and that must not be started before the disposal. */
+/** The data files of a stopped node. The node must not be started before disposal. */
 export interface NodeFiles extends AsyncDisposable {
   list(): Promise<readonly DataFile[]>;
-  /** @returns fewer bytes at the end of the file */
+  /** Reads up to `length` bytes; fewer at the end of the file. */
   read(path: string, at: number, length: number): Promise<Uint8Array>;
-  /** Writes over what is there. */
+  /** Overwrites bytes in place. */
   write(path: string, at: number, bytes: Uint8Array): Promise<void>;
-  /** Puts a file away, out of the node's sight. */
+  /** Moves a file out of the data directory, so that it can be restored later. */
   takeAway(path: string): Promise<void>;
   putBack(path: string): Promise<void>;
 }
 
-/** Gives access to what nodes have stored. */
+/** Gives access to the data files of nodes. */
 export interface FileControl {
   open(node: NodeId): Promise<NodeFiles>;
 }
 
-/** Damages what a node has stored, as its target says. */
+/** Corrupts the data files of nodes, at locations that the target chooses. */
 export interface DamageControl {
   /**
-   * Ends the nodes, damages a file of each, and starts them again. Resolves when each has answered or has
-   * ended by itself, which is no unexpected exit. Disposal undoes the damage where the node refused it, and
-   * starts that node: nothing that it had promised is forgotten.
+   * Stops the nodes, damages one file of each, and restarts them. Resolves when each has responded
+   * or exited; such an exit is expected. Disposal repairs and restarts the nodes that refused to
+   * start, so that they lose no acknowledged data.
    */
   damage(nodes: readonly NodeId[], kind: string): Promise<DiskFault>;
   healAll(): Promise<void>;
 }
 
-/** A node's process ended though nobody asked it to. */
+/** The exit of a node's process that Gong did not request. */
 export interface UnexpectedExit {
   readonly node: NodeId;
-  /** Neither code nor signal: nobody saw how it ended, since whoever ran it is gone as well. */
+  /** Code and signal are both null if the exit was not observed because the supervisor died too. */
   readonly code: number | null;
   readonly signal: string | null;
-  /** What it said last, line by line: bounded, and harmless on a terminal. Absent where nobody listened. */
+  /**
+   * The node's last log lines, truncated and safe to print. Absent if its output was not captured.
+   */
   readonly lastLines?: readonly string[];
-  /** The fault in force that may have ended it, where nobody can tell: `exec:./cut.sh`. */
+  /** An active fault that may have caused the exit, such as `exec:./cut.sh`. */
   readonly explainedBy?: string;
 }
 
 /**
- * A running cluster. Capabilities are optional: a nemesis that needs one that is absent is refused
- * before the run starts. Disposal stops everything and leaves no process behind.
+ * A running cluster. Capabilities are optional; a nemesis that needs a missing one is rejected
+ * before the run starts. Disposal stops all processes.
  */
 export interface Cluster extends AsyncDisposable {
-  /** All of them, members or not. */
+  /** All nodes, including spares. */
   readonly nodes: readonly NodeId[];
-  /** Those among them that run from the start and are no members before somebody adds them. */
+  /** The nodes that run from the start but are not members until they are added. */
   readonly spares?: readonly NodeId[];
-  /** Base URL for clients of this node: `http://127.0.0.1:7101`. */
+  /** Returns the base URL for clients of a node, such as `http://127.0.0.1:7101`. */
   url(node: NodeId): string;
   readonly processes?: ProcessControl;
   readonly links?: LinkControl;
@@ -321,37 +319,36 @@ export interface Cluster extends AsyncDisposable {
   readonly membership?: MembershipControl;
   readonly leadership?: LeadershipControl;
   readonly disks?: DiskControl;
-  /** For `damage`, which needs a target that says what to damage. */
+  /** File access for `damage`, which also needs a target that chooses what to damage. */
   readonly files?: FileControl;
   readonly damage?: DamageControl;
   readonly clocks?: ClockControl;
   readonly resources?: ResourceControl;
   readonly restarts?: RestartControl;
-  /** For `restarts`, in a run with two versions. */
+  /** Version selection for `restarts`, in a run with two versions. */
   readonly versions?: VersionControl;
-  /** Called for every exit that was not asked for, at most once per exit. */
+  /** Registers a listener that is called at most once for each unexpected exit. */
   onUnexpectedExit(listener: (exit: UnexpectedExit) => void): void;
 }
 
-/** What a nemesis may need: a control of the cluster, or a part of one that not every cluster has. */
+/** A cluster feature that a nemesis may require: a control, or an optional method of one. */
 export type Capability =
   | 'processes'
   | 'links'
-  /** `links.lose` */
+  /** The cluster has `links.lose`. */
   | 'loss'
-  /** `links.throttle` */
+  /** The cluster has `links.throttle`. */
   | 'bandwidth'
   | 'clocks'
   | 'resources'
   | 'disks'
-  /** Of a cluster whose nodes can be asked to end. */
+  /** The cluster can stop nodes gracefully and restart them. */
   | 'restarts'
   | 'hooks'
   | 'membership'
   | 'leadership'
   | 'damage';
 
-/** Whether a cluster that is up can do it. */
 export function isCapableOf(cluster: Cluster, capability: Capability): boolean {
   if (capability === 'loss') return cluster.links?.lose !== undefined;
   if (capability === 'bandwidth') return cluster.links?.throttle !== undefined;

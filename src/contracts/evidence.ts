@@ -1,49 +1,55 @@
 import type { Json } from '../../checker/index.ts';
 import type { FaultRecord } from './fault-record.ts';
 
-/** A fault that came, with all that was seen of it. */
+/** An injected fault with all of its recorded evidence. */
 export type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
-/** What is known of the run around a fault. */
+/** The facts of a run that are needed to evaluate a fault's evidence. */
 export interface FaultContext {
-  /** The word of `--nemesis` that asked for it: `damage`, `damage:snapshot`. */
+  /** The `--nemesis` entry that requested the fault, such as `damage` or `damage:snapshot`. */
   readonly word: string | undefined;
-  /** It hits the nodes that a schedule names, whoever leads: not all that it does need be felt. */
+  /**
+   * True if a schedule fixed the victims regardless of the leader, so some effects may be absent.
+   */
   readonly isScheduled: boolean;
-  /** The longest a healthy cluster needs to notice a dead leader; Infinity where nobody knows. */
+  /** The longest time that a healthy cluster needs to detect a dead leader; Infinity if unknown. */
   readonly electionTimeoutNsMax: number;
 }
 
 /**
- * Something that a fault must leave behind to have counted. A nemesis says which of them its shapes owe; a
- * run in which one is missing proves nothing (exit code 5).
+ * An observable effect that proves a fault worked. Each nemesis shape lists its required evidence,
+ * and a run that lacks some proves nothing (exit code 5).
  */
 export interface Evidence {
-  /** `packets-lost`: stands in cluster.jsonl and in the names of gates, and so never changes. */
+  /** A stable id such as `packets-lost`, used in `cluster.jsonl` and in gate names. */
   readonly name: string;
   /**
-   * Undefined when it is there. Else the end of a sentence that begins with "expected of fault 2 …": what was
-   * expected, what was seen instead, and what to change.
+   * Returns undefined if the evidence is present. Otherwise completes the message "expected of
+   * fault 2 …" with what was expected, what was observed and what to change.
    */
   missing(fault: InjectedFault, context: FaultContext): string | undefined;
   /**
-   * Whether it is there before the heal, as far as that can be told: a fault is held for it. By default when
-   * nothing is missing.
+   * Whether the evidence is already visible before the heal; the fault stays active until it is. By
+   * default, true if nothing is missing.
    */
   isShown?(fault: InjectedFault): boolean;
-  /** What was seen, for people: `24 packets lost`. */
+  /** Formats what was observed, such as `24 packets lost`. */
   seen?(fault: InjectedFault): readonly string[];
   /**
-   * How clients fare meanwhile. `gone`: the victims serve nobody, the others do. `kept`: the cluster serves,
-   * but for the election of another leader. `slow`: it serves, by how much nobody says. By default nobody knows.
+   * The expected service during the fault; unknown by default. `gone`: only the non-victims serve.
+   * `kept`: the cluster serves, except during an election. `slow`: it serves with unspecified
+   * delay.
    */
   readonly service?: 'gone' | 'kept' | 'slow';
-  /** What goes without saying, and has a gate of its own. */
+  /** Further evidence that this evidence implies, each with its own gate. */
   readonly implies?: readonly Evidence[];
-  /** It cuts links: clients of both sides are asked whether anything crossed. */
+  /** Set if the fault cuts links. Client operations on both sides are then checked for leaks. */
   readonly isOfCut?: true;
-  /** It is the election of another leader: the fault is held until that was seen. */
+  /**
+   * Set if the evidence is the election of a new leader. The fault stays active until it is
+   * observed.
+   */
   readonly isElection?: true;
-  /** How long what crosses the links takes at least, by the fault's value. */
+  /** Returns the minimum delay of traffic on the affected links, given the fault's value. */
   readonly delayNs?: (value: Json) => number | undefined;
 }

@@ -3,59 +3,56 @@ import type { RolesByNode } from '../lib/roles.ts';
 import type { AdminRequest, DiskLook, HookCall } from './cluster.ts';
 import type { NodeLook } from './machine.ts';
 
-/** A node that took over: a higher term, led by a node that the fault did not hit. */
+/** An observed election: a node that is not a victim leads a higher term. */
 export interface ElectionEvidence {
   readonly node: string;
   readonly term: number;
-  /** Highest term seen when the fault took effect. */
+  /** The highest term observed when the fault took effect. */
   readonly termBefore: number;
   readonly atNs: number;
 }
 
-/** What became of operations that were sent to the victims while the fault was in force. */
+/** The outcomes of the operations sent to a fault's victims while the fault was active. */
 export interface VictimOperations {
   readonly ok: number;
   readonly fail: number;
   readonly info: number;
-  /** Among the ok ones: answered by a node that was no victim, before the heal or after it. */
+  /** The ok operations that a non-victim served, before or after the heal. */
   readonly servedElsewhere: number;
-  /** Answered by a node that was no victim, before the heal: through a real cut nothing is. */
+  /** The operations that a non-victim served before the heal, which a working cut prevents. */
   readonly leaked?: number;
   /**
-   * Held up by the fault, and not among those that failed or are unknown: answered only after the
-   * heal, or under way when the fault began, and waiting for a good while of it.
+   * The ok operations that the fault held up: they completed only after the heal, or were in flight
+   * when the fault began and waited through much of it.
    */
   readonly delayed?: number;
-  /**
-   * Sent after the fault took effect and answered with success before its heal, whoever served it: a
-   * node that is stopped does not do that.
-   */
+  /** The operations that started and succeeded during the fault, which a stopped node cannot do. */
   readonly answered?: number;
-  /** Of a fault that slows links: those that spent at least the delay waiting while it was in force. */
+  /** For a slow link, the operations that waited at least the link delay during the fault. */
   readonly slowed?: number;
 }
 
-/** What the links that a fault acts on carried and held back. */
+/** The traffic on the links that a fault affects. */
 export interface LinkEvidence {
-  /** How many, each direction counted. */
+  /** The number of affected links, counting each direction. */
   readonly links: number;
-  /** Bytes that crossed them while the fault was in force. */
+  /** The bytes that crossed the links during the fault. */
   readonly forwardedBytes: number;
-  /** Those that they crossed: `n1->n2`. */
+  /** The links that those bytes crossed, such as `n1->n2`. */
   readonly leaked: readonly string[];
-  /** Bytes held back on the links that victims dial, on those that are dialled to them, and on all. */
+  /** The bytes held back on links from victims, on links to victims, and on all links. */
   readonly heldFromVictimsBytes: number;
   readonly heldToVictimsBytes: number;
   readonly heldBytes?: number;
-  /** Bytes that went through late, because the links were slow. */
+  /** The bytes that slow links delayed. */
   readonly delayedBytes?: number;
-  /** Packets that were lost, because the links lose some. */
+  /** The packets that lossy links dropped. */
   readonly lostPackets?: number;
-  /** Bytes that waited for their turn, because the links are narrow. */
+  /** The bytes that throttled links queued. */
   readonly throttledBytes?: number;
-  /** Connections that were reset. */
+  /** The number of connections that were reset. */
   readonly resets?: number;
-  /** Connections that were made since the fault took effect. */
+  /** The number of connections opened since the fault took effect. */
   readonly connections?: number;
 }
 
@@ -65,91 +62,96 @@ export interface ProcessEvidence {
   readonly pidAfter: number | null;
 }
 
-/** A node that was added, at the end of the fault. */
+/** The state of a newly added member at the end of the fault. */
 export interface JoinedNode {
   readonly node: string;
-  /** The highest index that it said it has applied; null when it did not tell. */
+  /** The highest applied index that the node reported; null if it reported none. */
   readonly lastApplied: number | null;
 }
 
-/** Who the members were, as the leader told. */
+/** The membership before and after a change, as the leader reported it. */
 export interface MembersEvidence {
   readonly before: readonly string[];
-  /** What was asked for, last. */
+  /** The most recently requested voters. */
   readonly asked: readonly string[];
-  /** Who voted when the fault was over, no change being under way; null when nobody told. */
+  /** The voters after the fault, with no change in progress; null if no node reported them. */
   readonly after: readonly string[] | null;
   readonly joined: readonly JoinedNode[];
-  /** What any node knew to be committed when the change was complete; null when none told. */
+  /** The highest commit index of any node when the change completed; null if none was reported. */
   readonly committed: number | null;
 }
 
 export interface FaultName {
-  /** Position in the plan, from 0. */
+  /** The fault's 0-based index in the plan. */
   readonly fault: number;
   readonly kind: string;
   readonly shape: string;
 }
 
-/** What became of a planned fault. Times in nanoseconds since the run began. */
+/** The outcome and evidence of a planned fault. Times are nanoseconds since the run began. */
 export type FaultRecord = FaultName &
   (
     | {
         readonly outcome: 'injected';
         readonly victims: readonly string[];
-        /** The leader, when it was hit because it led. */
+        /** The leader, if it was chosen as a victim because it was the leader. */
         readonly leader: string | null;
-        /** Who led when the injection began, as far as that was seen. */
+        /** The last observed leader when the injection began. */
         readonly leaderBefore?: string | null;
-        /** The role of each node, where they differ. */
+        /** The role of each node, if the target has several roles. */
         readonly roles?: RolesByNode;
         /** See `Target.answersAlone`. */
         readonly answersAlone?: boolean;
         readonly value: Json;
         /**
-         * When the injection began, counted from when clients began, and how long after that the heal
-         * began: `--schedule` repeats both.
+         * The start of the injection relative to the clients' start, and the time from then until
+         * the heal began. `--schedule` replays both.
          */
         readonly atNs: number;
         readonly durationNs: number;
-        /** How long the injection took; absent in records of older runs. */
+        /** The duration of the injection. Absent in older runs. */
         readonly injectionNs?: number;
         readonly startedNs: number;
-        /** When the heal began; the fault was in force from `startedNs` until then. */
+        /** The start of the heal. The fault was active from `startedNs` until this time. */
         readonly healedNs: number;
-        /** What it was to leave behind: names of `Evidence`. */
+        /** The names of the `Evidence` that the fault was required to produce. */
         readonly required: readonly string[];
         readonly election: ElectionEvidence | null;
         readonly processes: readonly ProcessEvidence[];
         readonly victimOperations: VictimOperations;
         /**
-         * Operations at nodes that are no victims, under way while the fault was in force; absent when
-         * every node is a victim.
+         * The number of operations in flight at non-victims during the fault. Absent if all nodes
+         * are victims.
          */
         readonly otherOperations?: number;
-        /** The nodes at which operations were under way while the fault was in force. */
+        /** The nodes that had operations in flight during the fault. */
         readonly asked?: readonly string[];
-        /** Of a fault that acts on links. */
+        /** For a link fault, the traffic on the affected links. */
         readonly links?: LinkEvidence;
-        /** Of a fault by the user's own script: each call of it, and what it said. */
+        /** For a script fault, each invocation of the script with its output. */
         readonly hook?: readonly HookCall[];
-        /** Whose votes counted when the injection began, as far as that was seen. */
+        /** The last observed voters when the injection began. */
         readonly voters?: readonly string[];
-        /** Of a fault by which the cluster itself is changed: what was asked of it. */
+        /** For a membership change or leadership transfer, the admin requests that were sent. */
         readonly requests?: readonly AdminRequest[];
         readonly members?: MembersEvidence;
-        /** Of a fault of disks: what was seen of each from outside, its heal included. */
+        /** For a disk fault, the observations of each disk during the fault and after the heal. */
         readonly disks?: readonly DiskLook[];
-        /** Of a fault that only the victims can show: what was seen of them from outside, its heal included. */
+        /**
+         * For a clock, resource or restart fault, the observations of the victims, including after
+         * the heal.
+         */
         readonly seen?: readonly NodeLook[];
       }
-    /** No victims could be named in time: no leader was known, or too few voted. */
+    /**
+     * No victims could be chosen in time, because no leader was known or there were too few voters.
+     */
     | {
         readonly outcome: 'unresolved';
         readonly waitedNs: number;
-        /** Where they were too few: who voted. */
+        /** The voters, if there were too few. */
         readonly voters?: readonly string[];
       }
-    /** The run ended before its turn. */
+    /** The run ended before the fault was due. */
     | { readonly outcome: 'skipped' }
   );

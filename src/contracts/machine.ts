@@ -1,53 +1,53 @@
 import type { NodeId } from './names.ts';
 
-/** When somebody looked. */
+/** When an observation was made, relative to the fault. */
 export type Moment = 'before' | 'in-force' | 'healed';
 
-/** The wall clock of a node, as the node itself tells it. */
+/** An observation of the wall clock that a node reports. */
 export interface ClockLook {
   readonly type: 'clock';
   readonly node: NodeId;
   readonly moment: Moment;
-  /** Ahead of this machine's clock by so much, to a second or so; null when the node did not answer. */
+  /** The offset from this machine's clock, accurate to about a second; null without a response. */
   readonly aheadNs: number | null;
 }
 
-/** What a node was kept from since its process began. */
+/** An observation of a node's CPU and memory shortage since its process started. */
 export interface ShortageLook {
   readonly type: 'shortage';
   readonly node: NodeId;
   readonly moment: Moment;
-  /** For so long its process was ready to run and had no share of the processor left. */
+  /** The time for which the process was runnable but throttled by its CPU quota. */
   readonly throttledNs: number;
-  /** So much it could still have of the memory that it is given; null where that is not limited. */
+  /** The memory remaining under the node's limit; null if there is no limit. */
   readonly memoryLeftBytes: number | null;
-  /** Its process was ended because there was no memory for it. */
+  /** Whether the process was killed for lack of memory. */
   readonly isKilled: boolean;
 }
 
-/** A node was ended while all served, and started again. */
+/** An observation of one node's restart during a rolling restart. */
 export interface RestartLook {
   readonly type: 'restart';
   readonly node: NodeId;
   readonly pidBefore: number | null;
   readonly pidAfter: number | null;
-  /** False when it did not heed SIGTERM, or was not asked. */
+  /** False if the node ignored SIGTERM or was killed outright. */
   readonly endedByItself: boolean;
   readonly endedNs: number;
-  /** When all were back in service; null when they were not in time. */
+  /** The time at which all nodes were serving again; null if that did not happen in time. */
   readonly servesNs: number | null;
-  /** Present when it was started with another version. */
+  /** Set if the node was restarted with a different version. */
   readonly version?: VersionLook;
 }
 
 /** A node's change of version. */
 export interface VersionLook {
-  /** As `--from` and `--to` name them. */
+  /** The versions before and after, as named by `--from` and `--to`. */
   readonly before: string;
   readonly after: string;
-  /** A moment between the end of the old process and the start of the new one. */
+  /** A time between the exit of the old process and the start of the new one. */
   readonly atNs: number;
-  /** As the node itself named them; null where it does not. */
+  /** The versions that the node itself reported; null if it reports none. */
   readonly reportedBefore: string | null;
   readonly reportedAfter: string | null;
 }
@@ -56,11 +56,11 @@ export interface VersionLook {
 export interface VersionChange {
   readonly older: string;
   readonly newer: string;
-  /** The one of them that all nodes start with. */
+  /** The version that all nodes start with: `older` or `newer`. */
   readonly first: string;
 }
 
-/** Which version of its program a node runs. */
+/** Selects the version of the program that a node runs. */
 export interface VersionControl {
   /** Chooses the version for all later starts of the node. */
   install(node: NodeId, age: 'older' | 'newer'): Pick<VersionLook, 'before' | 'after'>;
@@ -69,53 +69,51 @@ export interface VersionControl {
 /** `kill` sends SIGKILL and the others SIGTERM. The last two start the node with another version. */
 export type RestartKind = 'stop' | 'kill' | 'upgrade' | 'downgrade';
 
-/** What was seen of a node from outside of it. */
+/** An observation of a node's clock, resources or restart. */
 export type NodeLook = ClockLook | ShortageLook | RestartLook;
 
-/** A fault that is in force, and what is seen of its victims. */
+/** An active fault with the observations of its victims. */
 export interface SeenFault extends AsyncDisposable {
-  /** More come with each `look`, and with the disposal. */
+  /** The observations so far. Each `probe` and the disposal add more. */
   readonly seen: readonly NodeLook[];
-  /** Looks at the victims now; without it all is seen anyhow. */
+  /** Samples the victims now. Omit it if the evidence needs no polling. */
   look?(): Promise<void>;
-  /** Resolves when all of it has been done; it is held for no shorter. Never rejects. */
+  /** Resolves when the fault has done all its work; it is not healed earlier. Never rejects. */
   readonly done?: Promise<void>;
 }
 
-/** What nodes take the time of day from. Their monotonic clocks, and this machine's clock, are left alone. */
+/**
+ * Changes the wall clocks of nodes. Their monotonic clocks and the host's clock are not affected.
+ */
 export interface ClockControl {
   /**
-   * Has the wall clocks of the nodes jump ahead, or back when it is negative, and at disposal to where they
-   * would be without that. Jumps may overlap, and add up. Resolves when it is in force.
+   * Shifts the nodes' wall clocks by `aheadNs`, which may be negative, until disposal. Overlapping
+   * jumps add up. Resolves when the shift is active.
    */
   jump(nodes: readonly NodeId[], aheadNs: number): Promise<SeenFault>;
   healAll(): Promise<void>;
 }
 
-/** What the machine lets a node have. */
+/** Limits the CPU and memory of nodes. */
 export interface ResourceControl {
-  /**
-   * Until disposal each of the nodes has this share of one core.
-   *
-   * @param cores - from 0.01
-   */
+  /** Limits each node to a fraction of one core (at least 0.01) until disposal. */
   limitCpu(nodes: readonly NodeId[], cores: number): Promise<SeenFault>;
   /**
-   * Until disposal each of the nodes has so much memory beside what it cannot do without: now, or when it is
-   * looked at and needs less. One that is killed for wanting more is no unexpected exit, and is started again
-   * by the disposal.
+   * Limits each node to its essential memory plus `spareBytes` until disposal; a probe tightens the
+   * limit if the node needs less. An out-of-memory kill is expected, and disposal restarts the
+   * node.
    */
   limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<SeenFault>;
   healAll(): Promise<void>;
 }
 
-/** Restarting one node after the other, while the cluster serves. */
+/** Performs rolling restarts while the cluster serves. */
 export interface RestartControl {
   /**
-   * Ends each of the nodes, in this order, and starts it again; the next one only when all are back in
-   * service. Resolves at once. Disposal ends it after the node whose turn it is.
+   * Starts restarting the nodes in order, each once all nodes serve again, and returns immediately.
+   * Disposal stops the sequence after the current node.
    */
   inTurn(nodes: readonly NodeId[], how: RestartKind): SeenFault;
-  /** Starts whoever is down. */
+  /** Starts every node that is down. */
   healAll(): Promise<void>;
 }

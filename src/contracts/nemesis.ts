@@ -6,77 +6,82 @@ import type { Capability, Cluster } from './cluster.ts';
 import type { Evidence } from './evidence.ts';
 import type { Link, NodeId } from './names.ts';
 
-/** A fault as it was planned: symbolic, and the same for the same seed. */
+/** A planned fault whose victims are not yet chosen. The same seed gives the same plan. */
 export interface PlannedFault {
-  /** `partition`, `kill`, … */
+  /** The kind of nemesis, such as `partition` or `kill`. */
   readonly kind: string;
-  /** `leader-minority`, `one`, …: one of the kind's shapes. */
+  /** One of the kind's shapes, such as `leader-minority` or `one`. */
   readonly shape: string;
-  /** Nanoseconds since clients began. */
+  /** The start time, in nanoseconds since the clients started. */
   readonly atNs: number;
   readonly durationNs: number;
   /** Seeds the choice of victims when the fault is resolved. */
   readonly seed: string;
-  /** The word of `--nemesis` that asked for it: `partition`, `kill:leader`. */
+  /** The `--nemesis` entry that requested the fault, such as `partition` or `kill:leader`. */
   readonly word?: string;
-  /** Given by `--schedule`: these victims, at exactly `atNs`, for exactly `durationNs`. */
+  /** Set by `--schedule`, which fixes the victims and applies `atNs` and `durationNs` exactly. */
   readonly resolved?: ResolvedFault;
-  /** Of a step of an upgrade or a downgrade: the nodes whose turn it is, in order. */
+  /** For a step of an upgrade or downgrade, the nodes to restart, in order. */
   readonly assigned?: readonly NodeId[];
 }
 
-/** What the observer knows when a fault is to be resolved. */
+/** The observed state of the cluster, from which a fault's victims are chosen. */
 export interface ClusterView {
-  /** All of them, members or not. */
+  /** All nodes, including spares. */
   readonly nodes: readonly NodeId[];
-  /** Whose votes count, as far as is known: a majority is one of these. In the order of `nodes`. */
+  /** The last known voters, in the order of `nodes`. Majorities are counted among them. */
   readonly voters: readonly NodeId[];
-  /** Whose votes counted in the beginning, where membership can be changed. */
+  /** The initial voters, if the membership can change. */
   readonly first?: readonly NodeId[];
-  /** The node that leads the highest term seen, if it was seen as leader lately. */
+  /** The leader of the highest observed term, if it was recently observed as leader. */
   readonly leader: NodeId | undefined;
-  /** Whether there is to be one: then an unknown leader will be known again. By default it is not said. */
+  /**
+   * Whether the target elects a leader, so that an unknown leader will become known. Absent if
+   * unstated.
+   */
   readonly hasLeader?: boolean;
   readonly roles?: RolesByNode;
   /** See `Target.onlyFollowersDial`. */
   readonly onlyFollowersDial?: boolean;
 }
 
-/** A fault whose victims are known. */
+/** A fault whose victims have been chosen. */
 export interface ResolvedFault {
-  /** The nodes that were hit: killed, or cut off from a quorum. */
+  /** The affected nodes, for example those killed or cut off from a quorum. */
   readonly victims: readonly NodeId[];
-  /** The leader at that time, when it is among the victims *because* it was the leader. */
+  /** The current leader, if it was chosen as a victim because it is the leader. */
   readonly leader: NodeId | undefined;
-  /** For the history and for people: `{"groups":[["n1","n2"],["n3","n4","n5"]]}`. */
+  /**
+   * The fault's parameters as recorded in the history: `{"groups":[["n1","n2"],["n3","n4","n5"]]}`.
+   */
   readonly value: Json;
 }
 
-/** How a fault's stretch of time is drawn in charts. */
+/** The style of the band that marks a fault's duration in charts. */
 export interface BandStyle {
-  /** One word for the legend. */
+  /** A one-word label for the legend. */
   readonly label: string;
-  /** CSS colour, light and dark theme. */
+  /** The CSS colors for the light and the dark theme. */
   readonly light: string;
   readonly dark: string;
 }
 
-/** One kind of fault: how to choose its victims, do it, and know that it bit. One file each. */
+/** One kind of fault: how to choose its victims, inject it and verify that it took effect. */
 export interface Nemesis {
   readonly kind: string;
   readonly requires: Capability;
-  /** One line for `gong nemeses`. */
+  /** A one-line description for `gong nemeses`. */
   readonly about: string;
   readonly band: BandStyle;
-  /** All shapes; asked for without a shape, a plan draws from all but those that must be named. */
+  /** All shapes. If the user names none, the plan draws from those without `isOnlyByName`. */
   readonly shapes: readonly NemesisShape[];
-  /** For a kind whose shapes are the user's own words, such as the path of a script; `shapes` is empty then. */
+  /** Builds a shape from user input, such as a script path. `shapes` is empty for such a kind. */
   shapeNamed?(word: string): NemesisShape;
   /**
-   * Does it, through the cluster's capability. Disposal heals. Rejects when it did not take effect; but
-   * what the cluster itself was asked for and refused is for the evidence to tell.
+   * Injects the fault; disposal heals it. Rejects if the injection fails, but an admin request that
+   * the store refuses is reported through the evidence instead.
    *
-   * @param clock - for a fault that changes while it is in force
+   * @param clock - for a fault that changes while it is active
    */
   inject(
     cluster: Cluster,
@@ -84,41 +89,43 @@ export interface Nemesis {
     shape: string,
     clock: Clock,
   ): Promise<AsyncDisposable>;
-  /** Undoes whatever faults of this kind may have left, whoever made them. Called at the end of every run. */
+  /** Undoes every remaining fault of this kind. Called at the end of every run. */
   healAll(cluster: Cluster): Promise<void>;
-  /** Throws when it cannot do what a fault's value says, where that is not about links. */
+  /** Throws if the fault's value is invalid. Links are validated separately. */
   check?(fault: ResolvedFault): void;
-  /** Every node that a fault's value names, where it does. */
+  /** Returns the nodes that the fault's value refers to. */
   named?(fault: ResolvedFault): readonly NodeId[];
-  /** The links that it acts on, if it acts on links: the run sees for itself what happens on them. */
+  /** Returns the links that the fault affects, so that the harness can monitor their traffic. */
   links?(fault: ResolvedFault): readonly Link[];
 }
 
 export interface NemesisShape {
   readonly shape: string;
-  /** One line for `gong nemeses`. */
+  /** A one-line description for `gong nemeses`. */
   readonly about: string;
-  /** True when the leader is a victim because it leads: such a fault is held until an election. */
+  /** True if the shape targets the leader. Such a fault stays active until an election. */
   readonly hitsLeader: boolean;
-  /** True when victims are chosen by who leads, whether or not an election must follow. */
+  /** True if choosing the victims requires a known leader, even if no election must follow. */
   readonly needsLeader?: boolean;
-  /** True when a plan has it only if `--nemesis` names it: its kind alone does not draw it. */
+  /** True if a plan includes this shape only when `--nemesis` names it explicitly. */
   readonly isOnlyByName?: boolean;
-  /** Fewest nodes for which the shape makes sense. */
+  /** The minimum number of nodes for this shape. */
   readonly nodesMin: number;
-  /** Fewest nodes beside the members with which it can be done; by default none are needed. */
+  /** The minimum number of spare nodes for this shape. Default 0. */
   readonly sparesMin?: number;
-  /** All of it must be seen to say that the fault bit. */
+  /** The evidence that must all be observed for the fault to count as effective. */
   readonly evidence: readonly Evidence[];
-  /** Undefined when no victims can be named now (no leader known): ask again later. */
+  /**
+   * Chooses the victims. Returns undefined if it cannot yet (no known leader); the caller retries.
+   */
   resolve(
     view: ClusterView,
     random: Random,
     assigned?: readonly NodeId[],
   ): ResolvedFault | undefined;
   /**
-   * The `value` of a fault of this shape that hits just these victims, for a schedule written by hand.
-   * Absent when the victims alone do not say what is done.
+   * Builds the fault's `value` for the victims of a hand-written schedule. Absent if the victims
+   * alone do not determine the fault.
    */
   valueOn?(victims: readonly NodeId[], nodes: readonly NodeId[], random: Random): Json;
 }

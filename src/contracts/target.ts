@@ -5,103 +5,106 @@ import type { Client, Invocation, Served } from './client.ts';
 import type { AdminOutcome, Members, NodeFiles } from './cluster.ts';
 import type { NodeId } from './names.ts';
 
-/** How one node of a target is to be started, and where it will be reached. */
+/** The parameters for starting one node of a target, including its addresses. */
 export interface LaunchRequest {
   readonly node: NodeId;
-  /** The same for all nodes of one cluster, different between clusters. */
+  /** An id that is shared by all nodes of a cluster and differs between clusters. */
   readonly clusterId: string;
-  /** A directory of this node's own that survives its restarts. */
+  /** The node's private data directory, which survives restarts. */
   readonly dataDir: string;
   readonly host: string;
   readonly clientPort: number;
   readonly peerPort: number;
   /**
-   * Where this node reaches each other one: through its link, so that the link can be cut. A store
-   * whose nodes talk past these ports cannot be partitioned, and the run will say so.
+   * The address at which this node reaches each peer, through a link that Gong can cut. A store
+   * whose nodes bypass these ports cannot be partitioned, and the run reports that.
    */
   readonly peers: readonly { readonly id: NodeId; readonly host: string; readonly port: number }[];
   /**
-   * For a store whose members have one address each, the same for all who dial it, and tell it each other:
-   * such a one cannot stand in `peers`, where each node has its own. Every connection to these hosts, whatever
-   * its port, must be made through the SOCKS5 proxy, which knows by the user name in its URL whose it
-   * is, and takes it to that link. Absent where `peers` says the same to all nodes.
+   * For stores whose members advertise one cluster-wide address each, which the per-node addresses
+   * in `peers` cannot express. Every connection to these hosts, on any port, must go through the
+   * SOCKS5 proxy, which identifies the sender by the user name in its URL and routes the connection
+   * to the right link. Absent if `peers` is the same for all nodes.
    */
   readonly common?: {
-    /** `socks5://n1:gong@127.0.0.1:10062`. */
+    /** The proxy URL, such as `socks5://n1:gong@127.0.0.1:10062`. */
     readonly proxy: string;
-    /** By the nodes' names, this one's own as well. */
+    /** The host of every node by name, including this node. */
     readonly hosts: Readonly<Record<string, string>>;
   };
-  /**
-   * The first configuration. A node that does not stand in it starts empty, belongs to nobody, and waits
-   * until it is added.
-   */
+  /** The initial members. Any other node starts empty and waits to be added. */
   readonly initial: readonly NodeId[];
-  /** For a target file with `roles`: the name of each node's role, this node's as well. */
+  /** For a target file with `roles`: the role name of every node, including this node. */
   readonly roles?: Readonly<Record<string, string>>;
-  /** `--set` values, validated by the target. */
+  /** The `--set` values, validated by the target. */
   readonly settings: Readonly<Record<string, string>>;
   /** The version to start, in a run with `--from` and `--to`. The data directory stays the same. */
   readonly version?: string;
 }
 
 /**
- * A command for one node. Its output goes to `logs/<node>.log`; its standard input closes when it is
- * to end at the latest. It must start again from the same `dataDir` after SIGKILL. It leads a process
- * group, and signals go to all of that: what it starts in a group of its own is out of Gong's reach.
+ * The command for one node. Its output goes to `logs/<node>.log`, and it must exit at the latest
+ * when its standard input closes. It must restart from the same `dataDir` after SIGKILL. Signals go
+ * to its process group, so Gong cannot reach children that start their own group.
  */
 export interface LaunchSpec {
-  /** Looked up in PATH, or a path as seen from where gong was started. */
+  /** A program in PATH, or a path relative to Gong's working directory. */
   readonly command: string;
   readonly args: readonly string[];
-  /** The directory that the node runs in; by default where gong was started. On this machine only. */
+  /** The node's working directory (local clusters only). Defaults to Gong's. */
   readonly cwd?: string;
-  /** Added to gong's own environment. */
+  /** Variables added to Gong's own environment. */
   readonly env: Readonly<Record<string, string>>;
-  /** True when its children leave its process group. Kill and pause then look for them, on Linux. */
+  /**
+   * True if the node's children leave its process group. Kill and pause then search for them
+   * (Linux).
+   */
   readonly hasDetachedChildren?: boolean;
 }
 
-/** How a target runs in a container. There, paths and programs are those of its image. */
+/** How a target runs in a container. Paths and programs refer to the container's image. */
 export interface ContainerLaunch {
-  /** One of Gong's images: what `gong image build` calls it. A setting may choose. */
+  /** The image name as in `gong image build`, or a function that selects it from the settings. */
   readonly image: string | ((settings: Readonly<Record<string, string>>) => string);
   /**
-   * True when its nodes ask the C library for the time, as Node does: then a nemesis can have their clocks jump.
-   * Programs in Go ask the kernel, and would feel nothing. Their answers tell the time (HTTP's `date`).
+   * True if the nodes read the time through libc, as Node does, so that a nemesis can shift their
+   * clocks. Go programs bypass libc. The nodes must report their time in the HTTP `date` header.
    */
   readonly hasLibcClock?: boolean;
   /** True when the command starts its server as another user. Otherwise the container has no capabilities. */
   readonly switchesUser?: boolean;
   /**
-   * The request's host is the node's own address, which the others reach; its data directory is a volume
-   * that survives the container.
+   * Returns the command for a node. `request.host` is the address at which peers reach it, and its
+   * data directory is a volume that outlives the container.
    *
-   * @throws UserError (`usage`) when a setting is unknown or out of bounds
+   * @throws UserError (`usage`) if a setting is unknown or out of range
    */
   launch(request: LaunchRequest): LaunchSpec;
 }
 
 export type Role = 'leader' | 'follower' | 'candidate' | 'pre-candidate';
 
-/** What a node says of itself. `{}` says that it serves, and is all that many a store can tell. */
+/**
+ * The status that a node reports. `{}` means only that it is serving, which is all many stores
+ * report.
+ */
 export interface NodeStatus {
-  /** The node's own name for itself, where it has one. */
+  /** The node's name in the store's own terms, if it has one. */
   readonly id?: string | undefined;
-  /** This and `term` are needed of a target that has a leader. */
+  /** `role` and `term` are required for a target that has a leader. */
   readonly role?: Role | undefined;
-  /** Grows with every change of leader: term, ballot, view, epoch. */
+  /** A number that increases with every leader change: a term, ballot, view or epoch. */
   readonly term?: number | undefined;
-  /** Whom it takes for the leader, by its own names. */
+  /** The leader that this node knows, named in the store's own terms. */
   readonly leader?: string | undefined;
   readonly commitIndex?: number | undefined;
   readonly lastApplied?: number | undefined;
   readonly pid?: number | undefined;
-  /** The version of its program, which results name. An upgrade counts only if this changes. */
+  /** The program version, shown in results. An upgrade counts only if it changes. */
   readonly version?: string | undefined;
 }
 
-/** Why a node gave no status: shown when the cluster does not come up. */
+/** Why a node returned no status. Shown if the cluster fails to start. */
 export interface ProbeFailure {
   readonly failure: string;
 }
@@ -110,19 +113,19 @@ export interface ConnectOptions {
   /** One of the target's `readModes`. */
   readonly readMode: string;
   /**
-   * Name of the checker's model that the operations are of: an `add` to a `set` may be another request
-   * than one to a `counter`.
+   * The name of the workload's model. An `add` to a `set` may need a different request than an
+   * `add` to a `counter`.
    */
   readonly model: string;
-  /** The client is to hold a session, and to repeat in it what was not answered: see `Workload`. */
+  /** Whether the client must hold a session and retry unanswered requests in it; see `Workload`. */
   readonly inSessions: boolean;
 }
 
 export interface PromiseContext {
   readonly readMode: string;
-  /** As resolved by `resolveSettings`. */
+  /** The settings as returned by `resolveSettings`. */
   readonly settings: Readonly<Record<string, string>>;
-  /** How many nodes the run has. Absent outside of a run. */
+  /** The number of nodes in the run. Absent outside a run. */
   readonly nodes?: number;
   /** The model of the workload. Absent until the workload is chosen. */
   readonly model?: string;
@@ -144,8 +147,8 @@ export interface ServerSettingsRequest {
 }
 
 /**
- * What a target promises under a setting, and so what may judge it. A run of a weaker promise is
- * judged all the same, and a violation is one; but the run says that this setting allows it.
+ * The consistency that a target promises under its settings. A run with a weaker promise is still
+ * checked and its violations are reported, but the report notes that the setting allows them.
  */
 export type ConsistencyPromise = (
   | { readonly consistency: 'linearizable' }
@@ -162,15 +165,18 @@ export type ConsistencyPromise = (
       readonly needsOldLeader?: boolean | undefined;
     }
 ) & {
-  /** Models of the checker that describe it; by default every one whose operations its clients know. */
+  /**
+   * The checker models that the target supports. Default: all whose functions its clients
+   * implement.
+   */
   readonly models?: readonly string[] | undefined;
-  /** What it promises of transactions over several keys; by default `strict-serializable`. */
+  /** The isolation level of multi-key transactions. Default `strict-serializable`. */
   readonly isolation?: IsolationLevel | undefined;
   /** Documented weaknesses. They apply to every workload, including transactions. */
   readonly weaknesses?: readonly Weakness[] | undefined;
 };
 
-/** A request of HTTP. A body is JSON unless its headers say otherwise. */
+/** An HTTP request. The body is JSON unless the headers specify another type. */
 export interface HttpRequest {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
   readonly path: string;
@@ -179,13 +185,13 @@ export interface HttpRequest {
 }
 
 /**
- * What `gong bench` needs to drive a store by a load generator that speaks HTTP and knows no store. Without it
- * the target's own clients make the load.
+ * Lets `gong bench` drive a store with a generic HTTP load generator instead of the target's
+ * clients.
  */
 export interface TargetRequests {
   /**
-   * The request that does this operation. It is sent many times as it is, and an answer with status 200 counts
-   * as success. Undefined where one plain request is not enough, for example because clients log in first.
+   * Returns the HTTP request for an operation. It is sent repeatedly, and status 200 counts as
+   * success. Undefined if a single request is not enough, for example because clients must log in.
    */
   requestOf(
     invocation: Invocation,
@@ -194,87 +200,90 @@ export interface TargetRequests {
 }
 
 /**
- * How a cluster is changed while it serves. Nodes are asked one at a time, each at its own URL; they know
- * each other by the names under which they were launched, and by the peers that they were launched with.
+ * Admin operations on a running cluster. Each request goes to one node's URL. Nodes identify each
+ * other by the names and peers that they were launched with.
  */
 export interface TargetAdmin {
-  /** What this node knows; undefined when it does not tell within `timeoutNs`. Never rejects for what a node did. */
+  /** Returns the membership that a node knows; undefined on timeout. Node errors never reject. */
   members?(url: string, timeoutNs: number): Promise<Members | undefined>;
   /**
-   * Asks this node that exactly these vote. Done: the change is complete, or complete but for what the
-   * cluster finishes by itself. Who cannot do it refuses; without an answer it is unknown.
+   * Asks a node to make exactly these nodes the voters. `done` means that the change is complete or
+   * that the cluster will complete it; no response means `unknown`.
    */
   changeMembers?(url: string, voters: readonly NodeId[], timeoutNs: number): Promise<AdminOutcome>;
-  /** Asks this node, who leads, to hand over. */
+  /** Asks the leader at `url` to transfer leadership. */
   transferLeadership?(url: string, to: NodeId, timeoutNs: number): Promise<AdminOutcome>;
 }
 
-/** The ways in which a node's data may be damaged. */
 export type DamageKind = 'bit-flip' | 'missing-file' | 'snapshot';
 
-/** What to damage: the bits of one byte are flipped, or the whole file is taken away. */
+/** The damage to apply: flip the bits of the byte at `at`, or remove the file. */
 export type Damage =
   | { readonly path: string; readonly at: number }
   | { readonly path: string; readonly isMissing: true };
 
-/** What a node that is down has stored. */
+/** Read access to the data files of a stopped node. */
 export type StoredFiles = Pick<NodeFiles, 'list' | 'read'>;
 
-/** The isolation levels that a store's clients can ask for. */
+/** The isolation levels that a store's clients can request. */
 export interface TargetIsolation {
   /** The setting that holds the level, and that `--isolation` sets: `postgres.isolation`. */
   readonly setting: string;
-  /** Its values, in the store's own words: `read-committed`, `repeatable-read`. */
+  /** The setting's values in the store's own terms, such as `read-committed`. */
   readonly levels: readonly string[];
 }
 
-/** The versions that `--from` and `--to` may name. `launch` is told which one to start. */
+/** The versions that `--from` and `--to` may name. `launch` receives the version to start. */
 export interface TargetVersions {
-  /** Oldest first. Absent: any word may name a version. */
+  /** The known versions, oldest first. If absent, any string is accepted. */
   readonly known?: readonly string[];
-  /** Why nodes cannot go back to an older version; absent where they may try. */
+  /** Why nodes cannot be downgraded. Absent if a downgrade may be attempted. */
   readonly whyNoDowngrade?: string;
-  /**
-   * Gets the program of a version, before any node starts.
-   *
-   * @throws UserError when it cannot be had
-   */
+  /** Obtains the program of a version before any node starts. Throws a UserError on failure. */
   prepare?(
     version: string,
     options: { readonly signal: AbortSignal; readonly onProgress: (line: string) => void },
   ): Promise<void>;
 }
 
-/** A system under test: how to launch it, ask it how it is, and talk to it. */
+/** A system under test: how to launch it, probe its status and connect to it. */
 export interface Target {
   readonly name: string;
-  /** The first is the default. */
+  /** The supported read modes, the default first. */
   readonly readModes: readonly string[];
-  /** Every `f` that its clients know: a workload that needs another is refused. */
+  /**
+   * The operation functions that its clients implement. A workload that needs others is rejected.
+   */
   readonly functions: readonly string[];
   /**
-   * True when its nodes elect a leader and `probe` tells role and term. Otherwise the cluster is up
-   * when every node answers its probe, and faults that hit the leader are refused.
+   * True if the nodes elect a leader and `probe` reports role and term. Otherwise the cluster is
+   * ready when every node responds, and faults that target the leader are rejected.
    */
   readonly hasLeader?: boolean;
   /**
-   * The kinds of nodes that Gong starts, where they differ. Faults hit nodes of every role. A node that takes no
-   * part in elections may leave role and term out of its status.
+   * The node roles, if the target has several. Faults affect nodes of every role. A node that takes
+   * no part in elections may omit role and term from its status.
    */
   readonly roles?: readonly NodeRole[] | undefined;
   /**
-   * True when a node answers without waiting for the others, as with asynchronous replication. Clients need not
-   * notice a cut or slow link then, and only the links show that such a fault worked.
+   * True if a node responds without waiting for its peers, as with asynchronous replication.
+   * Clients may then not notice a cut or slow link, so only link counters prove that such a fault
+   * worked.
    */
   readonly answersAlone?: boolean;
   /**
-   * True when the others open connections to the leader, and it opens none. A one-way cut then takes that
-   * direction: the other would cut nothing. `probe` must tell role and term, also without `hasLeader`.
+   * True if only followers open connections, to the leader. A one-way cut then blocks that
+   * direction, since the other carries nothing. `probe` must report role and term, even without
+   * `hasLeader`.
    */
   readonly onlyFollowersDial?: boolean;
-  /** True when all nodes but the leader refuse this `f`. Such final reads go to the leader only. */
+  /**
+   * Whether only the leader accepts the function `f`. Such final reads are sent only to the leader.
+   */
   needsLeader?(f: string, readMode: string): boolean;
-  /** The target for one run, where its members depend on the resolved settings or on `--endpoints`. */
+  /**
+   * Specializes the target for a run, if its properties depend on the settings or on `--endpoints`.
+   */
   configured?(settings: Readonly<Record<string, string>>, endpoints?: readonly string[]): Target;
   /**
    * With `--endpoints`: reads the configuration of the running servers before the run starts. The result goes
@@ -284,40 +293,47 @@ export interface Target {
    * @throws UserError when the servers cannot do what the run asks for; this is not retried
    */
   readServerSettings?(request: ServerSettingsRequest): Promise<Readonly<Record<string, string>>>;
-  /** True when its clients can do what `ConnectOptions.inSessions` asks. */
+  /** True if the clients support `ConnectOptions.inSessions`. */
   readonly hasSessions?: boolean;
-  /** Absent: its transactions have one level, the one that it promises. */
+  /** Absent if transactions always run at the promised isolation level. */
   readonly isolation?: TargetIsolation;
-  /** How many nodes run when `--nodes` is not given; by default five. */
+  /** Returns the number of nodes when `--nodes` is omitted. Default 5. */
   nodesDefault?(settings: Readonly<Record<string, string>>): number;
-  /** A node that logs a line which matches one of these counts as crashed, even if its process lives on. */
+  /**
+   * A node that logs a line matching one of these patterns counts as crashed, even if it keeps
+   * running.
+   */
   readonly fatalPatterns?: readonly RegExp[];
   promises(context: PromiseContext): ConsistencyPromise;
   /**
-   * How to start one node. Absent: Gong cannot start it, and `--endpoints` says where it runs.
+   * Returns the command for one node. If absent, the target requires `--endpoints`.
    *
-   * @throws UserError (`usage`) when a setting is unknown or out of bounds
+   * @throws UserError (`usage`) if a setting is unknown or out of range
    */
   launch?(request: LaunchRequest): LaunchSpec;
-  /** Absent: only one version of it can be started. */
+  /** Absent if only one version of the target can be started. */
   readonly versions?: TargetVersions;
-  /** What was odd about its launches, each in a sentence: shown when the cluster does not come up. */
+  /** Returns notes on anything unusual about the launches. Shown if the cluster fails to start. */
   launchNotes?(): readonly string[];
-  /** Absent: it does not run in containers that Gong starts. */
+  /** Absent if Gong cannot run the target in containers. */
   readonly container?: ContainerLaunch;
   /**
-   * Every tunable with its final value, defaults included: for the manifest.
+   * Returns the final value of every setting, including defaults, for the manifest.
    *
-   * @throws UserError (`usage`) when a setting is unknown or out of bounds
+   * @throws UserError (`usage`) if a setting is unknown or out of range
    */
   resolveSettings(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
-  /** What is possible with these settings and seldom meant, each in a sentence: shown before a run begins. */
+  /**
+   * Returns warnings about settings that are valid but probably unintended. Shown before the run.
+   */
   remarks?(settings: Readonly<Record<string, string>>, nodes?: number): readonly string[];
-  /** How long a node may need from its start until it serves, in nanoseconds, for a store that starts slowly. */
+  /** The maximum time from a node's start until it serves, for stores that start slowly. */
   readonly startNsMax?: number;
-  /** The longest time a healthy cluster may need to notice a dead leader, in nanoseconds. */
+  /** Returns the longest time that a healthy cluster needs to detect a dead leader. */
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
-  /** Undefined when the node does not answer within `timeoutNs`. Never rejects for what a node did. */
+  /**
+   * Requests a node's status. Returns undefined on timeout, and never rejects because of the node.
+   */
   probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined>;
   /**
    * The server's own version, such as `15.14`, for the results. Gong requests it from every node once the
@@ -325,18 +341,18 @@ export interface Target {
    */
   serverVersion?(url: string, timeoutNs: number): Promise<string | undefined>;
   connect(url: string, options: ConnectOptions): Client;
-  /** Absent: only its clients know how to talk to it. */
+  /** Absent if only the target's own clients can talk to it. */
   readonly requests?: TargetRequests;
   /**
-   * How often this node has synced its log to the disk since it started. Undefined when it does not tell within
-   * `timeoutNs`. Absent: it never tells.
+   * Returns the number of log syncs since the node started; undefined on timeout. Absent if
+   * unsupported.
    */
   logSyncs?(url: string, timeoutNs: number): Promise<number | undefined>;
-  /** Absent: its membership and leadership cannot be changed. */
+  /** Absent if membership and leadership cannot be changed. */
   readonly admin?: TargetAdmin;
   /**
-   * Chooses what to damage so that a node has to notice: never what it wrote last, which nobody can tell from a
-   * write that a crash interrupted. Undefined when there is nothing of the kind. Absent: nobody knows.
+   * Chooses damage that a node must detect. It avoids the most recent write, whose corruption is
+   * indistinguishable from a torn write. Returns undefined if no suitable file exists.
    */
   damage?(kind: DamageKind, files: StoredFiles): Promise<Damage | undefined>;
 }
@@ -345,19 +361,19 @@ export interface Target {
 export type LaunchableTarget = Required<Pick<Target, 'launch'>>;
 
 /**
- * What a target file (`--target ./my-target.ts`) exports under the name `target`, or as its default.
- * Gong makes a `Target` of it and contains what goes wrong in it: whatever it throws, however long it
- * takes, the run ends with a verdict or an error that names the file, and never blames the store.
+ * The `target` or default export of a target file (`--target ./my-target.ts`). Gong wraps it in a
+ * `Target` and contains its failures: if it throws or hangs, the run ends with a verdict or with an
+ * error that names the file, and the store is never blamed.
  */
 export interface TargetDefinition {
-  /** By default the file's name without its suffix. */
+  /** Defaults to the file name without its extension. */
   readonly name?: string;
   /**
-   * Every `f` that `invoke` knows. The workload `register` needs `read`, `write` and `cas`;
-   * `gong workloads` lists what others need.
+   * The operation functions that `invoke` implements. The `register` workload needs `read`, `write`
+   * and `cas`; `gong workloads` lists what the others need.
    */
   readonly functions: readonly string[];
-  /** What `--read-mode` may say, the default first. By default there is one, `default`. */
+  /** The valid values of `--read-mode`, the default first. Defaults to `['default']`. */
   readonly readModes?: readonly string[];
   /** See `Target.hasLeader`. By default false. */
   readonly hasLeader?: boolean;
@@ -365,39 +381,44 @@ export interface TargetDefinition {
   readonly roles?: readonly NodeRole[];
   /** See `Target.answersAlone`. By default false. */
   readonly answersAlone?: boolean;
-  /** What the store promises, under each of its settings: see `ConsistencyPromise`. */
+  /** Returns the consistency that the store promises under the given settings. */
   promises(context: PromiseContext): ConsistencyPromise;
-  /** The command for one node, for `--cluster local`. Without it a run needs `--endpoints`. */
+  /**
+   * Returns the command for one node, for `--cluster local`. If absent, a run needs `--endpoints`.
+   */
   launch?(request: LaunchRequest): LaunchDefinition;
-  /** See `Target.fatalPatterns`. Of use with `launch` only. */
+  /** See `Target.fatalPatterns`. Applies only with `launch`. */
   readonly fatalPatterns?: readonly RegExp[];
-  /** Checks `--set` values and adds defaults; what it throws is shown. Without it there are none. */
+  /**
+   * Validates `--set` values and adds defaults; its errors are shown. If absent, there are no
+   * settings.
+   */
   resolveSettings?(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
-  /** See `Target.electionTimeoutNsMax`. By default 5 s are allowed. */
+  /** See `Target.electionTimeoutNsMax`. Default 5 s. */
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
   /**
-   * Asks a node whether it serves. `{}` is enough of an answer; undefined, a rejection, or nothing
-   * within `timeoutNs` nanoseconds: it does not.
+   * Checks whether a node is serving; `{}` is a sufficient response. Undefined, a rejection or no
+   * result within `timeoutNs` means that it is not.
    *
-   * @param role - the name of the node's role, where the target has `roles` and Gong started the node
+   * @param role - the node's role name, if the target has `roles` and Gong started the node
    */
   probe(url: string, timeoutNs: number, role?: string): Promise<NodeStatus | undefined>;
   /**
-   * A client of the node at `url`: one connection, for one operation at a time. When a promise is
-   * given and rejects, nothing was sent for certain, and the operation is recorded as `fail`.
+   * Creates a client of the node at `url`: one connection, one operation at a time. If the returned
+   * promise rejects, nothing was sent, so the operation is recorded as `fail`.
    */
   connect(url: string, options: ConnectOptions): ClientDefinition | Promise<ClientDefinition>;
   /**
-   * How its members and its leader are changed, as far as they can be: `members` and `changeMembers` for
-   * `--nemesis membership`, `transferLeadership` for `transfer`. A rejection is an unknown outcome, unless
-   * it is a `NeverSentError`. Of use with `launch` only, and with `hasLeader`: the leader is asked.
+   * Admin operations: `members` and `changeMembers` for `--nemesis membership`,
+   * `transferLeadership` for `transfer`. A rejection is an unknown outcome, unless it is a
+   * `NeverSentError`. Requires `launch`, and `hasLeader` because requests go to the leader.
    */
   readonly admin?: TargetAdmin;
 }
 
 /**
- * `LaunchSpec`, without what need not be said. Relative paths are looked for where the node runs, and then
- * beside the target file.
+ * A `LaunchSpec` with optional fields. Relative paths are resolved against the node's working
+ * directory, then against the directory of the target file.
  */
 export interface LaunchDefinition {
   readonly command: string;
@@ -406,29 +427,28 @@ export interface LaunchDefinition {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** One client of a target file. */
+/** A client that a target file's `connect` returns. */
 export interface ClientDefinition {
   /**
-   * Does one operation, once: a client that repeats a request by itself makes two operations of one.
+   * Performs one operation exactly once. Never retry: a repeated request is a second operation.
    *
-   * - `{ type: 'ok', value }`: it happened. `value` is what a read returned, as it was written (a number
-   *   stays a number), and null for what is absent. Left out, it is what was asked: as for a write.
-   *   A `cas` says `applied: true` or `applied: false`.
-   * - `{ type: 'fail', error }`: it certainly did not happen, and never will. Needs proof.
-   * - `{ type: 'info', error }`: it may have happened, or may happen later. A rejection is that, too,
-   *   unless it is a `NeverSentError`. After it the client is closed and another one is connected.
+   * - `{ type: 'ok', value }`: the operation happened. For a read, `value` is the result as it was
+   *   written (a number stays a number), or null if absent; it defaults to the invocation's value.
+   *   A `cas` must set `applied`.
+   * - `{ type: 'fail', error }`: the operation provably did not happen and never will.
+   * - `{ type: 'info', error }`: the operation may have happened or may happen later. A rejection
+   *   counts as `info`, unless it is a `NeverSentError`. The client is then closed and replaced.
    *
-   * @param invocation - `f` is one of the target's `functions`; `key` names the register, `value` is
-   *   what to write, or for `cas` the pair `[from, to]`
-   * @param deadlineNs - how long it may take, in nanoseconds from now. Half a second later Gong gives
-   *   up the client, and records `info`
+   * @param invocation - `f` is one of the target's `functions`; `key` names the register; `value`
+   *   is the value to write, or `[from, to]` for `cas`
+   * @param deadlineNs - the time limit in nanoseconds from now. Half a second later, Gong abandons
+   *   the client and records `info`
    */
   invoke(invocation: Invocation, deadlineNs: number): Promise<Answer>;
-  /** Closes the connection. */
   close?(): void | Promise<void>;
 }
 
-/** How an operation of a target file's client ended. */
+/** The outcome of an operation, as returned by the client of a target file. */
 export type Answer =
   | ({ readonly type: 'ok'; readonly value?: Json; readonly applied?: boolean } & Served)
   | ({ readonly type: 'fail'; readonly error: string } & Served)

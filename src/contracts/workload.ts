@@ -3,20 +3,22 @@ import type { Json } from '../../checker/index.ts';
 import type { Completion, Invocation } from './client.ts';
 
 export interface WorkloadOptions {
-  /** Operations per key before a new key takes its place. */
+  /** The number of operations on a key before a new key replaces it. */
   readonly keyOps: number;
-  /** How many logical clients run at a time. */
+  /** The number of concurrent logical clients. */
   readonly concurrency: number;
-  /** Written values: unique per key (`undefined`), or drawn from 0 … `values - 1`. */
+  /**
+   * Written values are drawn from 0 to `values - 1`, or are unique per key if this is undefined.
+   */
   readonly values: number | undefined;
-  /** What the workload declares beside these, by name; an absent one has its default. */
+  /** The values of the workload's own settings, by name. Omitted settings have their defaults. */
   readonly settings?: Readonly<Record<string, number>>;
 }
 
-/** A number that a workload lets its user choose: `--set workload.NAME=VALUE`. */
+/** A numeric workload setting, set with `--set workload.NAME=VALUE`. */
 export interface WorkloadSetting {
   readonly name: string;
-  /** What it is, for people: half a sentence. */
+  /** A short description for the help text. */
   readonly what: string;
   readonly fallback: number;
   readonly min: number;
@@ -24,103 +26,109 @@ export interface WorkloadSetting {
   readonly isWhole?: boolean;
 }
 
-/** Who asks for an operation, and when. */
+/** A client's request for its next operation. */
 export interface Asked {
-  /** The id that the operation will carry. Unknown outcomes retire ids: they only grow. */
+  /** The process id of the operation. It increases after each unknown outcome. */
   readonly process: number;
-  /** Which of the logical clients this is, from 0 to `concurrency - 1`: it keeps its number. */
+  /** The stable index of the logical client, from 0 to `concurrency - 1`. */
   readonly client: number;
-  /** Nanoseconds since the run began. */
+  /** The current time, in nanoseconds since the run began. */
   readonly nowNs: number;
 }
 
-/** What a client that asks is told. */
+/** A generator's response to a client: invoke an operation, wait or stop. */
 export type Draw =
   | { readonly type: 'invoke'; readonly invocation: Invocation }
   | {
       readonly type: 'wait';
-      /** Ask again then; Infinity when time alone changes nothing. */
+      /** The time at which to ask again; Infinity if time alone changes nothing. */
       readonly untilNs: number;
-      /** Ask again already when an operation completes, whosever it is. */
+      /** Whether to ask again as soon as any client's operation completes. */
       readonly orCompletion: boolean;
     }
-  /** Nothing more, for nobody, ever. */
+  /** No client will get any more operations. */
   | { readonly type: 'done' };
 
 /**
- * Where operations come from. Only a draw of type `invoke` uses anything up: who was told to wait may
- * ask as often as he likes. Pure but for its own state. Same seed, same calls: same answers.
+ * A deterministic source of operations: the same seed and calls give the same results. Only an
+ * `invoke` result consumes anything, so a waiting client may poll freely.
  */
 export interface Source {
   next(asked: Asked): Draw;
-  /** Told of each completion once, of those that others drew, too. */
+  /** Called once for every completion, including those of operations from other sources. */
   completed?(process: number, invocation: Invocation, completion: Completion): void;
 }
 
-/** The operations of one run. */
+/** Generates the operations of one run. */
 export interface Generator extends Source {
-  /** Operations for the end, after everything has healed: each is asked of every node. */
+  /** Returns the reads that are sent to every node after all faults have healed. */
   finalReads(): readonly Invocation[];
   /**
-   * Keys that neither `next` nor `finalReads` will ever name again, those of earlier calls left out:
-   * once what is under way on them has ended, their histories are complete and can be judged.
+   * Returns the keys, new since the last call, that `next` and `finalReads` will never use again.
+   * Once their pending operations complete, their histories can be checked.
    */
   takeFinishedKeys(): readonly string[];
 }
 
-/** What an ok operation did to its key: left this value there, or found it, perhaps among others. */
+/**
+ * A value that a successful operation wrote to its key or observed there, possibly among others.
+ */
 export interface Effect {
   readonly type: 'wrote' | 'read';
-  /** The key, where the operation is a transaction that has none of its own. */
+  /** The key, if the operation is a transaction and has no key of its own. */
   readonly key?: string;
   readonly value: Json;
 }
 
-/** What clients do, and what a correct object would answer. */
+/** The operations that clients perform, and the model that defines their correct results. */
 export interface Workload {
   readonly name: string;
-  /** What it does, for people: half a sentence. */
+  /** A short description of what the workload does. */
   readonly about: string;
-  /** What of a store it shows to be broken, for people: half a sentence. */
+  /** A short description of the bugs that the workload can find. */
   readonly finds: string;
-  /** Name of the checker's model that judges it. */
+  /** The name of the checker model for this workload. */
   readonly model: string;
   /**
-   * The model that judges it where the store promises less than linearizable reads, and what is asked is how
-   * much less. By default it is `model` all the same: then an old read is a violation that the setting allows.
+   * The model to use if the target does not promise linearizable reads and staleness is measured.
+   * Defaults to `model`, under which a stale read is a violation that the setting allows.
    */
   readonly laggingModel?: string;
   /**
-   * Its transactions are judged at an isolation level: by their dependencies, or by the balances of
-   * a bank. Absent: it is judged by linearizability.
+   * How transactions are checked for isolation: by dependency graph or by bank balances. If absent,
+   * the workload is checked for linearizability.
    */
   readonly isolationBy?: 'dependencies' | 'balances';
-  /** Every `f` that the generator may draw: gates ask a minimum of ok operations of each. */
+  /**
+   * The functions that the generator may produce. Gates require a minimum of ok operations for
+   * each.
+   */
   readonly functions: readonly string[];
-  /** Those of them that may change the object: their unavailability is measured apart. */
+  /** The functions that may change the object. Their unavailability is measured separately. */
   readonly mutations: readonly string[];
-  /** What it lets its user choose beside `WorkloadOptions`. */
+  /** The workload's settings in addition to `WorkloadOptions`. */
   readonly settings?: readonly WorkloadSetting[];
   /**
-   * Its clients hold sessions of the store and repeat, with the same number, what was not answered: the
-   * store must do it once. To the history it is one operation. By default nothing is repeated.
+   * Whether clients hold sessions and retry unanswered requests with the same sequence number. The
+   * store must deduplicate them, and the history records one operation. Default: no retries.
    */
   readonly inSessions?: boolean;
-  /** Its keys live as long as the run: `keyOps` does not end them, and no key is ever finished. */
+  /**
+   * Whether keys live for the entire run, regardless of `keyOps`, so that no key is ever finished.
+   */
   readonly hasLastingKeys?: boolean;
   /**
-   * What it writes to a key are integers that only grow, one after the other: by its `effects` the run tells
-   * how old each read was.
+   * Whether each key is written with sequentially increasing integers, so that the run can measure
+   * read staleness from `effects`.
    */
   readonly countsUp?: boolean;
   /**
-   * Empty when it did neither. The run asks whether reads saw what others wrote; of a workload
-   * without this it does not.
+   * Returns the values that an operation wrote or read. If present, the run verifies that reads
+   * observed the writes of other clients.
    */
   effects?(invocation: Invocation, ok: Extract<Completion, { type: 'ok' }>): readonly Effect[];
   /**
-   * Operations that show what a key holds, for runs whose operations are given one by one: each is asked of
-   * every node in the end.
+   * Returns the reads that reveal a key's state, used as final reads when operations are scripted.
    */
   readonly lookAt: (key: string) => readonly Invocation[];
   generator(options: WorkloadOptions, random: Random): Generator;

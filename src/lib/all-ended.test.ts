@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { allEnded } from './all-ended.ts';
 
-test('the first failure is told when the others have come to an end as well', async () => {
+test('waiting for all tasks reports the first failure only after every task has settled', async () => {
   const last = Promise.withResolvers<string>();
   let isTold = false;
   const all = allEnded([last.promise, Promise.reject(new Error('first')), Promise.reject('later')]);

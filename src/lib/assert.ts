@@ -1,9 +1,9 @@
-/** A broken assumption of Gong's own code: a bug in Gong, never a user's mistake. Exit code 70. */
+/** A violated invariant: a bug in Gong, never a user error. Causes exit code 70. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }
 
-/** A function where the text costs something and the question is asked often. */
+/** An assertion message, or a function that builds it lazily on hot paths. */
 type Explanation = string | (() => string);
 
 function broken(message: Explanation): InvariantError {
@@ -11,16 +11,17 @@ function broken(message: Explanation): InvariantError {
 }
 
 /**
- * Crashes when `condition` does not hold. For programmer errors only; what a user or a network can
- * cause is a typed result or an error meant for users.
- *
- * @throws InvariantError
+ * Throws `InvariantError` if `condition` is false. Use it only for programmer errors; failures that
+ * a user or the network can cause need a typed result or a `UserError`.
  */
 export function assert(condition: boolean, message: Explanation): asserts condition {
   if (!condition) throw broken(message);
 }
 
-/** The value, or a crash when it is absent: for "cannot be missing here", with the reason. */
+/**
+ * Returns the value, or throws `InvariantError` if it is undefined. `message` says why it must
+ * exist.
+ */
 export function defined<T>(value: T | undefined, message: Explanation): T {
   if (value === undefined) throw broken(message);
   return value;

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { isBlockedByFetch } from './blocked-ports.ts';
 
-test('a port counts as blocked just when fetch refuses it', async () => {
+test('isBlockedByFetch agrees with the ports that fetch rejects', async () => {
   for (const port of [1719, 2049, 4190, 6000, 6669, 6679, 10_080, 1718, 6001, 6670, 10_081]) {
-    // Nothing needs to listen, nor to answer: a blocked port is refused before anybody is asked.
+    // No server is needed, because fetch rejects a blocked port before connecting.
     const signal = AbortSignal.timeout(500);
     const error: unknown = await fetch(`http://127.0.0.1:${port}`, { signal }).then(
       () => undefined,

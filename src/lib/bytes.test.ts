@@ -10,7 +10,7 @@ const part = fc.oneof(
   fc.record({ type: fc.constant('block' as const), value: fc.uint8Array({ maxLength: 50 }) }),
 );
 
-test('what was written is read again, however often the buffer had to grow', () => {
+test('ByteReader reads back what ByteWriter wrote, however often the buffer grew', () => {
   fc.assert(
     fc.property(fc.array(part), fc.integer({ min: 0, max: 9 }), (parts, capacity) => {
       const writer = new ByteWriter(capacity);
@@ -26,16 +26,16 @@ test('what was written is read again, however often the buffer had to grow', () 
   );
 });
 
-test('nothing is read beyond the end, and no number beyond 2^53', () => {
+test('ByteReader rejects truncated input, trailing bytes, invalid UTF-8 and numbers above 2^53', () => {
   expect(() => new ByteReader(Uint8Array.of(1, 2, 3)).u32()).toThrow(DecodeError);
   expect(() => new ByteReader(Uint8Array.of(0, 0, 0, 9, 1)).block()).toThrow(/8 bytes are missing/);
   expect(() => new ByteReader(new Uint8Array(8).fill(255)).u53()).toThrow(DecodeError);
   expect(() => new ByteReader(Uint8Array.of(0, 0, 0, 1, 0xff)).text()).toThrow(DecodeError);
-  expect(() => new ByteReader(Uint8Array.of(1)).end()).toThrow(/1 bytes too many/);
+  expect(() => new ByteReader(Uint8Array.of(1)).end()).toThrow(/1 trailing/);
   expect(() => new ByteWriter().u53(-1)).toThrow(RangeError);
 });
 
-test('what was taken from a writer stays as it is, whatever is written after it', () => {
+test('bytes taken from a ByteWriter are not changed by later writes', () => {
   fc.assert(
     fc.property(fc.array(fc.array(part)), fc.integer({ min: 0, max: 9 }), (texts, capacity) => {
       const shared = new ByteWriter(capacity);
@@ -54,14 +54,14 @@ test('what was taken from a writer stays as it is, whatever is written after it'
   );
 });
 
-test('an encoding that threw leaves nothing behind', () => {
+test('begin discards the partial output of an encoding that threw', () => {
   const writer = ByteWriter.shared();
   expect(writer.begin().u8(7).take()).toEqual(Uint8Array.of(7));
   expect(() => writer.begin().u8(1).u53(-1)).toThrow(RangeError);
   expect(writer.begin().u8(2).take()).toEqual(Uint8Array.of(2));
 });
 
-test('a copy outlives what was read, and a later copy does not touch it', () => {
+test('a block that was read is independent of the source buffer and of later blocks', () => {
   const bytes = new ByteWriter().block(Uint8Array.of(1, 2)).block(Uint8Array.of(3)).take();
   const reader = new ByteReader(bytes);
   const [first, second] = [reader.block(), reader.block()];
@@ -69,7 +69,7 @@ test('a copy outlives what was read, and a later copy does not touch it', () => 
   expect([first, second]).toEqual([Uint8Array.of(1, 2), Uint8Array.of(3)]);
 });
 
-test('a text is the same text however often and from wherever it is read', () => {
+test('strings round-trip on repeated reads from a Uint8Array or a Buffer', () => {
   const texts = [
     '',
     'n1',

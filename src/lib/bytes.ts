@@ -1,26 +1,28 @@
-/** Bytes that are not what they should be: too short, or a number that cannot be. */
+/** Thrown if binary input is truncated or contains an invalid value. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }
 
 const encoder = new TextEncoder();
-/** A byte order mark is a character like any other: what was written is read, all of it. */
+/** `ignoreBOM` keeps a leading byte-order mark, so that strings round-trip exactly. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** An allocation of more than 64 bytes costs the runtime ten times a view of a block like this. */
+/**
+ * Small arrays are views of shared blocks, because allocating over 64 bytes costs ten times as
+ * much.
+ */
 const BLOCK_BYTES = 64 * 1024;
 
 /**
- * Appends numbers and bytes to a growing buffer; all numbers are big-endian.
+ * Appends big-endian numbers, strings and bytes to a growing buffer.
  *
- * One writer may serve a whole module: what `take` hands out belongs to the taker for good, and the
- * next text begins behind it. Whoever shares one begins with `begin`, since an encoding that threw
- * may have left half a text.
+ * A module may share one writer: `take` transfers ownership of the bytes written so far. Users of a
+ * shared writer must call `begin` first, because a failed encoding may have left partial data.
  */
 export class ByteWriter {
   #bytes: Uint8Array;
   #view: DataView;
-  /** Where the present text begins; what stands before it was taken and is never written again. */
+  /** The start of the current message. Earlier bytes were taken and are never overwritten. */
   #start = 0;
   #end = 0;
   readonly #capacity: number;
@@ -31,7 +33,7 @@ export class ByteWriter {
     this.#view = new DataView(this.#bytes.buffer);
   }
 
-  /** A writer for many short texts, each of which is taken. */
+  /** Creates a writer for many short messages, each of which is removed with `take`. */
   static shared(): ByteWriter {
     return new ByteWriter(BLOCK_BYTES);
   }
@@ -40,7 +42,7 @@ export class ByteWriter {
     return this.#end - this.#start;
   }
 
-  /** Forgets what was written and not taken. */
+  /** Discards the bytes written since the last `take`. */
   begin(): this {
     this.#end = this.#start;
     return this;
@@ -58,7 +60,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** A non-negative safe integer in eight bytes. */
+  /** Writes a non-negative safe integer in eight bytes. */
   u53(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not a u53: ${value}`);
     const at = this.#reserve(8);
@@ -67,12 +69,12 @@ export class ByteWriter {
     return this;
   }
 
-  /** Length first, in four bytes. */
+  /** Writes bytes with a four-byte length prefix. */
   block(bytes: Uint8Array): this {
     return this.u32(bytes.length).raw(bytes);
   }
 
-  /** UTF-8, length in bytes first. */
+  /** Writes a string as UTF-8 with a four-byte length prefix. */
   text(value: string): this {
     if (value.length <= SHORT_TEXT_MAX && this.#shortAscii(value)) return this;
     return this.block(encoder.encode(value));
@@ -84,25 +86,27 @@ export class ByteWriter {
     return this;
   }
 
-  /** Overwrites four bytes written earlier: lengths and checksums that come out later. */
+  /** Overwrites four earlier bytes, for a length or checksum that is known only later. */
   patchU32(at: number, value: number): this {
     this.#view.setUint32(this.#start + at, value);
     return this;
   }
 
-  /** A view of what was written; valid until the next write. */
+  /** Returns a view of the written bytes, valid until the next write. */
   finish(): Uint8Array {
     return new Uint8Array(this.#bytes.buffer, this.#start, this.#end - this.#start);
   }
 
-  /** What was written; this writer never touches it again, and is as new. */
+  /** Returns the written bytes and starts a new message. The writer never modifies them again. */
   take(): Uint8Array {
     const bytes = this.finish();
     this.#start = this.#end;
     return bytes;
   }
 
-  /** ASCII is its own UTF-8. @returns false, with nothing written, when the text is not ASCII */
+  /**
+   * The fast path for ASCII strings. Returns false and writes nothing if the string is not ASCII.
+   */
   #shortAscii(value: string): boolean {
     const { length } = value;
     const at = this.#reserve(4 + length);
@@ -119,7 +123,10 @@ export class ByteWriter {
     return true;
   }
 
-  /** May replace the buffer: call it first, then look at `#view` and `#bytes`. */
+  /**
+   * Reserves bytes and returns their offset. May replace `#view` and `#bytes`, so read those
+   * afterwards.
+   */
   #reserve(size: number): number {
     const at = this.#end;
     if (at + size <= this.#bytes.length) {
@@ -132,7 +139,7 @@ export class ByteWriter {
   #grow(size: number): number {
     const written = this.finish();
     const needed = written.length + size;
-    // A block of which parts were taken is left to the takers, and the next one begins.
+    // Once parts of a block have been taken, start a new block instead of doubling the size.
     const capacity = this.#start > 0 ? this.#capacity : this.#bytes.length * 2;
     this.#bytes = new Uint8Array(Math.max(needed, capacity));
     this.#view = new DataView(this.#bytes.buffer);
@@ -143,12 +150,11 @@ export class ByteWriter {
   }
 }
 
-/** Reads what `ByteWriter` wrote and never beyond its end. Every method throws DecodeError. */
+/** Reads the output of `ByteWriter` with bounds checks. Every method may throw `DecodeError`. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   #at: number;
 
-  /** @param start - where to begin */
   constructor(bytes: Uint8Array, start: number = 0) {
     this.#bytes = bytes;
     this.#at = start;
@@ -169,18 +175,18 @@ export class ByteReader {
   u53(): number {
     const at = this.#take(8);
     const high = u32At(this.#bytes, at);
-    if (high > 0x1f_ffff) throw new DecodeError('a number is beyond 2^53');
+    if (high > 0x1f_ffff) throw new DecodeError('a number exceeds 2^53');
     return high * 0x1_0000_0000 + u32At(this.#bytes, at + 4);
   }
 
-  /** A copy: it outlives the buffer that was read. */
+  /** Reads a length-prefixed block as a copy that outlives the buffer. */
   block(): Uint8Array {
     const length = this.u32();
     const at = this.#take(length);
     return copyOf(this.#bytes, at, length);
   }
 
-  /** Not a copy: for what is decoded at once. */
+  /** Reads a length-prefixed block without copying, for data that is decoded immediately. */
   blockInPlace(): Uint8Array {
     const length = this.u32();
     const at = this.#take(length);
@@ -195,13 +201,13 @@ export class ByteReader {
     try {
       return decoder.decode(this.#bytes.subarray(at, at + length));
     } catch (cause) {
-      throw new DecodeError('a text is not UTF-8', { cause });
+      throw new DecodeError('a string is not valid UTF-8', { cause });
     }
   }
 
-  /** @throws DecodeError when something follows */
+  /** Throws `DecodeError` if unread bytes remain. */
   end(): void {
-    if (this.remaining > 0) throw new DecodeError(`${this.remaining} bytes too many`);
+    if (this.remaining > 0) throw new DecodeError(`${this.remaining} trailing bytes`);
   }
 
   #take(size: number): number {
@@ -215,7 +221,9 @@ export class ByteReader {
   }
 }
 
-/** The caller has looked: the bytes are there, and the zeros are for the compiler. */
+/**
+ * Reads a big-endian u32. The caller has checked the bounds; `?? 0` only satisfies the compiler.
+ */
 function u32At(bytes: Uint8Array, at: number): number {
   return (
     (((bytes[at] ?? 0) << 24) |
@@ -226,7 +234,7 @@ function u32At(bytes: Uint8Array, at: number): number {
   );
 }
 
-/** Below, a loop costs less than the call into the runtime. */
+/** Up to this length, a copy loop is faster than a call into the runtime. */
 const LOOP_BYTES_MAX = 48;
 
 function copyBytes(
@@ -246,9 +254,9 @@ function copyBytes(
 let copies = new Uint8Array(0);
 let copiesEnd = 0;
 
-/** Short copies share blocks of memory, but no byte: each part is handed out once. */
+/** Copies bytes. Short copies are disjoint views of a shared block. */
 function copyOf(bytes: Uint8Array, start: number, length: number): Uint8Array {
-  // Not `slice`: of a Buffer that would be a view.
+  // `slice` is avoided because on a Buffer it returns a view.
   if (length > BLOCK_BYTES / 16) return new Uint8Array(bytes.subarray(start, start + length));
   if (copiesEnd + length > copies.length) {
     copies = new Uint8Array(BLOCK_BYTES);
@@ -260,13 +268,15 @@ function copyOf(bytes: Uint8Array, start: number, length: number): Uint8Array {
   return new Uint8Array(copies.buffer, at, length);
 }
 
-/** Texts up to here take the short way when they are ASCII: names, keys and most values. */
+/** ASCII strings up to this length take the fast path: names, keys and most values. */
 const SHORT_TEXT_MAX = 64;
 
-/** Short texts read lately, by a hash of their bytes: names and keys come again and again. */
+/**
+ * A cache of recently decoded short strings, indexed by hash, because names and keys repeat often.
+ */
 const RECENT_TEXTS: string[] = Array.from({ length: 512 }, () => '');
 
-/** Undefined when the text is not ASCII. */
+/** Decodes a short string through the cache. Returns undefined if it is not ASCII. */
 function shortAscii(bytes: Uint8Array, at: number, length: number): string | undefined {
   let hash = length;
   for (let i = at; i < at + length; i++) {
@@ -285,7 +295,7 @@ function shortAscii(bytes: Uint8Array, at: number, length: number): string | und
   return text;
 }
 
-/** Above, the runtime keeps what is joined as a tree of its parts: several times the memory. */
+/** Above this length, V8 stores a concatenated string as a rope, using several times the memory. */
 const JOINED_TEXT_MAX = 12;
 
 function joinedAscii(bytes: Uint8Array, at: number, length: number): string {

@@ -3,7 +3,7 @@ import { crc32c } from './crc32c.ts';
 
 const text = (value: string) => new TextEncoder().encode(value);
 
-test('the check value and the vectors of RFC 3720, B.4', () => {
+test('crc32c matches the check value and the test vectors of RFC 3720, B.4', () => {
   expect(crc32c(text('123456789'))).toBe(0xe3069283);
   expect(crc32c(new Uint8Array(32))).toBe(0x8a9136aa);
   expect(crc32c(new Uint8Array(32).fill(0xff))).toBe(0x62a8ab43);
@@ -12,7 +12,7 @@ test('the check value and the vectors of RFC 3720, B.4', () => {
   expect(crc32c(new Uint8Array(0))).toBe(0);
 });
 
-test('a part of an array has the checksum of its copy, at every alignment', () => {
+test('the checksum of a subrange equals that of its copy at every alignment', () => {
   const bytes = Uint8Array.from({ length: 50 }, (_, i) => (i * 37) & 0xff);
   for (let start = 0; start < 9; start++) {
     for (let end = start; end <= 50; end++) {

@@ -1,10 +1,10 @@
 /**
- * CRC32C (Castagnoli), the checksum of iSCSI (RFC 3720) and of most logs: it guards WAL batches and
- * peer frames. Node's zlib has only the other polynomial, and cores import no packages.
+ * The polynomial of CRC32C (Castagnoli, RFC 3720), which protects WAL batches and peer frames. It
+ * is implemented here because Node's zlib has only CRC32, and cores import no packages.
  */
 const POLYNOMIAL = 0x82f63b78;
 
-/** Eight tables: eight bytes per round (slicing-by-8), about five times faster than one by one. */
+/** The lookup tables for slicing-by-8, which is about five times faster than going byte by byte. */
 const TABLES: readonly Uint32Array[] = makeTables();
 
 function makeTables(): Uint32Array[] {
@@ -37,7 +37,9 @@ const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as unknown as [
   Uint32Array,
 ];
 
-/** @returns an unsigned 32-bit number; `crc32c("123456789")` is 0xe3069283 */
+/**
+ * Returns the CRC32C as an unsigned 32-bit number. The check value of "123456789" is 0xe3069283.
+ */
 export function crc32c(bytes: Uint8Array, start: number = 0, end: number = bytes.length): number {
   const at = (table: Uint32Array, index: number): number => table[index] ?? 0;
   let crc = 0xffffffff;

@@ -1,4 +1,4 @@
-/** Times are integer nanoseconds held in numbers: exact to 104 days. */
+/** Times are integer nanoseconds stored in numbers, which are exact up to 104 days. */
 export const MICROSECOND = 1_000;
 export const MILLISECOND = 1_000_000;
 export const SECOND = 1_000_000_000;
@@ -12,11 +12,7 @@ const UNITS: Readonly<Record<string, number>> = {
   h: 3600 * SECOND,
 };
 
-/**
- * Reads a duration with its unit (`150ms`, `1.5s`, `2m`).
- *
- * @returns nanoseconds, or undefined when the text is not a duration
- */
+/** Parses a duration with a unit (`150ms`, `1.5s`, `2m`) into nanoseconds; undefined if invalid. */
 export function parseDuration(text: string): number | undefined {
   const match = /^(\d+(?:\.\d+)?)(ns|us|ms|s|m|h)$/.exec(text.trim());
   if (match === null) return undefined;
@@ -30,10 +26,8 @@ export interface DurationRange {
 }
 
 /**
- * Reads a range with two dots (`150..300ms`, `150ms..1s`); a single duration is a range of one point.
- * The first number may leave its unit to the second.
- *
- * @returns undefined when the text is no range, or its ends are the wrong way round
+ * Parses a range such as `150..300ms` or `150ms..1s`, or a single duration. The lower bound may
+ * omit its unit. Returns undefined if the text is invalid or the bounds are reversed.
  */
 export function parseDurationRange(text: string): DurationRange | undefined {
   const dots = text.indexOf('..');
@@ -50,7 +44,7 @@ export function parseDurationRange(text: string): DurationRange | undefined {
   return { minNs, maxNs };
 }
 
-/** Three significant digits and a unit that fits: `1.42 s`, `350 ms`, `12.3 µs`. */
+/** Formats a duration with three significant digits: `1.42 s`, `350 ms`, `12.3 µs`. */
 export function formatDuration(ns: number): string {
   if (ns >= SECOND) return `${significant(ns / SECOND)} s`;
   if (ns >= MILLISECOND) return `${significant(ns / MILLISECOND)} ms`;
@@ -59,9 +53,9 @@ export function formatDuration(ns: number): string {
 }
 
 /**
- * Since the run began, as reports name instants: `31.207 s`.
+ * Formats a time since the start of the run, such as `31.207 s`.
  *
- * @param form - digits of seconds; or a unit in which it is a whole number
+ * @param form - the number of decimals of a second, or a unit in which the time is an integer
  */
 export function formatInstant(ns: number, form: number | 'µs' | 'ns' = 3): string {
   if (typeof form === 'number') return `${(ns / SECOND).toFixed(form)} s`;

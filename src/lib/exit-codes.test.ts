@@ -3,7 +3,7 @@ import { UserError } from './user-error.ts';
 import { EXIT, worstExit } from './exit-codes.ts';
 import { exitCodeOf, failureMessage } from './failure-message.ts';
 
-test('nothing masks a violation, and the rest follows the order of DESIGN', () => {
+test('worstExit follows the documented precedence, with a violation first', () => {
   const order = [1, 6, 70, 130, 143, 75, 64, 5, 2, 3, 4, 0] as const;
   for (const [i, code] of order.entries()) {
     expect(worstExit(order.slice(i).toReversed())).toBe(code);
@@ -11,14 +11,14 @@ test('nothing masks a violation, and the rest follows the order of DESIGN', () =
   expect(worstExit([])).toBe(EXIT.pass);
 });
 
-test('what is thrown never ends with 1', () => {
+test('a thrown error never maps to the violation exit code 1', () => {
   const parts = { code: 'GONG-E001', what: 'w', why: 'y', fix: 'f' };
   expect(exitCodeOf(new UserError({ kind: 'usage', ...parts }))).toBe(64);
   expect(exitCodeOf(new UserError({ kind: 'infrastructure', ...parts }))).toBe(75);
   for (const thrown of [new Error('x'), 'x', undefined]) expect(exitCodeOf(thrown)).toBe(70);
 });
 
-test('a message has code, what, why and fix, and never a stack', () => {
+test('an error message shows the code, reason and fix but no stack trace', () => {
   const error = new UserError({
     kind: 'usage',
     code: 'GONG-E031',
@@ -34,7 +34,7 @@ test('a message has code, what, why and fix, and never a stack', () => {
   expect(failureMessage(new TypeError('boom'))).not.toMatch(/^\s+at /m);
 });
 
-test('what an error quotes of a file says nothing to the terminal, and is seen', () => {
+test('control characters quoted from a file are escaped in an error message', () => {
   const cause = new UserError({
     kind: 'usage',
     code: 'GONG-E102',

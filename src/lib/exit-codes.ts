@@ -1,16 +1,16 @@
-/** What `gong` ends with: DESIGN, "Exit codes". */
+/** The exit codes of `gong`. */
 export const EXIT = {
   pass: 0,
-  /** Returned in one place only, from a verdict that says invalid. */
+  /** The verdict is invalid. Only `exitOfVerdict` returns this code. */
   violation: 1,
-  /** A budget ran out. */
+  /** A budget ran out before the verdict was known. */
   unknown: 2,
   thresholdBroken: 3,
   regression: 4,
   provedNothing: 5,
-  /** A node ended by itself after it was ready. */
+  /** A node exited unexpectedly after it had become ready. */
   nodeCrashed: 6,
-  /** Usage, config or malformed input. */
+  /** Invalid usage, configuration or input. */
   usage: 64,
   /** A bug in Gong. */
   bug: 70,
@@ -21,7 +21,7 @@ export const EXIT = {
 
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
-/** When several apply. Nothing masks a violation. */
+/** The precedence of exit codes when several apply. No code masks a violation. */
 const PRECEDENCE: readonly ExitCode[] = [
   EXIT.violation,
   EXIT.nodeCrashed,
@@ -37,12 +37,12 @@ const PRECEDENCE: readonly ExitCode[] = [
   EXIT.pass,
 ];
 
-/** The one that counts. */
+/** Returns the exit code with the highest precedence. */
 export function worstExit(codes: readonly ExitCode[]): ExitCode {
   return PRECEDENCE.find((code) => codes.includes(code)) ?? EXIT.pass;
 }
 
-/** What another process of Gong ended with. @param code - null: it was killed */
+/** Maps the exit code of a Gong child process (null if it was killed) to a known exit code. */
 export function exitOfProcess(code: number | null): ExitCode {
   return Object.values(EXIT).find((known) => known === code) ?? EXIT.infrastructure;
 }

@@ -2,7 +2,7 @@ import { onOneLine } from './one-line.ts';
 import { UserError } from './user-error.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 
-/** Thrown on the command line itself: what the option takes, and what it got. */
+/** Creates the error for an invalid command line. */
 export function usageError(parts: {
   readonly code: string;
   readonly what: string;
@@ -12,17 +12,17 @@ export function usageError(parts: {
   return new UserError({ kind: 'usage', ...parts });
 }
 
-/** The exit code of something that was thrown; never a violation. */
+/** Returns the exit code for a thrown value, which is never the code of a violation. */
 export function exitCodeOf(error: unknown): ExitCode {
   if (!(error instanceof UserError)) return EXIT.bug;
   return error.kind === 'usage' ? EXIT.usage : EXIT.infrastructure;
 }
 
 /**
- * One screen for people: code, what, why, fix; for a bug its name and where to send it. What it quotes of
- * a file says nothing to the terminal.
+ * Formats an error for the terminal with its code, reason and fix, escaping control characters. Any
+ * error other than a `UserError` is reported as a bug in Gong.
  *
- * @param log - where the stack is written down, if it is
+ * @param log - the path of the log that contains the stack trace, if any
  */
 export function failureMessage(error: unknown, log?: string): string {
   if (error instanceof UserError) {
@@ -38,19 +38,19 @@ export function failureMessage(error: unknown, log?: string): string {
   const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   const lines = [
     `GONG-E070  a bug in Gong: ${message}`,
-    '  why   something happened that cannot happen; this says nothing about the system under test',
-    '  fix   please report it with the command and the stack (--verbose prints it)',
+    '  why   an internal error occurred; it does not indicate a problem in the system under test',
+    '  fix   please report it with the command line and the stack trace (--verbose prints it)',
   ];
   if (log !== undefined) lines.push(`  log   ${log}`);
   return screenOf(lines);
 }
 
-/** Line breaks stay: some reasons have several lines. */
+/** Escapes control characters but keeps line breaks, because some reasons span several lines. */
 function screenOf(lines: readonly string[]): string {
   return lines.join('\n').split('\n').map(onOneLine).join('\n').concat('\n');
 }
 
-/** For --verbose. */
+/** Formats the stack trace for `--verbose`. */
 export function stackOf(error: unknown): string {
   return error instanceof Error ? `${error.stack ?? error.message}\n` : `${String(error)}\n`;
 }

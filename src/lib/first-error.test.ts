@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { firstError } from './first-error.ts';
 
-test('of an error and the disposals that failed after it the error is the first', async () => {
+test('firstError returns the original error when later disposals also fail', async () => {
   const [cause, heal, stop] = ['cause', 'heal', 'stop'].map((text) => new Error(text));
   const fail = async (): Promise<void> => {
     await using owned = new AsyncDisposableStack();

@@ -1,6 +1,5 @@
 /**
- * What went wrong first: a disposal that fails as well, often of the same cause, wraps the error that led
- * to it. Any other error is itself.
+ * Returns the original error, unwrapping any `SuppressedError` from disposals that failed after it.
  */
 export function firstError(error: unknown): unknown {
   let first = error;

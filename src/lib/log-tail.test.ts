@@ -11,12 +11,12 @@ function log(text: string): string {
   return path.join(place, 'n1.log');
 }
 
-test('a log that is not there, or empty, has no last lines', () => {
+test('a missing or empty log has no last lines', () => {
   expect(lastLines('/nowhere/n1.log')).toEqual([]);
   expect(lastLines(log(''))).toEqual([]);
 });
 
-test('of an uncaught error its words are kept, and its frames are not', () => {
+test('the log tail keeps the message of an uncaught error and drops its stack frames', () => {
   const text = `node:internal:1\n  throw e;\n  ^\n\nError: no such port\n${'    at f (a.js:1:2)\n'.repeat(40)}\nNode.js v26\n`;
   expect(lastLines(log(text))).toEqual([
     'node:internal:1',
@@ -27,7 +27,7 @@ test('of an uncaught error its words are kept, and its frames are not', () => {
   ]);
 });
 
-test('colours are left out, and what else would speak to the terminal is shown as text', () => {
+test('the log tail strips colors and escapes other control characters', () => {
   const text = '\u001B[31mred\u001B[0m\r\n\u001B]0;title\u0007bell\u0007 \u202Eback\n';
   const lines = lastLines(log(text));
   expect(lines[0]).toBe('red');
@@ -35,7 +35,7 @@ test('colours are left out, and what else would speak to the terminal is shown a
   expect(lines.join('')).not.toMatch(/[\u0000-\u001F\u007F-\u009F\u202E]/);
 });
 
-test('there are few of them, none of them long, whatever was written', () => {
+test('the log tail is limited in the number and length of its lines', () => {
   const many = Array.from({ length: 100_000 }, (_, i) => `line ${i}`).join('\n');
   const lines = lastLines(log(many));
   expect(lines).toHaveLength(15);
@@ -44,7 +44,7 @@ test('there are few of them, none of them long, whatever was written', () => {
   expect(long.length).toBeLessThanOrEqual(201);
 });
 
-test('what an earlier life said is not taken for the last words of this one', () => {
+test('the log tail excludes the output of an earlier incarnation of the process', () => {
   const file = log('an old error\n');
   const begin = lengthOf(file);
   expect(lastLines(file, begin)).toEqual([]);

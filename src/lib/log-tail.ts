@@ -5,19 +5,23 @@ import { onOneLine } from './one-line.ts';
 const BYTES_MAX = 16 * 1024;
 const LINES_MAX = 15;
 const COLUMNS_MAX = 200;
-/** Of a stack in JavaScript or Java: below the error's own words, and more than all others together. */
+/**
+ * Matches a JavaScript or Java stack frame. Frames follow the error message and would crowd it out.
+ */
 const STACK_FRAME = /^\s+at /;
 
-/** How long a log is: what a process says from now on begins there. Nothing where there is none. */
+/**
+ * Returns the size of a log in bytes, which is where new output will start; 0 if it does not exist.
+ */
 export function lengthOf(logFile: string): number {
   return withFile(logFile, (file) => fstatSync(file).size) ?? 0;
 }
 
 /**
- * What a process wrote last, as text for people: no control characters, no empty lines, no frames of stacks,
- * and little enough for a screen. Nothing where it cannot be read.
+ * Returns the last few lines of a log, safe to print, without blank lines and stack frames. Returns
+ * no lines if the log is unreadable.
  *
- * @param fromByte - where its life began; what was said before is another's
+ * @param fromByte - the offset at which the current incarnation of the process began to write
  */
 export function lastLines(logFile: string, fromByte = 0): readonly string[] {
   const tail = withFile(logFile, (file) => {
@@ -25,7 +29,7 @@ export function lastLines(logFile: string, fromByte = 0): readonly string[] {
     const begin = Math.max(fromByte, size - BYTES_MAX);
     const bytes = Buffer.alloc(Math.max(0, size - begin));
     const text = bytes.toString('utf8', 0, readSync(file, bytes, 0, bytes.length, begin));
-    // The first line has lost its beginning; a single one is shown all the same.
+    // Drop the truncated first line, unless it is the only line.
     return begin === fromByte ? text : text.slice(text.indexOf('\n') + 1);
   });
   return (tail ?? '')
@@ -36,12 +40,12 @@ export function lastLines(logFile: string, fromByte = 0): readonly string[] {
     .map(readable);
 }
 
-/** A line of a log, short and harmless enough for a terminal. */
+/** Truncates and escapes a log line for display on a terminal. */
 export function readable(line: string): string {
   return onOneLine(shortened(line.trimEnd()));
 }
 
-/** Reads a log while it grows. A log that is not there yet has no lines. */
+/** Follows a growing log file, which need not exist yet. */
 export class LogFollower {
   readonly #file: string;
   readonly #buffer = Buffer.alloc(BYTES_MAX);
@@ -51,7 +55,10 @@ export class LogFollower {
     this.#file = file;
   }
 
-  /** The whole lines that were written since the last call, without colours. Very long ones come in pieces. */
+  /**
+   * Yields the complete lines written since the last call, without colors. Very long lines are
+   * split.
+   */
   *newLines(): Generator<string> {
     const length = statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0;
     while (this.#position < length) {

@@ -1,7 +1,7 @@
 /**
- * Text of somebody else's as people read it: what would break the line, speak to the terminal, turn the
- * direction of reading or not be seen at all is written as JSON writes it. So is the bracket of `##[`,
- * which starts a command of GitHub's runner anywhere in a line.
+ * Escapes untrusted text for display on one line: control, bidirectional and invisible characters
+ * become `\uXXXX`. So does the bracket of `##[`, which starts a GitHub Actions command anywhere in
+ * a line.
  */
 export function onOneLine(text: string): string {
   return text.toWellFormed().replaceAll(

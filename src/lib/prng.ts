@@ -5,26 +5,29 @@ import { defined } from './assert.ts';
  * Deterministic: the same seed gives the same sequence on every machine.
  */
 export interface Random {
-  /** Uniform in [0, 1), 32 bits of resolution. */
+  /** Returns a uniform number in [0, 1) with 32 bits of resolution. */
   float(): number;
-  /** Uniform integer in [minInclusive, maxInclusive]. */
+  /** Returns a uniform integer in [minInclusive, maxInclusive]. */
   integer(minInclusive: number, maxInclusive: number): number;
-  /** One element; `items` must not be empty. */
+  /** Returns a random element of a non-empty array. */
   pick<T>(items: readonly T[]): T;
-  /** A shuffled copy (Fisher–Yates). */
+  /** Returns a shuffled copy (Fisher–Yates). */
   shuffle<T>(items: readonly T[]): T[];
-  /** An independent generator derived from this one's seed and a label: adding a consumer does not
-   *  move the numbers that others draw. */
+  /**
+   * Derives an independent generator from the seed and a label, so that adding a consumer does not
+   * change the numbers that other consumers draw.
+   */
   fork(label: string): Random;
 }
 
-/** @param seed - any string or number; numbers are used by their decimal text */
+/** @param seed - any string, or a number, which is converted to its decimal string */
 export function makeRandom(seed: string | number): Random {
   return fromText(String(seed));
 }
 
 function fromText(text: string): Random {
-  // Four words from an FNV-1a hash with four different starts, then mixed by running the generator.
+  // The state is seeded from FNV-1a hashes with different offsets, then mixed by discarding
+  // outputs.
   const word = (start: number): number => {
     let hash = (0x811c9dc5 ^ start) >>> 0;
     for (let i = 0; i < text.length; i++) {
@@ -55,7 +58,7 @@ function fromText(text: string): Random {
     integer,
     pick<T>(items: readonly T[]): T {
       const item = items[integer(0, items.length - 1)];
-      if (item === undefined) throw new RangeError('pick from an empty list');
+      if (item === undefined) throw new RangeError('cannot pick from an empty list');
       return item;
     },
     shuffle<T>(items: readonly T[]): T[] {

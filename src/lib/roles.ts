@@ -3,19 +3,19 @@ import { UserError } from './user-error.ts';
 /** A kind of node, in a store that has several: Sentinel beside Redis, PD beside TiKV. */
 export interface NodeRole {
   readonly name: string;
-  /** How many nodes have it. Exactly one role leaves this out, and gets all other nodes. */
+  /** The number of nodes with this role. Exactly one role omits it and gets all remaining nodes. */
   readonly nodes?: number;
-  /** False when clients do not talk to these nodes. By default true. */
+  /** Whether clients connect to nodes of this role. Default true. */
   readonly servesClients?: boolean;
 }
 
-/** The role of each node by its name. Undefined when all nodes are alike. */
+/** The role of each node by node name. Undefined if the target has no roles. */
 export type RolesByNode = Readonly<Record<string, NodeRole>> | undefined;
 
 /**
- * The role of the first node, the second and so on: roles take nodes in the order of their list.
+ * Returns the role of each node position, assigning roles in list order.
  *
- * @throws UserError (`usage`, GONG-E450) when there are too few nodes
+ * @throws UserError (`usage`, GONG-E450) if there are too few nodes
  */
 export function dealRoles(roles: readonly NodeRole[], nodes: number): readonly NodeRole[] {
   const fixed = roles.reduce((sum, role) => sum + (role.nodes ?? 0), 0);
@@ -27,12 +27,14 @@ export function dealRoles(roles: readonly NodeRole[], nodes: number): readonly N
     kind: 'usage',
     code: 'GONG-E450',
     what: `--nodes ${nodes} is too few for the roles of this target`,
-    why: `it counts the nodes of all roles: ${needs.join(', ')}`,
+    why: `--nodes counts the nodes of all roles: ${needs.join(', ')}`,
     fix: `pass --nodes ${fixed + 1} or more`,
   });
 }
 
-/** Spare nodes get the role that has no fixed number. @throws UserError as `dealRoles` */
+/**
+ * Maps nodes to roles. Spares get the role without a fixed count. Throws like `distributeRoles`.
+ */
 export function assignRoles(
   roles: readonly NodeRole[] | undefined,
   {
@@ -47,7 +49,7 @@ export function assignRoles(
   return Object.fromEntries(nodes.map((node) => [node, dealt[members.indexOf(node)] ?? open]));
 }
 
-/** Those of these nodes that clients talk to. */
+/** Returns the nodes that serve clients. */
 export function withClients<Node extends string>(
   nodes: readonly Node[],
   roles: RolesByNode,
@@ -55,7 +57,7 @@ export function withClients<Node extends string>(
   return roles === undefined ? nodes : nodes.filter((node) => roles[node]?.servesClients !== false);
 }
 
-/** True when more than half of the nodes of each role are not among the victims. */
+/** Whether a majority of the nodes of each role is outside the victims. */
 export function leavesMajorities(victims: readonly string[], roles: RolesByNode): boolean {
   const groups = Map.groupBy(Object.entries(roles ?? {}), ([, { name }]) => name);
   return groups

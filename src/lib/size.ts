@@ -1,10 +1,6 @@
 const UNITS: Readonly<Record<string, number>> = { B: 1, KiB: 1024, MiB: 1024 ** 2, GiB: 1024 ** 3 };
 
-/**
- * Reads a size with its unit (`512B`, `256KiB`, `1.5MiB`).
- *
- * @returns whole bytes, or undefined when the text is not a size
- */
+/** Parses a size with a unit (`512B`, `256KiB`, `1.5MiB`) into bytes; undefined if invalid. */
 export function parseSize(text: string): number | undefined {
   const match = /^(\d+(?:\.\d+)?)(B|KiB|MiB|GiB)$/.exec(text.trim());
   if (match === null) return undefined;
@@ -12,7 +8,7 @@ export function parseSize(text: string): number | undefined {
   return unit === undefined ? undefined : Math.round(Number(match[1]) * unit);
 }
 
-/** For people: `512 B`, `1.5 MiB`, `25 MiB`. */
+/** Formats a size in binary units: `512 B`, `1.5 MiB`, `25 MiB`. */
 export function formatSize(bytes: number): string {
   const [unit, size] =
     Object.entries(UNITS).findLast(([, each]) => bytes >= each) ?? (['B', 1] as const);

@@ -1,7 +1,5 @@
 /**
- * Stops waiting for work when a signal aborts. The work itself goes on, and its result is dropped.
- *
- * @returns undefined if the signal came first
+ * Awaits `work`, or resolves to undefined as soon as the signal aborts. The work itself continues.
  */
 export function unlessAborted<T>(
   work: Promise<T>,

@@ -1,4 +1,4 @@
-/** What a user sees goes to exit codes by its nature (DESIGN, exit codes). */
+/** The category of a user error, which determines the exit code. */
 export type UserErrorKind = 'usage' | 'infrastructure';
 
 /**
@@ -8,13 +8,13 @@ export type UserErrorKind = 'usage' | 'infrastructure';
 export class UserError extends Error {
   override readonly name = 'UserError';
   readonly kind: UserErrorKind;
-  /** `GONG-E031`: stable, searchable. */
+  /** A stable, searchable error code such as `GONG-E031`. */
   readonly code: string;
-  /** The reason, one line. */
+  /** The reason, in one line. */
   readonly why: string;
-  /** The next step, one line. */
+  /** The suggested next step, in one line. */
   readonly fix: string;
-  /** Path of the log that says more, if there is one. */
+  /** The path of a log with more details, if there is one. */
   readonly log: string | undefined;
 
   constructor(parts: {

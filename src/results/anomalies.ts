@@ -1,15 +1,15 @@
 import type { AnomalyKind, Weakness } from '../contracts/anomaly.ts';
 import type { Manifest } from './manifest.ts';
 
-/** The violations of one kind in a run. A kind that is excused only in part appears twice. */
+/** The violations of one kind in a run. A partly excused kind has two entries. */
 export interface FoundAnomaly {
   readonly kind: AnomalyKind;
   readonly count: number;
-  /** One of them, for people. */
+  /** A description of one of the violations. */
   readonly explanation: string;
-  /** `expectation`: an entry of `--expect`. `promise`: the target documents this kind. */
+  /** What excuses the violations: an `--expect` entry, or the target's documented promise. */
   readonly excusedBy: 'expectation' | 'promise' | null;
-  /** The reason of that entry, or the note of that promise. */
+  /** The reason in the `--expect` entry, or the note of the promise. */
   readonly excuse?: string;
 }
 
@@ -20,12 +20,14 @@ export interface DocumentedAnomalies {
   readonly weaknesses: readonly Weakness[];
 }
 
-/** The manifests of older runs record only that the promise was weaker, which meant stale reads. */
+/**
+ * Reads the documented anomalies from a manifest. In older manifests, `weaker` means stale reads.
+ */
 export function documentedIn(
   manifest: Pick<Manifest, 'documented' | 'config'> | undefined,
 ): DocumentedAnomalies {
   if (manifest?.documented !== undefined) return manifest.documented;
   if (manifest?.config['promises'] !== 'weaker') return { hasWeakReads: false, weaknesses: [] };
-  const note = 'the target promises less than linearizability with this read mode';
+  const note = 'the target does not promise linearizability in this read mode';
   return { hasWeakReads: true, weaknesses: [{ allows: ['stale-read'], note }] };
 }

@@ -4,29 +4,31 @@ import type { AppliedExpectations } from './expectations.ts';
 import type { Interpretation } from './interpretation.ts';
 import type { JudgeVerdict } from './verdict.ts';
 
-/** It changes when a field goes or changes its meaning, not when one is added. */
+/** The schema version. It changes if a field is removed or changes meaning, not if one is added. */
 export const CHECK_SCHEMA = 1;
 
-/** `gong check --json`: one line per file; the verdict's own fields stand beside these. */
+/** One line of `gong check --json`: these fields plus those of the verdict. */
 export interface CheckJson extends Partial<Omit<JudgeVerdict, 'valid'>> {
   readonly schema: typeof CHECK_SCHEMA;
   readonly file: string;
-  /** Null: it could not be judged, and `error` says why. `unknown` also if no operation completed. */
+  /**
+   * Null if the file could not be checked (see `error`). Also `unknown` if no operation completed.
+   */
   readonly valid: boolean | 'unknown' | null;
   readonly error?: string;
-  /** What Gong took the history to be. Absent if it was not read to its end. */
+  /** How Gong interpreted the history. Absent if the file was not read completely. */
   readonly interpretation?: Interpretation;
-  /** How the file was read where it could be read in several ways, and what would change the verdict. */
+  /** Notes on how ambiguous input was read, and on flags that would change the verdict. */
   readonly remarks?: readonly string[];
   /**
-   * What became of the elements of queues (`type: 'queue'`) and sets (`'set'`), of all keys together; absent for
-   * other models. Each kind has a count and its first elements, with their keys. Of queues: attempted,
-   * acknowledged, lost, left, duplicated, recovered, unexpected; of sets: attempted, acknowledged, stable, stale,
-   * lost, neverRead, unexpected, and how long it took until an element was there for good, or gone. What is lost,
-   * duplicated, stale or unexpected is a violation, and `valid` says so.
+   * The element accounting of queues and sets over all keys; absent for other models. Each category
+   * has a count and its first elements with their keys. Queues: attempted, acknowledged, lost,
+   * left, duplicated, recovered, unexpected. Sets: attempted, acknowledged, stable, stale, lost,
+   * neverRead, unexpected, and the time until an element became stable or lost. Lost, duplicated,
+   * stale and unexpected elements are violations, which `valid` reflects.
    */
   readonly elements?: QueueElements | SetElements;
-  /** Of `--expect`; absent without it. */
+  /** The outcome of the `--expect` entries; absent without that flag. */
   readonly expectations?: AppliedExpectations;
   /** The violations by kind; absent without `--expect`. */
   readonly anomalies?: readonly FoundAnomaly[];

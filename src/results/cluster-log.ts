@@ -8,7 +8,7 @@ import { LineWriter } from './line-writer.ts';
 import type { PLANTED_BUG } from './planted-bug.ts';
 import { wholeLines } from './whole-lines.ts';
 
-/** A node as it described itself; null for what it did not tell. */
+/** The status that a node reported. Fields that it did not report are null. */
 export interface ObservedStatus {
   readonly role: string | null;
   readonly term: number | null;
@@ -18,57 +18,57 @@ export interface ObservedStatus {
   readonly pid: number | null;
 }
 
-/** A run that proved less than it claims to: why, for people. Exit code 5. */
+/** A failed sanity check (gate), which means that the run proves too little. Causes exit code 5. */
 export interface GateFailure {
-  /** `fault-2-election`, `enough-cas`: stable, searchable. */
+  /** The gate's stable id, such as `fault-2-election` or `enough-cas`. */
   readonly gate: string;
-  /** What was expected, what was seen, what to change. */
+  /** A message that states what was expected, what was observed and what to change. */
   readonly sentence: string;
 }
 
-/** A node whose process ended though nobody had asked it to. */
+/** An unexpected exit of a node's process. */
 export interface NodeEnd {
   readonly node: string;
-  /** Neither code nor signal: nobody saw how it ended. */
+  /** Code and signal are both null if the exit was not observed. */
   readonly code: number | null;
   readonly signal: string | null;
   /**
-   * It had been ready, and no fault explains its end: exit code 6. Absent of others, and from older
-   * directories.
+   * Set if the node had been ready and no fault explains the exit (exit code 6). Absent in older
+   * runs.
    */
   readonly finding?: typeof NODE_CRASHED;
-  /** The fault in force that may have ended it, where nobody can tell: `exec:./cut.sh`. */
+  /** An active fault that may have caused the exit, such as `exec:./cut.sh`. */
   readonly explainedBy?: string;
-  /** What it said last, line by line: bounded, and harmless on a terminal. */
+  /** The node's last log lines, truncated and safe to print. */
   readonly lastLines?: readonly string[];
-  /** The line of its log that says what went wrong, such as a failed assertion. */
+  /** The log line that identifies the failure, such as a failed assertion. */
   readonly fatalLine?: string;
-  /** True when it only logged what its target calls fatal, and its process did not end by itself. */
+  /** True if the node only logged a line that its target treats as fatal, and did not exit. */
   readonly isLoggedOnly?: boolean;
 }
 
-/** The finding that a node ended by itself after it was ready. */
+/** The name of the finding that a node exited unexpectedly after it had become ready. */
 export const NODE_CRASHED = 'node-crashed' as const;
 
-/** The same, and when: nanoseconds since the run began. */
+/** An unexpected exit with its time, in nanoseconds since the run began. */
 export type NodeExit = NodeEnd & { readonly atNs: number };
 
-/** Something that went wrong beside the store, as the user was told. */
+/** An error outside the system under test, as it was reported to the user. */
 export interface RunError {
-  /** `GONG-E033`; `GONG-E070` for a bug in Gong. */
+  /** The error code, such as `GONG-E033`; `GONG-E070` for a bug in Gong. */
   readonly code: string;
   readonly what: string;
   readonly why: string;
 }
 
-/** Why a run ended before its time, though nothing failed. */
+/** Why a run was stopped early without an error. */
 export type EarlyEnd = {
-  /** Nanoseconds since the run began. */
+  /** The time of the stop, in nanoseconds since the run began. */
   readonly atNs: number;
 } & (
   | {
       readonly type: 'violation';
-      /** The first that was found; `time` is when its operation completed. */
+      /** The first violation found. `time` is the completion time of its operation. */
       readonly violation: {
         readonly key: string | null;
         readonly sentence: string;
@@ -78,19 +78,19 @@ export type EarlyEnd = {
   | { readonly type: 'disk'; readonly usedBytes: number; readonly maxBytes: number }
 );
 
-/** How the run ended, as Gong said at its end. */
+/** The final outcome of a run, as Gong reported it. */
 export interface RunOutcome {
   /** The exit code. */
   readonly exit: number;
   readonly interrupted: boolean;
   readonly errors: readonly RunError[];
-  /** Gates that were asked and kept; those that failed have an event of their own. */
+  /** The gates that passed. Each failed gate has its own event. */
   readonly gatesKept: readonly string[];
-  /** Nodes that did not answer every final read. */
+  /** The nodes that did not respond to every final read. */
   readonly silentNodes: readonly string[];
-  /** Null when clients had all of their time. */
+  /** Null if the clients ran for the full duration. */
   readonly endedEarly: EarlyEnd | null;
-  /** Null without `--expect`. */
+  /** The outcome of the `--expect` entries; null without that flag. */
   readonly expectations: AppliedExpectations | null;
   /** The violations by kind. Absent in older runs: `findAnomalies` computes them. */
   readonly anomalies?: readonly FoundAnomaly[];
@@ -100,30 +100,30 @@ export interface RunOutcome {
 export type ClusterEvent = { readonly time: number } & (
   | ({ readonly type: 'status'; readonly node: string } & ObservedStatus)
   | { readonly type: 'unreachable'; readonly node: string; readonly error?: string }
-  /** The members are others than before, by the word of the leader. */
+  /** The leader reported a change of membership. */
   | {
       readonly type: 'members';
-      /** Who told. */
+      /** The node that reported the change. */
       readonly node: string;
       readonly voters: readonly string[];
       readonly outgoing: readonly string[];
       readonly learners: readonly string[];
     }
-  /** The first line where something is wrong with every node, on purpose. */
+  /** The first event of a run whose nodes have a planted bug. */
   | { readonly type: typeof PLANTED_BUG; readonly name: string }
   /** The run enters a stage. */
   | { readonly type: 'stage'; readonly stage: string }
-  /** The injection of a fault begins; its `start` in the history says that it took effect. */
+  /** A fault's injection begins. Its `start` event in the history marks when it took effect. */
   | ({
       readonly type: 'inject';
       readonly victims: readonly string[];
       readonly value: Json;
     } & FaultName)
-  /** Written once the clients have stopped: the evidence is complete then. */
+  /** Written after the clients have stopped, when the fault's evidence is complete. */
   | ({ readonly type: 'fault' } & FaultRecord)
   | ({ readonly type: 'gate' } & GateFailure)
   | ({ readonly type: 'unexpected-exit' } & NodeEnd)
-  /** The last line; absent when Gong did not get that far. */
+  /** The last event; absent if Gong did not finish the run. */
   | ({ readonly type: 'outcome' } & RunOutcome)
 );
 
@@ -131,7 +131,7 @@ export type ClusterEvent = { readonly time: number } & (
 export class ClusterLog implements Disposable {
   readonly #writer: LineWriter;
 
-  /** @param waitMs - as in `LineWriter` */
+  /** @param waitMs - the flush delay; see `LineWriter` */
   constructor(path: string, waitMs?: number) {
     this.#writer = new LineWriter(path, waitMs);
   }
@@ -146,16 +146,15 @@ export class ClusterLog implements Disposable {
 }
 
 /**
- * Reads `cluster.jsonl`. A last line without its newline is torn (a crash) and left out.
- *
- * @throws UserError (`usage`, GONG-E044) when another line is malformed
+ * Streams `cluster.jsonl`, skipping a torn last line. Throws GONG-E044 for any other malformed
+ * line.
  */
 export async function* readClusterLog(path: string): AsyncGenerator<ClusterEvent> {
   let number = 0;
   for await (const line of wholeLines(path)) yield parse(line, ++number, path);
 }
 
-/** The same of a whole log at once, for those that look for a few of its events. @param text - of the file */
+/** Like `readClusterLog`, but synchronous. `text` is the content of the file, if already read. */
 export function parseClusterLog(
   path: string,
   text: string = readFileSync(path, 'utf8'),
@@ -177,9 +176,9 @@ function parse(line: string, number: number, path: string): ClusterEvent {
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E044',
-    what: `${path}, line ${number} is no event of a cluster log`,
-    why: cause instanceof Error ? cause.message : 'it has no "time" or no "type"',
-    fix: 'the file was changed or damaged after the run: run again',
+    what: `${path}, line ${number} is not a valid cluster log event`,
+    why: cause instanceof Error ? cause.message : 'the event lacks "time" or "type"',
+    fix: 'the file was modified or damaged after the run; repeat the run',
     cause,
   });
 }

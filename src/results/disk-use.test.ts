@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { diskUse } from './disk-use.ts';
 
-test('counts the bytes of all files below, follows no link, and forgives what is not there', async () => {
+test('disk usage sums all nested files, does not follow links and ignores missing paths', async () => {
   const root = mkdtempSync(join(tmpdir(), 'gong-disk-use-'));
   try {
     mkdirSync(join(root, 'a/logs'), { recursive: true });

@@ -1,10 +1,7 @@
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/**
- * Bytes in the files below these directories, or in these files. What is not there, or goes while it is
- * looked at, counts for nothing.
- */
+/** Returns the total size of files and directory trees. Missing or vanishing files count as 0. */
 export async function diskUse(places: readonly string[]): Promise<number> {
   const sizes = await Promise.all(places.map(sizeOf));
   return sizes.reduce((sum, size) => sum + size, 0);

@@ -1,28 +1,28 @@
 import type { AnomalyKind } from '../contracts/anomaly.ts';
 
-/** A known violation: one entry of the file that `--expect` names. */
+/** A known violation: one entry of the `--expect` file. */
 export interface Expectation {
   readonly target: string;
   readonly workload: string;
-  /** What fails. Gates and thresholds are no violations and cannot be known ones. */
+  /** The check that is expected to fail. Gates and thresholds cannot be excused. */
   readonly check: 'linearizable';
-  /** The kinds of anomaly that it excuses. Absent: every kind but `value-never-written`. */
+  /** The anomaly kinds that the entry excuses. Default: all except `value-never-written`. */
   readonly kinds?: readonly AnomalyKind[];
-  /** Only in runs with one of these faults: a kind such as `kill`, or `kill:all`. */
+  /** Restricts the entry to runs with one of these faults, such as `kill` or `kill:all`. */
   readonly faults?: readonly string[];
-  /** Only of this key. */
+  /** Restricts the entry to this key. */
   readonly key?: string;
-  /** Only where the operation that no order can hold is one of these: `read`, `write`, …. */
+  /** Restricts the entry to violations whose non-linearizable operation has this function. */
   readonly f?: string;
   readonly reason: string;
-  /** The last day (UTC) on which it is excused: `2026-12-31`. */
+  /** The last day (UTC) on which the entry applies, such as `2026-12-31`. */
   readonly expires: string;
 }
 
 /**
- * What came of an entry. `seen`: it covers a violation. `expired`: it would cover one, but its day has
- * passed. `not-seen`: everything was decided and nothing of the kind was found. `undecided`: not seen,
- * and not everything was decided.
+ * The outcome of an entry. `seen`: it covers a violation. `expired`: it would, but has expired.
+ * `not-seen`: the check was complete and found no match. `undecided`: no match in an incomplete
+ * check.
  */
 export type ExpectationOutcome = 'seen' | 'expired' | 'not-seen' | 'undecided';
 
@@ -30,22 +30,24 @@ export interface AppliedExpectation {
   readonly expectation: Expectation;
   readonly outcome: ExpectationOutcome;
   readonly isExpired: boolean;
-  /** The number of failed keys on which it covers a violation. */
+  /** The number of invalid keys on which the entry covers a violation. */
   readonly keys: number;
 }
 
-/** What a run made of the file that `--expect` named. */
+/** The result of applying the `--expect` file to a run. */
 export interface AppliedExpectations {
-  /** As named on the command line. */
+  /** The path as given on the command line. */
   readonly file: string;
-  /** The day (UTC) that expiry was judged by. */
+  /** The date (UTC) against which expiry was evaluated. */
   readonly today: string;
-  /** Those for this target and workload, in the order of the file. */
+  /** The entries for this target and workload, in file order. */
   readonly entries: readonly AppliedExpectation[];
-  /** How many are for other targets or workloads. */
+  /** The number of entries for other targets or workloads. */
   readonly others: number;
-  /** True: there are violations, and each of them is known. */
+  /** True if there are violations and all of them are expected. */
   readonly excuses: boolean;
-  /** The keys of the verdict's `failures` whose violations are all known. Absent in older runs. */
+  /**
+   * The keys in the verdict's `failures` whose violations are all expected. Absent in older runs.
+   */
   readonly excusedKeys?: readonly (string | null)[];
 }

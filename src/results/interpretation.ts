@@ -1,8 +1,8 @@
 import type { IsolationLevel } from '../../checker/index.ts';
 
 /**
- * What Gong takes a history to be. It is decided before any checking, from flags, from the manifest
- * of a run, or from the shape of the operations. `gong check --json` prints it.
+ * How Gong interprets a history, decided before checking from the flags, the run's manifest or the
+ * shape of the operations. `gong check --json` prints it.
  */
 export type Interpretation = ModelInterpretation | IsolationInterpretation;
 
@@ -13,7 +13,7 @@ interface Decided {
 export interface ModelInterpretation extends Decided {
   readonly type: 'linearizability';
   readonly model: string;
-  /** Whether values are pairs of a key and the value for that key. */
+  /** Whether values are `[key, value]` pairs, as in Jepsen's independent workloads. */
   readonly isIndependent: boolean;
 }
 
@@ -21,6 +21,6 @@ export interface IsolationInterpretation extends Decided {
   readonly type: 'isolation';
   readonly isolation: IsolationLevel;
   readonly objects: 'lists' | 'registers' | 'balances';
-  /** False if the history does not say when transactions started. */
+  /** False if the history does not record when transactions started. */
   readonly hasRealTime: boolean;
 }

@@ -5,7 +5,7 @@ interface Place {
   readonly column: number;
 }
 
-/** What is wrong with a file, and where; lines and columns from 1. */
+/** An error in a file, with its 1-based line and column. */
 export class Misplaced extends Error {
   readonly position: Place;
 
@@ -16,17 +16,14 @@ export class Misplaced extends Error {
 }
 
 /**
- * A file of JSON as nodes that know their places.
- *
- * @param mode - `jsonc` allows comments
- * @throws Misplaced
+ * Parses JSON (`jsonc` allows comments) into a tree with source positions. Throws `DocumentError`.
  */
 export function parseDocument(text: string, mode: 'json' | 'jsonc'): DocumentNode {
   try {
     return parse(text, { mode });
   } catch (error) {
     const { message, offset } = error as Error & { readonly offset?: number };
-    // An end that comes too early is told without its place.
+    // The parser reports no position for an unexpected end of input.
     const isEnd = /end of input/.test(message);
     const before = text.slice(0, isEnd ? text.length : offset).split('\n');
     const position = { line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };

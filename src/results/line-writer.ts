@@ -2,18 +2,16 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import { assert } from '../lib/assert.ts';
 import { cannotWrite } from './write-error.ts';
 
-/** Characters collected before they are written. */
+/** The number of characters that are buffered before a write. */
 const BATCH_LENGTH = 64 * 1024;
-/** Milliseconds. */
 const WAIT_MS = 20;
 
 /**
- * Appends lines to a file, in the order of the calls. Lines are collected and written in one
- * synchronous write: a stream costs several times as much per line, and its order of failure is
- * nobody's.
+ * Appends lines to a file in call order. Lines are batched into synchronous writes, because a
+ * stream costs several times as much per line and reports errors at unpredictable times.
  *
- * A write that fails is remembered, and the next `append` and `close` throw it (GONG-E041): a history
- * with a hole must not pass for one without.
+ * A failed write is remembered, and later calls of `append` and `close` throw it (GONG-E041), so
+ * that a history with a gap is never mistaken for a complete one.
  */
 export class LineWriter implements Disposable {
   readonly path: string;
@@ -22,12 +20,12 @@ export class LineWriter implements Disposable {
   #lines = '';
   #timer: NodeJS.Timeout | undefined;
   #failure: Error | undefined;
-  /** Whether a caller was thrown the failure. */
+  /** Whether the failure has been thrown to a caller. */
   #isTold = false;
   #isClosed = false;
 
   /**
-   * @param waitMs - how long a line waits for others: what a crash of this process may lose
+   * @param waitMs - the flush delay, which bounds what a crash of this process can lose
    * @throws UserError (`infrastructure`, GONG-E041)
    */
   constructor(path: string, waitMs: number = WAIT_MS) {
@@ -40,17 +38,16 @@ export class LineWriter implements Disposable {
     }
   }
 
-  /** @param line - without its newline, and without one inside */
+  /** @param line - must not contain a newline */
   append(line: string): void {
-    // The number of a file that was closed is given to the next one that is opened.
-    assert(!this.#isClosed, `a line came for ${this.path} after it was closed`);
+    // A closed file descriptor may be reused for another file.
+    assert(!this.#isClosed, `a line was appended to ${this.path} after it was closed`);
     this.#throwFailure();
     this.#lines += `${line}\n`;
     if (this.#lines.length >= BATCH_LENGTH) this.flush();
     else this.#timer ??= setTimeout(() => this.#flushQuietly(), this.#waitMs);
   }
 
-  /** Writes what was collected. */
   flush(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -79,7 +76,7 @@ export class LineWriter implements Disposable {
     }
   }
 
-  /** As `close`; a failure that somebody knows already does not stand in its own way again. */
+  /** Like `close`, but does not rethrow a failure that a caller has already received. */
   [Symbol.dispose](): void {
     const isKnown = this.#isTold;
     try {
@@ -95,12 +92,14 @@ export class LineWriter implements Disposable {
     throw this.#failure;
   }
 
-  /** From the timer nobody could catch: the failure waits for the next call. */
+  /**
+   * Flushes from the timer, where no caller could catch an error; the next call throws it instead.
+   */
   #flushQuietly(): void {
     try {
       this.flush();
     } catch {
-      // Remembered by flush, and nobody knows it yet.
+      // `flush` stored the failure, but no caller has received it yet.
       this.#isTold = false;
     }
   }

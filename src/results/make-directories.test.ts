@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { makeDirectories } from './make-directories.ts';
 
-test('directories are made as deep as is asked for, whoever else makes them', async () => {
+test('makeDirectories creates nested directories and accepts existing ones', async () => {
   await using here = await mkdtempDisposable(join(tmpdir(), 'gong-'));
   const deep = join(here.path, 'a', 'b', 'c');
   await Promise.all([makeDirectories(deep), makeDirectories(join(here.path, 'a', 'b', 'd'))]);
@@ -12,7 +12,7 @@ test('directories are made as deep as is asked for, whoever else makes them', as
   expect((await stat(deep)).isDirectory()).toBe(true);
 });
 
-test('a parent that somebody else makes at the same moment is no error', async () => {
+test('makeDirectories tolerates concurrent creation of a parent directory', async () => {
   await using here = await mkdtempDisposable(join(tmpdir(), 'gong-'));
   for (let round = 0; round < 100; round++) {
     const deep = join(here.path, String(round), 'a', 'b');
@@ -21,7 +21,7 @@ test('a parent that somebody else makes at the same moment is no error', async (
   }
 });
 
-test('a file where a directory is to be is an error', async () => {
+test('makeDirectories fails if a file is in the way', async () => {
   await using here = await mkdtempDisposable(join(tmpdir(), 'gong-'));
   const file = join(here.path, 'file');
   await writeFile(file, '');
@@ -30,7 +30,7 @@ test('a file where a directory is to be is an error', async () => {
 });
 
 test.runIf(process.platform === 'linux')(
-  'where nothing can be made although it is a directory, that is said',
+  'makeDirectories fails instead of looping under /proc',
   async () => {
     await expect(makeDirectories('/proc/gong/x')).rejects.toMatchObject({ code: 'ENOENT' });
   },

@@ -2,10 +2,8 @@ import { mkdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 
 /**
- * The directory, and those above it that are not there. Node's own way asks for ever where a directory
- * that is there answers ENOENT for whatever is made in it, as /proc does.
- *
- * @throws what the operating system says
+ * Creates a directory and its missing parents. Node's recursive `mkdir` loops forever if an
+ * existing directory returns ENOENT for new entries, as /proc does. Throws system errors.
  */
 export async function makeDirectories(directory: string): Promise<void> {
   const absolute = path.resolve(directory);
@@ -13,13 +11,13 @@ export async function makeDirectories(directory: string): Promise<void> {
   if (failure === undefined) return;
   const parent = path.dirname(absolute);
   if (codeOf(failure) !== 'ENOENT' || parent === absolute) throw failure;
-  // Asked for rather than looked at: somebody else may be making it at this moment.
+  // Create the parent without checking first, because another process may be creating it.
   await makeDirectories(parent);
   const again = await make(absolute);
   if (again !== undefined) throw again;
 }
 
-/** @returns why it is not there */
+/** Creates one directory. Returns the error, or undefined if the directory now exists. */
 async function make(absolute: string): Promise<unknown> {
   try {
     await mkdir(absolute);

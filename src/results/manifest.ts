@@ -10,43 +10,46 @@ import { writeJson } from './whole-file.ts';
 
 export const MANIFEST_SCHEMA = 1;
 
-/** `manifest.json`: everything that is needed to repeat the run. Written before the cluster starts. */
+/**
+ * The content of `manifest.json`: everything needed to repeat a run. Written before the cluster
+ * starts.
+ */
 export interface Manifest {
   readonly schema: typeof MANIFEST_SCHEMA;
-  /** Versions of Gong and of the Node that ran it: the runtime is part of the measurement. */
+  /** The versions of Gong and Node. The runtime affects the measurements. */
   readonly gong: string;
   readonly node: string;
-  /** `linux-x64`. */
+  /** The operating system and architecture, such as `linux-x64`. */
   readonly platform: string;
-  /** `2 × AMD EPYC 7763, 8 GiB`; absent in manifests of older runs. */
+  /** The hardware, such as `2 × AMD EPYC 7763, 8 GiB`. Absent in older runs. */
   readonly machine?: string;
-  /** Commit of Gong's own checkout, with `-dirty` when it was changed; null outside of one. */
+  /** The commit of Gong's checkout, with `-dirty` if it was modified; null outside a checkout. */
   readonly revision: string | null;
   readonly argv: readonly string[];
-  /** Who gave `argv`, if no person did: `gong.config.ts, suite nightly`. */
+  /** The origin of a generated `argv`, such as `gong.config.ts, suite nightly`. */
   readonly argvFrom?: string;
-  /** Time of day, ISO 8601. */
+  /** The start time in ISO 8601 format. */
   readonly startedAt: string;
   readonly suite: string;
   readonly seed: string;
   readonly target: string;
-  /** Its version is added once the cluster is up. Absent in manifests of older runs. */
+  /** The tested program. Its version is added once the cluster is up. Absent in older runs. */
   readonly program?: TestedProgram;
-  /** Of `--defect`: what is wrong with every node, on purpose. */
+  /** The bug that `--defect` planted in every node. */
   readonly plantedBug?: string;
   readonly cluster: string;
   readonly nodes: number;
   readonly workload: string;
-  /** Name of the checker's model. */
+  /** The name of the checker model. */
   readonly model: string;
-  /** The level that judges its transactions; absent where linearizability judges the run. */
+  /** The isolation level for transactions. Absent if the run is checked for linearizability. */
   readonly isolation?: IsolationLevel;
-  /** Absent in manifests of older runs. */
+  /** The anomalies that the target documents. Absent in older runs. */
   readonly documented?: DocumentedAnomalies;
   /** Every option with its final value, defaults included. */
   readonly config: { readonly [key: string]: Json };
   readonly plan: readonly PlannedFault[];
-  /** Of a run in containers: what they were made of, `id` by its digest (`sha256:…`). */
+  /** The container images of the run. `id` is the digest (`sha256:…`). */
   readonly images?: readonly {
     readonly name: string;
     readonly tag: string;
@@ -54,17 +57,18 @@ export interface Manifest {
   }[];
 }
 
-/** @throws UserError (`infrastructure`, GONG-E041) */
 export async function writeManifest(path: string, manifest: Manifest): Promise<void> {
   await writeJson(path, manifest);
 }
 
-/** Replaces fields of a stored manifest. @throws as `readManifest` and `writeManifest` */
+/** Replaces fields of a stored manifest. Throws GONG-E043 or GONG-E041. */
 export async function updateManifest(path: string, fields: Partial<Manifest>): Promise<void> {
   await writeManifest(path, { ...(await readManifest(path)), ...fields });
 }
 
-/** Adds what is known only when the cluster is about to start. @throws as `readManifest` and `writeManifest` */
+/**
+ * Adds the container images, which are known only just before the cluster starts, to a manifest.
+ */
 export async function noteImages(
   path: string,
   images: NonNullable<Manifest['images']>,
@@ -73,7 +77,7 @@ export async function noteImages(
   await updateManifest(path, { images: known });
 }
 
-/** @throws UserError (`usage`, GONG-E043) when it is missing, no manifest, or of another schema */
+/** Reads a manifest. Throws GONG-E043 if it is missing, invalid or has another schema version. */
 export async function readManifest(path: string): Promise<Manifest> {
   let text: string;
   try {
@@ -84,7 +88,7 @@ export async function readManifest(path: string): Promise<Manifest> {
   return parseManifest(path, text);
 }
 
-/** @throws like `readManifest` */
+/** Parses a manifest. Throws like `readManifest`. */
 export function parseManifest(path: string, text: string): Manifest {
   let parsed: unknown;
   try {
@@ -93,22 +97,22 @@ export function parseManifest(path: string, text: string): Manifest {
     throw notAManifest(path, cause instanceof Error ? cause.message : String(cause), cause);
   }
   if (typeof parsed !== 'object' || parsed === null || !('schema' in parsed)) {
-    throw notAManifest(path, 'it has no "schema"');
+    throw notAManifest(path, 'the field "schema" is missing');
   }
   if (parsed.schema !== MANIFEST_SCHEMA) {
-    const why = `its schema is ${JSON.stringify(parsed.schema)}, this Gong reads ${MANIFEST_SCHEMA}`;
+    const why = `its schema version is ${JSON.stringify(parsed.schema)}, but this version of Gong reads ${MANIFEST_SCHEMA}`;
     throw notAManifest(path, why);
   }
   for (const name of ['seed', 'target', 'workload', 'model', 'startedAt'] as const) {
     if (typeof Reflect.get(parsed, name) !== 'string') {
-      throw notAManifest(path, `its "${name}" is no text`);
+      throw notAManifest(path, `the field "${name}" must be a string`);
     }
   }
   if (!('argv' in parsed) || !Array.isArray(parsed.argv)) {
-    throw notAManifest(path, 'its "argv" is no list');
+    throw notAManifest(path, 'the field "argv" must be an array');
   }
   if (!('config' in parsed) || typeof parsed.config !== 'object' || parsed.config === null) {
-    throw notAManifest(path, 'its "config" is no object');
+    throw notAManifest(path, 'the field "config" must be an object');
   }
   return parsed as Manifest;
 }
@@ -117,20 +121,22 @@ function notAManifest(path: string, why: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E043',
-    what: `${path} is not the manifest of a run`,
+    what: `${path} is not a valid run manifest`,
     why,
-    fix: 'name a directory that gong run has written, such as results/latest',
+    fix: 'pass a directory that gong run created, such as results/latest',
     cause,
   });
 }
 
-/** The commit of a checkout, `-dirty` behind it when files were changed; null when there is none. */
+/**
+ * Returns the commit of a checkout, with `-dirty` if files were modified; null outside a checkout.
+ */
 export async function gitRevision(directory: string): Promise<string | null> {
   try {
     const { stdout } = await promisify(execFile)(
       'git',
       ['-C', directory, 'describe', '--always', '--abbrev=40', '--dirty', '--exclude=*'],
-      // On a busy machine it may take seconds; one that hangs must not keep a run from its start.
+      // Git may take seconds on a busy machine, but a hung git must not block the run.
       { timeout: 30_000 },
     );
     return stdout.trim() || null;

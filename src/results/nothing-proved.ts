@@ -1,6 +1,6 @@
 import type { IsolationResult } from '../../checker/index.ts';
 
-/** The fields of a verdict that say whether it proves anything. */
+/** The fields of a verdict that determine whether it proves anything. */
 export interface Proof {
   readonly valid: boolean | 'unknown' | null;
   readonly completed: number | null;
@@ -14,8 +14,8 @@ export function provesNothing({ valid, completed }: Proof): boolean {
 type Levels = Partial<Pick<IsolationResult, 'levels' | 'strongest'>>;
 
 /**
- * A verdict as programs read it. If it proves nothing, `valid` and all levels are `unknown`, so that
- * a script which tests `valid` does not pass.
+ * Returns a verdict for machine-readable output. If it proves nothing, `valid` and all levels
+ * become `unknown`, so that a script that tests `valid` does not pass.
  */
 export function published<
   Verdict extends Proof & Levels & { readonly transactions?: Proof & Levels },

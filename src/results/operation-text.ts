@@ -2,22 +2,24 @@ import { processName, type InstantForm } from '../../checker/linearizability.ts'
 import { formatInstant } from '../lib/duration.ts';
 import type { ReportedOperation } from './verdict.ts';
 
-/** `process 4`, or what the file calls it. */
+/** Formats an operation's process as `process 4`, or by its name in the file. */
 export function processOf({ process, processName: name }: ReportedOperation): string {
   return processName(process, name);
 }
 
-/** `write 5, process 4 on n2 (served by n1), 0.004 s to 0.005 s, line 7`. */
+/** Formats an operation: `write 5, process 4 on n2 (served by n1), 0.004 s to 0.005 s, line 7`. */
 export function describeOperation(operation: ReportedOperation, form?: InstantForm): string {
   const { id, description, node, servedBy, isResultIgnored } = operation;
-  if (id < 0) return `${description}, before everything else`;
+  if (id < 0) return `${description}, before the history began`;
   const on = node === null ? '' : ` on ${node}`;
   const served = servedBy === null || servedBy === node ? '' : ` (served by ${servedBy})`;
   const ignored = isResultIgnored === true ? ' [completed later; its result is ignored here]' : '';
   return `${description}, ${processOf(operation)}${on}${served}, ${whenOf(operation, form)}${ignored}`;
 }
 
-/** `0.004 s to 0.005 s, line 7`, or `line 7 to line 9` where the file has no times. @param form - of instants */
+/**
+ * Formats an operation's time span: `0.004 s to 0.005 s, line 7`, or `line 7 to line 9` if untimed.
+ */
 function whenOf(operation: ReportedOperation, form?: InstantForm): string {
   const { invokeTime, returnTime, returnLine } = operation;
   const line = `line ${operation.line}`;

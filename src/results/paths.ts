@@ -1,19 +1,19 @@
 import { join } from 'node:path';
 
-/** Where everything is in one run directory: DESIGN, "A run directory". */
+/** The paths of the files in a run directory. */
 export interface RunPaths {
   readonly root: string;
   readonly manifest: string;
-  /** Every operation and fault, appended live. */
+  /** Every operation and fault, appended during the run. */
   readonly history: string;
-  /** Observed state of the nodes over time; faults and their evidence. */
+  /** The observed node states over time, and the faults with their evidence. */
   readonly cluster: string;
   readonly verdict: string;
   readonly stats: string;
   readonly summaryCsv: string;
   readonly opsCsv: string;
   readonly staleCsv: string;
-  /** What `gong bench` measured. */
+  /** The measurements of `gong bench`. */
   readonly benchJson: string;
   readonly benchCsv: string;
   readonly junit: string;
@@ -23,7 +23,7 @@ export interface RunPaths {
   /** The minimal counterexample and its explanation. */
   readonly failureDir: string;
   readonly logsDir: string;
-  /** What nodes in containers have stored, `<node>.tar`: of a run that failed. */
+  /** For a failed container run, the data of each node as `<node>.tar`. */
   readonly archiveDir: string;
 }
 
@@ -50,7 +50,7 @@ export function runPaths(root: string): RunPaths {
   };
 }
 
-/** The log of one node, `logs/n2.log`. */
+/** Returns the path of a node's log, such as `logs/n2.log`. */
 export function nodeLogPath(paths: RunPaths, node: string): string {
   return join(paths.logsDir, `${node}.log`);
 }

@@ -1,15 +1,18 @@
 import type { HistoryEvent } from '../../checker/index.ts';
 
-/** `f` of the first event of a history that nodes with a planted bug have answered; its value is the name. */
+/**
+ * The `f` of the first event in the history of a run with a planted bug. Its value is the bug's
+ * name.
+ */
 export const PLANTED_BUG = 'planted-bug';
 
-/** What every file of such a run says, each in the place that its format has for it. */
+/** Returns the warning that every output file of a run with a planted bug contains. */
 export function describePlantedBug(name: string): string {
   const who = name.startsWith('client-') ? 'every client' : 'every node';
-  return `PLANTED BUG ${name}: ${who} of this run has it, on purpose`;
+  return `PLANTED BUG ${name}: ${who} of this run has this bug on purpose`;
 }
 
-/** The bug that an event tells of; undefined for any other event. */
+/** Returns the name of the planted bug if the event announces one. */
 export function plantedBugIn({ process, f, value }: HistoryEvent): string | undefined {
   return process === 'nemesis' && f === PLANTED_BUG && typeof value === 'string'
     ? value

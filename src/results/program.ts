@@ -12,10 +12,9 @@ export interface TestedProgram {
 }
 
 /**
- * Formats a program for people: `etcd 3.4.23 (/usr/bin/etcd)` or `etcd, version unknown`. The result
- * is plain text that the caller must escape.
+ * Formats a program as `etcd 3.4.23 (/usr/bin/etcd)` or `etcd, version unknown`, without escaping.
  *
- * @param run - a manifest or the JSON of a run; older ones have no `program`
+ * @param run - a manifest or the JSON of a run; older runs have no `program`
  */
 export function formatProgram(run: {
   readonly target: string;

@@ -9,23 +9,21 @@ import { cannotWrite } from './write-error.ts';
 const NAME_TRIES_MAX = 100;
 
 export interface RunDirRequest {
-  /** Usually `results`. */
+  /** The root of all run directories, usually `results`. */
   readonly resultsDir: string;
   /** `run` for a single run, or the name of the suite. */
   readonly suite: string;
   readonly seed: string;
-  /** The time of day that names the directory. */
+  /** The start time, which is part of the directory name. */
   readonly startedAt: Date;
 }
 
-/** The suite of what simulated runs leave behind: their directories are not those of runs. */
+/** The suite name for the output of simulations, whose directories are not run directories. */
 export const SIM_SUITE = 'sim';
 
 /**
- * Makes `results/<suite>/<utc>-<seed>/` with `logs/` in it and points `results/latest` at it. A
- * second run of the same second and seed gets `-2` behind its name.
- *
- * @throws UserError (`infrastructure`, GONG-E041)
+ * Creates `results/<suite>/<utc>-<seed>/logs/` and points `results/latest` at the run. A second run
+ * with the same second and seed gets the suffix `-2`. Throws GONG-E041.
  */
 export async function createRunDir(request: RunDirRequest): Promise<RunPaths> {
   const root = await makeNamed(request);
@@ -38,13 +36,13 @@ export async function createRunDir(request: RunDirRequest): Promise<RunPaths> {
   return runPaths(root);
 }
 
-/** A new run directory that can be removed again if its run turns out to be impossible. */
+/** A new run directory that can be removed if the run cannot start. */
 export interface DiscardableRunDir extends RunPaths {
   /** Removes the directory and the empty parents that were made for it, and restores `results/latest`. */
   discard(): Promise<void>;
 }
 
-/** Like `createRunDir`. @throws UserError (`infrastructure`, GONG-E041) */
+/** Like `createRunDir`, but the directory can be discarded. */
 export async function createDiscardableRunDir(request: RunDirRequest): Promise<DiscardableRunDir> {
   const { resultsDir, suite } = request;
   const latest = join(resultsDir, 'latest');
@@ -68,25 +66,17 @@ export async function createDiscardableRunDir(request: RunDirRequest): Promise<D
   };
 }
 
-/**
- * Makes `results/sim/<utc>-<seed>/` for what is left of a simulated run. `results/latest` stays: it
- * points at a run.
- *
- * @throws UserError (`infrastructure`, GONG-E041)
- */
+/** Creates `results/sim/<utc>-<seed>/` without changing `results/latest`. Throws GONG-E041. */
 export async function createSimDir(request: Omit<RunDirRequest, 'suite'>): Promise<string> {
   return makeNamed({ ...request, suite: SIM_SUITE });
 }
 
-/** The suite of comparisons: their runs are in directories of their own below it. */
+/** The suite name for comparisons, whose runs are stored in one subdirectory per variant. */
 export const COMPARE_SUITE = 'compare';
 
 /**
- * Makes `results/compare/<utc>-<seed>/` for several runs that are compared, and a directory in it for those of each
- * variant. `results/latest` stays.
- *
- * @param variants - names, as users wrote them
- * @throws UserError (`infrastructure`, GONG-E041)
+ * Creates `results/compare/<utc>-<seed>/` with a subdirectory for each variant name, without
+ * changing `results/latest`. Throws GONG-E041.
  */
 export async function createComparisonDir(
   request: Omit<RunDirRequest, 'suite'>,
@@ -109,7 +99,7 @@ async function makeNamed({ resultsDir, suite, seed, startedAt }: RunDirRequest):
   try {
     await makeDirectories(parent);
     for (let attempt = 2; !(await makeNew(root)); attempt++) {
-      if (attempt > NAME_TRIES_MAX) throw new Error(`${NAME_TRIES_MAX} directories are named so`);
+      if (attempt > NAME_TRIES_MAX) throw new Error(`${NAME_TRIES_MAX} directories with this name already exist`);
       root = join(parent, `${name}-${attempt}`);
     }
     return root;
@@ -118,7 +108,7 @@ async function makeNamed({ resultsDir, suite, seed, startedAt }: RunDirRequest):
   }
 }
 
-/** False when there is something of that name. */
+/** Creates a directory. Returns false if the name is taken. */
 async function makeNew(path: string): Promise<boolean> {
   try {
     await mkdir(path);
@@ -129,7 +119,7 @@ async function makeNew(path: string): Promise<boolean> {
   }
 }
 
-/** Replaces the symlink by renaming a new one over it: at every moment it points at a run. */
+/** Replaces the `latest` symlink atomically, so that it always points at a run. */
 async function pointLatest(resultsDir: string, root: string): Promise<void> {
   const latest = join(resultsDir, 'latest');
   const neighbour = `${latest}.${randomBytes(6).toString('hex')}.tmp`;
@@ -142,13 +132,15 @@ async function pointLatest(resultsDir: string, root: string): Promise<void> {
   }
 }
 
-/** `20261121T082207Z`: sorts by time, and no character that a shell or a file system minds. */
+/**
+ * Formats a time as `20261121T082207Z`, which sorts correctly and is safe in shells and file names.
+ */
 function utcName(date: Date): string {
   return date.toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '');
 }
 
 function fileName(text: string): string {
   const safe = text.replaceAll(/[^A-Za-z0-9._-]/g, '_').slice(0, 40);
-  // A name of dots only would be the directory itself, or its parent.
+  // A name of only dots would refer to the directory itself or to its parent.
   return /^\.*$/.test(safe) ? '_' : safe;
 }

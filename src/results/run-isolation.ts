@@ -1,27 +1,27 @@
 import type { IsolationResult, ReportedAnomaly } from '../../checker/index.ts';
 
-/** What the verdict of a run says about the isolation of its transactions. */
+/** The isolation result in the verdict of a run. */
 export interface RunIsolation extends IsolationResult {
   /**
-   * What was examined. The balances of a bank can refute a level, but cannot prove one: there
-   * `levels` is never true, and `strongest` is empty.
+   * The checking method. Bank balances can refute a level but not prove one, so with `balances` no
+   * level is true and `strongest` is empty.
    */
   readonly by: 'dependencies' | 'balances';
 }
 
-/** The anomalies that break the level of the run, the worst first. */
+/** Returns the anomalies that violate the run's isolation level, worst first. */
 export function forbiddenAnomalies(
   result: IsolationResult | undefined,
 ): readonly ReportedAnomaly[] {
   return result?.anomalies.filter(({ isAllowed }) => !isAllowed) ?? [];
 }
 
-/** An anomaly in one line. */
+/** Formats an anomaly on one line. */
 export function anomalySentence({ name, sentences }: ReportedAnomaly): string {
   return `${name}: ${sentences.join('; ')}`;
 }
 
-/** The worst anomaly that breaks the level of the run, in one line. */
+/** Formats the worst anomaly that violates the run's isolation level on one line. */
 export function worstAnomalySentence(result: IsolationResult | undefined): string | undefined {
   const [worst] = forbiddenAnomalies(result);
   return worst && anomalySentence(worst);

@@ -1,6 +1,6 @@
 import { LineWriter } from './line-writer.ts';
 
-/** `run.log`: what happened, for people, one line each with the time of day (UTC). */
+/** Writes `run.log`, the human-readable log of a run, with a UTC timestamp on each entry. */
 export class RunLog implements Disposable {
   readonly #writer: LineWriter;
 
@@ -8,7 +8,7 @@ export class RunLog implements Disposable {
     this.#writer = new LineWriter(path);
   }
 
-  /** @param text - several lines are indented below the first */
+  /** Appends an entry. Continuation lines are indented. */
   line(text: string): void {
     const [first = '', ...more] = text.trimEnd().split('\n');
     this.#writer.append(`${new Date().toISOString()}  ${first}`);

@@ -43,17 +43,17 @@ test('a run directory is named by suite, time and seed, and latest points at the
   expect(readdirSync(results).toSorted()).toEqual(['latest', 'nightly', 'run']);
 });
 
-test('two runs of one second and seed do not share a directory', async () => {
+test('two runs with the same start time and seed get different directories', async () => {
   const roots = await Promise.all(Array.from({ length: 4 }, () => create('7')));
   expect(new Set(roots.map(({ root }) => root)).size).toBe(4);
 });
 
-test('a seed cannot leave the results directory', async () => {
+test('a seed or suite name cannot escape the results directory', async () => {
   const { root } = await create('../../etc/passwd', '..');
   expect(realpathSync(root).startsWith(realpathSync(results))).toBe(true);
 });
 
-test('a results directory that cannot be made says why and what to do', async () => {
+test('the error for an uncreatable results directory gives the cause and suggests --results-dir', async () => {
   writeFileSync(join(results, 'run'), 'a file');
   await expect(create('7')).rejects.toMatchObject({
     kind: 'infrastructure',
@@ -82,14 +82,14 @@ const manifest: Manifest = {
   plan: [{ kind: 'kill', shape: 'one', atNs: 1, durationNs: 2, seed: 's' }],
 };
 
-test('a manifest reads back as it was written, and leaves nothing beside it', async () => {
+test('a manifest round-trips and leaves no temporary file', async () => {
   const path = join(results, 'manifest.json');
   await writeManifest(path, manifest);
   expect(await readManifest(path)).toEqual(manifest);
   expect(readdirSync(results)).toEqual(['manifest.json']);
 });
 
-test('the images of containers are added to a manifest, by their digests', async () => {
+test('container images are added to a manifest with their digests', async () => {
   const path = join(results, 'manifest.json');
   await writeManifest(path, manifest);
   const image = { name: 'raft', tag: 'gong/raft:5d41402abc4b', id: `sha256:${'0'.repeat(64)}` };
@@ -98,7 +98,7 @@ test('the images of containers are added to a manifest, by their digests', async
 });
 
 test.each(['', '{}', '[1]', '{"schema":2}', '{"schema":1,"seed":"7"}'])(
-  'what is no manifest is refused: %s',
+  'an invalid manifest is rejected: %s',
   async (text) => {
     const path = join(results, 'manifest.json');
     writeFileSync(path, text);
@@ -106,7 +106,7 @@ test.each(['', '{}', '[1]', '{"schema":2}', '{"schema":1,"seed":"7"}'])(
   },
 );
 
-test('a file that cannot be replaced stays as it was, and no neighbour is left', async () => {
+test('a failed atomic write leaves the destination unchanged and no temporary file', async () => {
   const path = join(results, 'taken');
   await writeWhole(join(results, 'fine'), 'a');
   await createRunDir({ resultsDir: path, suite: 's', seed: '1', startedAt });
@@ -114,7 +114,7 @@ test('a file that cannot be replaced stays as it was, and no neighbour is left',
   expect(readdirSync(results).toSorted()).toEqual(['fine', 'taken']);
 });
 
-test('lines are in the file after close, in order, and after the bytes that were there', () => {
+test('LineWriter appends all lines in order after the existing content', () => {
   const path = join(results, 'lines');
   writeFileSync(path, 'before\n');
   const writer = new LineWriter(path);
@@ -125,7 +125,7 @@ test('lines are in the file after close, in order, and after the bytes that were
   expect(readFileSync(path, 'utf8')).toBe(`${['before', ...lines].join('\n')}\n`);
 });
 
-test('a write that fails is thrown by the next append and by close', () => {
+test('a failed write is rethrown by the next append and by close', () => {
   const writer = new LineWriter('/dev/full');
   writer.append('lost');
   expect(() => writer.flush()).toThrow(/cannot write/);
@@ -133,10 +133,10 @@ test('a write that fails is thrown by the next append and by close', () => {
   expect(() => writer.close()).toThrow(/cannot write/);
 });
 
-test('a line that comes after its file was closed is an error, and lands in no other file', async () => {
+test('appending to a closed LineWriter throws and does not write to another file', async () => {
   const writer = new LineWriter(join(results, 'history.jsonl'));
   writer.close();
-  // It gets the number that has just become free.
+  // The next file reuses the descriptor that was just closed.
   const next = new LineWriter(join(results, 'next.jsonl'));
   expect(() => writer.append('too late')).toThrow(/closed/);
   await setTimeout(50);
@@ -156,7 +156,7 @@ async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
   return all;
 }
 
-test('a cluster log reads back, without its torn last line', async () => {
+test('reading a cluster log returns its events and skips a torn last line', async () => {
   const path = join(results, 'cluster.jsonl');
   {
     using log = new ClusterLog(path);
@@ -185,7 +185,7 @@ test('summary.csv has a row per f, outcome and phase, in milliseconds', async ()
   );
 });
 
-test('the log of a run has a time before each line', () => {
+test('each run.log entry starts with a timestamp', () => {
   const path = join(results, 'run.log');
   {
     using log = new RunLog(path);
@@ -194,10 +194,10 @@ test('the log of a run has a time before each line', () => {
   expect(readFileSync(path, 'utf8')).toMatch(/^\d{4}-\d\d-\d\dT[\d:.]+Z {2}up\n {4}with more\n$/);
 });
 
-test('outside of a checkout there is no revision', async () => {
+test('gitRevision returns null outside a checkout', async () => {
   expect(await gitRevision(results)).toBeNull();
 });
 
-test.skipIf(!existsSync('.git'))('in a checkout the revision is its commit', async () => {
+test.skipIf(!existsSync('.git'))('gitRevision returns the commit hash in a checkout', async () => {
   expect(await gitRevision('.')).toMatch(/^[0-9a-f]{40}(-dirty)?$/);
 });

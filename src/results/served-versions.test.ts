@@ -17,13 +17,13 @@ test.each([
   ['across the upgrade', 95, ['n2 old', 'n2 new', 'n1 old']],
   ['after the upgrade', 150, ['n2 new', 'n1 old']],
   ['after the downgrade', 250, ['n2 old', 'n1 old']],
-])('an operation %s names the versions that its nodes ran then', (_, invokeTime, expected) => {
+])('an operation %s is attributed to the versions that its nodes ran at that time', (_, invokeTime, expected) => {
   const operation = { node: 'n1', servedBy: 'n2', invokeTime, returnTime: invokeTime + 10 };
   const versions = servedVersions([operation, operation], history);
   expect(versions.map(({ node, version }) => `${node} ${version}`)).toEqual(expected);
 });
 
-test('the sentence of a failed key begins with its versions', async () => {
+test('the explanation of an invalid key starts with the node versions', async () => {
   const couldNotPlace = { node: 'n2', servedBy: null, invokeTime: 150, returnTime: 160 };
   const verdict = { failures: [{ couldNotPlace, sentence: 'read' }], stale: { worst: null } };
   const { failures } = await withVersions(verdict as unknown as JudgeVerdict, history, '');
@@ -32,7 +32,7 @@ test('the sentence of a failed key begins with its versions', async () => {
   ]);
 });
 
-test('each transaction of an anomaly ends with the version of its node', async () => {
+test('each transaction of an anomaly is labeled with the version of its node', async () => {
   using directory = mkdtempDisposableSync(`${tmpdir()}/gong-versions-`);
   const file = `${directory.path}/history.jsonl`;
   writeFileSync(file, '{"node":"n2","time":5}\n{}\n{"node":"n2","time":150}\n');

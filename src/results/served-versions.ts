@@ -4,7 +4,7 @@ import type { RunIsolation } from './run-isolation.ts';
 import type { JudgeVerdict, ReportedOperation, ServedVersion } from './verdict.ts';
 import { wholeLines } from './whole-lines.ts';
 
-/** What says which version a node ran at which time. */
+/** The data that determines which version each node ran at any time. */
 export interface VersionHistory {
   /** The version that all nodes started with. */
   readonly first: string;
@@ -13,7 +13,9 @@ export interface VersionHistory {
 
 type Served = Pick<ReportedOperation, 'node' | 'servedBy' | 'invokeTime' | 'returnTime'>;
 
-/** Adds to each violation the versions that served its operations. Its sentence then begins with them. */
+/**
+ * Annotates each violation with the versions that served its operations, also in its explanation.
+ */
 export async function withVersions(
   verdict: JudgeVerdict,
   history: VersionHistory,
@@ -45,7 +47,9 @@ export async function withVersions(
   };
 }
 
-/** The invocation of each transaction of an anomaly records which node received it, and when. */
+/**
+ * Labels each transaction of an anomaly with a version, using the node and time of its invocation.
+ */
 async function labelTransactions(
   result: RunIsolation,
   history: VersionHistory,
@@ -74,7 +78,10 @@ function labelOf(versions: readonly ServedVersion[]): string {
   return `[${versions.map(({ node, version }) => `${node} ran ${version}`).join(', ')}]`;
 }
 
-/** The versions of the nodes that were asked or that answered. A node that changed meanwhile has two. */
+/**
+ * Returns the versions of the nodes that received or served the operations; two for a node that
+ * changed.
+ */
 export function servedVersions(
   operations: readonly Served[],
   { first, faults }: VersionHistory,

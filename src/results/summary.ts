@@ -5,7 +5,7 @@ import { writeWhole } from './whole-file.ts';
 export interface SummaryRow {
   readonly f: string;
   readonly outcome: string;
-  /** `steady`, `fault` or `recovery`; absent for all of the run. */
+  /** `steady`, `fault` or `recovery`; absent for the entire run. */
   readonly phase?: string;
   readonly perSecond: number;
   readonly latency: {
@@ -23,11 +23,11 @@ export interface SummaryRow {
 const QUANTILES = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 
 /**
- * `summary.csv`: one row per f and outcome with the phase `all`, and one for each phase in which there
- * were any. Latencies in milliseconds, `per_second` of the phase's time.
+ * Writes `summary.csv`: per function and outcome, one row with the phase `all` and one per
+ * non-empty phase. Latencies are in milliseconds, and rates are relative to the phase. Throws
+ * GONG-E041.
  *
- * @param plantedBug - of the nodes: a column of its own
- * @throws UserError (`infrastructure`, GONG-E041)
+ * @param plantedBug - if set, is written to an additional column
  */
 export async function writeSummaryCsv(
   path: string,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readTextFile } from './text-file.ts';
 
-test('a text is the same however it was saved; one in an older encoding is refused', async () => {
+test('readTextFile decodes UTF-8 and UTF-16 with or without a byte-order mark, and rejects Latin-1', async () => {
   await using here = await mkdtempDisposable(join(tmpdir(), 'gong-text-'));
   const file = join(here.path, 'file.json');
   const text = '{"fields": {"process": "zoë"}}\n';
@@ -16,5 +16,5 @@ test('a text is the same however it was saved; one in an older encoding is refus
     expect(readTextFile(file)).toBe(text);
   }
   writeFileSync(file, text, 'latin1');
-  expect(() => readTextFile(file)).toThrow('save it as that');
+  expect(() => readTextFile(file)).toThrow('UTF-8');
 });

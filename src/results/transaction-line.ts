@@ -3,9 +3,8 @@ import type { CHECK_SCHEMA } from './check-line.ts';
 import type { IsolationInterpretation } from './interpretation.ts';
 
 /**
- * `gong check --json` for a history of transactions. Its first fields mean the same as for other
- * histories, so that readers of those understand it: transactions count as operations, and the
- * history as one key.
+ * One line of `gong check --json` for a transaction history. The common fields mean the same as for
+ * other histories: transactions count as operations, and the history as one key.
  */
 export interface TransactionJson extends IsolationResult {
   readonly schema: typeof CHECK_SCHEMA;
@@ -14,7 +13,7 @@ export interface TransactionJson extends IsolationResult {
   readonly interpretation?: IsolationInterpretation;
   readonly operations: number;
   readonly torn: boolean;
-  /** What was left out in reading, or taken in one of several ways. */
+  /** Notes on skipped input and on how ambiguous input was interpreted. */
   readonly remarks: readonly string[];
   readonly keys: {
     readonly total: 1;
@@ -27,6 +26,6 @@ export interface TransactionJson extends IsolationResult {
   readonly unknown: readonly { readonly key: null; readonly reason: 'budget' | 'clocks' }[];
   readonly readNs: number;
   readonly elapsedNs: number;
-  /** Part of `elapsedNs`: the replay of the cycles that were found. */
+  /** The part of `elapsedNs` spent verifying the dependency cycles. */
   readonly verifyNs: number;
 }

@@ -4,10 +4,9 @@ import type { JudgeVerdict } from './verdict.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 
 /**
- * The exit code that a verdict stands for; the only place that returns 1.
+ * Returns the exit code for a verdict. This is the only source of exit code 1.
  *
- * @param expectations - of `--expect`: violations that are all known count no more than if they were
- *   not there, and what else the verdict says counts
+ * @param expectations - if `--expect` covers all violations, the rest of the verdict decides
  */
 export function exitOfVerdict(
   verdict: Proof & Pick<JudgeVerdict, 'keys'>,

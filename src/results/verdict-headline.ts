@@ -2,7 +2,7 @@ import { MODELS } from '../../checker/linearizability.ts';
 import type { RunIsolation } from './run-isolation.ts';
 import type { JudgeVerdict } from './verdict.ts';
 
-/** What a verdict comes to, in a line of its own: `NOT LINEARIZABLE`. */
+/** Returns the one-line headline of a verdict, such as `NOT LINEARIZABLE`. */
 export function verdictHeadline(verdict: {
   readonly valid: boolean | 'unknown';
   readonly completed: number;

@@ -2,45 +2,48 @@ import type { EngineName, InstantForm, Json, UnknownReason } from '../../checker
 import type { NodeExit } from './cluster-log.ts';
 import type { RunIsolation } from './run-isolation.ts';
 
-/** A stretch of the history during which a fault was in force. */
+/** The interval of the history during which a fault was active. */
 export interface FaultWindow {
-  /** `partition`, `kill`, …. */
+  /** The kind of fault, such as `partition` or `kill`. */
   readonly kind: string;
-  /** `leader-minority`, …; null where the history does not say. */
+  /** The fault's shape, such as `leader-minority`; null if the history does not record it. */
   readonly shape: string | null;
   readonly victims: readonly string[];
-  /** Nanoseconds since the run began. */
+  /** The start of the fault, in nanoseconds since the run began. */
   readonly startTime: number;
-  /** Null: it was still in force when the history ended. */
+  /** Null if the fault was still active when the history ended. */
   readonly healTime: number | null;
-  /** Positions in the order of events. */
+  /** The indexes of the start and heal events in the history. */
   readonly start: number;
   readonly heal: number | null;
-  /** Only where the file has no times: the lines of the two events, which replace the times. */
+  /** The lines of the start and heal events, if the file has no timestamps. */
   readonly lines?: { readonly start: number; readonly heal: number | null };
 }
 
-/** An operation as it was recorded. Times are nanoseconds since the run began; null where the file has none. */
+/**
+ * An operation as recorded. Times are nanoseconds since the run began, or null if the file has
+ * none.
+ */
 export interface ReportedOperation {
-  /** Index of its invocation in the history. */
+  /** The index of the invocation in the history. */
   readonly id: number;
-  /** Of the file, where its invocation stands, from 1; 0 for what came before the history (`--initial`). */
+  /** The 1-based line of the invocation; 0 for an operation that represents `--initial`. */
   readonly line: number;
   readonly process: number;
-  /** What the file calls the process, where that is not its number. */
+  /** The name of the process in the file, if it differs from the number. */
   readonly processName?: string;
   readonly f: string;
   readonly key: string | null;
-  /** For people: `read of k17 → 3`. */
+  /** A readable description, such as `read of k17 → 3`. */
   readonly description: string;
   readonly input: Json;
   readonly output: Json;
   readonly outcome: 'ok' | 'info';
   readonly applied: boolean;
   readonly invokeTime: number | null;
-  /** Null where it never completed. */
+  /** Null if the operation never completed. */
   readonly returnTime: number | null;
-  /** Only where the file has no times: of the file, where its completion stands, if it has one. */
+  /** The line of the completion, if there is one and the file has no timestamps. */
   readonly returnLine?: number;
   readonly node: string | null;
   readonly servedBy: string | null;
@@ -62,13 +65,13 @@ export interface ReportedStaleRead {
   readonly value: Json;
   readonly overwrittenBy: ReportedOperation;
   readonly newerValue: Json;
-  /** Null where the file has no times, or `overwrittenBy` is the initial state. */
+  /** Null if the file has no timestamps or `overwrittenBy` is the initial state. */
   readonly staleByNs: number | null;
-  /** What happened, from the evidence alone. */
+  /** The explanation of the stale read, derived only from the evidence. */
   readonly sentence: string;
-  /** In a run with two versions: those that served its operations. */
+  /** In a run with two versions, the versions that served the operations. */
   readonly versions?: readonly ServedVersion[];
-  /** Faults in force while the read was under way. */
+  /** The faults that were active during the read. */
   readonly duringFaults: readonly FaultWindow[];
 }
 
@@ -79,41 +82,49 @@ export interface ReportedPart extends ReportedOperation {
    * at any time after its invocation, or never. `outcome` is still the recorded one.
    */
   readonly isWeak: boolean;
-  /** Position of its completion in the history; of Gong's own the last before which it completed. Null: weak. */
+  /**
+   * The position of the completion (for a synthetic operation, an upper bound); null if `isWeak`.
+   */
   readonly returnIndex: number | null;
-  /** Only of a weak operation: the position of its recorded completion; null if it has none. */
+  /** For a weak operation, the position of its recorded completion; null if it has none. */
   readonly recordedReturnIndex?: number | null;
-  /** An operation of Gong's own, which sums up what had happened before: it stands in no history. */
+  /** True for a synthetic operation that summarizes earlier history and is not in the file. */
   readonly isOwn: boolean;
 }
 
-/** Few operations that no order allows, whatever happened to all others. */
+/** A small set of operations that is not linearizable, regardless of all other operations. */
 export interface ReportedCounterexample {
-  /** It becomes linearizable as soon as any one of its completed operations is weakened. */
+  /**
+   * True if making the outcome of any one completed operation unknown would make the set
+   * linearizable.
+   */
   readonly isMinimal: boolean;
-  /** The state that all that happened before it had left, where it begins in the middle; for people. */
+  /**
+   * A description of the preceding state, if the counterexample starts in the middle of the
+   * history.
+   */
   readonly before: string | null;
-  /** By invocation. */
+  /** The operations in invocation order. */
   readonly operations: readonly ReportedPart[];
 }
 
 export interface ReportedFailure {
   readonly key: string | null;
-  /** What refuted it. */
+  /** The engine that found the violation. */
   readonly engine: EngineName;
-  /** What happened, from the evidence alone. */
+  /** The explanation of the violation, derived only from the evidence. */
   readonly sentence: string;
   readonly couldNotPlace: ReportedOperation;
-  /** Null when the budget left no time to look for one. */
+  /** Null if the budget left no time to compute a counterexample. */
   readonly counterexample: ReportedCounterexample | null;
-  /** The most stale ones, most stale first, at most `STALE_READS_MAX`. */
+  /** The stalest reads in descending order, at most `STALE_READS_MAX`. */
   readonly staleReads: readonly ReportedStaleRead[];
   readonly staleReadsTotal: number;
   readonly stuck: {
-    /** True: `couldNotPlace` is the first completion at which the history is not linearizable. */
+    /** True if `couldNotPlace` is the first completion at which the history is not linearizable. */
     readonly isExact: boolean;
     readonly placed: number;
-    /** The end of the longest order found, at most 20 operations. */
+    /** The last operations (at most 20) of the longest partial linearization found. */
     readonly lastPlaced: readonly ReportedOperation[];
     readonly state: Json;
     readonly states: readonly Json[];
@@ -125,30 +136,32 @@ export interface ReportedFailure {
       readonly rejection: string | null;
     }[];
   };
-  /** In a run with two versions: those that served its operations. */
+  /** In a run with two versions, the versions that served the operations. */
   readonly versions?: readonly ServedVersion[];
-  /** Faults in force while `couldNotPlace` was under way. */
+  /** The faults that were active during `couldNotPlace`. */
   readonly duringFaults: readonly FaultWindow[];
-  /** Digits of seconds that tell its instants apart, or a unit in which they are whole; 3 when absent. */
+  /** The decimals of a second, or the unit, needed to distinguish the timestamps. Default 3. */
   readonly instantForm?: InstantForm;
 }
 
 /**
- * `witness`: an order was found, but the verifier does not accept it, so it proves nothing. `clocks`: it is not
- * linearizable unless clocks were apart, as they may have been.
+ * Why a key is undecided. `witness`: the verifier rejected the linearization that was found.
+ * `clocks`: the key is linearizable only if the allowed clock error occurred.
  */
 export type UndecidedReason = UnknownReason | 'witness' | 'clocks';
 
-/** What the judge decided. JSON throughout; `verdict.json` is this. */
+/** The verdict on a history, and the content of `verdict.json`. */
 export interface JudgeVerdict {
-  /** `true` of an empty history as well: it proves nothing, which `completed` tells. */
+  /** Also true for an empty history, which proves nothing; check `completed`. */
   readonly valid: boolean | 'unknown';
   readonly model: string;
-  /** Those that completed, and those that crashed. */
+  /** The number of completed and indeterminate (`crashed`) operations. */
   readonly operations: number;
   readonly completed: number;
   readonly crashed: number;
-  /** Certainly did not happen, and do not count as operations. */
+  /**
+   * The number of operations that certainly did not happen. They are not included in `operations`.
+   */
   readonly failed: number;
   readonly keys: {
     readonly total: number;
@@ -157,55 +170,61 @@ export interface JudgeVerdict {
     readonly unknown: number;
   };
   /**
-   * Nodes that ended by themselves after they were ready, in order: no violation, and the run failed all the
-   * same. Absent from older directories, and where a history alone was judged.
+   * The nodes that crashed after becoming ready, in order. A crash fails the run but is not a
+   * violation. Absent in older runs and if only a history was checked.
    */
   readonly nodeCrashes?: readonly NodeExit[];
   /**
-   * Present where the run is judged at an isolation level. Then `valid` says whether it kept that
-   * level, the history counts as one key, and anomalies stand here and not in `failures`.
+   * Set if the run is checked for isolation. `valid` then says whether the level holds, the history
+   * counts as one key, and anomalies are listed here instead of in `failures`.
    */
   readonly transactions?: RunIsolation;
   readonly schema: 1;
-  /** Valid keys whose witness was replayed by the separate verifier: all of them, or none was to be. */
+  /** The number of valid keys whose witness was verified: all, or none if verification was off. */
   readonly witnessesVerified: number;
-  /** How many keys each engine decided, or tried last. */
+  /** The number of keys that each engine decided, or was the last to attempt. */
   readonly engines: Readonly<Partial<Record<EngineName, number>>>;
   readonly torn: boolean;
   /**
-   * Present where ids of operations do not count the events of the file, as it has them: drains of queues were taken
-   * apart, or events put in the order of their times. Lines are those of the file.
+   * Set if operation ids differ from event positions in the file, because drains were expanded or
+   * events were sorted by time. Line numbers still refer to the file.
    */
   readonly isRearranged?: boolean;
   /**
-   * By their operation that could not be placed; at most `FAILURES_MAX` of `keys.invalid`: the first
-   * ones, and that of the key of `stale.worst` always.
+   * At most `FAILURES_MAX` invalid keys, ordered by the position of their violation: the earliest
+   * ones, and always the key of `stale.worst`.
    */
   readonly failures: readonly ReportedFailure[];
-  /** Reads that are stale by proof, of all keys that failed. */
+  /** The provably stale reads of all invalid keys. */
   readonly stale: { readonly total: number; readonly worst: ReportedStaleRead | null };
   readonly unknown: readonly {
     readonly key: string | null;
     readonly reason: UndecidedReason;
     readonly operations: number;
-    /** The last that tried; null when none did. */
+    /** The last engine that attempted the key; null if none did. */
     readonly engine: EngineName | null;
-    /** Completions, in order, up to which the key was proven linearizable. */
+    /** The number of leading completions up to which the key was proven linearizable. */
     readonly completionsProven: number;
-    /** Completions in all. */
+    /** The total number of completions. */
     readonly completions: number;
   }[];
-  /** From the first key to the last. */
+  /** The wall-clock time for checking all keys. */
   readonly elapsedNs: number;
-  /** What reading took before; 0 for what was read while it was written. */
+  /** The time spent reading the history beforehand; 0 for live checking. */
   readonly readNs: number;
-  /** Of all keys together: several may be decided at once. Evidence: of keys that failed. */
+  /**
+   * The time for deciding, for evidence of invalid keys, and for verifying, summed over all
+   * threads.
+   */
   readonly decideNs: number;
   readonly evidenceNs: number;
   readonly verifyNs: number;
 }
 
-/** As people read them: the key of the worst stale read first, the others by position. */
+/**
+ * Returns the failures in display order: the key of the worst stale read, then the rest by
+ * position.
+ */
 export function failuresInOrder({
   failures,
   stale,
@@ -220,7 +239,10 @@ function isOf(failure: ReportedFailure, stale: ReportedStaleRead | null): boolea
   return stale !== null && failure.key === stale.read.key;
 }
 
-/** The stale read that reports present for a key: the worst of the history, else the most stale. */
+/**
+ * Returns the stale read to show for a key: the history's worst if on this key, else the key's
+ * stalest.
+ */
 export function worstStaleRead(
   { failures, stale: { worst } }: JudgeVerdict,
   key: string | null,
@@ -229,20 +251,20 @@ export function worstStaleRead(
   return failures.find((failure) => failure.key === key)?.staleReads[0];
 }
 
-/** The operation that tells most of a failed key: what, on which node, under which fault. */
+/** The operation that best illustrates an invalid key, with its node and the active faults. */
 export interface Culprit {
   readonly key: string | null;
   readonly operation: ReportedOperation;
-  /** The node that served it, or was asked; null where the history names none. */
+  /** The node that served or else received the operation; null if the history names none. */
   readonly node: string | null;
   readonly faults: readonly FaultWindow[];
-  /** What happened, from the evidence alone. */
+  /** The explanation of the violation, derived only from the evidence. */
   readonly sentence: string;
 }
 
 /**
- * One for each key that failed, as people read them: the key of the worst stale read first, with that
- * read; then the others, with the operation that no order can hold.
+ * Returns one culprit per invalid key in display order: the worst stale read for its key, and the
+ * non-linearizable operation for each other key.
  */
 export function culprits(verdict: JudgeVerdict): readonly Culprit[] {
   const { worst } = verdict.stale;

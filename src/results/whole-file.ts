@@ -2,22 +2,16 @@ import { randomBytes } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import { cannotWrite } from './write-error.ts';
 
-/**
- * Writes a file so that readers see the old one or all of the new one, also after a crash: into a
- * neighbour first, synced, then renamed over.
- *
- * @throws UserError (`infrastructure`, GONG-E041)
- */
+/** Writes a file atomically and durably, through a synced temporary file. Throws GONG-E041. */
 export async function writeWhole(path: string, text: string): Promise<void> {
   await writeWholeFrom(path, text);
 }
 
 /**
- * The same from pieces, each of which is asked for when the one before it is written: a file may be
- * larger than memory. When a piece cannot be had, the file stays as it was.
+ * Like `writeAtomically`, but streams chunks, so the content may exceed memory. If the source
+ * fails, the file is left unchanged.
  *
- * @param fix - what to do where it cannot be written, for a file outside of a run directory
- * @throws UserError (`infrastructure`, GONG-E041)
+ * @param fix - the suggestion for a write error, if the file is outside a run directory
  */
 export async function writeWholeFrom(
   path: string,
@@ -38,7 +32,7 @@ export async function writeWholeFrom(
   }
 }
 
-/** Writes a JSON document for people and programs: two spaces, a newline at the end. */
+/** Atomically writes JSON with two-space indentation and a trailing newline. */
 export async function writeJson(path: string, value: unknown): Promise<void> {
   await writeWhole(path, `${JSON.stringify(value, undefined, 2)}\n`);
 }

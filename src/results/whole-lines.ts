@@ -1,9 +1,9 @@
 import { createReadStream } from 'node:fs';
 
-/** The lines of a file of JSON texts. A last line without its newline is torn, and left out. */
+/** Streams the complete lines of a JSONL file, skipping a torn last line without a newline. */
 export async function* wholeLines(path: string): AsyncGenerator<string> {
   let torn = '';
-  // Not readline: it ends a line at U+2028, too, which may stand inside a JSON text.
+  // `readline` is avoided because it also splits at U+2028, which JSON strings may contain.
   for await (const chunk of createReadStream(path, 'utf8')) {
     const lines = (torn + String(chunk)).split('\n');
     torn = lines.pop() ?? '';

@@ -1,22 +1,21 @@
 import { UserError } from '../lib/user-error.ts';
 
-/** Reasons that a user can act on, by the operating system's code. */
+/** The suggested fix for each system error code. */
 const FIXES: Readonly<Record<string, string>> = {
-  EACCES: 'make it writable, or pass --results-dir with a directory that is',
-  EPERM: 'make it writable, or pass --results-dir with a directory that is',
-  EROFS: 'the file system is read-only: pass --results-dir with a directory that is not',
+  EACCES: 'make the directory writable, or pass a writable directory with --results-dir',
+  EPERM: 'make the directory writable, or pass a writable directory with --results-dir',
+  EROFS: 'the file system is read-only; pass a writable directory with --results-dir',
   ENOSPC: 'free some space, or pass --results-dir on another disk',
   EDQUOT: 'free some space, or pass --results-dir on another disk',
-  ENOTDIR: 'a file is where a directory is needed: move it away, or pass another --results-dir',
+  ENOTDIR: 'a file is in place of a needed directory; move it away, or pass another --results-dir',
   EISDIR:
-    'a directory is where a file or link is needed: move it away, or pass another --results-dir',
-  EEXIST: 'a file is where a directory is needed: move it away, or pass another --results-dir',
+    'a directory is in place of a needed file or link; move it away, or pass another --results-dir',
+  EEXIST: 'a file is in place of a needed directory; move it away, or pass another --results-dir',
 };
 
 /**
- * `GONG-E041`: something in the results directory could not be created or written.
- *
- * @param fix - for a file somewhere else
+ * Returns GONG-E041 for a failed write. `fix` overrides the suggestion for files outside the
+ * results.
  */
 export function cannotWrite(path: string, cause: unknown, fix?: string): UserError {
   const code =

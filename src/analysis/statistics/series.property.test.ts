@@ -21,7 +21,7 @@ function cellsOf(values: readonly number[]) {
   return cells;
 }
 
-test('quantiles agree with sorting to two digits, and never lie above the largest', () => {
+test('interval quantiles match the exact values to two digits and never exceed the maximum', () => {
   fc.assert(
     fc.property(latencies, fc.constantFrom(0.5, 0.99, 1), (values, fraction) => {
       const sorted = values.toSorted((a, b) => a - b);
@@ -34,7 +34,7 @@ test('quantiles agree with sorting to two digits, and never lie above the larges
   );
 });
 
-test('merging counts is counting everything, also through their text', () => {
+test('merging sparse counts equals recording all values, and encoding them round-trips', () => {
   fc.assert(
     fc.property(latencies, latencies, (a, b) => {
       const [left, right] = [cellsOf(a).sparse(), cellsOf(b).sparse()];
@@ -46,7 +46,7 @@ test('merging counts is counting everything, also through their text', () => {
   );
 });
 
-test('cells that were reset remember nothing', () => {
+test('a reset interval histogram is empty and reusable', () => {
   const cells = cellsOf([1e6, 5e9]);
   cells.reset();
   expect(cells.sparse()).toHaveLength(0);
@@ -55,7 +55,7 @@ test('cells that were reset remember nothing', () => {
 });
 
 test.each([3, 4, 9, 3_600])(
-  'of at most %d intervals each holds what completed in it, and only doubling makes them so few',
+  'a series limited to %d intervals doubles their length only as needed and keeps exact counts',
   (intervalsMax) => {
     fc.assert(
       fc.property(drawnRuns, (run) => {
@@ -91,7 +91,7 @@ test.each([3, 4, 9, 3_600])(
   },
 );
 
-test('a run of a month fits into an hour of seconds, and loses nothing', () => {
+test('the series of a month-long run fits in 3,600 intervals without losing operations', () => {
   const series = new FunctionSeries();
   const endNs = 30 * 24 * 3_600e9;
   const operations = 50_000;

@@ -9,45 +9,45 @@ import {
 } from './latency-cells.ts';
 import type { Outcome } from './outcome.ts';
 
-/** What became of the operations of one f that completed in one interval. */
+/** The outcomes and latencies of one function's operations that completed in one interval. */
 export interface SeriesPoint {
-  /** A multiple of the interval's length, counted from the beginning of the run. */
+  /** The start of the interval since the run began; a multiple of the interval length. */
   readonly startNs: number;
   readonly f: string;
   readonly ok: number;
   readonly fail: number;
   readonly info: number;
-  /** Latencies of the ok ones; zero when there are none. Quantiles have two significant digits. */
+  /** The latencies of the ok operations, or zero if there are none. Quantiles have two digits. */
   readonly p50Ns: number;
   readonly p99Ns: number;
   readonly maxNs: number;
-  /** Those latencies, as `encodeCounts` writes them: for merging. */
+  /** The latency histogram, encoded by `encodeCounts`, so that intervals can be merged. */
   readonly histogram: string;
 }
 
 /**
- * The run over time. Every f has a point for every interval that the run touches, also where nothing
- * completed; the first interval and the last may be cut short by the run's start and end.
+ * The time series of a run. Every function has a point for every interval that overlaps the run,
+ * even if nothing completed. The first and last intervals may be partial.
  */
 export interface SeriesSnapshot {
-  /** A second, or a second doubled as often as it takes to have no more than 3,600 intervals. */
+  /** One second, doubled as often as needed to stay within 3,600 intervals. */
   readonly intervalNs: number;
-  /** By time, then by f. */
+  /** The points, sorted by time and then by function. */
   readonly points: readonly SeriesPoint[];
 }
 
 export interface SeriesBounds {
-  /** How long an interval is at first. */
+  /** The initial interval length. */
   readonly intervalNs: number;
-  /** More are not kept: neighbours become one, and every interval is twice as long. */
+  /** Beyond this many intervals, adjacent intervals are merged and the length doubles. */
   readonly intervalsMax: number;
 }
 
 export const SERIES_BOUNDS: SeriesBounds = { intervalNs: 1_000_000_000, intervalsMax: 3_600 };
 
-/** One f in an interval in which something completed. */
+/** The counts and latencies of one function in one non-empty interval. */
 export interface SeriesCell {
-  /** The interval starts so many of its lengths after the beginning of the run. */
+  /** The start of the interval, in interval lengths since the run began. */
   readonly index: number;
   ok: number;
   fail: number;
@@ -56,14 +56,16 @@ export interface SeriesCell {
   latency: SparseCounts;
 }
 
-/** One f over time, in bounded memory. Operations come in the order of their completion. */
+/**
+ * Records the time series of one function in bounded memory. Operations arrive in completion order.
+ */
 export class FunctionSeries {
   readonly #intervalsMax: number;
   readonly #latencies = new LatencyCells();
   #intervalNs: number;
-  /** Intervals that are over, in their order; those without a completion are left out. */
+  /** The finished intervals in time order, omitting those without a completion. */
   #cells: SeriesCell[] = [];
-  /** The interval of now; its latencies are still in `#latencies`. */
+  /** The current interval, whose latencies are still in `#latencies`. */
   #open: SeriesCell = emptyCell(0);
   #openEndNs: number;
 
@@ -73,7 +75,7 @@ export class FunctionSeries {
     this.#openEndNs = intervalNs;
   }
 
-  /** An operation counts in the interval in which it completed. */
+  /** Counts an operation in the interval in which it completed. */
   record(outcome: Outcome, completedNs: number, latencyNs: number): void {
     if (completedNs >= this.#openEndNs) this.#openAt(completedNs);
     const open = this.#open;
@@ -83,7 +85,7 @@ export class FunctionSeries {
     if (latencyNs > open.maxNs) open.maxNs = latencyNs;
   }
 
-  /** @param intervalNs - length of their intervals, as `intervalFor` chooses it for the whole run */
+  /** Returns all intervals, merged to the length that `chooseIntervalNs` chose for the run. */
   cells(intervalNs: number): SeriesCell[] {
     const open = { ...this.#open, latency: this.#latencies.sparse() };
     return coarser([...this.#cells, open], intervalNs / this.#intervalNs);
@@ -107,7 +109,7 @@ function emptyCell(index: number): SeriesCell {
   return { index, ok: 0, fail: 0, info: 0, maxNs: 0, latency: NO_COUNTS };
 }
 
-/** Adds a cell at the end, or to the last one when that is the same interval; an empty one vanishes. */
+/** Appends a bucket, or adds it to the last one if they share an interval. Skips empty buckets. */
 function append(cells: SeriesCell[], cell: SeriesCell): void {
   if (cell.ok + cell.fail + cell.info === 0) return;
   const last = cells.at(-1);
@@ -126,14 +128,14 @@ function sum(a: SeriesCell, b: SeriesCell): SeriesCell {
   };
 }
 
-/** The same in intervals that are `factor` times as long. */
+/** Merges buckets into intervals that are `factor` times as long. */
 function coarser(cells: readonly SeriesCell[], factor: number): SeriesCell[] {
   const all: SeriesCell[] = [];
   for (const cell of cells) append(all, { ...cell, index: Math.floor(cell.index / factor) });
   return all;
 }
 
-/** The shortest interval of which the run touches no more than `intervalsMax`. */
+/** Returns the shortest interval length at which the run spans at most `intervalsMax` intervals. */
 export function intervalFor(
   run: { readonly startNs: number; readonly endNs: number },
   { intervalNs, intervalsMax }: SeriesBounds = SERIES_BOUNDS,
@@ -146,13 +148,13 @@ export function intervalFor(
   }
 }
 
-/** Ends belong to the interval before them, but a completion at the very end to its own. */
+/** Returns the first and last interval of a run. The last one includes a completion at `endNs`. */
 function touched(run: { readonly startNs: number; readonly endNs: number }, intervalNs: number) {
   const firstIndex = Math.floor(run.startNs / intervalNs);
   return { firstIndex, lastIndex: Math.max(firstIndex, Math.floor(run.endNs / intervalNs)) };
 }
 
-/** @param cells - of each f, all of intervals of that length */
+/** @param cells - the buckets of each function, all with the length `intervalNs` */
 export function seriesOf(
   cells: ReadonlyMap<string, readonly SeriesCell[]>,
   run: { readonly startNs: number; readonly endNs: number },

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
 import { locate, rejectedSum, signedRankPValue } from './signed-ranks.ts';
 
-/** Hamilton's depression scale before and after, as in R's help on wilcox.test (Hollander & Wolfe 1973). */
+/** Paired differences on the Hamilton depression scale, from R's help for wilcox.test. */
 const DEPRESSION = [0.952, -0.147, 1.022, 0.43, 0.62, 0.59, 0.49, -0.08, 0.01];
-/** The formula of values that R was given as well. */
+/** Generates the same values that were given to R to obtain the expected results. */
 const many = (count: number): number[] =>
   Array.from({ length: count }, (_, i) => Math.sin((i + 1) ** 2) * 3 + 0.7 + Math.cos(i + 1) / 7);
 
@@ -18,13 +18,13 @@ test.each([
     level: 0.005,
     at: [0.3550434589, -0.8818949377, 1.346191252],
   },
-])('p-value, estimate and interval are those of R, wilcox.test: $name', (known) => {
+])("the signed-rank p-value, estimate and interval match R's wilcox.test: $name", (known) => {
   expect(signedRankPValue(known.values)).toBeCloseTo(known.p, 8);
   const { estimate, low, high } = locate(known.values, known.level) ?? {};
   [estimate, low, high].forEach((value, i) => expect(value).toBeCloseTo(known.at[i] ?? NaN, 8));
 });
 
-test('bounds are those of R, qsignrank, and a little stricter where the normal distribution is used', () => {
+test("critical rank sums match R's qsignrank, and the normal approximation is slightly conservative", () => {
   expect([0.005, 0.001, 0.05].map((level) => rejectedSum(60, level))).toEqual([537, 476, 648]);
   expect(rejectedSum(9, 0.005)).toBe(0);
   expect(rejectedSum(9, 0.001)).toBeUndefined();
@@ -36,7 +36,7 @@ test('bounds are those of R, qsignrank, and a little stricter where the normal d
   });
 });
 
-test('the p-value is the share of all patterns of signs with rank sums as unequal', () => {
+test('the signed-rank p-value matches an enumeration of all sign patterns', () => {
   const random = makeRandom(3);
   for (let round = 0; round < 20; round++) {
     const values = Array.from({ length: 9 }, () => random.float() - 0.3);
@@ -54,7 +54,7 @@ test('the p-value is the share of all patterns of signs with rank sums as unequa
   }
 });
 
-test('the interval holds those centres that the test does not reject', () => {
+test('the confidence interval contains exactly the centers that the signed-rank test does not reject', () => {
   const random = makeRandom(4);
   for (const count of [9, 25, 70]) {
     const values = Array.from({ length: count }, () => random.float() ** 2);
@@ -68,7 +68,7 @@ test('the interval holds those centres that the test does not reject', () => {
   }
 });
 
-test('values that are all 0 tell no difference', () => {
+test('all-zero differences give a p-value of 1 and the interval [0, 0]', () => {
   expect(signedRankPValue([0, 0, 0, 0, 0, 0, 0, 0, 0])).toBe(1);
   expect(locate([0, 0, 0, 0, 0, 0, 0, 0, 0], 0.01)).toEqual({ estimate: 0, low: 0, high: 0 });
 });

@@ -1,9 +1,9 @@
 import { upperTail } from './normal-tail.ts';
 
-/** Up to here all patterns of signs are counted; beyond, the normal distribution is as good. */
+/** The largest sample for the exact distribution. Larger samples use the normal approximation. */
 const EXACT_MAX = 60;
 
-/** Where values lie: the estimate, and the interval that the test leaves. */
+/** A point estimate of a distribution's center, with its confidence interval. */
 export interface Location {
   readonly estimate: number;
   readonly low: number;
@@ -11,12 +11,11 @@ export interface Location {
 }
 
 /**
- * The centre of values that scatter evenly to both sides of it: the median of all means of two values
- * (Hodges and Lehmann), with every centre that Wilcoxon's signed ranks do not reject. Where values are
- * equal, the interval is wider than it need be, never narrower (Noether 1967).
+ * Returns the Hodges-Lehmann estimate of the center of a symmetric distribution, with the Wilcoxon
+ * signed-rank confidence interval. Ties only widen the interval (Noether 1967).
  *
- * @param level - chance that the centre lies outside
- * @returns undefined when so few values reject nothing at this level
+ * @param level - the probability that the center lies outside the interval
+ * @returns undefined if the sample is too small for this level
  * @see Hollander & Wolfe 1973, Nonparametric Statistical Methods, §3.2 and §3.3
  */
 export function locate(values: readonly number[], level: number): Location | undefined {
@@ -32,21 +31,17 @@ export function locate(values: readonly number[], level: number): Location | und
   };
 }
 
-/**
- * The greatest rank sum of one sign that is rejected in a two-sided test at this level.
- *
- * @returns undefined when not even 0 is rejected
- */
+/** Returns the largest rank sum that a two-sided test rejects at this level; undefined if none. */
 export function rejectedSum(count: number, level: number): number | undefined {
   const found = count <= EXACT_MAX ? exactSum(count, level) : normalSum(count, level);
   return found < 0 ? undefined : found;
 }
 
-/** How probable rank sums as unequal as these are when the centre is 0, in a two-sided test. */
+/** Returns the two-sided p-value of the Wilcoxon signed-rank test for a center of 0. */
 export function signedRankPValue(values: readonly number[]): number {
   const count = values.length;
   const means = meansOfTwo(values);
-  // A mean above 0 counts 1 for the rank sum of the positive values, and 0 itself counts for both.
+  // Each positive Walsh average adds 1 to the positive rank sum; a zero counts for both sums.
   const above = means.reduce((sum, mean) => sum + (mean >= 0 ? 1 : 0), 0);
   const below = means.reduce((sum, mean) => sum + (mean <= 0 ? 1 : 0), 0);
   const smaller = Math.min(above, below);
@@ -56,7 +51,7 @@ export function signedRankPValue(values: readonly number[]): number {
   return Math.min(1, 2 * sum);
 }
 
-/** Walsh averages: each value with itself and with every other, ascending. */
+/** Returns the Walsh averages in ascending order: the mean of every pair, including self-pairs. */
 function meansOfTwo(values: readonly number[]): Float64Array {
   const means = new Float64Array((values.length * (values.length + 1)) / 2);
   let next = 0;
@@ -72,12 +67,12 @@ function exactSum(count: number, level: number): number {
   return beyond - 1;
 }
 
-/** Of all patterns of signs, the share with each rank sum of the positive ones. */
+/** Returns the null distribution of the positive rank sum, over all sign patterns. */
 function sharesOfSums(count: number): Float64Array {
   const shares = new Float64Array((count * (count + 1)) / 2 + 1);
   shares[0] = 1;
   for (let rank = 1, max = 1; rank <= count; rank++, max += rank) {
-    // Downwards: what stands below has not yet met this rank.
+    // Iterate downwards, so that the lower entries do not yet include this rank.
     for (let sum = max; sum >= 0; sum--) {
       shares[sum] = ((shares[sum] ?? 0) + (shares[sum - rank] ?? 0)) / 2;
     }
@@ -96,7 +91,7 @@ function normalSum(count: number, level: number): number {
   return rejected;
 }
 
-/** How far a rank sum lies from its mean, in standard deviations, corrected for continuity. */
+/** Returns the z-score of a rank sum, with continuity correction. */
 function deviation(count: number, sum: number): number {
   const pairs = count * (count + 1);
   return (sum + 0.5 - pairs / 4) / Math.sqrt((pairs * (2 * count + 1)) / 24);

@@ -9,83 +9,87 @@ import type { UnavailabilitySnapshot } from './unavailability.ts';
 
 export const STATISTICS_SCHEMA = 1;
 
-/** One f as a whole. */
+/** The totals of one operation function, such as `read`. */
 export interface FunctionSummary {
   readonly f: string;
   readonly operations: OutcomeCounts;
   readonly okPerSecond: number;
-  /** Share of ok among all that completed, 0 … 1; null when none did. */
+  /** The share of completed operations that were ok, from 0 to 1; null if none completed. */
   readonly okRatio: number | null;
-  /** Of this f alone. */
+  /** The unavailability of this function alone. */
   readonly unavailability: UnavailabilitySnapshot;
 }
 
-/** One f with one outcome. */
+/** The throughput and latency of one function with one outcome. */
 export interface LatencyRow {
   readonly f: string;
   readonly outcome: Outcome;
   readonly perSecond: number;
-  /** From the intended start, which an open loop may have missed, to the completion. */
+  /**
+   * Latency is measured from the intended start, which an open loop may miss, to the completion.
+   */
   readonly latency: LatencySummary;
-  /** The whole histogram, as `LatencyHistogram.encode` writes it: for merging runs. */
+  /** The full histogram, encoded by `LatencyHistogram.encode`, so that runs can be merged. */
   readonly histogram: string;
 }
 
-/** One f with one outcome in one phase; `perSecond` of that phase's time. */
+/** A latency row for one phase. `perSecond` is relative to the duration of that phase. */
 export interface PhaseRow extends LatencyRow {
   readonly phase: Phase;
 }
 
-/** A threshold that was asked for, and what was measured. */
+/** A requested threshold and the measured value. */
 export interface ThresholdResult {
-  /** As the user wrote it: `p99(read) < 50ms`. */
+  /** The threshold as the user wrote it, such as `p99(read) < 50ms`. */
   readonly text: string;
-  /** In `unit`; null when there was nothing to measure, which counts as broken. */
+  /**
+   * The measured value in `unit`. Null if there was nothing to measure, which fails the threshold.
+   */
   readonly value: number | null;
-  /** For people: `p99(read) 41.2 ms`, or a sentence when there was nothing to measure. */
+  /** The formatted value, such as `p99(read) 41.2 ms`, or the reason why there is none. */
   readonly shown: string;
   readonly limit: number;
-  /** Nanoseconds, a share from 0 to 1, operations per second, or a number of them. */
+  /** Nanoseconds, a ratio from 0 to 1, operations per second, or a number of operations. */
   readonly unit: 'ns' | 'ratio' | 'perSecond' | 'count';
   readonly kept: boolean;
 }
 
 /**
- * `stats.json`. Everything that the clients of one run measured, final reads left out. Times are
- * nanoseconds since the run began.
+ * The content of `stats.json`: all client measurements of a run, excluding the final reads. Times
+ * are nanoseconds since the run began.
  */
 export interface RunStatisticsSnapshot {
   readonly schema: typeof STATISTICS_SCHEMA;
-  /** When clients began and stopped. */
+  /** The times at which the clients started and stopped. */
   readonly startNs: number;
   readonly endNs: number;
   readonly operations: OutcomeCounts;
   readonly okPerSecond: number;
-  /** Share of ok among all that completed, 0 … 1; null when none did. */
+  /** The share of completed operations that were ok, from 0 to 1; null if none completed. */
   readonly okRatio: number | null;
-  /** Every operation by what the client saw, with the errors by kind. Absent in older runs. */
+  /** The outcomes as the clients saw them, with errors grouped by kind. Absent in older runs. */
   readonly counts?: OperationCounts;
   readonly functions: readonly FunctionSummary[];
   readonly rows: readonly LatencyRow[];
-  /** The same operations, told apart by phase. */
+  /** The latency rows, broken down by phase. */
   readonly phases: readonly PhaseRow[];
-  /** How much of the time each phase had. */
+  /** The time spent in each phase. */
   readonly phaseNs: PhaseLengths;
   readonly faultStretches: readonly FaultStretch[];
-  /** How long after a heal counts as recovery. */
+  /** The length of the recovery phase after a heal. */
   readonly recoveryNs: number;
   readonly series: SeriesSnapshot;
-  /** Longest stretch in which operations waited and none completed ok. */
+  /** The longest interval in which operations were waiting and none completed ok. */
   readonly unavailability: Stretch;
-  /** The same, of operations that change the object; null when none completed. */
+  /** The longest unavailability of mutations; null if no mutation completed. */
   readonly mutationUnavailability: Stretch | null;
-  /** All such stretches from half a second on. */
+  /** All unavailable intervals of at least half a second. */
   readonly unavailabilityWindows: {
     readonly all: UnavailabilitySnapshot;
     readonly mutations: UnavailabilitySnapshot | null;
   };
-  /** How stale reads were, by node; absent where the workload does not count its versions. */
+  /** Read staleness by node. Absent unless the workload writes increasing version numbers. */
   readonly staleness?: readonly StalenessRow[];
-  /** Empty when none were asked for, and when the run was interrupted or failed. */
+  /** Empty if no thresholds were requested, or if the run was interrupted or failed. */
   readonly thresholds: readonly ThresholdResult[];
 }

@@ -4,7 +4,7 @@ import { mergeStaleness, StalenessWatch, type StalenessRow } from './staleness.t
 
 const MS = 1_000_000;
 
-/** One writer that counts up; reads of any version that was there, or of none. */
+/** Generates runs with one writer of increasing versions and reads of arbitrary versions. */
 const runs = fc.record({
   writes: fc.array(
     fc.record({ step: fc.integer({ min: 1, max: 3 }), ms: fc.integer({ min: 1, max: 50 }) }),
@@ -30,7 +30,7 @@ function writesOf(steps: readonly { readonly step: number; readonly ms: number }
   return steps.map(({ step, ms }) => ({ version: (version += step), ns: (ns += ms * MS) }));
 }
 
-/** Looks at every write for each read. */
+/** Computes a read's staleness by brute force over all writes. */
 function lateness(
   writes: readonly Write[],
   read: { readonly ms: number; readonly version: number },
@@ -43,13 +43,13 @@ function lateness(
   };
 }
 
-/** The smallest that so many of them do not exceed; 0 of none. */
+/** Returns the exact quantile of the values, or 0 if there are none. */
 function quantile(values: readonly number[], fraction: number): number {
   const sorted = values.toSorted((a, b) => a - b);
   return sorted[Math.ceil(sorted.length * fraction) - 1] ?? 0;
 }
 
-test('a read is as late as its version is over, by what had been acknowledged before it began', () => {
+test('measured staleness matches a brute-force computation over the acknowledged writes', () => {
   fc.assert(
     fc.property(runs, ({ writes: steps, reads }) => {
       const writes = writesOf(steps);
@@ -78,7 +78,7 @@ test('a read is as late as its version is over, by what had been acknowledged be
           [age.p99Ns, quantile(inTime, 0.99)],
           [age.maxNs, quantile(inTime, 1)],
         ] as const) {
-          // Three digits are kept.
+          // The histogram keeps three significant digits.
           expect(Math.abs(found - expected)).toBeLessThanOrEqual(expected / 500);
         }
       }
@@ -112,7 +112,7 @@ test('what two saw of their own keys merges to what one would have told', () => 
   );
 });
 
-test('what a read overlaps makes it no older', () => {
+test('a write acknowledged at the moment a read begins does not make the read stale', () => {
   const watch = new StalenessWatch();
   watch.wrote('k', 1, 5 * MS);
   watch.wrote('k', 2, 9 * MS);

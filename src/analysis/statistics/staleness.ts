@@ -5,7 +5,7 @@ import {
 } from 'hdr-histogram-js';
 import { emptyHistogram, LatencyHistogram, type LatencySummary } from './latency.ts';
 
-/** By how many versions stale reads were behind. */
+/** Quantiles of the number of versions that stale reads were behind. */
 export interface VersionSummary {
   readonly p50: number;
   readonly p90: number;
@@ -13,47 +13,52 @@ export interface VersionSummary {
   readonly max: number;
 }
 
-/** How old what one node answered was. */
+/** The staleness of the reads that one node served. */
 export interface StalenessRow {
-  /** Null: all nodes together. */
+  /** Null in the row for all nodes. */
   readonly node: string | null;
   readonly readMode: string;
   readonly reads: number;
-  /** Reads of what had certainly been replaced before they began. */
+  /** The number of reads whose value had certainly been overwritten before they began. */
   readonly stale: number;
-  /** Of the stale ones: from the acknowledgement of the version after it to the beginning of the read. */
+  /**
+   * For stale reads, the time from the acknowledgment of the next version to the read's invocation.
+   */
   readonly age: LatencySummary;
-  /** Of the same: from what was read to the newest version that had been acknowledged when the read began. */
+  /** For stale reads, the distance to the newest version acknowledged before the read began. */
   readonly versions: VersionSummary;
-  /** Both as whole histograms, compressed base64 of the HDR format: for merging runs. */
+  /** The full histograms of `age` and `versions`, in compressed HDR format (base64). */
   readonly histograms: { readonly age: string; readonly versions: string };
 }
 
-/** What was read of a key whose versions are counted. */
+/** A read of a key whose values are increasing version numbers. */
 export interface VersionRead {
   readonly key: string;
-  /** 0 where it was absent. */
+  /** The version that was read; 0 if the key was absent. */
   readonly version: number;
   readonly node: string;
   readonly invokedNs: number;
 }
 
-/** Acknowledged versions of one key, both growing. */
+/** The acknowledged versions of one key and their times, both ascending. */
 interface Acknowledged {
   readonly versions: number[];
   readonly timesNs: number[];
 }
 
 /**
- * Tells of each read how old it was, where every key holds a number that only grows, written by one client at a
- * time. What was acknowledged before a read began had been there: an older number is stale by proof, whatever
- * else was under way. Memory grows with the versions, 16 bytes for each.
+ * Measures read staleness during a run in which each key holds an increasing number, written by one
+ * client at a time. A read is provably stale if a higher number was acknowledged before it began.
+ * Uses 16 bytes of memory per version.
  */
 export class StalenessWatch {
   readonly #keys = new Map<string, Acknowledged>();
   readonly #nodes = new Map<string, Ages>();
 
-  /** In the order of acknowledgements. A number that does not grow is of a store that lost one: it tells nothing. */
+  /**
+   * Records writes in acknowledgment order. Ignores a non-increasing version, which follows a lost
+   * write.
+   */
   wrote(key: string, version: number, acknowledgedNs: number): void {
     const its = this.#keys.get(key) ?? { versions: [], timesNs: [] };
     this.#keys.set(key, its);
@@ -73,7 +78,7 @@ export class StalenessWatch {
     ages.recordStale(invokedNs - replacedNs, newest - version);
   }
 
-  /** All nodes together first, then each by its name; none where nothing was read. */
+  /** Returns the total row, then one row per node; no rows if nothing was read. */
   rows(readMode: string): readonly StalenessRow[] {
     return rowsOf(this.#nodes, readMode);
   }
@@ -110,7 +115,7 @@ function rowsOf(nodes: ReadonlyMap<string, Ages>, readMode: string): readonly St
   ];
 }
 
-/** How far behind stale reads were, in time and in versions. */
+/** Histograms of how far stale reads were behind, in time and in versions. */
 class Ages {
   reads = 0;
   readonly #age: LatencyHistogram;
@@ -160,7 +165,7 @@ class Ages {
   }
 }
 
-/** How many of them, which grow, are less. */
+/** Counts the elements of an ascending array that are less than `bound`. */
 function countBelow(growing: readonly number[], bound: number): number {
   let [low, high] = [0, growing.length];
   while (low < high) {

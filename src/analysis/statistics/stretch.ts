@@ -1,4 +1,4 @@
-/** A stretch of the run, nanoseconds since it began. */
+/** A time interval, in nanoseconds since the run began. */
 export interface Stretch {
   readonly startNs: number;
   readonly endNs: number;
@@ -9,14 +9,14 @@ export function stretch(startNs: number, endNs: number): Stretch {
   return { startNs, endNs, durationNs: endNs - startNs };
 }
 
-/** What two stretches share; undefined when they share less than a point. */
+/** Returns the intersection of two intervals, or undefined if it has no length. */
 export function overlap(a: Stretch, b: Stretch): Stretch | undefined {
   const startNs = Math.max(a.startNs, b.startNs);
   const endNs = Math.min(a.endNs, b.endNs);
   return startNs < endNs ? stretch(startNs, endNs) : undefined;
 }
 
-/** The same time as stretches that neither touch nor overlap, in their order. */
+/** Merges touching or overlapping intervals and sorts the result. */
 export function joined(stretches: readonly Stretch[]): Stretch[] {
   const all: Stretch[] = [];
   for (const next of stretches.toSorted((a, b) => a.startNs - b.startNs)) {

@@ -9,7 +9,7 @@ import { UnavailabilityWatch } from './unavailability.ts';
 const MS = 1_000_000;
 const SECOND = 1_000 * MS;
 
-/** The definition, taken literally, for a list of operations. */
+/** A direct implementation of the definition of unavailability, used as the oracle. */
 function literally(all: readonly Measurement[], endNs: number): Stretch[] {
   const okTimes = all.filter(({ outcome }) => outcome === 'ok').map((one) => one.completedNs);
   const edges = [START_NS, ...okTimes, endNs];
@@ -46,7 +46,7 @@ function literally(all: readonly Measurement[], endNs: number): Stretch[] {
   });
 }
 
-test('windows are what the definition says of every list of operations', () => {
+test('unavailability windows match the definition for any list of operations', () => {
   fc.assert(
     fc.property(drawnRuns, (run) => {
       const { endNs } = run;
@@ -75,7 +75,7 @@ test('windows are what the definition says of every list of operations', () => {
   );
 });
 
-/** Operations by `[outcome, intended, completed]`, in milliseconds. */
+/** Records operations given as `[outcome, intended, completed]`, in milliseconds. */
 function watch(...operations: readonly (readonly ['ok' | 'fail', number, number])[]) {
   const watching = new UnavailabilityWatch(0);
   for (const [outcome, from, to] of operations)
@@ -90,12 +90,12 @@ function watch(...operations: readonly (readonly ['ok' | 'fail', number, number]
   };
 }
 
-test('one operation a second is no unavailability, however long the pauses', () => {
+test('idle time between successful operations is not unavailability', () => {
   const seen = watch(['ok', 0, 5], ['ok', 1_000, 1_005], ['ok', 2_000, 2_007])(60_000);
   expect(seen).toEqual({ longestMs: 7, count: 0, windows: [] });
 });
 
-test('one refusal among them is none, ten in a row are nine seconds of it', () => {
+test('a single failure is not unavailability, but ten consecutive failures over nine seconds are', () => {
   const refused = Array.from({ length: 10 }, (_, i) => {
     const atMs = (i + 1) * 1_000;
     return ['fail', atMs, atMs + 2] as const;
@@ -106,26 +106,26 @@ test('one refusal among them is none, ten in a row are nine seconds of it', () =
   ]);
 });
 
-test('who waits in vain and tries again is not served by the moment between the two', () => {
+test('a timeout and the slow retry right after it form one unavailability window', () => {
   const seen = watch(['ok', 0, 5], ['fail', 6, 1_506], ['ok', 1_507, 2_900])(2_900);
   expect(seen).toEqual({ longestMs: 2_894, count: 1, windows: [[6, 2_900, undefined]] });
-  // A pause as long as what was waited after it says more than that nobody was served.
+  // The intervals stay separate if the pause is at least as long as the wait after it.
   const asked = watch(['ok', 0, 5], ['fail', 6, 1_506], ['ok', 2_000, 2_400])(2_400);
   expect(asked.windows).toEqual([[6, 1_506, undefined]]);
 });
 
-test('an operation that waited all through shows it, though a younger one was answered first', () => {
+test('an operation that waited through a gap reveals it even if a later operation completed first', () => {
   expect(watch(['ok', 0, 5], ['ok', 2_999, 3_000], ['ok', 10, 3_001])(3_001).windows).toEqual([
     [10, 3_000, undefined],
   ]);
 });
 
-test('a store that does not come back is unavailable until clients stop trying', () => {
+test('a store that never recovers is unavailable until the clients stop trying', () => {
   const seen = watch(['ok', 0, 5], ['fail', 6, 1_506], ['fail', 1_506, 3_006])(3_100);
   expect(seen.windows).toEqual([[6, 3_006, undefined]]);
 });
 
-test('a window names the fault that was in force, or one that had just healed', () => {
+test('an unavailability window is attributed to the active fault or to a recently healed one', () => {
   const fault = (fault: number, from: number, to: number | null): FaultStretch => ({
     fault,
     name: 'kill:leader',
@@ -148,7 +148,7 @@ test('a window names the fault that was in force, or one that had just healed', 
   });
 });
 
-test('of very many windows all are counted and the longest hundred kept', () => {
+test('all unavailability windows are counted, but only the longest hundred are listed', () => {
   const watching = new UnavailabilityWatch(0);
   let now = 0;
   let totalNs = 0;
@@ -165,7 +165,7 @@ test('of very many windows all are counted and the longest hundred kept', () => 
   );
 });
 
-test('mutations are watched apart, and each f for itself', () => {
+test('unavailability is tracked separately for mutations and for each function', () => {
   const statistics = new RunStatistics({ startNs: 0 });
   const ok = (f: string, from: number, to: number): void => {
     const times = { intendedNs: from * MS, completedNs: to * MS };

@@ -1,21 +1,21 @@
 import type { FaultStretch } from './phase.ts';
 import { joined, overlap, stretch, type Stretch } from './stretch.ts';
 
-/** A stretch without an ok completion counts as a window from here on. */
+/** The minimum length of an unavailability window. */
 export const WINDOW_NS_MIN = 500_000_000;
-/** So many windows are kept, the longest. */
+/** The maximum number of windows that are listed. The longest are kept. */
 export const WINDOWS_MAX = 100;
-/** So many stretches without an ok completion wait for operations that were under way in them. */
+/** The number of recent gaps that stay open for operations that were in flight during them. */
 const RECENT_MAX = 64;
-/** A fault that healed at most so long before a window began is named with it. */
+/** A window is attributed to a fault that healed at most this long before the window began. */
 const AFTERMATH_NS = 10_000_000_000;
 
-/** Which fault a window goes with. */
+/** The fault that an unavailability window is attributed to. */
 export interface WindowFault {
-  /** Position in the plan, from 0. */
+  /** The fault's 0-based index in the plan. */
   readonly fault: number;
   readonly name: string;
-  /** In force in some of the window; or healed shortly (10 s) before it. */
+  /** `during`: the fault overlapped the window. `after`: it healed at most 10 s before. */
   readonly when: 'during' | 'after';
 }
 
@@ -24,55 +24,57 @@ export interface UnavailabilityWindow extends Stretch {
 }
 
 /**
- * The stretches in which operations waited and none completed ok. Where nobody asks, nobody can be
- * refused: a gap between two operations of a low rate is none.
+ * The intervals in which operations were waiting and none completed ok. Idle time between the
+ * operations of a low-rate load does not count.
  */
 export interface UnavailabilitySnapshot {
-  /** The longest, of whatever length; without length when there is none. */
+  /**
+   * The longest unavailable interval, even if below the threshold; of length 0 if there is none.
+   */
   readonly longest: Stretch;
-  /** Shorter stretches are not among the windows. */
+  /** The minimum length of a window. */
   readonly thresholdNs: number;
-  /** How many windows there are, and their sum. */
+  /** The number of windows and their total duration. */
   readonly count: number;
   readonly totalNs: number;
-  /** The longest 100 of them, longest first. */
+  /** The 100 longest windows, longest first. */
   readonly windows: readonly UnavailabilityWindow[];
 }
 
-/** The time between two ok completions that follow each other. */
+/** The time between two consecutive ok completions. */
 interface Gap {
   readonly startNs: number;
-  /** Infinity while it lasts. */
+  /** Infinity while the gap is open. */
   endNs: number;
-  /** From the first to the last moment in it at which an operation that did not end ok was under way. */
+  /** The first and last moment in the gap at which an unsuccessful operation was in flight. */
   failedFromNs: number;
   failedToNs: number;
-  /** Since when operations were waiting that ended ok with it, or after it. */
+  /** The start of the wait of operations that succeeded at or after the end of the gap. */
   waitedFromNs: number;
 }
 
 /**
- * Finds unavailability as operations complete, in bounded memory. Between two ok completions it is:
- * - the time from the first to the last operation that did not end ok, the pauses between them included:
- *   whoever asks once a second and is refused ten times is refused for ten seconds;
- * - and the time for which operations waited that ended ok afterwards.
- * One stretch when the two meet, or the pause between them is shorter than either: a client whose
- * operation has timed out needs a moment until it tries again, and nobody was served in it. Otherwise
- * two.
+ * Detects unavailability in bounded memory. Between two ok completions, the unavailable time is:
+ * - the span from the first to the last unsuccessful operation, including the pauses between them
+ *   (ten failures at one request per second are about ten seconds of unavailability);
+ * - the time spent waiting by operations that later succeeded.
  *
- * Operations come in the order of their completion, and one that waited all through a gap may complete
- * well after the one that ended it: so the latest gaps stay open for corrections.
+ * The two are merged if the pause between them is shorter than either, since a client needs a
+ * moment to retry after a timeout. Operations arrive in completion order, and one that waited
+ * through a gap may complete long after it, so recent gaps stay open for corrections.
  */
 export class UnavailabilityWatch {
   #gap: Gap;
-  /** Gaps that ended and could still matter, in their order. */
+  /** The closed gaps that may still be corrected, in time order. */
   readonly #recent: Gap[] = [];
-  /** A gap that is not longer than a stretch that is known cannot hold a longer one. */
+  /**
+   * The longest unavailable interval so far. A gap that is no longer cannot contain a longer one.
+   */
   #longestKnownNs = 0;
   readonly #kept: KeptWindows;
   #isAsked = false;
 
-  /** @param startNs - when clients began */
+  /** @param startNs - the time at which the clients started */
   constructor(startNs: number) {
     this.#gap = openGap(startNs);
     this.#kept = new KeptWindows(startNs);
@@ -94,12 +96,12 @@ export class UnavailabilityWatch {
     if (lengthNs > this.#longestKnownNs || lengthNs >= WINDOW_NS_MIN) this.#keep(gap);
   }
 
-  /** False when nothing was recorded: then nothing can be said. */
+  /** Whether any operation was recorded. Without one, availability is unknown. */
   get isAsked(): boolean {
     return this.#isAsked;
   }
 
-  /** @param endNs - when clients stopped */
+  /** @param endNs - the time at which the clients stopped */
   snapshot(endNs: number, faults: readonly FaultStretch[]): UnavailabilitySnapshot {
     const kept = this.#kept.copy();
     for (const gap of this.#recent) kept.addAll(stretchesOf(gap));
@@ -107,7 +109,7 @@ export class UnavailabilityWatch {
     return kept.snapshot(faults);
   }
 
-  /** This operation was waiting in gaps that have ended meanwhile. */
+  /** Adds an operation's waiting time to the closed gaps that it overlapped. */
   #correct(isOk: boolean, intendedNs: number): void {
     for (let i = this.#recent.length - 1; i >= 0; i--) {
       const gap = this.#recent[i];
@@ -143,7 +145,7 @@ function openGap(startNs: number): Gap {
   };
 }
 
-/** @returns whether the gap says more now */
+/** Extends the gap's span of failures. Returns whether the gap changed. */
 function addFailed(gap: Gap, fromNs: number, toNs: number): boolean {
   if (fromNs >= gap.failedFromNs && toNs <= gap.failedToNs) return false;
   gap.failedFromNs = Math.min(gap.failedFromNs, fromNs);
@@ -151,7 +153,7 @@ function addFailed(gap: Gap, fromNs: number, toNs: number): boolean {
   return true;
 }
 
-/** @returns whether the gap says more now */
+/** Extends the gap's waiting time. Returns whether the gap changed. */
 function addWaited(gap: Gap, fromNs: number): boolean {
   if (fromNs >= gap.waitedFromNs) return false;
   gap.waitedFromNs = fromNs;
@@ -169,7 +171,7 @@ function stretchesOf({ endNs, failedFromNs, failedToNs, waitedFromNs }: Gap): St
   return isOne ? [stretch(Math.min(failedFromNs, waitedFromNs), endNs)] : [failed, waited];
 }
 
-/** Count, sum and longest of all windows, and the longest few themselves. */
+/** Accumulates the count and total of all windows, and retains the longest ones. */
 class KeptWindows {
   #longest: Stretch;
   #count = 0;
@@ -217,7 +219,7 @@ function longestOf(windows: readonly Stretch[]): Stretch[] {
     .slice(0, WINDOWS_MAX);
 }
 
-/** The fault that was in force for most of the window, or else the one that healed last before it. */
+/** Returns the fault that overlaps the window most, or else the last one that healed before it. */
 function faultOf(window: Stretch, faults: readonly FaultStretch[]): WindowFault | null {
   let during: { readonly of: FaultStretch; readonly sharedNs: number } | undefined;
   let after: { readonly of: FaultStretch; readonly healedNs: number } | undefined;

@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { isModulePath } from '../module-path.ts';
 
-// In a Node of its own, since the runner of tests has another loader.
+// The tests load modules in a separate Node process, because the test runner has its own loader.
 const PROGRAM = `
   const [module, provided, expression, ...files] = process.argv.slice(1);
   const { loadModule } = await import(module);
@@ -18,7 +18,7 @@ const PROGRAM = `
     console.log(JSON.stringify(answer));
   }`;
 
-/** What the expression says of each file's module, or the error's message. */
+/** Loads each file and returns the value of `expression` for it, or the error message. */
 function load(files: readonly string[], { provided = {}, expression = 'loaded.x' } = {}) {
   const args = [LOADER, JSON.stringify(Object.entries(provided)), expression];
   const { stdout, stderr } = spawnSync(
@@ -60,7 +60,7 @@ const MODULE = '{ "type": "module" }';
 const COMMONJS = '{ "name": "x", "version": "1.0.0", "main": "index.js", "type": "commonjs" }';
 
 test.each<[string, Readonly<Record<string, string>>]>([
-  ['types that can be left out', { 'a.ts': 'export const x: number = 1;' }],
+  ['erasable type annotations', { 'a.ts': 'export const x: number = 1;' }],
   ['an enum', { 'a.ts': 'enum E { A = 1 }\nexport const x = E.A;' }],
   [
     'a decorator',
@@ -70,19 +70,19 @@ test.each<[string, Readonly<Record<string, string>>]>([
     },
   ],
   [
-    'a member declared by the constructor',
+    'a constructor parameter property',
     { 'a.ts': 'class A { constructor(readonly y: number) {} }\nexport const x = new A(1).y;' },
   ],
   [
-    'an import without an ending',
+    'an extensionless import',
     { 'a.ts': "export { x } from './b';", 'b.ts': 'export const x: number = 1;' },
   ],
   [
-    'an import of a folder',
+    'a directory import',
     { 'a.ts': "export { x } from './b';", 'b/index.ts': 'export const x: number = 1;' },
   ],
   [
-    'an import that names the file that a compiler would write',
+    'a .js import of a .ts file',
     { 'a.ts': "export { x } from './b.js';", 'b.ts': 'export const x: number = 1;' },
   ],
   [
@@ -93,14 +93,14 @@ test.each<[string, Readonly<Record<string, string>>]>([
     },
   ],
   [
-    'paths of a tsconfig.json',
+    'tsconfig path mappings',
     {
       'src/a.ts': "export { x } from '@lib/b';",
       'lib/b.ts': 'export const x = 1;',
       'tsconfig.json': '{ "compilerOptions": { "paths": { "@lib/*": ["./lib/*"] } } }',
     },
   ],
-])('%s is read, in a package of ES modules and in one of CommonJS', (_, files) => {
+])('a file with %s loads in both ES module and CommonJS packages', (_, files) => {
   const [entry] = Object.keys(files);
   const entries: string[] = [];
   for (const [where, packageJson] of [
@@ -116,7 +116,7 @@ test.each<[string, Readonly<Record<string, string>>]>([
   expect(load(entries)).toEqual([1, 1, 1]);
 });
 
-test('a default export is the default export everywhere', () => {
+test('a default export is preserved by both loaders and in both package types', () => {
   write({
     'module/package.json': MODULE,
     'module/a.ts': 'enum E { A = 1 }\nconst x = E.A;\nexport { x as default };',
@@ -128,7 +128,7 @@ test('a default export is the default export everywhere', () => {
   expect(load(files, { expression: 'loaded.default' })).toEqual([1, 1, 1]);
 });
 
-test('a module of Gong is the same one for every way of loading', () => {
+test('a provided Gong module has the same identity under both loaders', () => {
   write({
     'gong.mjs': 'export class Known {}\nglobalThis.Known = Known;',
     'a.ts': "export { Known } from 'gong/known';",
@@ -139,7 +139,7 @@ test('a module of Gong is the same one for every way of loading', () => {
   expect(load(['a.ts', 'b.ts'], { provided, expression })).toEqual([true, true]);
 });
 
-test('code that throws runs once, whatever it throws', () => {
+test('a module that throws a SyntaxError at run time is executed only once', () => {
   write({
     'a.ts': "globalThis.runs = (globalThis.runs ?? 0) + 1;\nJSON.parse('{');",
     'b.ts': 'export const x = globalThis.runs;',
@@ -147,7 +147,7 @@ test('code that throws runs once, whatever it throws', () => {
   expect(load(['a.ts', 'b.ts'])).toEqual([expect.stringMatching(/JSON/), 1]);
 });
 
-test('what is missing is named', () => {
+test('the error for a missing import names the missing module', () => {
   write({ 'a.ts': "enum E { A }\nimport './nowhere.ts';", 'b.ts': "import 'no-such-package';" });
   expect(load(['a.ts', 'b.ts'])).toEqual([
     expect.stringMatching(/nowhere/),
@@ -156,7 +156,7 @@ test('what is missing is named', () => {
 });
 
 test.each([MODULE, COMMONJS, '{}'])(
-  'an extension may be in any letter case, in the package %s',
+  'file extensions are case-insensitive with the package.json %s',
   (packageJson) => {
     const files = {
       'plain.TS': "import { one } from 'gong/known';\nexport const x: number = one;",
@@ -184,6 +184,6 @@ test.each([
   ['./store', true],
   ['etcd', false],
   ['cas-register', false],
-])('%s is the path of a module: %s', (word, isPath) => {
+])('isModulePath(%s) is %s', (word, isPath) => {
   expect(isModulePath(word)).toBe(isPath);
 });

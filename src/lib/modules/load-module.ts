@@ -7,13 +7,13 @@ import { hasUpperCaseExtension, registerUpperCaseFile } from './upper-case-exten
 export type LoadedModule = Readonly<Record<string, unknown>>;
 
 /**
- * Loads a file of JavaScript or TypeScript that a user wrote: a target, a model. Node's own loader reads most
- * of them at once. What it leaves to compilers goes through tsx: enums, decorators, imports without an ending,
- * `paths` of a tsconfig.json, types that are imported as if they were values, and ES modules in a package
- * that calls itself CommonJS, as `npm init -y` writes it.
+ * Loads a user's JavaScript or TypeScript file, such as a target or a model. Node's loader handles
+ * most files. The rest go through tsx: enums, decorators, extensionless imports, tsconfig `paths`,
+ * types imported as values, and ES modules in a CommonJS package, as `npm init -y` creates.
  *
- * @param provided - modules of Gong by the name under which the file may import them, wherever it lies
- * @throws whatever the file throws, or the reason why neither can load it
+ * @param provided - the URLs of Gong's modules, by the specifier under which the file may import
+ *   them
+ * @throws the file's own error, or the reason why neither loader can load it
  */
 export async function loadModule(
   file: string,
@@ -33,7 +33,7 @@ export async function loadModule(
 
 const known = new Map<string, string>();
 
-/** For good: a file may import more while it is used. */
+/** Registers module specifiers permanently, because a user's file may import them lazily. */
 function provide(modules: ReadonlyMap<string, string>): void {
   if (known.size === 0) {
     registerHooks({
@@ -51,7 +51,7 @@ async function loadCompiled(file: string): Promise<LoadedModule> {
   const url = pathToFileURL(file).href;
   const tsconfig = nearest(path.dirname(file), 'tsconfig.json') ?? false;
   const loaded = (await tsImport(url, { parentURL: url, tsconfig })) as LoadedModule;
-  // What was an ES module and became CommonJS: its own exports are one level deeper.
+  // An ES module that was compiled to CommonJS has its exports one level deeper.
   const inner = loaded['default'];
   const wasModule = typeof inner === 'object' && inner !== null && '__esModule' in inner;
   return wasModule ? inner : loaded;
@@ -61,7 +61,10 @@ function isTypeScript(file: string): boolean {
   return file.endsWith('.ts');
 }
 
-/** Node takes its files for CommonJS then, whatever they hold. */
+/**
+ * Whether the file's package declares `"type": "commonjs"`, which Node applies regardless of
+ * syntax.
+ */
 function callsItselfCommonJs(url: string): boolean {
   const packageJson = findPackageJSON(url);
   if (packageJson === undefined) return false;
@@ -69,7 +72,7 @@ function callsItselfCommonJs(url: string): boolean {
     const { type } = JSON.parse(readFileSync(packageJson, 'utf8')) as { readonly type?: unknown };
     return type === 'commonjs';
   } catch {
-    // Whatever is wrong with it, the loader says it better.
+    // The loader gives a better error for an invalid package.json.
     return false;
   }
 }
@@ -83,10 +86,10 @@ const FOR_COMPILERS: ReadonlySet<unknown> = new Set([
   'MODULE_NOT_FOUND',
 ]);
 
-/** Such errors come before any of the file's code has run, so trying again does nothing twice. */
+/** Whether loading failed before any of the file's code ran, so that a retry with tsx is safe. */
 function needsCompiler(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  // One that the code itself throws, as JSON.parse does, was not thrown by Node's loader.
+  // A SyntaxError from the file's own code, such as from JSON.parse, is not a loader error.
   const thrower = /\n\s+at (.*)/.exec(error.stack ?? '')?.[1] ?? 'node:';
   const isOfLoader = error instanceof SyntaxError && thrower.includes('node:');
   return isOfLoader || ('code' in error && FOR_COMPILERS.has(error.code));

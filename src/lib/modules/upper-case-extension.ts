@@ -11,9 +11,8 @@ export function hasUpperCaseExtension(file: string): boolean {
 }
 
 /**
- * Makes such a file importable under its own URL, so that its relative imports and `import.meta` work.
- *
- * @throws when the file cannot be read or has a syntax error
+ * Makes a file with an upper-case extension importable under its own URL, so that relative imports
+ * and `import.meta` work. Throws if the file is unreadable or has a syntax error.
  */
 export async function registerUpperCaseFile(file: string): Promise<void> {
   const realPath = realpathSync(file);
@@ -30,7 +29,7 @@ export async function registerUpperCaseFile(file: string): Promise<void> {
 
 async function compiled(typeScript: string, sourcefile: string): Promise<string> {
   const { transform } = await import('esbuild');
-  // Error messages then give the line of the user's file.
+  // Source maps make error messages refer to the lines of the user's file.
   setSourceMapsSupport(true);
   const target = `node${process.versions.node}`;
   const options = { loader: 'ts', target, sourcefile, sourcemap: 'inline' } as const;

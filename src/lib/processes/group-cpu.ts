@@ -2,25 +2,28 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { ProcessTree } from './tree.ts';
 import { cpuSecondsOfEnded, lineageOf } from './use.ts';
 
-/** Nanoseconds of CPU that a process has used with all of its threads that still run. Linux only. */
+/** Returns the CPU time of all live threads of a process, in nanoseconds. Linux only. */
 export function cpuNsOf(pid: number): number {
   let sum = 0;
   for (const thread of readdirSync(`/proc/${pid}/task`)) {
-    // In /proc/PID/stat the same is counted in hundredths of a second: too coarse for short runs.
+    // /proc/PID/stat counts in hundredths of a second, which is too coarse for short runs.
     const [ns] = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ');
     sum += Number(ns);
   }
   return sum;
 }
 
-/** The CPU time that groups of processes and all their descendants use from now on. */
+/** Measures the CPU time that process groups and their descendants use after construction. */
 export class GroupCpu {
   readonly #trees: readonly ProcessTree[];
-  /** Members whose parent is no member. When any other member ends, its parent inherits its CPU time. */
+  /**
+   * The members whose parent is not a member. Any other member's CPU time passes to its parent on
+   * exit.
+   */
   readonly #roots: readonly number[];
   readonly #firstNs: number;
 
-  /** @param groups - by their leaders' ids; none where the processes are elsewhere */
+  /** @param groups - the pids of the group leaders; empty if the nodes are remote */
   constructor(groups: readonly number[]) {
     this.#trees = groups.map((group) => new ProcessTree(group));
     const members = this.#members();
@@ -31,7 +34,9 @@ export class GroupCpu {
     this.#firstNs = totalNs(members);
   }
 
-  /** @returns nanoseconds; undefined where nobody knows: a node has ended, or there is none */
+  /**
+   * Returns the CPU time used so far; undefined if a node has exited or there are no local nodes.
+   */
   usedNs(): number | undefined {
     const members = this.#members();
     const isComplete = this.#roots.length > 0 && this.#roots.every((pid) => members.includes(pid));

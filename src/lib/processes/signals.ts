@@ -1,21 +1,23 @@
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 
-/** A second signal within this time is the same one: a terminal's Ctrl-C may arrive twice. */
+/**
+ * A second signal within this time is treated as a duplicate: a terminal may deliver Ctrl-C twice.
+ */
 const SAME_SIGNAL_MS = 1000;
 
 export interface Signals extends Disposable {
   /** Aborted by the first signal. */
   readonly signal: AbortSignal;
-  /** What to exit with, once interrupted. */
+  /** The exit code to use, once a signal has arrived. */
   readonly exit: ExitCode | undefined;
 }
 
 /**
- * The first SIGINT, SIGTERM or SIGHUP asks for an orderly end; another one, a second later or more,
- * ends the process at once (a local cluster's guardian then stops its nodes).
+ * Handles SIGINT, SIGTERM and SIGHUP. The first signal requests a graceful shutdown. Another, a
+ * second or more later, exits immediately; a local cluster's watchdog then stops the nodes.
  *
- * @param consequence - what happens now, for the person who pressed the key
- * @param say - where to say it: something may be drawn on the terminal
+ * @param consequence - tells the user what happens after the first signal
+ * @param print - prints that message, for callers that manage the terminal
  */
 export function onSignals(
   consequence: string,
@@ -52,7 +54,7 @@ export function onSignals(
   };
 }
 
-/** The same for a part of what they are for: they go on listening when it is over. */
+/** Returns a view of `signals` whose disposal leaves the handlers installed. */
 export function borrowed(signals: Signals): Signals {
   return {
     signal: signals.signal,

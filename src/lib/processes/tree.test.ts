@@ -20,7 +20,7 @@ const SERVER = `process.stdin.once('data', () => {
   console.log('ready');`;
 
 test.runIf(process.platform === 'linux')(
-  'the CPU time of a node includes a later descendant in another session, also after its end',
+  "a node's CPU time includes a descendant in another session, even after the descendant exits",
   { timeout: 120_000 },
   async () => {
     const server = spawn(process.execPath, ['--eval', SERVER], { detached: true });

@@ -6,7 +6,9 @@ import { listProcesses, type Lineage, lineageOf } from './use.ts';
  */
 export class ProcessTree {
   readonly #leader: number;
-  /** Whether each process of the machine is a member. A member stays one after its parent has ended. */
+  /**
+   * Whether each process on the machine is a member. A member remains one after its parent exits.
+   */
   #membership = new Map<number, boolean>();
 
   /** @param leader - the first process of the node, which leads its process group */
@@ -15,7 +17,9 @@ export class ProcessTree {
     this.members();
   }
 
-  /** The current members. Reads only processes that are new, so it is cheap enough to call under load. */
+  /**
+   * Returns the current members. Only new processes are read, so this is cheap enough under load.
+   */
   members(): readonly number[] {
     const known = this.#membership;
     const pids = listProcesses();

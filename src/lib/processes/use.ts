@@ -1,20 +1,20 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** Of Linux on every architecture that Node runs on (`getconf CLK_TCK`). */
+/** The clock tick rate of Linux on every architecture that Node supports (`getconf CLK_TCK`). */
 const TICKS_PER_SECOND = 100;
 const KIBIBYTE = 1024;
 
-/** What a server has used so far: all of its processes together. */
+/** The resource usage of all processes of a server so far. */
 export interface ProcessUse {
-  /** Includes the children that have ended. */
+  /** The total CPU time, including exited children. */
   readonly cpuSeconds: number;
-  /** By thread: one that never rests limits a server that has cores to spare. */
+  /** The CPU time per thread. One saturated thread can limit a server that has idle cores. */
   readonly threadSeconds: ReadonlyMap<string, number>;
   /** Resident memory. Shared memory and mapped files count once, not once for each process. */
   readonly memoryBytes: number;
 }
 
-/** The fields of proc_pid_stat(5), from the state (the third) on. */
+/** Returns the fields of proc_pid_stat(5), starting with the third (the state). */
 function statOf(file: string): readonly string[] {
   const text = readFileSync(file, 'utf8');
   // The second field is the command in parentheses, and may itself hold spaces and parentheses.
@@ -29,12 +29,14 @@ function secondsOfEndedIn(stat: readonly string[]): number {
   return (Number(stat[13]) + Number(stat[14])) / TICKS_PER_SECOND;
 }
 
-/** User and system time that a process has used since it began, in seconds to 10 ms. Linux only. */
+/**
+ * Returns the user and system CPU time of a process in seconds, with 10 ms resolution. Linux only.
+ */
 export function cpuSecondsOf(pid: number): number {
   return secondsIn(statOf(`/proc/${pid}/stat`));
 }
 
-/** The same of the children of a process that have ended, and of theirs. */
+/** Returns the CPU time of a process's exited descendants, in seconds. */
 export function cpuSecondsOfEnded(pid: number): number {
   return secondsOfEndedIn(statOf(`/proc/${pid}/stat`));
 }
@@ -55,7 +57,7 @@ function readMachineTicks(): readonly number[] {
   return readFileSync('/proc/stat', 'utf8').slice(0, 400).split(/\s+/).slice(1).map(Number);
 }
 
-/** The ids of all processes. Empty where there is no `/proc`. */
+/** Returns the ids of all processes, or none if `/proc` is unavailable. */
 export function listProcesses(): readonly number[] {
   try {
     return readdirSync('/proc').map(Number).filter(Number.isInteger);
@@ -69,7 +71,7 @@ export interface Lineage {
   readonly group: number;
 }
 
-/** Undefined if the process has ended. */
+/** Returns the parent and process group of a process, or undefined if it has exited. */
 export function lineageOf(pid: number): Lineage | undefined {
   try {
     const [, parent, group] = statOf(`/proc/${pid}/stat`);
@@ -79,7 +81,7 @@ export function lineageOf(pid: number): Lineage | undefined {
   }
 }
 
-/** Undefined where there is no `/proc`, and when all of them have ended. */
+/** Sums the usage of the processes. Undefined if `/proc` is unavailable or all have exited. */
 export function useOf(pids: readonly number[]): ProcessUse | undefined {
   let cpuSeconds = 0;
   let privateBytes = 0;
@@ -102,7 +104,7 @@ export function useOf(pids: readonly number[]): ProcessUse | undefined {
         }
       }
     } catch {
-      // A process or a thread that ended meanwhile has nothing to tell.
+      // The process or thread has exited in the meantime.
     }
   }
   const memoryBytes = privateBytes + sharedBytes;

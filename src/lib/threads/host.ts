@@ -3,12 +3,15 @@ import { assertNever, defined } from '../assert.ts';
 import { UserError } from '../user-error.ts';
 import type { Conversation, FromThread, ToThread } from './thread.ts';
 
-/** Connects the program of a thread to its host, which started it with `new Thread`. */
+/** The worker's side of a `Thread`: receives requests from the parent and sends responses. */
 export class Host<C extends Conversation> {
-  readonly #port = defined(parentPort ?? undefined, 'this program is started as a thread');
+  readonly #port = defined(parentPort ?? undefined, 'this module runs in a worker thread');
   readonly data = workerData as C['data'];
 
-  /** Answers questions until the host ends the thread. `Thread.ask` throws what `answer` throws. */
+  /**
+   * Serves requests until the thread is terminated. `Thread.request` rethrows the errors of
+   * `answer`.
+   */
   serve(
     answer: (question: C['question']) => C['answer'] | Promise<C['answer']>,
     onNotice?: (notice: C['notice']) => void,

@@ -19,7 +19,7 @@ function scene(program = PROGRAM) {
   return { thread, reported, turns: () => Atomics.load(data, 0) };
 }
 
-test('notices and questions reach a thread in order, and its progress and answers come back', async () => {
+test('a thread receives notices and requests in order and returns progress and responses', async () => {
   const { thread, reported } = scene();
   await using _thread = thread;
   thread.notify(2);
@@ -30,7 +30,7 @@ test('notices and questions reach a thread in order, and its progress and answer
   expect(reported).toEqual(['asked to add', 'asked to add']);
 });
 
-test('what a thread throws is thrown where it was asked, and it can be asked again', async () => {
+test('an error thrown in a thread is rethrown to the caller, and the thread stays usable', async () => {
   await using thread = scene().thread;
   await expect(thread.ask('throw')).rejects.toThrow(new RangeError('planted'));
   const refused: unknown = await thread.ask('refuse').catch((error: unknown) => error);
@@ -40,11 +40,11 @@ test('what a thread throws is thrown where it was asked, and it can be asked aga
 });
 
 test.each([
-  ['exits', 'exit', 'ended', 'it ended the thread with code 3'],
-  ['crashes while it waits', 'crash', 'ended', 'planted elsewhere'],
-  ['fills its heap', 'eat', 'memory', 'it reached its memory limit of 32 MiB'],
+  ['exits', 'exit', 'ended', 'the thread exited with code 3'],
+  ['crashes during a request', 'crash', 'ended', 'planted elsewhere'],
+  ['fills its heap', 'eat', 'memory', 'the thread reached its memory limit of 32 MiB'],
 ] as const)(
-  'a thread that %s leaves no question open, also none that comes later',
+  'a thread that %s rejects the pending request and all later ones',
   async (_, question, reason, message) => {
     const { thread, reported } = scene();
     await using _thread = thread;
@@ -52,16 +52,16 @@ test.each([
     expect(thread.isAlive).toBe(false);
     await expect(thread.ask('add')).rejects.toMatchObject({ reason, message });
     await thread[Symbol.asyncDispose]();
-    expect(reported, 'what it reported before').toEqual([`asked to ${question}`]);
+    expect(reported, 'earlier progress is delivered').toEqual([`asked to ${question}`]);
   },
 );
 
-test('the first question to a program that does not exist says so', async () => {
+test("the first request to a missing thread module rejects with the module's path", async () => {
   await using thread = scene(new URL('file:///nowhere/thread.ts')).thread;
   await expect(thread.ask('add')).rejects.toThrow(/nowhere/);
 });
 
-test('a thread that loops is ended when its time is over', async () => {
+test('a thread in an infinite loop is terminated at its time limit', async () => {
   const { thread, turns } = scene();
   await using _thread = thread;
   const answer = thread.ask('loop');
@@ -69,18 +69,18 @@ test('a thread that loops is ended when its time is over', async () => {
   thread.expectAnswer(20 * MILLISECOND);
   await expect(answer).rejects.toMatchObject({
     reason: 'time',
-    message: 'it is stuck: silent for 0.02 s',
+    message: 'the thread is stuck: no response for 0.02 s',
   });
 });
 
-test('a limit that is set again replaces the one before', async () => {
+test('a new response timeout replaces the previous one', async () => {
   await using thread = scene().thread;
   const answer = thread.ask('add', 0);
   thread.expectAnswer(Infinity);
   expect(await answer).toBe(0);
 });
 
-test('a disposed thread stops, and whoever waits for its answer hears of it', async () => {
+test('disposing of a thread stops it and rejects the pending request', async () => {
   const { thread, turns } = scene();
   const answer = thread.ask('loop').catch((error: unknown) => error);
   while (turns() === 0) await setTimeout(5);
@@ -92,10 +92,10 @@ test('a disposed thread stops, and whoever waits for its answer hears of it', as
   expect(turns()).toBe(turnsAtEnd);
 });
 
-test('a second question before the answer to the first is a bug', async () => {
+test('a second concurrent request to a thread is an invariant violation', async () => {
   await using thread = scene().thread;
   const first = thread.ask('wait').catch((error: unknown) => error);
-  await expect(thread.ask('add')).rejects.toThrow('one question at a time');
+  await expect(thread.ask('add')).rejects.toThrow('one request at a time');
   await thread[Symbol.asyncDispose]();
   expect(await first).toMatchObject({ reason: 'disposed' });
 });

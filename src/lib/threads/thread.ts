@@ -5,18 +5,20 @@ import { assert, assertNever } from '../assert.ts';
 import { MILLISECOND, SECOND } from '../duration.ts';
 import { UserError } from '../user-error.ts';
 
-/** The longest timer that Node has: 24 days. Longer limits count as none. */
+/**
+ * The longest delay that Node's timers support (24 days). Longer limits are treated as infinite.
+ */
 const TIMER_MS_MAX = 0x7fff_ffff;
 
-/** The types of all messages between a thread and its host, which started it. */
+/** The types of the messages between a worker thread and its parent. */
 export interface Conversation {
-  /** Given to the thread when it starts. */
+  /** The data that the thread receives at startup. */
   readonly data?: unknown;
   readonly question: unknown;
   readonly answer: unknown;
-  /** What the thread reports before it answers. */
+  /** The progress messages that the thread sends before its response. */
   readonly progress?: unknown;
-  /** What the host adds to its question. */
+  /** The notifications that the parent sends outside of a request. */
   readonly notice?: unknown;
 }
 
@@ -28,23 +30,23 @@ export type FromThread<C extends Conversation> =
   | { readonly type: 'answer'; readonly answer: C['answer'] }
   | { readonly type: 'progress'; readonly progress: C['progress'] }
   | { readonly type: 'threw'; readonly error: unknown }
-  /** A UserError in parts, because posting it as it is would lose all but its message and stack. */
+  /** The fields of a UserError. Posting the error itself would keep only its message and stack. */
   | { readonly type: 'refused'; readonly error: ConstructorParameters<typeof UserError>[0] };
 
 export interface ThreadOptions<C extends Conversation> {
-  /** For debuggers. */
+  /** The thread name shown in debuggers. */
   readonly name: string;
   readonly heapMebibytesMax: number;
   readonly data?: C['data'];
-  /** Gives the standard input of the process to the thread. Default: its input is empty. */
+  /** Whether to pipe the process's standard input to the thread. By default its input is empty. */
   readonly hasStdin?: boolean;
   readonly onProgress?: (progress: C['progress']) => void;
 }
 
-/** The thread ended before it answered. The message says why and calls the thread "it". */
+/** Thrown if a thread ends before it responds. */
 export class ThreadLostError extends Error {
   override readonly name = 'ThreadLostError';
-  /** `memory` and `time`: it exceeded that limit. `disposed`: its host ended it. */
+  /** `memory`, `time`: the thread exceeded that limit. `disposed`: the parent terminated it. */
   readonly reason: 'memory' | 'time' | 'ended' | 'disposed';
 
   constructor(reason: ThreadLostError['reason'], message: string) {
@@ -71,7 +73,7 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
 
   constructor(program: URL, options: ThreadOptions<C>) {
     const { name, heapMebibytesMax, data, onProgress, hasStdin = false } = options;
-    // Threads start faster when they find the modules that this one has compiled.
+    // Sharing this thread's compile cache speeds up the worker's start.
     const compiled = getCompileCacheDir();
     const cache = compiled === undefined ? {} : { NODE_COMPILE_CACHE: dirname(compiled) };
     this.#worker = new Worker(program, {
@@ -101,9 +103,9 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
       const text = error instanceof Error ? error.message : String(error);
       const code = error instanceof Error && 'code' in error ? error.code : undefined;
       if (code !== 'ERR_WORKER_OUT_OF_MEMORY') this.#lose('ended', text);
-      else this.#lose('memory', `it reached its memory limit of ${heapMebibytesMax} MiB`);
+      else this.#lose('memory', `the thread reached its memory limit of ${heapMebibytesMax} MiB`);
     });
-    this.#worker.on('exit', (code) => this.#lose('ended', `it ended the thread with code ${code}`));
+    this.#worker.on('exit', (code) => this.#lose('ended', `the thread exited with code ${code}`));
   }
 
   get isAlive(): boolean {
@@ -111,13 +113,12 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
   }
 
   /**
-   * Resolves with the thread's answer.
+   * Sends a request and resolves with the response, within `withinNs` (see `setResponseTimeout`).
    *
-   * @param withinNs - see `expectAnswer`
-   * @throws what the thread throws while it looks for the answer; ThreadLostError when it ends before
+   * @throws the error that the thread throws, or `ThreadLostError` if the thread ends first
    */
   async ask(question: C['question'], withinNs: number = Infinity): Promise<C['answer']> {
-    assert(this.#asked === undefined, 'a thread is asked one question at a time');
+    assert(this.#asked === undefined, 'a thread handles one request at a time');
     if (this.#lost !== undefined) throw this.#lost;
     this.#asked = Promise.withResolvers();
     this.expectAnswer(withinNs);
@@ -130,23 +131,25 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
     }
   }
 
-  /** Ends the thread unless it answers within this time from now. Replaces the limit that was set before. */
+  /**
+   * Terminates the thread unless it responds within this time from now. Replaces any earlier limit.
+   */
   expectAnswer(withinNs: number): void {
     clearTimeout(this.#timer);
     const ms = withinNs / MILLISECOND;
     if (this.#asked === undefined || ms > TIMER_MS_MAX) return;
-    const late = (): void => this.#lose('time', `it is stuck: silent for ${withinNs / SECOND} s`);
+    const late = (): void => this.#lose('time', `the thread is stuck: no response for ${withinNs / SECOND} s`);
     this.#timer = setTimeout(late, ms);
   }
 
-  /** Does nothing when the thread has ended. */
+  /** Sends a notification. Does nothing if the thread has ended. */
   notify(notice: C['notice']): void {
     this.#post({ type: 'notice', notice });
   }
 
-  /** Ends the thread, whatever it does. What it has reported until then still arrives. */
+  /** Terminates the thread. Progress messages that it has already sent are still delivered. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#lose('disposed', 'it is no longer needed');
+    this.#lose('disposed', 'the thread was disposed');
     await this.#worker.terminate();
   }
 

@@ -6,7 +6,7 @@ import type { SeriesBounds } from '../series.ts';
 
 export const START_NS = 1_000_000_000;
 
-/** What happened in a run, in its order. */
+/** An event of a generated run. */
 export type DrawnEvent =
   | { readonly type: 'operation'; readonly measurement: Measurement }
   | { readonly type: 'began' | 'healed'; readonly fault: number; readonly timeNs: number };
@@ -30,7 +30,7 @@ const toggle = fc.record({
   stepMs: fc.integer({ min: 1, max: 1_500 }),
 });
 
-/** Operations of three f's, and faults that begin and heal one after the other between them. */
+/** Generates runs with operations of three functions, interleaved with non-overlapping faults. */
 export const drawnRuns: fc.Arbitrary<DrawnRun> = fc
   .array(fc.oneof({ weight: 6, arbitrary: operation }, { weight: 1, arbitrary: toggle }), {
     maxLength: 50,
@@ -40,7 +40,7 @@ export const drawnRuns: fc.Arbitrary<DrawnRun> = fc
     let now = START_NS;
     let toggles = 0;
     const events = steps.map((step): DrawnEvent => {
-      // Never two things at one moment: which came first would be a matter of taste.
+      // No two events share a timestamp, because their order would be ambiguous.
       now += step.stepMs * MILLISECOND + 1;
       if (step.type === 'toggle') {
         const type = toggles % 2 === 0 ? 'began' : 'healed';
@@ -75,7 +75,7 @@ function nameOf(fault: number): string {
   return `kill:${fault}`;
 }
 
-/** A recorder that saw the run, or those of its operations that pass. */
+/** Feeds a generated run into a new `RunStatistics`. */
 export function recorded(
   { events }: DrawnRun,
   options: {

@@ -1,16 +1,16 @@
-// A thread that does what it is asked.
+// The protocol of a test thread that misbehaves on command.
 import { assertNever } from '../../assert.ts';
 import { UserError } from '../../user-error.ts';
 import { Host } from '../host.ts';
 import type { Conversation } from '../thread.ts';
 
 export interface ObedientThread extends Conversation {
-  /** Grows while the thread loops. */
+  /** A counter that the thread increments while it loops. */
   readonly data: Int32Array;
   readonly question: 'add' | 'throw' | 'refuse' | 'exit' | 'crash' | 'loop' | 'eat' | 'wait';
   readonly answer: number;
   readonly progress: string;
-  /** Numbers to add. */
+  /** A number to add to the running sum. */
   readonly notice: number;
 }
 
