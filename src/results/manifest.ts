@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import type { IsolationLevel, Json } from '../../checker/index.ts';
 import type { PlannedFault } from '../contracts/nemesis.ts';
+import { errorMessage } from '../lib/text.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { TestedProgram } from './program.ts';
 import type { DocumentedAnomalies } from './anomalies.ts';
@@ -83,7 +84,7 @@ export async function readManifest(path: string): Promise<Manifest> {
   try {
     text = await readFile(path, 'utf8');
   } catch (cause) {
-    throw notAManifest(path, cause instanceof Error ? cause.message : String(cause), cause);
+    throw notAManifest(path, errorMessage(cause), cause);
   }
   return parseManifest(path, text);
 }
@@ -94,7 +95,7 @@ export function parseManifest(path: string, text: string): Manifest {
   try {
     parsed = JSON.parse(text);
   } catch (cause) {
-    throw notAManifest(path, cause instanceof Error ? cause.message : String(cause), cause);
+    throw notAManifest(path, errorMessage(cause), cause);
   }
   if (typeof parsed !== 'object' || parsed === null || !('schema' in parsed)) {
     throw notAManifest(path, 'the field "schema" is missing');

@@ -1,3 +1,4 @@
+import { errorMessage } from '../lib/text.ts';
 import { UserError } from '../lib/user-error.ts';
 
 /** The suggested fix for each system error code. */
@@ -24,7 +25,7 @@ export function cannotWrite(path: string, cause: unknown, fix?: string): UserErr
     kind: 'infrastructure',
     code: 'GONG-E041',
     what: `cannot write ${path}`,
-    why: cause instanceof Error ? cause.message : String(cause),
+    why: errorMessage(cause),
     fix: fix ?? FIXES[code] ?? 'check the results directory, or pass another with --results-dir',
     cause,
   });

@@ -89,7 +89,11 @@ export async function classifyKey(
   const isUnconditional = isRegister && rest.every((each) => isUnconditionalStep(each, model));
   const isOnlyStale = isUnconditional || (await decide(allowStaleReads(rest)));
   if (isOnlyStale === undefined) {
-    evidence.addForKey('other', null, 'has violations that could not be classified within the budget');
+    evidence.addForKey(
+      'other',
+      null,
+      'has violations that could not be classified within the budget',
+    );
   } else if (isOnlyStale) {
     const isExplained = (['stale-read', 'stale-or-lost', 'lost-write'] as const).some((kind) =>
       evidence.has(kind),

@@ -193,9 +193,12 @@ test.each<[string, string, readonly (Step | typeof FINAL)[], Record<string, numb
     { 'two-holders': 1, other: 1 },
   ],
   ['a model without rules', 'mutex', [call('acquire', null), call('acquire', null)], { other: 1 }],
-])('the classifier assigns the expected anomaly kinds to %s (%s)', async (_, model, steps, expected) => {
-  expect(await kindsOf(model, steps)).toEqual(expected);
-});
+])(
+  'the classifier assigns the expected anomaly kinds to %s (%s)',
+  async (_, model, steps, expected) => {
+    expect(await kindsOf(model, steps)).toEqual(expected);
+  },
+);
 
 test('a final read in a weak read mode proves a lost write only if the read was repeated', async () => {
   const missing = (count: number) =>

@@ -67,7 +67,11 @@ export function checkRegister(
       for (const read of missed.observers.filter((each) => !dirtyReads.has(each))) {
         dirtyReads.add(read);
         const by = evidence.describe(operation);
-        evidence.add('dirty-read', read, () => `observed an unacknowledged write that ${by} missed`);
+        evidence.add(
+          'dirty-read',
+          read,
+          () => `observed an unacknowledged write that ${by} missed`,
+        );
       }
     } else if (!isRead(operation)) evidence.add('lost-update', operation, predicate);
     else {

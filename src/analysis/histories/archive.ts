@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { crc32 } from 'node:zlib';
 import { formatSize } from '../../lib/size.ts';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { headOf, openFile, openPieces, type Source } from './byte-source.ts';
 import type { Archived } from './find-history.ts';

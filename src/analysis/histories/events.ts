@@ -105,7 +105,8 @@ class OwnEvents implements Decoder {
 }
 
 const SPLIT_CLIENTS =
-  'a client gets a new process number after an info event and wherever its operations overlap ' + 'or touch in time; check session guarantees on the original file';
+  'a client gets a new process number after an info event and wherever its operations overlap ' +
+  'or touch in time; check session guarantees on the original file';
 
 class ForeignEvents implements Decoder {
   readonly #path: string;

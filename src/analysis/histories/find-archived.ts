@@ -192,16 +192,26 @@ function noHistory(archive: string, inner: string, names: readonly string[]): Us
   }
   if (names.some((name) => SPREADSHEETS.test(name))) {
     const why = 'the file is a spreadsheet, which Gong cannot read';
-    return error(`${archive} is not a history`, why, 'save the sheet as CSV (UTF-8) and pass the CSV file');
+    return error(
+      `${archive} is not a history`,
+      why,
+      'save the sheet as CSV (UTF-8) and pass the CSV file',
+    );
   }
   if (nested !== undefined) {
     const why = `it contains the archive ${nested}, and Gong does not read nested archives`;
-    return error(`no history in ${archive}`, why, 'extract the outer archive and pass the inner one');
+    return error(
+      `no history in ${archive}`,
+      why,
+      'extract the outer archive and pass the inner one',
+    );
   }
   return error(
     `no history in ${archive}`,
-    'expected history.edn, history.jsonl or another file that starts with operations; found ' + `${listOf(names)}`,
-    `name the history file, as in '${archive}:${names[0] ?? ''}'; gong explain-format lists ` + 'the supported formats',
+    'expected history.edn, history.jsonl or another file that starts with operations; found ' +
+      `${listOf(names)}`,
+    `name the history file, as in '${archive}:${names[0] ?? ''}'; gong explain-format lists ` +
+      'the supported formats',
   );
 }
 

@@ -211,12 +211,7 @@ describe('findHistory on an archive', () => {
     ['no history', { 'a.json': '{}', 'b.txt': 'x' }, 'GONG-E273', /no history in/],
     ['another archive', { 'a.tgz': 'x' }, 'GONG-E273', /no history in/],
     ['a spreadsheet', { 'xl/workbook.xml': 'x' }, 'GONG-E273', /not a history/],
-    [
-      'a path that leads outside the archive',
-      { '../x.edn': EDN },
-      'GONG-E274',
-      /\.\.\/x\.edn/,
-    ],
+    ['a path that leads outside the archive', { '../x.edn': EDN }, 'GONG-E274', /\.\.\/x\.edn/],
   ])('an archive that contains %s is rejected', async (_, files, code, message) => {
     for (const archive of await archivesOf('refused', files)) {
       const refused = expect(findHistory(archive)).rejects;

@@ -183,7 +183,9 @@ function noHistory(directory: string): UserError {
     code: 'GONG-E273',
     what: `${directory} is not a run directory`,
     why:
-      'expected history.jsonl (gong run), history.edn, history.txt or jepsen.log (Jepsen), or ' + 'client-N/operations.json (etcd robustness tests) in the directory or its ' + 'subdirectories',
+      'expected history.jsonl (gong run), history.edn, history.txt or jepsen.log (Jepsen), or ' +
+      'client-N/operations.json (etcd robustness tests) in the directory or its ' +
+      'subdirectories',
     fix: 'pass a run directory or a history file',
   });
 }

@@ -99,7 +99,7 @@ function joined(
     isWhole: logs.every(({ history: { isWhole } }) => isWhole),
     isRearranged: true,
     remarks: logs.flatMap(({ name, history: { remarks } }) =>
-      remarks.map((remark) => (logs.length === 1 ? remark : `${name}: ${remark}`)),
+      remarks.map((note) => (logs.length === 1 ? note : `${name}: ${note}`)),
     ),
   } as const;
   return (slackNs) => {

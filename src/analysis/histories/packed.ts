@@ -64,13 +64,10 @@ export function refusePacked(path: string, head: Uint8Array, isArchived: boolean
       fix: 'extract the outer archive and pass the inner one',
     });
   }
-  throw notRead(
-    `cannot read an archive from a pipe: ${path === '-' ? 'standard input' : path}`,
-    {
-      why: 'an archive must be read twice, first to locate the history in it',
-      fix: 'save the archive to a file and pass its path',
-    },
-  );
+  throw notRead(`cannot read an archive from a pipe: ${path === '-' ? 'standard input' : path}`, {
+    why: 'an archive must be read twice, first to locate the history in it',
+    fix: 'save the archive to a file and pass its path',
+  });
 }
 
 /** Returns the error for a file or archive that Gong cannot unpack. */

@@ -207,7 +207,8 @@ function formatOf(path: string, text: string, { mapping }: Reading): FormatName 
       ? 'the file stores an entire test in a format that only Jepsen can read'
       : 'the file does not start with JSON, EDN, a log line or a table of operations',
     fix: isJepsen
-      ? "pass the history.edn in the same directory; if there is none, create it in Jepsen's " + 'REPL: (jepsen.store/write-history! (jepsen.store/test "DIRECTORY"))'
+      ? "pass the history.edn in the same directory; if there is none, create it in Jepsen's " +
+        'REPL: (jepsen.store/write-history! (jepsen.store/test "DIRECTORY"))'
       : 'run gong explain-format to list the supported formats, and select one with --format',
   });
 }
@@ -257,10 +258,12 @@ export function notHistory(path: string, error: ColumnError): UserError {
 }
 
 const WHY = {
-  'index-mismatch': 'index must equal the position of the event, so lines are missing, repeated or reordered',
+  'index-mismatch':
+    'index must equal the position of the event, so lines are missing, repeated or reordered',
   'completion-without-invoke': 'a completion must follow an invocation by the same process',
   'process-busy': 'a process may have only one pending operation at a time',
-  'process-retired': 'after an info event the operation may still take effect, so its process id must not be reused',
+  'process-retired':
+    'after an info event the operation may still take effect, so its process id must not be reused',
   'wrong-function': 'a completion must have the same f as its invocation',
   'wrong-key': 'a completion must have the same key as its invocation',
   'nemesis-type': 'nemesis events must have the type info',

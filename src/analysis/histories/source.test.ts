@@ -41,10 +41,13 @@ test.each([
   ['a byte-order mark', Buffer.from(`\uFEFF${TEXT}`)],
   ['UTF-16', Buffer.from(TEXT, 'utf16le')],
   ['UTF-16 and a byte-order mark', Buffer.from(`\uFEFF${TEXT}`, 'utf16le').swap16()],
-])('a file with %s is converted to plain UTF-8, whether or not it is compressed', async (_, bytes) => {
-  expect((await read(bytes)).text).toBe(TEXT);
-  expect((await read(gzipSync(bytes))).text).toBe(TEXT);
-});
+])(
+  'a file with %s is converted to plain UTF-8, whether or not it is compressed',
+  async (_, bytes) => {
+    expect((await read(bytes)).text).toBe(TEXT);
+    expect((await read(gzipSync(bytes))).text).toBe(TEXT);
+  },
+);
 
 test('a multi-byte character that spans two chunks is read correctly', async () => {
   const text = 'é€😀'.repeat(700_000);
@@ -91,12 +94,15 @@ test.each([
   ['xz', 'fd377a585a000004'],
   ['bzip2', '425a68393141592653590000'],
   ['7-Zip', '377abcaf271c0004'],
-])('a file compressed with %s is rejected with an error that names the format', async (name, magic) => {
-  await expect(read(Buffer.from(magic, 'hex'))).rejects.toMatchObject({
-    code: 'GONG-E274',
-    message: expect.stringContaining(`with ${name}`),
-  });
-});
+])(
+  'a file compressed with %s is rejected with an error that names the format',
+  async (name, magic) => {
+    await expect(read(Buffer.from(magic, 'hex'))).rejects.toMatchObject({
+      code: 'GONG-E274',
+      message: expect.stringContaining(`with ${name}`),
+    });
+  },
+);
 
 test('closing a damaged file early causes no unhandled error', async () => {
   const file = join(directory, 'file');

@@ -137,7 +137,8 @@ function notUtf8(place: string, byte: string, left: string): UserError {
     what: `${place}: the byte ${byte}${after} is not valid UTF-8`,
     why: 'the file is damaged, or uses a legacy encoding that Gong cannot detect',
     fix:
-      'save the file as UTF-8 ("CSV UTF-8" in a spreadsheet), or run iconv -f WINDOWS-1252 -t ' + 'UTF-8 FILE > NEW',
+      'save the file as UTF-8 ("CSV UTF-8" in a spreadsheet), or run iconv -f WINDOWS-1252 -t ' +
+      'UTF-8 FILE > NEW',
   });
 }
 

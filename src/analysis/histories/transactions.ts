@@ -81,7 +81,9 @@ export function noTransactions(
     kind: 'usage',
     code: 'GONG-E391',
     what: `${file}:${line}: ${message}`,
-    why: 'isolation checking requires transactions on lists or registers that never write the same ' + 'value twice to a key',
+    why:
+      'isolation checking requires transactions on lists or registers that never write the same ' +
+      'value twice to a key',
     fix:
       'record each transaction as an invoke and a completion with a value such as ' +
       '[["append","x",1],["r","x",[1]]] or [["w","x",1],["r","x",1]]',

@@ -32,7 +32,9 @@ export async function analyzeOperations(
   const apart = await judge(loaded.withSlack(clockErrorNs), false);
   if (apart.verdict.valid !== true) return apart;
   const remark =
-    'with synchronized clocks the history would not be linearizable: ' + `${exact.verdict.failures[0]?.sentence}; a clock error of ${formatDuration(clockErrorNs)} ` + 'explains this';
+    'with synchronized clocks the history would not be linearizable: ' +
+    `${exact.verdict.failures[0]?.sentence}; a clock error of ${formatDuration(clockErrorNs)} ` +
+    'explains this';
   return { ...exact, verdict: undecided(exact.verdict), remarks: [...apart.remarks, remark] };
 }
 

@@ -225,10 +225,13 @@ describe('transactions', () => {
   const STALE = ['0 invoke txn [[:append 1 1]] @10', '0 ok txn [[:append 1 1]] @20'];
   const MISS = ['0 invoke txn [[:r 1 nil]] @22', '0 ok txn [[:r 1 []]] @30'];
 
-  test.each(['READ COMMITTED', ':read_committed', 'pl-2'])('--isolation accepts %s as read-committed', async (isolation) => {
-    const { interpretation } = await analyzed(edn(...STALE), { isolation });
-    expect(interpretation).toMatchObject({ isolation: 'read-committed', decidedBy: 'user' });
-  });
+  test.each(['READ COMMITTED', ':read_committed', 'pl-2'])(
+    '--isolation accepts %s as read-committed',
+    async (isolation) => {
+      const { interpretation } = await analyzed(edn(...STALE), { isolation });
+      expect(interpretation).toMatchObject({ isolation: 'read-committed', decidedBy: 'user' });
+    },
+  );
 
   test('--model rejects an Elle workload that does not match the steps, and an isolation level', async () => {
     await expect(analyzed(edn(...STALE), { model: 'RW-Register' })).rejects.toMatchObject({
@@ -293,9 +296,7 @@ describe('transactions', () => {
 
   test('an indeterminate transaction without recorded steps is rejected with its line number', async () => {
     const text = edn('1 invoke txn nil', ...done('txn', '[[:r 1 nil]]', '[[:r 1 [5]]]'));
-    await expect(analyzed(text)).rejects.toThrow(
-      /:1: .*no steps/,
-    );
+    await expect(analyzed(text)).rejects.toThrow(/:1: .*no steps/);
   });
 
   test.each([

@@ -44,7 +44,11 @@ test.each([
   ['an account missing', ['{0 40, 1 60}', '{0 100}'], /"1"/],
   ['a new account', ['{0 40, 1 60}', '{0 40, 1 50, 2 10}'], /"2"/],
   ['an overdrawn account', ['{0 -5, 1 105}'], /-5 .*"0"/],
-  ['the balances from before a completed transfer', ['{0 40, 1 60}', MOVED, '{0 40, 1 60}'], /3 operations|these 3|\b[23]\b/],
+  [
+    'the balances from before a completed transfer',
+    ['{0 40, 1 60}', MOVED, '{0 40, 1 60}'],
+    /3 operations|these 3|\b[23]\b/,
+  ],
 ])('a bank read that finds %s is a violation', async (_, calls, sentence) => {
   const { verdict } = await judged(calls, { model: 'bank' });
   expect(verdict).toMatchObject({

@@ -164,6 +164,7 @@ function remarksOnMany(objects: readonly Part[], tooMany: ReadonlySet<number>): 
   if (tooMany.size === 0) return [];
   const keys = [...tooMany].map((object) => objects[object]?.key ?? '(no key)');
   return [
-    'too many possible initial states to try them all; specify the initial state with ' + `--initial (${listed(keys)})`,
+    'too many possible initial states to try them all; specify the initial state with ' +
+      `--initial (${listed(keys)})`,
   ];
 }

@@ -61,10 +61,13 @@ export function withModel(
   } else if (isGuessed && model.name === 'queue' && drained !== undefined) {
     // Jepsen drains a queue for its total-queue checker, which expects no order.
     model = defined(MODELS.get('unordered-queue'), 'a built-in model');
-    remarks.push('a queue history with drains is checked without ordering; to check FIFO order, pass --model queue');
+    remarks.push(
+      'a queue history with drains is checked without ordering; to check FIFO order, pass --model queue',
+    );
   } else if (model.name === 'queue' && drained !== undefined && drained.crowded > 0) {
     remarks.push(
-      `drains that overlap other operations (${drained.crowded}) are not checked for the ` + 'order of their elements',
+      `drains that overlap other operations (${drained.crowded}) are not checked for the ` +
+        'order of their elements',
     );
   }
   const columns = withFaults(name, read, model, () => {
@@ -146,7 +149,10 @@ export function modelNamed(name: string): Model {
     code: 'GONG-E105',
     what: `unknown model "${name}"`,
     why: `known models: ${[...MODELS.keys()].join(', ')}; for transactions list-append, rw-register`,
-    fix: level === undefined ? 'pass one of the known models with --model' : `pass --isolation ${level}`,
+    fix:
+      level === undefined
+        ? 'pass one of the known models with --model'
+        : `pass --isolation ${level}`,
   });
 }
 

@@ -61,27 +61,30 @@ function isValid(events: readonly HistoryEvent[], model: string): boolean | 'unk
 }
 
 describe.runIf(isPresent)('corpus histories converted to other formats', () => {
-  test.each(entries)('$file keeps its verdict after conversion to EDN, CSV and text', ({ file, model, valid, initial = null, nil }) => {
-    const text = readFileSync(`${CORPUS}${file}`, 'utf8');
-    const events = eventsOf(text, {
-      ...(initial === null ? {} : { initial }),
-      ...(nil === undefined ? {} : { nil }),
-    });
-    const own = events.map(writeJsonlLine).join('');
-    expect(file.endsWith('.jsonl') ? own : text).toBe(text);
-    for (const format of ['edn', 'csv', 'txt'] satisfies WritableFormat[]) {
-      const writer = defined(WRITERS.get(format), 'a writer')();
-      const written = writer.head + events.map((event) => writer.write(event)).join('');
-      // The text format stores keys only in pairs and does not record the meaning of nil.
-      const hasKeys = events.some(({ key }) => key !== undefined);
-      const read = eventsOf(
-        written,
-        format === 'txt' ? { nil: 'absent', isIndependent: hasKeys } : {},
-      );
-      // An identical history has the same verdict, so only lossy conversions are rechecked.
-      const isSame = read.map(writeJsonlLine).join('') === own;
-      expect(isSame || format === 'txt', `${file} as ${format}`).toBe(true);
-      expect(isSame ? valid : isValid(read, model), `${file} as ${format}`).toBe(valid);
-    }
-  });
+  test.each(entries)(
+    '$file keeps its verdict after conversion to EDN, CSV and text',
+    ({ file, model, valid, initial = null, nil }) => {
+      const text = readFileSync(`${CORPUS}${file}`, 'utf8');
+      const events = eventsOf(text, {
+        ...(initial === null ? {} : { initial }),
+        ...(nil === undefined ? {} : { nil }),
+      });
+      const own = events.map(writeJsonlLine).join('');
+      expect(file.endsWith('.jsonl') ? own : text).toBe(text);
+      for (const format of ['edn', 'csv', 'txt'] satisfies WritableFormat[]) {
+        const writer = defined(WRITERS.get(format), 'a writer')();
+        const written = writer.head + events.map((event) => writer.write(event)).join('');
+        // The text format stores keys only in pairs and does not record the meaning of nil.
+        const hasKeys = events.some(({ key }) => key !== undefined);
+        const read = eventsOf(
+          written,
+          format === 'txt' ? { nil: 'absent', isIndependent: hasKeys } : {},
+        );
+        // An identical history has the same verdict, so only lossy conversions are rechecked.
+        const isSame = read.map(writeJsonlLine).join('') === own;
+        expect(isSame || format === 'txt', `${file} as ${format}`).toBe(true);
+        expect(isSame ? valid : isValid(read, model), `${file} as ${format}`).toBe(valid);
+      }
+    },
+  );
 });

@@ -34,17 +34,20 @@ describe.runIf(isPresent)('the corpus of histories with known verdicts', () => {
     expect(new Set(entries.map(({ format }) => format)).size).toBe(4);
   });
 
-  test.each(entries)('the checker gives the known verdict for $file (valid: $valid)', async (entry) => {
-    const { file, model, valid, ops, initial = null, nil } = entry;
-    // The format is detected, but the files do not record the meaning of nil or the initial value.
-    const reading = {
-      ...(nil === undefined ? {} : { nil }),
-      ...(initial === null ? {} : { initial }),
-    };
-    const { verdict } = await judgeFile(`${CORPUS}${file}`, { model, reading });
-    expect({ valid: verdict.valid, unknown: verdict.unknown }).toEqual({ valid, unknown: [] });
-    expect(verdict.operations + verdict.failed).toBe(ops);
-    expect(verdict.failures.every((failure) => failure.stuck.isExact)).toBe(true);
-    expect(verdict.witnessesVerified).toBe(verdict.keys.valid);
-  });
+  test.each(entries)(
+    'the checker gives the known verdict for $file (valid: $valid)',
+    async (entry) => {
+      const { file, model, valid, ops, initial = null, nil } = entry;
+      // The format is detected, but the files do not record the meaning of nil or the initial value.
+      const reading = {
+        ...(nil === undefined ? {} : { nil }),
+        ...(initial === null ? {} : { initial }),
+      };
+      const { verdict } = await judgeFile(`${CORPUS}${file}`, { model, reading });
+      expect({ valid: verdict.valid, unknown: verdict.unknown }).toEqual({ valid, unknown: [] });
+      expect(verdict.operations + verdict.failed).toBe(ops);
+      expect(verdict.failures.every((failure) => failure.stuck.isExact)).toBe(true);
+      expect(verdict.witnessesVerified).toBe(verdict.keys.valid);
+    },
+  );
 });

@@ -88,7 +88,9 @@ async function firstEvents(
     const open = decided.filter(({ proved }) => proved.verdict.valid === 'unknown');
     if (open.length > 0) {
       remarks.push(
-        'could not determine the initial state of ' + `${open[0]?.part.key ?? 'the object'}${open.length > 1 ? ` and ${open.length - 1} more keys` : ''}; ` + 'one possible initial state is written',
+        'could not determine the initial state of ' +
+          `${open[0]?.part.key ?? 'the object'}${open.length > 1 ? ` and ${open.length - 1} more keys` : ''}; ` +
+          'one possible initial state is written',
       );
     }
   }

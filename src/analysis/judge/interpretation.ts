@@ -93,7 +93,9 @@ function notOfTransactions(model: string): UserError {
     kind: 'usage',
     code: 'GONG-E392',
     what: `--isolation does not apply to a history of the model ${model}`,
-    why: 'this model is checked for linearizability; isolation levels apply to transactions on ' + 'lists or registers',
+    why:
+      'this model is checked for linearizability; isolation levels apply to transactions on ' +
+      'lists or registers',
     fix: 'omit --isolation',
   });
 }

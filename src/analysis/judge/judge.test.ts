@@ -89,9 +89,7 @@ test('the verdict identifies a single stale read among many keys, and the value 
   expect(verdict).toMatchObject({ valid: false, keys: { valid: 7, invalid: 1, unknown: 0 } });
   const [failure] = verdict.failures;
   expect(failure?.couldNotPlace.id).toBe(failure?.staleReads[0]?.read.id);
-  expect(failure?.sentence).toMatch(
-    /^read .*\bk\d/,
-  );
+  expect(failure?.sentence).toMatch(/^read .*\bk\d/);
   const explained = explain(verdict);
   expect(explained).toMatch(/^NOT LINEARIZABLE\n/);
   expect(explained).toContain(failure?.sentence);
@@ -224,12 +222,7 @@ describe('errors in the input', () => {
       'GONG-E103',
       ':1: ',
     ],
-    [
-      'a line of 10 MB',
-      `${lines[0]}\n"${'x'.repeat(10_000_000)}"\n`,
-      'GONG-E102',
-      ':2: ',
-    ],
+    ['a line of 10 MB', `${lines[0]}\n"${'x'.repeat(10_000_000)}"\n`, 'GONG-E102', ':2: '],
     [
       'a CAS whose value is not a pair',
       '{"index":0,"time":0,"type":"invoke","process":0,"f":"cas","value":1}\n',

@@ -1,7 +1,9 @@
 import { availableParallelism } from 'node:os';
 import {
+  Cursor,
   groupByKey,
   MODELS,
+  NEVER,
   queueElements,
   setElements,
   type Columns,
@@ -19,7 +21,6 @@ import {
 } from '../histories/read.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './allowance.ts';
-import { remarkOnTotal } from './bank-remark.ts';
 import { beginHistory, type BegunHistory } from './beginnings.ts';
 import {
   blamed,
@@ -189,7 +190,7 @@ async function judgeHistory(
           now,
           signal: options.signal,
         });
-  const ofTotal = firstStates === undefined ? remarkOnTotal(columns, model) : undefined;
+  const ofTotal = firstStates === undefined ? describeInferredTotal(columns, model) : undefined;
   const told = ofTotal === undefined ? [] : [ofTotal];
   const remarks = [...history.remarks, ...begun.remarks, ...told, ...hints];
   // With several candidate initial states, an object's initial elements are unknown.
@@ -201,4 +202,32 @@ async function judgeHistory(
 function elementsOf(grouped: GroupedColumns, { structure }: Model): Pick<Judgement, 'elements'> {
   if (structure === 'queue' || structure === 'bag') return { elements: queueElements(grouped) };
   return structure === 'set' ? { elements: setElements(grouped) } : {};
+}
+
+/**
+ * Returns a note with the bank's total balance, which without `--total` is taken from the first
+ * read and which only the user can confirm. Undefined for other models, or if no read completed.
+ */
+function describeInferredTotal(columns: Columns, { structure }: Model): string | undefined {
+  if (structure !== 'bank') return undefined;
+  const cursor = new Cursor(columns);
+  const read = columns.functions.indexOf('read');
+  let first: number | undefined;
+  for (let row = 0; row < columns.size; row++) {
+    const end = columns.return[row] as number;
+    if (columns.f[row] !== read || end === NEVER) continue;
+    if (first === undefined || end < (columns.return[first] as number)) first = row;
+  }
+  if (first === undefined) return undefined;
+  const { output, key } = cursor.at(first);
+  const balances = typeof output === 'object' && output !== null ? Object.values(output) : [output];
+  const sum = balances.reduce<number>(
+    (all, each) => all + Number(Array.isArray(each) ? each[1] : each),
+    0,
+  );
+  const where = key === undefined ? '' : ` of ${key.slice(0, 80)}`;
+  return (
+    `the total balance is taken from the first read${where} (${sum}); pass --total to set the ` +
+    'expected total'
+  );
 }

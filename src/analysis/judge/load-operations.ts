@@ -67,7 +67,11 @@ export function noRealTime(name: string, property: string): UserError {
     kind: 'usage',
     code: 'GONG-E391',
     what: `${name} does not record when its transactions started`,
-    why: `${property} depends on real time, which requires an invocation before each completion, ` + 'and timestamps in merged logs',
-    fix: 'pass a level that ignores real time, such as --isolation serializable, or record an ' + 'invoke before each completion',
+    why:
+      `${property} depends on real time, which requires an invocation before each completion, ` +
+      'and timestamps in merged logs',
+    fix:
+      'pass a level that ignores real time, such as --isolation serializable, or record an ' +
+      'invoke before each completion',
   });
 }

@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { ModelFault, modelOf, type Model, type ModelWatch } from '../../../checker/index.ts';
+import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
 
@@ -24,7 +25,7 @@ export async function loadModelFile(word: string, watch?: ModelWatch): Promise<M
   try {
     loaded = await loadModule(file, PROVIDED);
   } catch (cause) {
-    throw notLoaded(word, cause instanceof Error ? cause.message : String(cause), cause);
+    throw notLoaded(word, errorMessage(cause), cause);
   }
   const exported = loaded['model'] ?? loaded['default'];
   const wrong = wrongModel(exported);

@@ -18,6 +18,7 @@ import {
   type Operation,
 } from '../../../checker/linearizability.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { plural } from '../../lib/text.ts';
 import { beginHistory, canBegin } from './beginnings.ts';
 import type { FirstState, FirstStates, Reading } from '../histories/read.ts';
 
@@ -100,7 +101,8 @@ class Look {
       const { illegal } = await this.#outcome({ flags: '', condition: '', model: other });
       if (illegal > 0) {
         return [
-          `the inferred model ${model.name} accepts this history, but ${other.name} ` + `(${other.about ?? ''}) does not; to check against it, pass --model ${other.name}`,
+          `the inferred model ${model.name} accepts this history, but ${other.name} ` +
+            `(${other.about ?? ''}) does not; to check against it, pass --model ${other.name}`,
         ];
       }
     }
@@ -134,7 +136,8 @@ class Look {
     const { condition, flags } = change;
     if (isAll && this.#isWhole) return `linearizable ${condition}: ${flags}`;
     if (legal === 0 || legal < illegal) return undefined;
-    return `${legal} of ${plural(failed.size, 'invalid key')} ${legal === 1 ? 'is' : 'are'} ` + `linearizable ${condition}: ${flags}`;
+    const keys = `${legal} of ${plural(failed.size, 'invalid key')}`;
+    return `${keys} ${legal === 1 ? 'is' : 'are'} linearizable ${condition}: ${flags}`;
   }
 
   /**

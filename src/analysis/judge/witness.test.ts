@@ -49,9 +49,7 @@ async function history(reads: Readonly<Record<string, number>>): Promise<string>
 test('a witness that fails to replay raises an internal error instead of a verdict', async () => {
   const judged = judgeFile(await history({ bad: 1, good: 1 }));
   await expect(judged).rejects.toThrow(InvariantError);
-  await expect(judged).rejects.toThrow(
-    'key bad does not replay: the order is wrong',
-  );
+  await expect(judged).rejects.toThrow('key bad does not replay: the order is wrong');
 });
 
 test('a witness that fails to replay does not hide a violation on another key', async () => {
@@ -69,8 +67,6 @@ test('a witness that fails to replay does not hide a violation on another key', 
     });
     expect([...witnesses.keys()]).toEqual(['good']);
     expect(explain(verdict)).toMatch(/^NOT LINEARIZABLE\n/);
-    expect(explain(verdict)).toContain(
-      'bug in Gong',
-    );
+    expect(explain(verdict)).toContain('bug in Gong');
   }
 });

@@ -104,7 +104,9 @@ test('every reported stale read missed a newer value that was confirmed before t
       claims++;
       const where = `seed ${seed}, operation ${read.id}`;
       const overwrittenAs = defined(indexOf.get(newer.id), 'the write took effect');
-      expect(overwrittenAs, where).toBeGreaterThan(defined(seenBy.get(read.id), 'the read completed'));
+      expect(overwrittenAs, where).toBeGreaterThan(
+        defined(seenBy.get(read.id), 'the read completed'),
+      );
       const proving = defined(
         operations.find(({ id }) => id === proof),
         'the proof is in the history',

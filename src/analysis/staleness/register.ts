@@ -7,7 +7,6 @@ import { findLateReads, overwritersOf, type LateRead } from './late-reads.ts';
 import { findPredecessors, numberSessions, type Predecessors } from './session-order.ts';
 import { countWriteViolations, findPossiblyInitialReads, findReadViolations } from './sessions.ts';
 import { findVersions, type Versions } from './versions.ts';
-import { isAllSaid } from './whole.ts';
 import { isLinearizableByZones } from './zones.ts';
 
 /** What the linear-time checks establish about one register. Every violation is certain. */
@@ -79,7 +78,7 @@ export function analyzeRegister(
   const mayHaveOrder = mayBeAtomic || mayBeLinearizable(new Int32Array(table.size));
   const chains = mayHaveOrder ? linked : undefined;
   const overwriters = overwritersOf(versions);
-  const isExact = isAllSaid(versions, overwriters);
+  const isExact = areVersionsExact(versions, overwriters);
   const register = { ...common, chains, isExact, mayBeLinearizable, mayBeAtomic, mayHaveOrder };
   if (mayBeAtomic && !hasTies(register)) return register;
   return {
@@ -130,4 +129,23 @@ function findViolations(
     },
     needsRepeatedInitial: apparent.isBroken && !monotonic.isBroken,
   };
+}
+
+/**
+ * Whether the versions capture every constraint of a register's history. If so, the measures
+ * derived from them are exact; otherwise they are lower bounds.
+ *
+ * A compare-and-set that failed to find version `v` requires that `v` was not current at some
+ * instant during it. Every order satisfies this if the write of `v` was invoked later, or may not
+ * have taken effect, or if `v` was certainly overwritten before the compare-and-set ended.
+ */
+function areVersionsExact(versions: Versions, overwriters: Int32Array): boolean {
+  const { table, notFound, writer, shownAt, isWhole } = versions;
+  if (!isWhole) return false;
+  return notFound.every(({ row, version }) => {
+    const write = writer[version] as number;
+    if (write > row || shownAt[version] === NEVER) return true;
+    const by = overwriters[version] as number;
+    return by !== NONE && (shownAt[by] as number) < (table.return[row] as number);
+  });
 }

@@ -32,7 +32,11 @@ test('the search, the linear-time checks and the checker agree on longer histori
     const versions = defined(register.versions, 'a register has versions');
     const isTwo = isTwoAtomic(versions, defined(register.chains, 'no write is lost'));
     expect(search({ begins: effects.table.invoke, k: 2 }), `seed ${seed}`).toBe(isTwo);
-    const begins = earlierBegins(effects.table, defined(register.times, 'the history has timestamps'), 50);
+    const begins = earlierBegins(
+      effects.table,
+      defined(register.times, 'the history has timestamps'),
+      50,
+    );
     const { valid } = checkKey(withEarlierReads(effects, begins), model, budget);
     expect([search({ begins }), register.mayBeLinearizable(begins)], `seed ${seed}`).toEqual([
       valid,

@@ -98,9 +98,9 @@ export function countWriteViolations(
   sessions: Int32Array,
 ): { readonly monotonicWrites: number; readonly writesFollowReads: number } {
   const countAfter = (versionOf: (row: number) => number): number => {
-    /** Per version: when a write first showed that a session invoked after writing or reading it. */
+    /** Per version: the first confirmation of a later write by a session that wrote or read it. */
     const replacedAt = new Int32Array(count).fill(NEVER);
-    /** Per session: when the first of its writes showed that are invoked after the current event. */
+    /** Per session: the first confirmation among its writes invoked after the current event. */
     const nextWrite = new Int32Array(table.size).fill(NEVER);
     for (const event of table.events.toReversed()) {
       const row = event >>> 1;

@@ -96,7 +96,9 @@ export function smallestPValue(pairs: number): number {
 function logRatio({ base, other }: Pair, floor: number): number {
   const ratio = Math.log(Math.max(other, floor) / Math.max(base, floor));
   if (!Number.isFinite(ratio)) {
-    throw new RangeError(`cannot compute the ratio of ${other} to ${base}: both must be positive numbers`);
+    throw new RangeError(
+      `cannot compute the ratio of ${other} to ${base}: both must be positive numbers`,
+    );
   }
   return ratio;
 }

@@ -37,7 +37,9 @@ export function strictnessFor(chance: number): number {
   const [first, last] = [LEVELS[0], LEVELS.at(-1)];
   if (first === undefined || last === undefined) return 0;
   if (!(chance <= first.chance && chance >= last.chance)) {
-    throw new RangeError(`the error rate must be between ${last.chance} and ${first.chance}, got ${chance}`);
+    throw new RangeError(
+      `the error rate must be between ${last.chance} and ${first.chance}, got ${chance}`,
+    );
   }
   return between(chance, 'chance', 'level');
 }

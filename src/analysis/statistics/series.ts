@@ -1,5 +1,4 @@
 import {
-  decodeCounts,
   encodeCounts,
   LatencyCells,
   mergeCounts,
@@ -187,28 +186,4 @@ function pointOf(f: string, cell: SeriesCell, intervalNs: number): SeriesPoint {
     maxNs,
     histogram: encodeCounts(latency),
   };
-}
-
-/** Both together, over the time from the earlier start to the later end. */
-export function mergeSeries(
-  parts: readonly SeriesSnapshot[],
-  run: { readonly startNs: number; readonly endNs: number },
-): SeriesSnapshot {
-  const intervalNs = Math.max(intervalFor(run), ...parts.map((one) => one.intervalNs));
-  const cells = new Map<string, SeriesCell[]>();
-  const all = parts.flatMap((part) =>
-    part.points.map((point) => ({ f: point.f, cell: cellOf(point, intervalNs) })),
-  );
-  for (const { f, cell } of all.toSorted((a, b) => a.cell.index - b.cell.index)) {
-    const of = cells.get(f) ?? [];
-    cells.set(f, of);
-    append(of, cell);
-  }
-  return seriesOf(cells, run, intervalNs);
-}
-
-function cellOf(point: SeriesPoint, intervalNs: number): SeriesCell {
-  const { startNs, ok, fail, info, maxNs, histogram } = point;
-  const index = Math.floor(startNs / intervalNs);
-  return { index, ok, fail, info, maxNs, latency: decodeCounts(histogram) };
 }

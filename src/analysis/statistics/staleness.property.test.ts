@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { mergeStaleness, StalenessWatch, type StalenessRow } from './staleness.ts';
+import { StalenessWatch } from './staleness.ts';
 
 const MS = 1_000_000;
 
@@ -82,32 +82,6 @@ test('measured staleness matches a brute-force computation over the acknowledged
           expect(Math.abs(found - expected)).toBeLessThanOrEqual(expected / 500);
         }
       }
-    }),
-  );
-});
-
-test('what two saw of their own keys merges to what one would have told', () => {
-  fc.assert(
-    fc.property(runs, runs, (one, other) => {
-      const watches = [new StalenessWatch(), new StalenessWatch(), new StalenessWatch()] as const;
-      const [both, ...each] = watches;
-      for (const [i, { writes, reads }] of [one, other].entries()) {
-        for (const watch of [both, each[i]]) {
-          for (const { version, ns } of writesOf(writes)) watch?.wrote(`k${i}`, version, ns);
-          for (const { ms, ...read } of reads) {
-            watch?.read({ ...read, key: `k${i}`, invokedNs: ms * MS });
-          }
-        }
-      }
-      const [a, b] = each.map((watch) => watch.rows('stale'));
-      const counts = ({ node, reads, stale, versions }: StalenessRow) => ({
-        node,
-        reads,
-        stale,
-        versions,
-      });
-      const stored = JSON.parse(JSON.stringify(b)) as readonly StalenessRow[];
-      expect(mergeStaleness(a ?? [], stored).map(counts)).toEqual(both.rows('stale').map(counts));
     }),
   );
 });

@@ -1,8 +1,4 @@
-import {
-  decodeFromCompressedBase64,
-  encodeIntoCompressedBase64,
-  type Histogram,
-} from 'hdr-histogram-js';
+import { encodeIntoCompressedBase64 } from 'hdr-histogram-js';
 import { emptyHistogram, LatencyHistogram, type LatencySummary } from './latency.ts';
 
 /** Quantiles of the number of versions that stale reads were behind. */
@@ -80,59 +76,22 @@ export class StalenessWatch {
 
   /** Returns the total row, then one row per node; no rows if nothing was read. */
   rows(readMode: string): readonly StalenessRow[] {
-    return rowsOf(this.#nodes, readMode);
+    if (this.#nodes.size === 0) return [];
+    const all = new Ages();
+    for (const ages of this.#nodes.values()) all.merge(ages);
+    const each = [...this.#nodes].toSorted(([one], [other]) => (one < other ? -1 : 1));
+    return [
+      { node: null, readMode, ...all.summary() },
+      ...each.map(([node, ages]) => ({ node, readMode, ...ages.summary() })),
+    ];
   }
-}
-
-/** What one watch would have told that had seen the keys of both. */
-export function mergeStaleness(
-  a: readonly StalenessRow[],
-  b: readonly StalenessRow[],
-): readonly StalenessRow[] {
-  return Map.groupBy([...a, ...b], ({ readMode }) => readMode)
-    .entries()
-    .flatMap(([readMode, rows]) => {
-      const nodes = new Map<string, Ages>();
-      for (const row of rows) {
-        if (row.node === null) continue;
-        const ages = nodes.get(row.node) ?? new Ages();
-        ages.merge(Ages.decode(row));
-        nodes.set(row.node, ages);
-      }
-      return rowsOf(nodes, readMode);
-    })
-    .toArray();
-}
-
-function rowsOf(nodes: ReadonlyMap<string, Ages>, readMode: string): readonly StalenessRow[] {
-  if (nodes.size === 0) return [];
-  const all = new Ages();
-  for (const ages of nodes.values()) all.merge(ages);
-  const each = [...nodes].toSorted(([one], [other]) => (one < other ? -1 : 1));
-  return [
-    { node: null, readMode, ...all.summary() },
-    ...each.map(([node, ages]) => ({ node, readMode, ...ages.summary() })),
-  ];
 }
 
 /** Histograms of how far stale reads were behind, in time and in versions. */
 class Ages {
   reads = 0;
-  readonly #age: LatencyHistogram;
-  readonly #versions: Histogram;
-
-  constructor(age = new LatencyHistogram(), versions = emptyHistogram()) {
-    this.#age = age;
-    this.#versions = versions;
-  }
-
-  static decode({ histograms, reads }: StalenessRow): Ages {
-    const versions = emptyHistogram();
-    versions.add(decodeFromCompressedBase64(histograms.versions));
-    const ages = new Ages(LatencyHistogram.decode(histograms.age), versions);
-    ages.reads = reads;
-    return ages;
-  }
+  readonly #age = new LatencyHistogram();
+  readonly #versions = emptyHistogram();
 
   recordStale(ageNs: number, versions: number): void {
     this.#age.record(ageNs);

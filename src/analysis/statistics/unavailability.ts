@@ -1,5 +1,5 @@
 import type { FaultStretch } from './phase.ts';
-import { joined, overlap, stretch, type Stretch } from './stretch.ts';
+import { overlap, stretch, type Stretch } from './stretch.ts';
 
 /** The minimum length of an unavailability window. */
 export const WINDOW_NS_MIN = 500_000_000;
@@ -233,59 +233,4 @@ function faultOf(window: Stretch, faults: readonly FaultStretch[]): WindowFault 
   const of = during?.of ?? after?.of;
   if (of === undefined) return null;
   return { fault: of.fault, name: of.name, when: during === undefined ? 'after' : 'during' };
-}
-
-/** What one part of a merged run saw, and when its clients were there. */
-export interface UnavailabilityPart {
-  readonly seen: UnavailabilitySnapshot;
-  readonly startNs: number;
-  readonly endNs: number;
-}
-
-/**
- * Of parts of one run: where several had clients, what all of those saw at the same time; elsewhere what
- * the one saw. No operation of any completed ok in it. It is all that there is when somebody was always
- * waiting in each and none left windows out; otherwise there may have been more.
- */
-export function mergeUnavailability(
-  parts: readonly UnavailabilityPart[],
-  faults: readonly FaultStretch[],
-): UnavailabilitySnapshot {
-  // Where nobody had clients there is nothing to say.
-  const present = joined(parts.map(({ startNs, endNs }) => stretch(startNs, endNs)));
-  const kept = new KeptWindows(present[0]?.startNs ?? 0);
-  kept.addAll(
-    parts
-      .map(withAbsence)
-      .reduce((seen, next) => seen.flatMap((one) => sharedWith(one, next)), present),
-  );
-  return kept.snapshot(faults);
-}
-
-function sharedWith(one: Stretch, others: readonly Stretch[]): Stretch[] {
-  return others.map((other) => overlap(one, other)).filter((both) => both !== undefined);
-}
-
-/** Neighbours stay apart: where they meet, an operation completed ok. */
-function stretchesSeen({ seen: { windows, longest } }: UnavailabilityPart): Stretch[] {
-  const isKnown =
-    longest.durationNs === 0 || windows.some((one) => one.startNs === longest.startNs);
-  return isKnown ? [...windows] : [...windows, longest];
-}
-
-/** Before its clients began and after they stopped, a part has nothing against unavailability. */
-function withAbsence(part: UnavailabilityPart): Stretch[] {
-  const { startNs, endNs } = part;
-  const seen = stretchesSeen(part);
-  const extended = seen.map((one) =>
-    stretch(
-      one.startNs <= startNs ? -Infinity : one.startNs,
-      one.endNs >= endNs ? Infinity : one.endNs,
-    ),
-  );
-  if (!extended.some((one) => one.startNs === -Infinity)) {
-    extended.push(stretch(-Infinity, startNs));
-  }
-  if (!extended.some((one) => one.endNs === Infinity)) extended.push(stretch(endNs, Infinity));
-  return extended;
 }

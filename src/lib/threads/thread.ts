@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { assert, assertNever } from '../assert.ts';
 import { MILLISECOND, SECOND } from '../duration.ts';
+import { errorMessage } from '../text.ts';
 import { UserError } from '../user-error.ts';
 
 /**
@@ -56,14 +57,14 @@ export class ThreadLostError extends Error {
 }
 
 /**
- * A worker thread that answers questions, one at a time.
+ * A worker thread that handles one request at a time.
  *
  * @example
- * // The program of the thread:
+ * // In the worker module:
  * new Host<Adder>().serve(([a, b]) => a + b);
- * // Whoever needs it:
+ * // In the parent:
  * await using thread = new Thread<Adder>(PROGRAM, { name: 'add', heapMebibytesMax: 64 });
- * await thread.ask([1, 2]); // 3
+ * await thread.request([1, 2]); // 3
  */
 export class Thread<C extends Conversation> implements AsyncDisposable {
   readonly #worker: Worker;
@@ -100,7 +101,7 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
       }
     });
     this.#worker.on('error', (error) => {
-      const text = error instanceof Error ? error.message : String(error);
+      const text = errorMessage(error);
       const code = error instanceof Error && 'code' in error ? error.code : undefined;
       if (code !== 'ERR_WORKER_OUT_OF_MEMORY') this.#lose('ended', text);
       else this.#lose('memory', `the thread reached its memory limit of ${heapMebibytesMax} MiB`);
@@ -138,7 +139,8 @@ export class Thread<C extends Conversation> implements AsyncDisposable {
     clearTimeout(this.#timer);
     const ms = withinNs / MILLISECOND;
     if (this.#asked === undefined || ms > TIMER_MS_MAX) return;
-    const late = (): void => this.#lose('time', `the thread is stuck: no response for ${withinNs / SECOND} s`);
+    const late = (): void =>
+      this.#lose('time', `the thread is stuck: no response for ${withinNs / SECOND} s`);
     this.#timer = setTimeout(late, ms);
   }
 

@@ -81,7 +81,9 @@ function explainedByClocks(
   ]);
   const levels = Object.fromEntries(entries) as IsolationResult['levels'];
   const caveat =
-    'with synchronized clocks the level would be violated ' + `(${worstAnomalySentence(exact.result)}); a clock error of ` + `${formatDuration(clockErrorNs)} explains this`;
+    'with synchronized clocks the level would be violated ' +
+    `(${worstAnomalySentence(exact.result)}); a clock error of ` +
+    `${formatDuration(clockErrorNs)} explains this`;
   const { strongest } = exact.result;
   const result = { ...apart.result, valid: 'unknown', levels, strongest, caveat } as const;
   return { ...apart, result, undecided: 'clocks' };

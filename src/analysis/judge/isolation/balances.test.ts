@@ -23,33 +23,39 @@ test.each([
   ['txn-lost-update', 'read-committed', true, ['wrong-total', 'lost-update']],
   ['txn-dirty-update', 'read-committed', false, ['G1a', 'lost-update']],
   ['txn-dirty-update', 'read-uncommitted', true, ['G1a', 'lost-update']],
-] as const)('the bank workload on store %s satisfies %s: %s, with the anomalies %j', async (store, level, valid, names) => {
-  const result = judged(await recordPlanted({ store, workload: 'bank' }), level);
-  expect(result.anomalies.map(({ name }) => name)).toEqual(names);
-  expect(result).toMatchObject({ valid, strongest: [] });
-  expect(Object.values(result.levels)).not.toContain(true);
-});
+] as const)(
+  'the bank workload on store %s satisfies %s: %s, with the anomalies %j',
+  async (store, level, valid, names) => {
+    const result = judged(await recordPlanted({ store, workload: 'bank' }), level);
+    expect(result.anomalies.map(({ name }) => name)).toEqual(names);
+    expect(result).toMatchObject({ valid, strongest: [] });
+    expect(Object.values(result.levels)).not.toContain(true);
+  },
+);
 
 test.each([
   ['info', 5, []],
   ['fail', 5, ['G1a']],
   ['ok', 6, ['unwritten-balance', 'wrong-total']],
-] as const)('if opening an account with 5 completes as %s, a read of %i yields the anomalies %j', (end, read, names) => {
-  const opening = [
-    ['if', 'a', null],
-    ['write', 'a', 5],
-  ];
-  const steps: readonly [number, HistoryEvent['type'], Json][] = [
-    [0, 'invoke', opening],
-    [1, 'invoke', [['read', 'a', null]]],
-    [1, 'ok', [['read', 'a', read]]],
-    [0, end, opening],
-  ];
-  const events = steps.map(([process, type, value], index) => {
-    return { index, time: index, process, type, f: 'txn', key: 'k0', value };
-  });
-  expect(judged(events, 'serializable').anomalies.map(({ name }) => name)).toEqual(names);
-});
+] as const)(
+  'if opening an account with 5 completes as %s, a read of %i yields the anomalies %j',
+  (end, read, names) => {
+    const opening = [
+      ['if', 'a', null],
+      ['write', 'a', 5],
+    ];
+    const steps: readonly [number, HistoryEvent['type'], Json][] = [
+      [0, 'invoke', opening],
+      [1, 'invoke', [['read', 'a', null]]],
+      [1, 'ok', [['read', 'a', read]]],
+      [0, end, opening],
+    ];
+    const events = steps.map(([process, type, value], index) => {
+      return { index, time: index, process, type, f: 'txn', key: 'k0', value };
+    });
+    expect(judged(events, 'serializable').anomalies.map(({ name }) => name)).toEqual(names);
+  },
+);
 
 test.each([
   [
@@ -105,13 +111,16 @@ test.each([
   ['ok', [{ name: 'lost-update', lines: [1, 3], isAllowed: false }]],
   ['info', []],
   ['fail', []],
-] as const)('opening an account a second time with outcome %s yields the anomalies %j', (end, anomalies) => {
-  const value = [
-    ['if', 'a', null],
-    ['write', 'a', 5],
-  ];
-  const events = (['invoke', 'ok', 'invoke', end] as const).map((type, index) => {
-    return { index, time: index, process: 0, type, f: 'txn', key: 'k0', value };
-  });
-  expect(judged(events, 'serializable').anomalies).toMatchObject(anomalies);
-});
+] as const)(
+  'opening an account a second time with outcome %s yields the anomalies %j',
+  (end, anomalies) => {
+    const value = [
+      ['if', 'a', null],
+      ['write', 'a', 5],
+    ];
+    const events = (['invoke', 'ok', 'invoke', end] as const).map((type, index) => {
+      return { index, time: index, process: 0, type, f: 'txn', key: 'k0', value };
+    });
+    expect(judged(events, 'serializable').anomalies).toMatchObject(anomalies);
+  },
+);

@@ -134,7 +134,10 @@ export class BalanceCheck {
     const balance = balanceOf(reader, part);
     const written = this.#written.get(balance);
     if (written !== undefined) written.reader ??= reader;
-    else this.#note('unwritten-balance', `T1 read ${balance}, which no transaction had written`, [reader]);
+    else
+      this.#note('unwritten-balance', `T1 read ${balance}, which no transaction had written`, [
+        reader,
+      ]);
     return written;
   }
 

@@ -48,7 +48,9 @@ export class IsolationJudge implements AsyncDisposable {
     if (!options.isWatching) return;
     this.#watching = this.#watch(options).catch((error: unknown) => {
       if (this.#ended.signal.aborted) return;
-      options.note(`live checking failed, so transactions are checked only at the end of the run: ${String(error)}`);
+      options.note(
+        `live checking failed, so transactions are checked only at the end of the run: ${String(error)}`,
+      );
     });
   }
 
@@ -60,7 +62,10 @@ export class IsolationJudge implements AsyncDisposable {
     await this[Symbol.asyncDispose]();
     const verdict = await judgeRun(this.#task, budget);
     if (this.#seen === undefined || verdict.valid === false) return verdict;
-    assert(verdict.valid === 'unknown', `the final check missed a violation that live checking found: ${this.violation?.sentence}`);
+    assert(
+      verdict.valid === 'unknown',
+      `the final check missed a violation that live checking found: ${this.violation?.sentence}`,
+    );
     const why = verdict.unknown[0]?.reason;
     const reason = why === 'memory' || why === 'interrupted' ? why : 'time';
     return partialVerdict(this.#task, this.#seen, { elapsedNs: verdict.elapsedNs, reason });

@@ -77,7 +77,9 @@ export function needsModel(
       kind: 'usage',
       code: 'GONG-E416',
       what: `${name}: the meaning of a read of 0 is ambiguous`,
-      why: 'absent keys read as nil and 0 is a written value, but 0 is also read from a key to ' + 'which it is never written',
+      why:
+        'absent keys read as nil and 0 is a written value, but 0 is also read from a key to ' +
+        'which it is never written',
       fix:
         'pass --isolation strict-serializable if 0 is an ordinary value, --initial KEY=0 for keys that ' +
         'start at 0, or --model multi-register if any absent key may read as 0',

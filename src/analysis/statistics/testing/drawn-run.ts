@@ -78,18 +78,14 @@ function nameOf(fault: number): string {
 /** Feeds a generated run into a new `RunStatistics`. */
 export function recorded(
   { events }: DrawnRun,
-  options: {
-    readonly recoveryNs?: number;
-    readonly seriesBounds?: SeriesBounds;
-    readonly isSeen?: (measurement: Measurement) => boolean;
-  } = {},
+  options: { readonly recoveryNs?: number; readonly seriesBounds?: SeriesBounds } = {},
 ): RunStatistics {
-  const { isSeen = () => true, recoveryNs, ...bounds } = options;
+  const { recoveryNs, ...bounds } = options;
   const phases = new PhaseTracker(recoveryNs);
   const statistics = new RunStatistics({ startNs: START_NS, phases, ...bounds });
   for (const event of events) {
     if (event.type === 'operation') {
-      if (isSeen(event.measurement)) statistics.record(event.measurement);
+      statistics.record(event.measurement);
     } else if (event.type === 'began') {
       phases.began(event.fault, nameOf(event.fault), event.timeNs);
     } else phases.healed(event.fault, event.timeNs);
