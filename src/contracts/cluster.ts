@@ -226,9 +226,7 @@ export interface DamageLook {
   readonly done: string | null;
   /** The file's path in the data directory, followed by `@OFFSET` for a bit flip. */
   readonly file: string | null;
-  /**
-   * Whether the node exited (`refused`), responded (`served`) or did neither in time (`silent`).
-   */
+  /** Whether the node exited (`refused`), responded (`served`) or timed out (`silent`). */
   readonly answer: 'refused' | 'served' | 'silent';
 }
 
@@ -294,9 +292,7 @@ export interface UnexpectedExit {
   /** Code and signal are both null if the exit was not observed because the supervisor died too. */
   readonly code: number | null;
   readonly signal: string | null;
-  /**
-   * The node's last log lines, truncated and safe to print. Absent if its output was not captured.
-   */
+  /** The node's last log lines, truncated and safe to print, if its output was captured. */
   readonly lastLines?: readonly string[];
   /** An active fault that may have caused the exit, such as `exec:./cut.sh`. */
   readonly explainedBy?: string;

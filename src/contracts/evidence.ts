@@ -8,9 +8,7 @@ export type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' 
 export interface FaultContext {
   /** The `--nemesis` entry that requested the fault, such as `damage` or `damage:snapshot`. */
   readonly word: string | undefined;
-  /**
-   * True if a schedule fixed the victims regardless of the leader, so some effects may be absent.
-   */
+  /** True if a schedule fixed the victims, so effects that involve the leader may be absent. */
   readonly isScheduled: boolean;
   /** The longest time that a healthy cluster needs to detect a dead leader; Infinity if unknown. */
   readonly electionTimeoutNsMax: number;

@@ -82,9 +82,7 @@ export interface SeenFault extends AsyncDisposable {
   readonly done?: Promise<void>;
 }
 
-/**
- * Changes the wall clocks of nodes. Their monotonic clocks and the host's clock are not affected.
- */
+/** Changes the wall clocks of nodes, but not their monotonic clocks or the host's clock. */
 export interface ClockControl {
   /**
    * Shifts the nodes' wall clocks by `aheadNs`, which may be negative, until disposal. Overlapping

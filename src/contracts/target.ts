@@ -323,17 +323,13 @@ export interface Target {
    * @throws UserError (`usage`) if a setting is unknown or out of range
    */
   resolveSettings(settings: Readonly<Record<string, string>>): Readonly<Record<string, string>>;
-  /**
-   * Returns warnings about settings that are valid but probably unintended. Shown before the run.
-   */
+  /** Returns warnings, shown before the run, about valid but probably unintended settings. */
   remarks?(settings: Readonly<Record<string, string>>, nodes?: number): readonly string[];
   /** The maximum time from a node's start until it serves, for stores that start slowly. */
   readonly startNsMax?: number;
   /** Returns the longest time that a healthy cluster needs to detect a dead leader. */
   electionTimeoutNsMax?(settings: Readonly<Record<string, string>>): number;
-  /**
-   * Requests a node's status. Returns undefined on timeout, and never rejects because of the node.
-   */
+  /** Requests a node's status. Returns undefined on timeout; node errors never reject. */
   probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined>;
   /**
    * The server's own version, such as `15.14`, for the results. Gong requests it from every node once the
@@ -383,9 +379,7 @@ export interface TargetDefinition {
   readonly answersAlone?: boolean;
   /** Returns the consistency that the store promises under the given settings. */
   promises(context: PromiseContext): ConsistencyPromise;
-  /**
-   * Returns the command for one node, for `--cluster local`. If absent, a run needs `--endpoints`.
-   */
+  /** Returns a node's command for `--cluster local`. If absent, a run needs `--endpoints`. */
   launch?(request: LaunchRequest): LaunchDefinition;
   /** See `Target.fatalPatterns`. Applies only with `launch`. */
   readonly fatalPatterns?: readonly RegExp[];

@@ -7,9 +7,7 @@ export interface WorkloadOptions {
   readonly keyOps: number;
   /** The number of concurrent logical clients. */
   readonly concurrency: number;
-  /**
-   * Written values are drawn from 0 to `values - 1`, or are unique per key if this is undefined.
-   */
+  /** Written values range from 0 to `values - 1`, or are unique per key if this is undefined. */
   readonly values: number | undefined;
   /** The values of the workload's own settings, by name. Omitted settings have their defaults. */
   readonly settings?: Readonly<Record<string, number>>;
@@ -70,9 +68,7 @@ export interface Generator extends Source {
   takeFinishedKeys(): readonly string[];
 }
 
-/**
- * A value that a successful operation wrote to its key or observed there, possibly among others.
- */
+/** A value that a successful operation wrote to its key or read there, possibly among others. */
 export interface Effect {
   readonly type: 'wrote' | 'read';
   /** The key, if the operation is a transaction and has no key of its own. */
@@ -113,9 +109,7 @@ export interface Workload {
    * store must deduplicate them, and the history records one operation. Default: no retries.
    */
   readonly inSessions?: boolean;
-  /**
-   * Whether keys live for the entire run, regardless of `keyOps`, so that no key is ever finished.
-   */
+  /** Whether keys last for the entire run, regardless of `keyOps`, and are never finished. */
   readonly hasLastingKeys?: boolean;
   /**
    * Whether each key is written with sequentially increasing integers, so that the run can measure

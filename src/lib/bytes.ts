@@ -104,9 +104,7 @@ export class ByteWriter {
     return bytes;
   }
 
-  /**
-   * The fast path for ASCII strings. Returns false and writes nothing if the string is not ASCII.
-   */
+  /** The fast path for ASCII strings. Writes nothing and returns false for other strings. */
   #shortAscii(value: string): boolean {
     const { length } = value;
     const at = this.#reserve(4 + length);
@@ -221,9 +219,7 @@ export class ByteReader {
   }
 }
 
-/**
- * Reads a big-endian u32. The caller has checked the bounds; `?? 0` only satisfies the compiler.
- */
+/** Reads a big-endian u32. The caller has checked the bounds; `?? 0` is for the compiler. */
 function u32At(bytes: Uint8Array, at: number): number {
   return (
     (((bytes[at] ?? 0) << 24) |
@@ -271,9 +267,7 @@ function copyOf(bytes: Uint8Array, start: number, length: number): Uint8Array {
 /** ASCII strings up to this length take the fast path: names, keys and most values. */
 const SHORT_TEXT_MAX = 64;
 
-/**
- * A cache of recently decoded short strings, indexed by hash, because names and keys repeat often.
- */
+/** A hash-indexed cache of recently decoded short strings, because names and keys repeat often. */
 const RECENT_TEXTS: string[] = Array.from({ length: 512 }, () => '');
 
 /** Decodes a short string through the cache. Returns undefined if it is not ASCII. */

@@ -37,9 +37,7 @@ const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as unknown as [
   Uint32Array,
 ];
 
-/**
- * Returns the CRC32C as an unsigned 32-bit number. The check value of "123456789" is 0xe3069283.
- */
+/** Returns the CRC32C as an unsigned 32-bit number, such as 0xe3069283 for "123456789". */
 export function crc32c(bytes: Uint8Array, start: number = 0, end: number = bytes.length): number {
   const at = (table: Uint32Array, index: number): number => table[index] ?? 0;
   let crc = 0xffffffff;

@@ -1,6 +1,4 @@
-/**
- * Returns the original error, unwrapping any `SuppressedError` from disposals that failed after it.
- */
+/** Returns the original error, unwrapping each `SuppressedError` from a failed disposal. */
 export function firstError(error: unknown): unknown {
   let first = error;
   while (first instanceof SuppressedError) first = first.suppressed;

@@ -32,9 +32,7 @@ export function dealRoles(roles: readonly NodeRole[], nodes: number): readonly N
   });
 }
 
-/**
- * Maps nodes to roles. Spares get the role without a fixed count. Throws like `distributeRoles`.
- */
+/** Maps nodes to roles, like `distributeRoles`. Spares get the role without a fixed count. */
 export function assignRoles(
   roles: readonly NodeRole[] | undefined,
   {

@@ -1,6 +1,4 @@
-/**
- * Awaits `work`, or resolves to undefined as soon as the signal aborts. The work itself continues.
- */
+/** Awaits `work`, or resolves to undefined once the signal aborts. The work itself continues. */
 export function unlessAborted<T>(
   work: Promise<T>,
   signal: AbortSignal | undefined,

@@ -20,9 +20,7 @@ export interface DocumentedAnomalies {
   readonly weaknesses: readonly Weakness[];
 }
 
-/**
- * Reads the documented anomalies from a manifest. In older manifests, `weaker` means stale reads.
- */
+/** Reads a manifest's documented anomalies. In older manifests, `weaker` means stale reads. */
 export function documentedIn(
   manifest: Pick<Manifest, 'documented' | 'config'> | undefined,
 ): DocumentedAnomalies {

@@ -46,8 +46,6 @@ export interface AppliedExpectations {
   readonly others: number;
   /** True if there are violations and all of them are expected. */
   readonly excuses: boolean;
-  /**
-   * The keys in the verdict's `failures` whose violations are all expected. Absent in older runs.
-   */
+  /** The keys in `failures` whose violations are all expected. Absent in older runs. */
   readonly excusedKeys?: readonly (string | null)[];
 }

@@ -67,9 +67,7 @@ export async function updateManifest(path: string, fields: Partial<Manifest>): P
   await writeManifest(path, { ...(await readManifest(path)), ...fields });
 }
 
-/**
- * Adds the container images, which are known only just before the cluster starts, to a manifest.
- */
+/** Adds the container images, which are known only just before startup, to a manifest. */
 export async function noteImages(
   path: string,
   images: NonNullable<Manifest['images']>,

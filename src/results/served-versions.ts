@@ -13,9 +13,7 @@ export interface VersionHistory {
 
 type Served = Pick<ReportedOperation, 'node' | 'servedBy' | 'invokeTime' | 'returnTime'>;
 
-/**
- * Annotates each violation with the versions that served its operations, also in its explanation.
- */
+/** Annotates each violation and its explanation with the versions that served its operations. */
 export async function withVersions(
   verdict: JudgeVerdict,
   history: VersionHistory,

@@ -159,9 +159,7 @@ export interface JudgeVerdict {
   readonly operations: number;
   readonly completed: number;
   readonly crashed: number;
-  /**
-   * The number of operations that certainly did not happen. They are not included in `operations`.
-   */
+  /** The number of operations that certainly did not happen. `operations` excludes them. */
   readonly failed: number;
   readonly keys: {
     readonly total: number;

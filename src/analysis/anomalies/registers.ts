@@ -16,9 +16,7 @@ interface Write {
   readonly lastSeen: number;
 }
 
-/**
- * An operation that observed a value. Every write invoked after `appliedBy` replaced that value.
- */
+/** An operation that observed a value. Any write invoked after `appliedBy` replaced the value. */
 interface Observation {
   readonly operation: Operation;
   readonly appliedBy: number;
@@ -44,9 +42,7 @@ export function dropConditions(
   });
 }
 
-/**
- * Finds register operations that missed a write, and classifies the write as stale, lost or undone.
- */
+/** Finds register operations that missed a write, and classifies each missed write. */
 export function checkRegister(
   operations: readonly Operation[],
   evidence: KeyEvidence,

@@ -23,9 +23,7 @@ export function isRead({ f, input }: Pick<Operation, 'f' | 'input'>): boolean {
   return f === 'txn' ? listOf(input).every((step) => listOf(step)[0] === 'read') : READS.has(f);
 }
 
-/**
- * Returns the operation with an unknown outcome: it may take effect at any later time, or never.
- */
+/** Makes an operation's outcome unknown: it may take effect at any later time, or never. */
 export function weaken(operation: Operation): Operation {
   const unknown = { outcome: 'info', output: null, applied: true } as const;
   return { ...operation, ...unknown, return: Infinity, returnTime: Infinity };

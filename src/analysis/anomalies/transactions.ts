@@ -47,9 +47,7 @@ export function kindOfIsolationAnomaly({ name }: Pick<ReportedAnomaly, 'name'>):
   return KINDS.get(name) ?? 'other';
 }
 
-/**
- * Returns the anomalies that violate the run's isolation level. All cycles of one name count once.
- */
+/** Returns the anomalies that violate the run's level. All cycles of one name count once. */
 export function classifyIsolation(result: IsolationResult): readonly Violation[] {
   return forbiddenAnomalies(result).map((anomaly) => ({
     kind: kindOfIsolationAnomaly(anomaly),

@@ -60,9 +60,7 @@ export function openPieces(path: string): Promise<Source> {
   return streamSource(createReadStream(path), undefined);
 }
 
-/**
- * An uncompressed file. The next chunk is prefetched while the caller processes the current one.
- */
+/** An uncompressed file that prefetches the next chunk while the caller uses the current one. */
 class FileSource implements Source {
   readonly size: number;
   readonly isCompressed = false;

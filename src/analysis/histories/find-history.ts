@@ -85,9 +85,7 @@ async function isArchive(file: string): Promise<boolean> {
   }
 }
 
-/**
- * Lists the per-client operation files of an etcd robustness report; empty for other directories.
- */
+/** Lists the per-client operation files of an etcd robustness report, if the directory is one. */
 export function clientFiles(directory: string): readonly string[] {
   if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true) return [];
   return readdirSync(directory)

@@ -55,9 +55,7 @@ export interface ReadHistoryOptions {
   /** If set, the bytes come from this source and the path is used only in messages. */
   readonly source?: Source | undefined;
   readonly signal?: AbortSignal | undefined;
-  /**
-   * Wraps the synchronous work that follows the last chunk, for example to make it interruptible.
-   */
+  /** Wraps the synchronous work after the last chunk, for example to make it interruptible. */
   readonly guard?: (<T>(work: () => T) => T) | undefined;
   /** Called after each chunk with the bytes read so far and the total size, if known. */
   readonly onRead?:

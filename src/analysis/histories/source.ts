@@ -54,9 +54,7 @@ class TextSource implements Source {
   readonly #bytes: Source;
   readonly #text = new PlainText();
   #head: Uint8Array | undefined;
-  /**
-   * False for binary files, which are not validated because the format reader gives a better error.
-   */
+  /** False for binary files, which skip validation since the format reader's error is better. */
   readonly #isText: boolean;
   /** The first bytes of a character that continues in the next chunk. */
   #cut: Uint8Array = new Uint8Array(0);

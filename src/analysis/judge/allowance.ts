@@ -3,9 +3,7 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 export const BUDGET_NS: number = 60 * SECOND;
 export const MEMORY_BYTES_MAX: number = 2 * 1024 ** 3;
 
-/**
- * Reading time that is not charged to the budget, so that even a tiny budget can read a small file.
- */
+/** Reading time that is not charged to the budget, so that a tiny budget can read a small file. */
 const FREE_READ_NS = SECOND;
 /** Memory allowed beyond the budget for modules, buffers and garbage. */
 const FREE_BYTES = 128 * 1024 ** 2;

@@ -43,9 +43,7 @@ export interface LiveLimits {
   readonly keyMemoryBytes: number;
   /** The time budget for each check of an unfinished key. */
   readonly prefixNs: number;
-  /**
-   * The pause before an unfinished key is rechecked, as a multiple of the last check's duration.
-   */
+  /** The pause before rechecking an unfinished key, as a multiple of the last check's duration. */
   readonly prefixRest: number;
   /** The maximum number of buffered operations. Finished but undecided keys may use half. */
   readonly operationsHeld: number;
@@ -144,9 +142,7 @@ export class LiveJudge {
     if (error !== undefined) throw new Error(`line ${error.line}: ${error.message}`);
   }
 
-  /**
-   * Reports that the key has no invocation at or after this 0-based line. Completions may follow.
-   */
+  /** Reports that the key has no more invocations from this 0-based line on. */
   finished(key: string, line: number): void {
     this.#finishing.set(key, line);
   }

@@ -17,9 +17,7 @@ export interface ProveOptions {
   readonly engine?: EngineName | undefined;
   /** Whether an independent verifier replays the witness of a valid key. Default true. */
   readonly isVerified?: boolean | undefined;
-  /**
-   * The time for minimizing the counterexample of a violation. Defaults to the remaining budget.
-   */
+  /** The time for minimizing a counterexample. Defaults to the remaining budget. */
   readonly explainNs?: number | undefined;
 }
 

@@ -205,9 +205,7 @@ class Look {
     }
   }
 
-  /**
-   * Returns the other models that have the same functions and accept all operations as well formed.
-   */
+  /** Returns the other models that have the same functions and support all the operations. */
   #otherModels(): readonly Model[] {
     const { model, reading } = this.#judged;
     const functions = new Set(model.functions);

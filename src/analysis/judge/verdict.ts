@@ -101,9 +101,7 @@ export function reportFailure(
   };
 }
 
-/**
- * Describes a counterexample's operations as recorded, marking those whose results are irrelevant.
- */
+/** Describes a counterexample's operations, marking those whose results are irrelevant. */
 function reportCounterexample(
   { isMinimal, operations, before }: Counterexample,
   telling: Telling,

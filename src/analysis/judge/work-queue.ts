@@ -2,9 +2,7 @@
 export interface WorkQueue {
   /** The key indexes in processing order. */
   readonly order: Int32Array;
-  /**
-   * For each position in `order`, the total number of operations of that key and all later keys.
-   */
+  /** For each position in `order`, the operation count of that key and all later keys. */
   readonly operationsFrom: Float64Array;
   /** Two slots: the position of the next key, and 1 if the queue is interrupted. */
   readonly control: Int32Array;

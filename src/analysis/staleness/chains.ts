@@ -42,9 +42,7 @@ export function spansOf({ table, count, writer, of, kind, shownAt }: Versions): 
   return { writeBegins, firstEnds, lastReads };
 }
 
-/**
- * Builds the chains. Returns undefined if two mutations replaced the same version or form a cycle.
- */
+/** Builds the chains. Undefined if two mutations replaced the same version or form a cycle. */
 export function chainsOf(versions: Versions): Chains | undefined {
   const { count, from, shownAt } = versions;
   const next = new Int32Array(count).fill(NONE);

@@ -18,9 +18,7 @@ export type ReadGuarantee = (typeof READ_GUARANTEES)[number];
 export type Undecided =
   /** No order of the writes explains the history, however stale the reads may be. */
   | 'no-version-order'
-  /**
-   * The guarantee holds only if the unknown initial value equals a value that was written later.
-   */
+  /** The guarantee holds only if the unknown initial value was written again later. */
   | 'unknown-initial-value'
   /** The search for a version order reached its limit. */
   | 'search-limit';

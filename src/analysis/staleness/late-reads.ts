@@ -2,9 +2,7 @@ import { NEVER } from '../../../checker/index.ts';
 import { NONE, READ } from './effects.ts';
 import { INITIAL, type Versions } from './versions.ts';
 
-/**
- * A read of a version that was certainly overwritten before the read began. Fields are table rows.
- */
+/** A read of a version that was certainly overwritten before the read began, as table rows. */
 export interface LateRead {
   readonly row: number;
   /** A mutation that overwrote the version, directly or later. */
@@ -14,9 +12,7 @@ export interface LateRead {
    * value.
    */
   readonly proof: number;
-  /**
-   * The time from the completion of `proof` to the invocation of the read; null without timestamps.
-   */
+  /** The time from the completion of `proof` to the read's invocation; null if untimed. */
   readonly lateNs: number | null;
   /** A lower bound on the number of newer versions when the read began. */
   readonly versionsBehind: number;

@@ -49,9 +49,7 @@ export interface UnmeasuredReads {
 export interface Staleness extends Consistency {
   /** False if the history records only the order of its events. */
   readonly hasTimes: boolean;
-  /**
-   * The number of measured reads per serving node; the key is null if the history names no node.
-   */
+  /** The number of measured reads per serving node, or under null if the node is unknown. */
   readonly readsByNode: ReadonlyMap<string | null, number>;
   readonly unmeasured: readonly UnmeasuredReads[];
   /** The stale reads in invocation order. */

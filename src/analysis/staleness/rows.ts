@@ -7,9 +7,7 @@ export interface StaleRow {
   /** The number of measured reads. */
   readonly reads: number;
   readonly stale: number;
-  /**
-   * Staleness quantiles over all measured reads, with fresh reads as 0. Null without timestamps.
-   */
+  /** Staleness quantiles of all measured reads; fresh reads count as 0. Null if untimed. */
   readonly p50Ns: number | null;
   readonly p99Ns: number | null;
   readonly maxNs: number | null;

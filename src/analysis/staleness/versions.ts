@@ -31,13 +31,9 @@ export interface Versions {
   readonly writer: Int32Array;
   /** Per version: the id of its value; 0 for the initial version. */
   readonly value: Int32Array;
-  /**
-   * Per version: the version that its compare-and-set expected; NONE for an unconditional write.
-   */
+  /** Per version: the version that its compare-and-set expected; NONE for a plain write. */
   readonly from: Int32Array;
-  /**
-   * Per version: the rank at which it is confirmed; NEVER if nothing proves that it was written.
-   */
+  /** Per version: the rank at which it is confirmed; NEVER if its write is unproven. */
   readonly shownAt: Int32Array;
   /** Per version: the row whose completion confirms it. */
   readonly shownBy: Int32Array;

@@ -86,9 +86,7 @@ export function pValueOfPairs(
   return ratios.length === 0 ? 1 : chanceOfAnyLook(ratios.length, signedRankPValue(ratios));
 }
 
-/**
- * Returns the smallest p-value attainable with this many pairs: all differ in the same direction.
- */
+/** Returns the smallest p-value attainable with this many pairs. */
 export function smallestPValue(pairs: number): number {
   return pValueOfPairs(Array.from({ length: pairs }, () => ({ base: 1, other: 2 })));
 }

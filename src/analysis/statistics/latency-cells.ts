@@ -6,9 +6,7 @@ const DIRECT = 2 << SUB_BITS;
 const LARGEST = 2 ** 32 - 1;
 const BUCKETS = ((32 - SUB_BITS) << SUB_BITS) + (1 << SUB_BITS);
 
-/**
- * Alternating bucket numbers and counts, in ascending bucket order: `[bucket, count, bucket, …]`.
- */
+/** Alternating bucket numbers and counts, sorted by bucket: `[bucket, count, bucket, …]`. */
 export type SparseCounts = Uint32Array;
 
 export const NO_COUNTS: SparseCounts = new Uint32Array(0);

@@ -80,9 +80,7 @@ export class LatencyHistogram {
     };
   }
 
-  /**
-   * Encodes the histogram (in microseconds) in the compressed base64 format that HDR tools read.
-   */
+  /** Encodes the histogram, in microseconds, as compressed base64 that HDR tools can read. */
   encode(): string {
     return encodeIntoCompressedBase64(this.#histogram);
   }

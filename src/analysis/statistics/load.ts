@@ -8,9 +8,7 @@ export interface LoadReport {
   readonly due: number | null;
   readonly started: number;
   readonly startedPerSecond: number;
-  /**
-   * The number of scheduled operations that never started. They are excluded from the latencies.
-   */
+  /** The number of scheduled operations that never started. Latencies exclude them. */
   readonly neverStarted: number;
   /** The delay between intended and actual start times; all 0 for a closed loop. */
   readonly lateNs: { readonly p50: number; readonly p99: number; readonly max: number };
@@ -29,9 +27,7 @@ export interface LoadReport {
 /** The content of `stats.json`: the measurements and the load under which they were taken. */
 export type StatsFile = RunStatisticsSnapshot & { readonly load: LoadReport };
 
-/**
- * Operations scheduled this close to the end are still waiting for their timer and do not count.
- */
+/** Operations scheduled this close to the end still wait for their timer and do not count. */
 const LAST_MOMENT_SECONDS = 0.02;
 
 /** Counts the scheduled operations that were never sent because all clients were busy. */

@@ -5,9 +5,7 @@ export const LOOKS_MAX = 1000;
 
 /** Fewer pairs cannot reach significance at the default error rate. */
 export const PAIRS_MIN = 8;
-/**
- * Interim analyses after this many pairs get stricter levels, since few comparisons get that far.
- */
+/** Analyses after this many pairs get stricter levels, since few comparisons get that far. */
 const FAVOURED = 50;
 
 /**

@@ -20,9 +20,7 @@ export type { RunStatisticsSnapshot, ThresholdResult } from './snapshot.ts';
 export interface Measurement {
   readonly f: string;
   readonly outcome: Outcome;
-  /**
-   * Whether the operation may change the object. Mutations have their own unavailability figure.
-   */
+  /** Whether the operation may change the object. Mutation availability is tracked separately. */
   readonly isMutation: boolean;
   /**
    * The scheduled start. In an open loop it may precede the send, which avoids coordinated

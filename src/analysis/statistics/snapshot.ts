@@ -25,9 +25,7 @@ export interface LatencyRow {
   readonly f: string;
   readonly outcome: Outcome;
   readonly perSecond: number;
-  /**
-   * Latency is measured from the intended start, which an open loop may miss, to the completion.
-   */
+  /** The latency from the intended start, which an open loop may miss, to the completion. */
   readonly latency: LatencySummary;
   /** The full histogram, encoded by `LatencyHistogram.encode`, so that runs can be merged. */
   readonly histogram: string;

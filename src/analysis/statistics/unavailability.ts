@@ -28,9 +28,7 @@ export interface UnavailabilityWindow extends Stretch {
  * operations of a low-rate load does not count.
  */
 export interface UnavailabilitySnapshot {
-  /**
-   * The longest unavailable interval, even if below the threshold; of length 0 if there is none.
-   */
+  /** The longest unavailable interval, even if below the threshold; empty if there is none. */
   readonly longest: Stretch;
   /** The minimum length of a window. */
   readonly thresholdNs: number;

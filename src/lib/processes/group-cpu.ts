@@ -34,9 +34,7 @@ export class GroupCpu {
     this.#firstNs = totalNs(members);
   }
 
-  /**
-   * Returns the CPU time used so far; undefined if a node has exited or there are no local nodes.
-   */
+  /** Returns the CPU time used so far; undefined if a node has exited or none is local. */
   usedNs(): number | undefined {
     const members = this.#members();
     const isComplete = this.#roots.length > 0 && this.#roots.every((pid) => members.includes(pid));

@@ -6,9 +6,7 @@ import { listProcesses, type Lineage, lineageOf } from './use.ts';
  */
 export class ProcessTree {
   readonly #leader: number;
-  /**
-   * Whether each process on the machine is a member. A member remains one after its parent exits.
-   */
+  /** Whether each process on the machine is a member. Membership outlives a parent's exit. */
   #membership = new Map<number, boolean>();
 
   /** @param leader - the first process of the node, which leads its process group */
@@ -17,9 +15,7 @@ export class ProcessTree {
     this.members();
   }
 
-  /**
-   * Returns the current members. Only new processes are read, so this is cheap enough under load.
-   */
+  /** Returns the current members. Reads only new processes, so it is cheap enough under load. */
   members(): readonly number[] {
     const known = this.#membership;
     const pids = listProcesses();

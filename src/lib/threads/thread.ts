@@ -6,9 +6,7 @@ import { MILLISECOND, SECOND } from '../duration.ts';
 import { errorMessage } from '../text.ts';
 import { UserError } from '../user-error.ts';
 
-/**
- * The longest delay that Node's timers support (24 days). Longer limits are treated as infinite.
- */
+/** The longest delay of a Node timer (24 days). Longer limits are treated as infinite. */
 const TIMER_MS_MAX = 0x7fff_ffff;
 
 /** The types of the messages between a worker thread and its parent. */

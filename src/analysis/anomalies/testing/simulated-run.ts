@@ -168,9 +168,7 @@ function modelNamed(name: string): Model {
   return defined(MODELS.get(name), 'a built-in model');
 }
 
-/**
- * A simulated store that retains every version of each key and uses the model to apply operations.
- */
+/** A simulated store that retains every version of each key and applies the model's steps. */
 class Store {
   readonly dropped: Invocation[] = [];
   readonly #model: Model;

@@ -18,9 +18,7 @@ import { type ReadHistory, type Reading, readInput, textOf } from '../read.ts';
 import { drawRecording, type Recording } from './draw-recording.ts';
 import { spell, type Spelled } from './spell.ts';
 
-/**
- * The code path that a test case took, so that the caller can assert that all paths were covered.
- */
+/** The code path that a test case took, so that callers can assert coverage of all paths. */
 export type Path = 'objects' | 'fast' | 'declined' | 'damaged, fast' | 'damaged, declined';
 
 const INFERRING: Reading = { isIndependent: 'auto', isTransactional: 'auto' };

@@ -9,9 +9,7 @@ import type { AnalysisRequest, IsolationAnalysis, ModelAnalysis } from '../analy
 import type { LoadedTransactions } from './load.ts';
 import { decideLevels } from './decide.ts';
 
-/**
- * The time limit for optional work after the verdict is known. The overall budget still applies.
- */
+/** The time limit for optional work after the verdict is known, within the overall budget. */
 const EXTRA_NS_MAX = 5 * SECOND;
 
 export async function analyzeTransactions(
@@ -89,9 +87,7 @@ function explainedByClocks(
   return { ...apart, result, undecided: 'clocks' };
 }
 
-/**
- * Whether the history would satisfy its level if nil reads meant "unknown value", as in Knossos.
- */
+/** Whether the level would hold if nil reads meant "unknown value", as they do in Knossos. */
 async function dependsOnNil(loaded: LoadedTransactions, allowance: Allowance): Promise<boolean> {
   if (!(await loaded.overridesNil())) return false;
   const history = withoutNilReads(loaded.read.history);
@@ -100,9 +96,7 @@ async function dependsOnNil(loaded: LoadedTransactions, allowance: Allowance): P
   return result.valid === true;
 }
 
-/**
- * Also checks with `multi-register`, because scripts rely on that model's JSON and output files.
- */
+/** Also checks with `multi-register`, because scripts rely on that model's JSON and files. */
 async function modelVerdict(
   loaded: LoadedTransactions,
   request: AnalysisRequest,

@@ -19,9 +19,7 @@ const BREAKS = {
 const CAVEAT =
   'only balances were checked; they can refute an isolation level, but proving one requires the list-append workload';
 
-/**
- * The history of one balance value in one account. Several transactions may write the same value.
- */
+/** The uses of one balance value in one account. Several transactions may write the same value. */
 interface Written {
   /** The number of transactions that wrote this balance and have not aborted. */
   writers: number;
