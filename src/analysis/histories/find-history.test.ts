@@ -98,7 +98,7 @@ describe('findHistory on a directory', () => {
     symlinkSync('etcd/2', path.join(store, 'latest'));
     await expect(findHistory(store)).rejects.toMatchObject({
       code: 'GONG-E272',
-      message: expect.stringContaining('holds 2 histories'),
+      message: expect.stringContaining('2 histories'),
       why: expect.stringMatching(/etcd\/1\n.*etcd\/2$/),
       fix: expect.stringContaining(`'${path.join(store, 'latest')}'`),
     });

@@ -44,17 +44,17 @@ test.each([
   ['an account missing', ['{0 40, 1 60}', '{0 100}'], /"1"/],
   ['a new account', ['{0 40, 1 60}', '{0 40, 1 50, 2 10}'], /"2"/],
   ['an overdrawn account', ['{0 -5, 1 105}'], /-5 .*"0"/],
-  [
-    'the balances from before a completed transfer',
-    ['{0 40, 1 60}', MOVED, '{0 40, 1 60}'],
-    /3 operations|these 3|\b[23]\b/,
-  ],
 ])('a bank read that finds %s is a violation', async (_, calls, sentence) => {
   const { verdict } = await judged(calls, { model: 'bank' });
   expect(verdict).toMatchObject({
     valid: false,
     failures: [{ sentence: expect.stringMatching(sentence) }],
   });
+});
+
+test('a bank read that misses a completed transfer is a violation', async () => {
+  const { verdict } = await judged(['{0 40, 1 60}', MOVED, '{0 40, 1 60}'], { model: 'bank' });
+  expect(verdict).toMatchObject({ valid: false, failures: [{ couldNotPlace: { line: 5 } }] });
 });
 
 test('the initial state of a bank may be given as all balances or as their total', async () => {

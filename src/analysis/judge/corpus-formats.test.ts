@@ -55,7 +55,7 @@ function eventsOf(text: string, options: ReadOptions): readonly HistoryEvent[] {
 
 function isValid(events: readonly HistoryEvent[], model: string): boolean | 'unknown' {
   const pairing = new Pairing();
-  for (const event of events) expect(pairing.add(event)).toBeUndefined();
+  expect(events.find((event) => pairing.add(event) !== undefined)).toBeUndefined();
   const { operations } = pairing.finish();
   return checkHistory(operations, defined(MODELS.get(model), 'a model'), BUDGET).valid;
 }

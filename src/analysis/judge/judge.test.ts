@@ -130,9 +130,9 @@ test('the key with the worst stale read is listed and explained first, however m
     expect.stringContaining('of key k119 '),
   ]);
   // Each of the other invalid keys gets one line.
-  const others = explained.slice(explained.indexOf('other keys that failed:') + 1);
-  expect(others[0]).toMatch(/^ {2}k0 {2}line 5: read of key k0 by process 0/);
-  expect(others[8]).toBe('  … and 111 more');
+  const others = explained.slice(explained.findIndex((line) => line.startsWith('  k0 ')));
+  expect(others[0]).toMatch(/^ {2}k0 {2}line 5: /);
+  expect(others[8]).toContain('111');
 });
 
 test('control characters in a key are escaped in the explanation', async () => {
@@ -161,9 +161,9 @@ test('the explanation uses the singular for one operation, key or witness', asyn
     { index: 3, time: 3, process: 0, type: 'ok', f: 'read', value: null },
   ] as const;
   const one = explain(await judge(text(events.slice(0, 2)), { isVerified: false }));
-  expect(one).toContain('· 1 operation completed, 0 with unknown outcome · 1 key: 1 valid');
-  expect(one).toContain('· 1 witness not replayed');
-  expect(explain(await judge(text(events)))).toContain('a legal order of 1 operation before it');
+  expect(one).toMatch(/\b1 operation\b.*\b1 key\b/);
+  expect(one).toMatch(/\b1 witness\b/);
+  expect(explain(await judge(text(events)))).toMatch(/\b1 operation\b/);
 });
 
 describe('faults that are active during a violation', () => {
@@ -301,9 +301,8 @@ describe('incomplete checks', () => {
     expect(open?.completions).toBe(verdict.completed);
     expect(open?.completionsProven).toBeLessThan(verdict.completed);
     expect(verdict.engines).toEqual({ [open?.engine ?? '']: 1 });
-    expect(explain(verdict)).toContain(
-      `  (no key): ${open?.engine} proved the first ${open?.completionsProven} of ` +
-        `${verdict.completed} completions linearizable`,
+    expect(explain(verdict)).toMatch(
+      new RegExp(`${open?.engine} .*${open?.completionsProven} of ${verdict.completed}`),
     );
   });
 

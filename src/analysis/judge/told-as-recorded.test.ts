@@ -98,6 +98,6 @@ test('a verdict on a history without timestamps shows line numbers and no durati
   });
   expect(failure?.staleReads[0]?.staleByNs).toBeNull();
   const text = explain(verdict);
-  expect(text).toContain('read of k → 5, process 0, line 14 to line 15');
+  expect(text).toContain('line 14 to line 15');
   expect(text.replace(/decided in .*/, '')).not.toMatch(/\d (?:n|µ|m)?s\b/);
 });
