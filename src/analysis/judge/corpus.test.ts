@@ -25,26 +25,29 @@ const entries = isPresent
   : [];
 
 describe.runIf(isPresent)('the corpus of histories with known verdicts', () => {
-  test('has many valid and many invalid histories', () => {
+  test('the corpus has many valid and many invalid histories', () => {
     expect(entries.filter((entry) => entry.valid).length).toBeGreaterThan(50);
     expect(entries.filter((entry) => !entry.valid).length).toBeGreaterThan(40);
   });
 
-  test('has histories in four formats', () => {
+  test('the corpus has histories in four formats', () => {
     expect(new Set(entries.map(({ format }) => format)).size).toBe(4);
   });
 
-  test.each(entries)('has the right verdict for $file (valid: $valid)', async (entry) => {
-    const { file, model, valid, ops, initial = null, nil } = entry;
-    // The format is detected. But no file says what nil means, or what a register held at first.
-    const reading = {
-      ...(nil === undefined ? {} : { nil }),
-      ...(initial === null ? {} : { initial }),
-    };
-    const { verdict } = await judgeFile(`${CORPUS}${file}`, { model, reading });
-    expect({ valid: verdict.valid, unknown: verdict.unknown }).toEqual({ valid, unknown: [] });
-    expect(verdict.operations + verdict.failed).toBe(ops);
-    expect(verdict.failures.every((failure) => failure.stuck.isExact)).toBe(true);
-    expect(verdict.witnessesVerified).toBe(verdict.keys.valid);
-  });
+  test.each(entries)(
+    'the checker gives the known verdict for $file (valid: $valid)',
+    async (entry) => {
+      const { file, model, valid, ops, initial = null, nil } = entry;
+      // The format is detected, but the files do not record the meaning of nil or the initial value.
+      const reading = {
+        ...(nil === undefined ? {} : { nil }),
+        ...(initial === null ? {} : { initial }),
+      };
+      const { verdict } = await judgeFile(`${CORPUS}${file}`, { model, reading });
+      expect({ valid: verdict.valid, unknown: verdict.unknown }).toEqual({ valid, unknown: [] });
+      expect(verdict.operations + verdict.failed).toBe(ops);
+      expect(verdict.failures.every((failure) => failure.stuck.isExact)).toBe(true);
+      expect(verdict.witnessesVerified).toBe(verdict.keys.valid);
+    },
+  );
 });

@@ -7,13 +7,12 @@ import { findLateReads, overwritersOf, type LateRead } from './late-reads.ts';
 import { findPredecessors, numberSessions, type Predecessors } from './session-order.ts';
 import { countWriteViolations, findPossiblyInitialReads, findReadViolations } from './sessions.ts';
 import { findVersions, type Versions } from './versions.ts';
-import { isAllSaid } from './whole.ts';
 import { isLinearizableByZones } from './zones.ts';
 
 /** What the linear-time checks establish about one register. Every violation is certain. */
 export interface Register {
   readonly effects: Effects;
-  /** From `eventTimes`. */
+  /** The timestamp of each event, from `eventTimes`. */
   readonly times: Float64Array | undefined;
   /** Undefined if the effect of an operation depends on the state. */
   readonly versions: Versions | undefined;
@@ -29,7 +28,7 @@ export interface Register {
   readonly mayHaveOrder: boolean;
   readonly late: readonly LateRead[];
   readonly predecessors: Readonly<Record<ReadGuarantee, Predecessors>>;
-  /** Rows of the reads that broke a guarantee. */
+  /** The rows of the reads that violated each guarantee. */
   readonly violations: Readonly<Record<ReadGuarantee, ReadonlySet<number>>>;
   readonly tested: Readonly<Record<Guarantee, number>>;
   readonly broken: Readonly<Record<Guarantee, number>>;
@@ -46,7 +45,7 @@ const NO_VIOLATIONS: Pick<Register, 'late' | 'violations' | 'broken' | 'needsRep
   needsRepeatedInitial: false,
 };
 
-/** @param failed - ids of the values of writes that certainly failed */
+/** @param failed - the ids of the values that failed writes attempted */
 export function analyzeRegister(
   effects: Effects,
   failed: ReadonlySet<number> | undefined,
@@ -79,7 +78,7 @@ export function analyzeRegister(
   const mayHaveOrder = mayBeAtomic || mayBeLinearizable(new Int32Array(table.size));
   const chains = mayHaveOrder ? linked : undefined;
   const overwriters = overwritersOf(versions);
-  const isExact = isAllSaid(versions, overwriters);
+  const isExact = areVersionsExact(versions, overwriters);
   const register = { ...common, chains, isExact, mayBeLinearizable, mayBeAtomic, mayHaveOrder };
   if (mayBeAtomic && !hasTies(register)) return register;
   return {
@@ -123,11 +122,30 @@ function findViolations(
     violations: { readYourWrites: ownWrites.rows, monotonicReads: monotonic.rows },
     broken: {
       ...NO_VIOLATIONS.broken,
-      // A valid order of the writes satisfies the two guarantees about writes.
+      // A valid write order satisfies both monotonic writes and writes follow reads.
       ...(chains === undefined ? countWriteViolations(versions, sessions) : {}),
       readYourWrites: Math.max(ownWrites.rows.size, Number(ownWrites.isBroken)),
       monotonicReads: Math.max(monotonic.rows.size, Number(monotonic.isBroken)),
     },
     needsRepeatedInitial: apparent.isBroken && !monotonic.isBroken,
   };
+}
+
+/**
+ * Whether the versions capture every constraint of a register's history. If so, the measures
+ * derived from them are exact; otherwise they are lower bounds.
+ *
+ * A compare-and-set that failed to find version `v` requires that `v` was not current at some
+ * instant during it. Every order satisfies this if the write of `v` was invoked later, or may not
+ * have taken effect, or if `v` was certainly overwritten before the compare-and-set ended.
+ */
+function areVersionsExact(versions: Versions, overwriters: Int32Array): boolean {
+  const { table, notFound, writer, shownAt, isWhole } = versions;
+  if (!isWhole) return false;
+  return notFound.every(({ row, version }) => {
+    const write = writer[version] as number;
+    if (write > row || shownAt[version] === NEVER) return true;
+    const by = overwriters[version] as number;
+    return by !== NONE && (shownAt[by] as number) < (table.return[row] as number);
+  });
 }
