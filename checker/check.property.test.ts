@@ -21,8 +21,8 @@ function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
 }
 
 /**
- * A generated history with some results replaced by what another operation returned: about
- * half of them are no longer linearizable, and in no particular way.
+ * Generates a history and swaps in results from other operations, which makes about half of the
+ * histories non-linearizable in arbitrary ways.
  */
 function damaged(options: GenerateOptions, changes: number): readonly Operation[] {
   const operations = [...operationsOf(generateHistory(options))];
@@ -44,7 +44,7 @@ function damaged(options: GenerateOptions, changes: number): readonly Operation[
   return operations;
 }
 
-/** Longer, few values, many CAS: where a reduction that is nearly right goes wrong. */
+/** Longer histories with few values and many CAS operations, which expose unsound reductions. */
 function longHistory(model: GenerateOptions['model']): fc.Arbitrary<readonly Operation[]> {
   return fc
     .record({
@@ -79,7 +79,7 @@ function smallHistory(model: GenerateOptions['model']): fc.Arbitrary<readonly Op
 
 describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
   const model = defined(MODELS.get(name), 'a model');
-  test('the search agrees with trying every order, with and without looking ahead', () => {
+  test('the WGL search agrees with brute force, with and without lookahead', () => {
     const seen = { valid: 0, invalid: 0, crashed: 0, observed: 0 };
     fc.assert(
       fc.property(smallHistory(name), (operations) => {
@@ -101,7 +101,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
     expect(seen.observed).toBeGreaterThan(name === 'register' ? -1 : RUNS / 20);
   });
 
-  test('the search agrees with trying every order on longer histories', () => {
+  test('the WGL search agrees with brute force on longer histories', () => {
     const seen = { valid: 0, invalid: 0 };
     fc.assert(
       fc.property(longHistory(name), (operations) => {
@@ -116,7 +116,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
     expect(Math.min(seen.valid, seen.invalid)).toBeGreaterThan(10);
   });
 
-  test('a witness replays; the operation that could not be placed ends the first bad prefix', () => {
+  test('a witness replays, and the stuck operation ends the shortest non-linearizable prefix', () => {
     fc.assert(
       fc.property(smallHistory(name), (operations) => {
         const verdict = checkKey(operations, model, UNLIMITED);
@@ -126,7 +126,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
     );
   });
 
-  test('where a stale read is named no order is legal', () => {
+  test('a history with a reported stale read is not linearizable', () => {
     let named = 0;
     fc.assert(
       fc.property(fc.oneof(smallHistory(name), longHistory(name)), (operations) => {
@@ -136,11 +136,11 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
       }),
       { numRuns: RUNS / 2 },
     );
-    // What is appended depends on the state: of such keys nothing is claimed, and some ten are left.
+    // Keys with appends get no stale-read analysis, so only about ten kv histories qualify.
     expect(named).toBeGreaterThan(name === 'kv' ? 0 : RUNS / 100);
   });
 
-  test('a stale read that is named is the one that was planted', () => {
+  test('the reported stale read is the one that the generator injected', () => {
     let found = 0;
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 1_000_000_000 }), (seed) => {
@@ -165,32 +165,32 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
       }),
       { numRuns: 1_000 },
     );
-    // After a delete, absent is no longer a value of its own: fewer kv reads can be proved stale.
+    // After a delete, "absent" is not a unique value, so fewer kv reads are provably stale.
     expect(found).toBeGreaterThan(name === 'kv' ? 100 : 200);
   });
 });
 
-/** What is wrong with a verdict's evidence, by brute force. */
+/** Verifies a verdict's evidence by brute force and returns a description of any error. */
 function evidenceIsWrong(
   operations: readonly Operation[],
   verdict: KeyVerdict,
 ): string | undefined {
   const model = defined(MODELS.get(modelOf(operations)), 'a model');
-  if (verdict.valid === 'unknown') return 'unknown without a limit';
+  if (verdict.valid === 'unknown') return 'the verdict is unknown despite an unlimited budget';
   if (verdict.valid) return verifyWitness(operations, model, verdict.witness);
   const { operation, isExact } = verdict.stuck;
-  if (!isExact) return 'not exact without a limit';
-  if (isLinearizableByBruteForce(prefix(operations, operation.return, true))) return 'too late';
+  if (!isExact) return 'the stuck operation is inexact despite an unlimited budget';
+  if (isLinearizableByBruteForce(prefix(operations, operation.return, true))) return 'the prefix that ends with the stuck operation is linearizable';
   return isLinearizableByBruteForce(prefix(operations, operation.return, false))
     ? undefined
-    : 'not the first';
+    : 'a shorter prefix is already non-linearizable';
 }
 
 function modelOf(operations: readonly Operation[]): string {
   return inferModel(new Set(operations.map((each) => each.f)))?.name ?? 'kv';
 }
 
-/** History up to a completion, that one included or left pending: written anew, not the checker's. */
+/** Returns the history up to a completion, included or left pending. Independent of the checker. */
 function prefix(
   operations: readonly Operation[],
   end: number,
@@ -200,7 +200,7 @@ function prefix(
     .filter((each) => each.invoke < end)
     .flatMap((each): Operation[] => {
       if (each.return < end || (isIncluded && each.return === end)) return [each];
-      // What was only an observation is left out; what may take effect is pending.
+      // Pending reads are dropped; pending writes may still take effect.
       if (!each.applied || each.f === 'read' || each.f === 'get') return [];
       return [{ ...each, outcome: 'info', output: null, return: Infinity }];
     });

@@ -8,18 +8,19 @@ import { Cursor, NEVER, Table, type Columns } from './history/table.ts';
 import { NULL } from './history/values.ts';
 import { combine, type Budget, type EngineName, type KeyVerdict, type Verdict } from './verdict.ts';
 
-/** An operation that its model cannot read. */
+/** An operation that is invalid for the model. */
 export interface ModelError {
-  /** Line of the invocation, from 1. */
+  /** The 1-based line of the invocation. */
   readonly line: number;
-  /** What was found and what was expected, one line. */
+  /** A one-line description of the actual and the expected value. */
   readonly message: string;
 }
 
 /**
- * The first operation that the model does not know, or whose value it cannot read.
+ * Returns the first operation whose function or value is invalid for the model, if any.
+ * Call it before `checkHistory`, which assumes well-formed operations.
  *
- * @param history - operations, or columns, of which no objects are made
+ * @param history - operations, or columns, which are validated without allocating objects
  */
 export function findMalformed(
   history: Columns | readonly Operation[],
@@ -33,12 +34,12 @@ export function findMalformed(
 }
 
 /**
- * Enough of the operations to tell whether a model can read them all, in order: the first of each shape.
- * Shapes are functions, outcomes, and which of input and output are `null` or an integer that is its own
- * id: `Model.malformed` makes no difference between those. Where a value is of another kind, every
- * operation is one of its own.
+ * Yields the first operation of each shape, which is enough to validate a history against a model.
+ * A shape consists of the function, the outcome, and whether input and output are `null` or a small
+ * integer: `Model.malformed` treats all small integers alike. Operations with any other value are
+ * always yielded.
  *
- * @returns the same cursor at each of them
+ * @returns one cursor, repositioned for each operation
  */
 export function* unlikeOperations(columns: Columns): Generator<Operation> {
   const { size, f, input, output, applied } = columns;
@@ -60,10 +61,10 @@ export function* unlikeOperations(columns: Columns): Generator<Operation> {
 }
 
 /**
- * Splits a history by key: it is linearizable exactly when every key's part is (P-compositionality,
- * Horn & Kroening 2015). Operations without a key are one object.
+ * Splits a history by key. The history is linearizable if and only if every partition is
+ * (P-compositionality, Horn & Kroening 2015). Operations without a key form one partition.
  *
- * @returns in order of each key's first invocation
+ * @returns the partitions, ordered by first invocation
  */
 export function partition(
   operations: readonly Operation[],
@@ -77,26 +78,26 @@ export function partition(
   return byKey;
 }
 
-/** Choices of one decision. */
+/** Options for checking one key. */
 export interface DecideOptions extends Pick<CheckOptions, 'refused'> {
-  /** Forces one engine; where it does not apply the answer is `unknown`. Chosen when absent. */
+  /** Forces an engine. The verdict is `unknown` if that engine does not support the history. */
   readonly engine?: EngineName | undefined;
 }
 
-/** What may be known beside a history. */
+/** Options of `checkHistory`. */
 export interface CheckOptions {
   /**
-   * Operations that certainly did not happen (`pair` tells them), for the sentence alone: a value that only
-   * they wrote is told so. Those of other keys do not matter. A table has its own.
+   * The failed operations, as returned by `pair`. They never affect the verdict, but let the
+   * explanation point out a value that only a failed operation wrote. A Table carries its own.
    */
   readonly refused?: readonly Operation[] | undefined;
 }
 
 /**
- * Decides one key in slices: a caller that wants to stay responsive drains it little by little, one
- * that gives up calls `return`. Deterministic but for where a budget ends.
+ * Checks one key incrementally. The generator yields regularly, so that the caller can stay
+ * responsive or cancel with `return`. The result is deterministic unless the budget runs out.
  *
- * @param history - of one key; operations ordered by invocation, well formed (`findMalformed`)
+ * @param history - well-formed operations (see `findMalformed`) of one key, ordered by invocation
  */
 export function* decideKey(
   history: Table | readonly Operation[],
@@ -131,7 +132,7 @@ function completionsBefore(table: Table, rank: number): number {
   return count;
 }
 
-/** Decides one key at once. */
+/** Checks the operations of one key for linearizability: `decideKey`, run to completion. */
 export function checkKey(
   history: Table | readonly Operation[],
   model: Model,
@@ -142,10 +143,10 @@ export function checkKey(
 }
 
 /**
- * Decides a history at once, key by key; each key may use an equal share of the time that is left.
+ * Checks a history for linearizability, key by key. Each key gets an equal share of the remaining
+ * time. An empty history is valid but proves nothing, so callers should test for it.
  *
- * @param operations - ordered by invocation, well formed (`findMalformed`). None at all is `valid`
- *   and proves nothing: the caller must tell.
+ * @param operations - well-formed operations (see `findMalformed`), ordered by invocation
  */
 export function checkHistory(
   operations: readonly Operation[],

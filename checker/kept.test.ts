@@ -5,7 +5,7 @@ import { KEPT, keptText } from './testing/keep.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
-test('every model has a history that is kept for each verdict', () => {
+test('every model has one valid and one invalid golden history', () => {
   for (const name of MODELS.keys()) {
     const verdicts = KEPT.filter(({ model }) => model === name).map(({ valid }) => valid);
     expect(new Set(verdicts), name).toEqual(new Set([true, false]));
@@ -13,11 +13,11 @@ test('every model has a history that is kept for each verdict', () => {
 });
 
 describe.each(KEPT)('$file', (kept) => {
-  test('the generator still writes it, byte for byte', async () => {
+  test('the generator reproduces the golden history byte for byte', async () => {
     await expect(keptText(kept)).toMatchFileSnapshot(`testdata/${kept.file}.jsonl`);
   });
 
-  test(`is ${kept.valid ? '' : 'not '}linearizable, and every witness replays`, async () => {
+  test(`the golden history is ${kept.valid ? '' : 'not '}linearizable, and every witness replays`, async () => {
     const read = await readJsonl([new TextEncoder().encode(keptText(kept))]);
     const paired = pair(read.ok ? read.events : []);
     const operations = paired.ok ? paired.history.operations : [];

@@ -1,4 +1,4 @@
-// The exports of `gong/checker` without the isolation checker, which a check of registers need not load.
+// The exports of `gong/checker` except the isolation checker, which register checks need not load.
 export { beginParts, operationsOf, type BegunPart } from './initial-state/begin-parts.ts';
 export type { Beginning, Beginnings, FirstOperation } from './initial-state/beginning.ts';
 export {

@@ -30,7 +30,7 @@ describe.each([...MODELS.values()])('$name', (model) => {
       isCrashed ? { ...parts, outcome: 'info', output: null, applied: true } : parts,
     );
 
-  test('integers that are their own ids are alike to it', () => {
+  test('the model validates all small integers alike', () => {
     fc.assert(
       fc.property(some, integer, (parts, other) => {
         const isWrong = (each: Partial<Operation>): boolean =>
@@ -44,7 +44,7 @@ describe.each([...MODELS.values()])('$name', (model) => {
     );
   });
 
-  test('the first malformed operation of columns is the first of all', () => {
+  test('findMalformed finds the same operation in columns as in an array of operations', () => {
     const found = { malformed: 0, none: 0 };
     const wellFormed = some.filter((parts) => model.malformed(operation(parts, 0)) === undefined);
     const many = fc.array(fc.oneof({ weight: 20, arbitrary: wellFormed }, some), { maxLength: 20 });
@@ -57,7 +57,7 @@ describe.each([...MODELS.values()])('$name', (model) => {
       }),
       { numRuns: 300 },
     );
-    // Some thirty are expected of some models, and of twenty models one may have few.
+    // Some models expect only about 30 malformed histories, so the bound must be low.
     expect(found.malformed).toBeGreaterThan(0);
     expect(found.none).toBeGreaterThan(0);
   });

@@ -1,4 +1,4 @@
-// What Gong's commands need before they know the kind of a history. It loads no checker.
+// The exports that Gong's commands need to detect the kind of a history. They load no checker.
 export { plainName } from './format/plain-name.ts';
 export { PlainText } from './format/text-encoding.ts';
 export { levelCalled } from './transactions/level-names.ts';

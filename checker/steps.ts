@@ -1,7 +1,7 @@
 import type { Json } from './history/history.ts';
 import { canonicalJson, isArray } from './history/json.ts';
 
-/** One step of a transaction, as Elle records it: `["r", key, result]` or `["append", key, value]`. */
+/** One micro-operation in Elle's notation: `["r", key, result]` or `["append", key, value]`. */
 export type RecordedStep =
   readonly [verb: string, key: Json] | readonly [verb: string, key: Json, value: Json];
 

@@ -1,17 +1,17 @@
 import type { Json, Operation } from './history/history.ts';
 import type { StaleRead } from './evidence/stale-read.ts';
 
-/** Limits of one decision. */
+/** The time and memory limits of a check. */
 export interface Budget {
-  /** Monotonic clock, nanoseconds; only differences count. */
+  /** A monotonic clock in nanoseconds, such as `() => performance.now() * 1e6`. */
   readonly now: () => number;
-  /** Instant of that clock after which the answer is `unknown`; Infinity for no limit. */
+  /** The value of `now()` after which the verdict is `unknown`; Infinity for no limit. */
   readonly deadlineNs: number;
-  /** Bytes that the search may hold for its memory of configurations. */
+  /** The maximum size of the search's cache of visited configurations, in bytes. */
   readonly memoryBytesMax: number;
 }
 
-/** How a verdict was reached; `auto` chooses. */
+/** The name of a checking algorithm. By default the checker selects one automatically. */
 export type EngineName =
   | 'laws'
   | 'zones'
@@ -27,105 +27,112 @@ export type EngineName =
   | 'frontier'
   | 'wgl';
 
-/** `engine`: the engine that was asked for cannot decide such a history. */
+/**
+ * Why a verdict is `unknown`. `engine` means that the forced engine does not support the history.
+ */
 export type UnknownReason = 'time' | 'memory' | 'interrupted' | 'engine';
 
-/** An operation near the point where every order got stuck. */
+/** An operation that is concurrent with the one that could not be linearized. */
 export interface Candidate {
   readonly operation: Operation;
-  /** True when the longest order found contains it. */
+  /** Whether the longest partial linearization contains the operation. */
   readonly isPlaced: boolean;
-  /** Why it cannot come next after the longest order; undefined when it is placed, or fits. */
+  /** Why the model rejects the operation after that linearization; undefined if it does not. */
   readonly rejection: string | undefined;
 }
 
-/** How much of a legal order evidence holds: nobody reads the other million. */
+/** The maximum number of operations of a partial linearization that the evidence includes. */
 export const ORDER_MAX = 20;
 
-/** Where a history stops being linearizable. */
+/** The point at which a history stops being linearizable. */
 export interface Stuck {
   /**
-   * The operation that could not be placed. When `isExact`: the one with the earliest completion
-   * such that the history up to and including that completion is not linearizable. What completed
-   * before it is linearizable, as `order` shows.
+   * The operation that could not be linearized. If `isExact`, its completion ends the shortest
+   * non-linearizable prefix of the history, and `order` linearizes the prefix before it.
    */
   readonly operation: Operation;
-  /** False when the budget ran out while looking for it: then some order got as far as this. */
-  readonly isExact: boolean;
-  /** How many operations a longest legal order found holds, without `operation`. */
-  readonly placed: number;
-  /** Ids of the end of that order, at most `ORDER_MAX`. */
-  readonly order: readonly number[];
-  /** The state after that order. */
-  readonly state: Json;
-  /** Why the model rejects `operation` in that state; undefined when it fits, or time ran out. */
-  readonly rejection: string | undefined;
   /**
-   * Different states in which orders of everything else that had completed ended, `state` first; at
-   * most a handful, and not necessarily all there are.
+   * False if the budget ran out; `operation` is then only the furthest point the search reached.
    */
+  readonly isExact: boolean;
+  /** The length of the longest partial linearization found, which excludes `operation`. */
+  readonly placed: number;
+  /** The ids of the last operations of that linearization, at most `ORDER_MAX`. */
+  readonly order: readonly number[];
+  /** The model state after that linearization. */
+  readonly state: Json;
+  /** Why the model rejects `operation` in `state`; undefined if it does not, or time ran out. */
+  readonly rejection: string | undefined;
+  /** A few of the states that the other completed operations can lead to, `state` first. */
   readonly states: readonly Json[];
-  /** Other operations concurrent with `operation`; a crashed one is concurrent until the end. */
+  /** The operations concurrent with `operation`. A crashed operation stays concurrent forever. */
   readonly candidates: readonly Candidate[];
-  /** Why no order can hold it, when the history says so at once: a value that nobody wrote, …. */
+  /**
+   * A direct reason why `operation` is impossible, such as reading a value that was never written.
+   */
   readonly note: string | undefined;
 }
 
-/** One operation of a counterexample. */
 export interface CounterexampleOperation {
-  /** As it counts: a weak one has no outcome and never returns, though it may have one in the history. */
+  /**
+   * The operation as the counterexample uses it. If weakened, it has no outcome and never returns.
+   */
   readonly operation: Operation;
   /** The same operation with its recorded outcome. Reports describe this one. */
   readonly recorded: Operation;
-  /** Weakened: it may take effect once, at any time after its invocation, or never. */
+  /**
+   * Whether the operation is weakened: it may take effect any time after its invocation, or never.
+   */
   readonly isWeak: boolean;
   /**
-   * True for one of the checker's own: these sum up what had happened before the counterexample begins.
-   * Their ids are negative, and they stand in no history; the last may overlap what was pending there.
+   * Whether the checker synthesized the operation to set up the initial state. Such operations have
+   * negative ids, and the last of them may overlap operations that were pending at that point.
    */
   readonly isOwn: boolean;
 }
 
 /**
- * Few operations that no order allows, whatever happened to all others: every other read vanishes, every
- * other mutation may take effect once, at any time after its invocation, or never. Weakening only adds
- * orders, so what stays illegal proves the whole illegal.
+ * A small set of operations that is not linearizable, regardless of the outcome of all others. All
+ * other reads are removed, and all other writes are weakened: they may take effect at any time
+ * after their invocation, or never. Weakening only adds linearizations, so a violation in the
+ * counterexample proves a violation in the full history.
  */
 export interface Counterexample {
-  /** By invocation. Weak ones that no strong one can depend on are left out. */
+  /** Ordered by invocation. Weakened operations that cannot affect the others are omitted. */
   readonly operations: readonly CounterexampleOperation[];
   /**
-   * Present where it begins in the middle of the history: the state there, on which all that can have happened
-   * before agrees. What began earlier and is not among the operations had taken effect by then.
+   * The initial state, if the counterexample starts in the middle of the history. All
+   * linearizations of the earlier operations lead to this state. Every earlier operation that is
+   * not listed in `operations` has taken effect.
    */
   readonly before?: {
     readonly state: Json;
-    /** Of the last event before it. */
+    /** The position of the last event before the counterexample. */
     readonly position?: number;
   };
   /**
-   * True when it becomes linearizable as soon as any one of its completed operations is weakened; false
-   * when the budget ran out before that was known.
+   * True if weakening any one completed operation makes the counterexample linearizable. False if
+   * the budget ran out before that was established.
    */
   readonly isMinimal: boolean;
 }
 
-/** How far a decision got that was given up. */
+/** How far a check got before it gave up. */
 export interface Progress {
-  /** Completions, in order, after which the history was certainly still linearizable. */
+  /** The number of completions in the longest prefix that was proven linearizable. */
   readonly completionsProven: number;
-  /** Completions in all. */
+  /** The total number of completions. */
   readonly completions: number;
 }
 
-/** What was decided about one key. */
+/** The verdict for one key, with a witness if it is valid and evidence if it is not. */
 export type KeyVerdict =
   | {
       readonly valid: true;
       readonly key: string | undefined;
       readonly operations: number;
       readonly engine: EngineName;
-      /** Ids in an order that the model accepts and real time allows. */
+      /** A linearization: operation ids in an order that satisfies the model and real time. */
       readonly witness: Int32Array;
     }
   | {
@@ -134,30 +141,30 @@ export type KeyVerdict =
       readonly operations: number;
       readonly engine: EngineName;
       readonly stuck: Stuck;
-      /** Undefined when the effort for it ended before, or it would be too long for anybody to read. */
+      /** Undefined if the budget ran out, or if the counterexample would be too long to read. */
       readonly counterexample: Counterexample | undefined;
-      /** Reads that are provably stale, by completion. */
+      /** The provably stale reads, ordered by completion. */
       readonly staleReads: readonly StaleRead[];
-      /** What happened, from the evidence alone. */
+      /** A human-readable explanation of the violation, derived from the evidence. */
       readonly sentence: string;
     }
   | {
       readonly valid: 'unknown';
       readonly key: string | undefined;
       readonly operations: number;
-      /** The last that tried; undefined when none did. */
+      /** The last engine that was tried, if any. */
       readonly engine: EngineName | undefined;
       readonly reason: UnknownReason;
       readonly progress: Progress;
     };
 
-/** What was decided about a history. Violation beats unknown beats valid. */
+/** The verdict for a history: false if any key is invalid, else `unknown` if any key is. */
 export interface Verdict {
   readonly valid: boolean | 'unknown';
   readonly keys: readonly KeyVerdict[];
 }
 
-/** Nothing masks a violation, and nothing unknown passes for valid. No keys at all: valid. */
+/** Combines verdicts: false outranks `unknown`, which outranks true. No verdicts give true. */
 export function combine(keys: Iterable<{ readonly valid: boolean | 'unknown' }>): Verdict['valid'] {
   let valid: Verdict['valid'] = true;
   for (const key of keys) {

@@ -13,13 +13,13 @@ import { setElements, type SetElements } from './set-elements.ts';
 const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 2 ** 30 };
 const RUNS = runs(2_000);
 
-/** Each element is put in once. */
+/** Makes every inserted element unique. */
 function withOwnValues(options: SimulateOptions): SimulateOptions {
   const others = Object.entries(options).filter(([name]) => name !== 'values');
   return Object.fromEntries(others) as unknown as SimulateOptions;
 }
 
-/** Whether something is counted that no correct object does. */
+/** Whether the counts include an anomaly that a correct object never shows. */
 function isWrong(elements: QueueElements | SetElements): boolean {
   const { lost, unexpected } = elements;
   const more = elements.type === 'queue' ? elements.duplicated : elements.stale;
@@ -27,7 +27,7 @@ function isWrong(elements: QueueElements | SetElements): boolean {
 }
 
 test.each(['queue', 'unordered-queue', 'set'])(
-  '%s: what is lost, late, unexpected or there too often is a violation',
+  '%s: a history with lost, stale, unexpected or duplicated elements is not linearizable',
   (name) => {
     const met = { wrong: 0, right: 0 };
     const options = largerOptions(name).map(withOwnValues);
@@ -47,7 +47,7 @@ test.each(['queue', 'unordered-queue', 'set'])(
   },
 );
 
-/** Each `[key, f, input, output]` begins and ends by itself; undefined: it crashed. */
+/** Builds a sequential history from `[key, f, input, output]`. An undefined output is a crash. */
 function grouped(...told: readonly (readonly [string, string, Json, Json | undefined])[]) {
   const paired = pair(
     told.flatMap(([key, f, input, output], i) => {
@@ -71,7 +71,7 @@ const some = (count: number, ...first: readonly (readonly [string, Json])[]) => 
   first: first.map(([key, element]) => ({ key, element })),
 });
 
-test('a queue loses, doubles, recovers and makes up elements; each queue is counted by itself', () => {
+test('lost, duplicated, recovered and unexpected queue elements are counted per queue', () => {
   const elements = queueElements(
     grouped(
       ['a', 'enqueue', 1, 1],
@@ -97,7 +97,7 @@ test('a queue loses, doubles, recovers and makes up elements; each queue is coun
   });
 });
 
-test('what a crashed dequeue may have taken is not lost', () => {
+test('an element that a crashed dequeue may have removed does not count as lost', () => {
   const history = [
     ['a', 'enqueue', 1, 1],
     ['a', 'dequeue', null, undefined],
@@ -109,7 +109,7 @@ test('what a crashed dequeue may have taken is not lost', () => {
   });
 });
 
-test('elements of a set are stable, late, lost or never read, and it is known for how long', () => {
+test('set elements are classified as stable, stale, lost or never read, with latencies', () => {
   const elements = setElements(
     grouped(
       ['a', 'add', 1, 1],
@@ -125,7 +125,7 @@ test('elements of a set are stable, late, lost or never read, and it is known fo
     type: 'set',
     attempted: 4,
     acknowledged: 3,
-    // Of the one that nobody had added, too, it can be said.
+    // The unexpected element 7 counts as stable too.
     stable: 3,
     stale: some(1, ['a', 2]),
     lost: some(1, ['a', 1]),

@@ -4,31 +4,31 @@ import { NEVER, type Columns } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
 import { ElementCount, type SomeElements } from './some.ts';
 
-/** What became of the elements of queues. Of all keys together; each queue is counted by itself. */
+/** The fate of queue elements, counted per queue and summed over all keys. */
 export interface QueueElements {
   readonly type: 'queue';
-  /** Enqueues that were begun, and those that were acknowledged. */
+  /** The numbers of invoked and of acknowledged enqueues. */
   readonly attempted: number;
   readonly acknowledged: number;
   /**
-   * Acknowledged before somebody found the queue empty, and never taken out: a violation always. Where more
-   * dequeues crashed than these are, they may have been taken, and count as `left`.
+   * Elements acknowledged before a dequeue found the queue empty, but never dequeued: a violation.
+   * If enough dequeues crashed to account for them, they count as `left` instead.
    */
   readonly lost: SomeElements;
-  /** Acknowledged and never taken out, which is no harm: still inside, for all that is known. */
+  /** Elements acknowledged and never dequeued, which may still be in the queue. */
   readonly left: SomeElements;
-  /** Taken out more often than anybody had put them in: a violation. */
+  /** Elements dequeued more often than they were enqueued: a violation. */
   readonly duplicated: SomeElements;
-  /** Taken out though nobody knew whether they had been put in. */
+  /** Dequeued elements whose enqueue had an indeterminate outcome. */
   readonly recovered: SomeElements;
-  /** Taken out, and never put in: a violation. */
+  /** Elements dequeued but never enqueued: a violation. */
   readonly unexpected: SomeElements;
 }
 
 /**
- * Counts what went into queues and what came out, in linear time.
+ * Counts the elements that entered and left queues, in linear time.
  *
- * @param history - `enqueue` and `dequeue` only: see `withoutDrains`
+ * @param history - only `enqueue` and `dequeue` operations; see `withoutDrains`
  */
 export function queueElements({ columns, starts }: GroupedColumns): QueueElements {
   const sum = { attempted: 0, acknowledged: 0 };
@@ -69,7 +69,7 @@ function countQueue(
     ids[number] = id;
     return number;
   };
-  /** Begins of the last dequeue that found nothing. */
+  /** The invocation of the last dequeue that found the queue empty. */
   let lastEmpty = -Infinity;
   let crashedTakes = 0;
   for (let row = 0; row < size; row++) {
@@ -79,7 +79,7 @@ function countQueue(
   }
   const attempts = new Int32Array(size);
   const acknowledged = new Int32Array(size);
-  /** Acknowledged before the queue was found empty. */
+  /** Counts the enqueues that were acknowledged before the queue was found empty. */
   const settled = new Int32Array(size);
   const takes = new Int32Array(size);
   const count = (counts: Int32Array, at: number): void => {

@@ -4,39 +4,41 @@ import { NEVER, type Columns } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
 import { ElementCount, type SomeElements } from './some.ts';
 
-/** Nanoseconds: half of them are at most the median. */
+/** Latency quantiles, in nanoseconds. */
 export interface Latencies {
   readonly medianNs: number;
   readonly p99Ns: number;
   readonly maxNs: number;
 }
 
-/** What became of the elements of sets. Of all keys together; each set is looked at by itself. */
+/** The fate of set elements, counted per set and summed over all keys. */
 export interface SetElements {
   readonly type: 'set';
-  /** Elements that somebody began to add, and those of which an add was acknowledged. */
+  /** The numbers of elements with an invoked add and with an acknowledged add. */
   readonly attempted: number;
   readonly acknowledged: number;
-  /** Read, and there in all reads from some moment on. */
+  /** The number of elements that every read returns from some point on. */
   readonly stable: number;
-  /** Of these: known to be there, by an acknowledgement or a read, when a read began that missed them. */
+  /** Stable elements that a read missed after they had been acknowledged or read. */
   readonly stale: SomeElements;
-  /** Missing from all reads from some moment on, though they were known to be there. */
+  /** Elements that were acknowledged or read, but that every read misses from some point on. */
   readonly lost: SomeElements;
-  /** No read returned them, and none began after they were acknowledged. */
+  /** Elements that no read returned, and after whose acknowledgement no read began. */
   readonly neverRead: SomeElements;
-  /** Read, though nobody had added them. */
+  /** Elements that were read but never added. */
   readonly unexpected: SomeElements;
-  /** From when an element was known to be there until the last read that missed it; null: none is stable, or there are no times. */
+  /**
+   * The time from when a stable element was known to exist until the last read that missed it. Null
+   * if no element is stable or the history has no timestamps.
+   */
   readonly stableLatency: Latencies | null;
-  /** From when an element was known to be there until the last read that returned it; null likewise. */
+  /** The time from when a lost element was known to exist until the last read that returned it. */
   readonly lostLatency: Latencies | null;
 }
 
 /**
- * Follows each element through all reads, in time linear in what they returned.
- *
- * Of a linearizable set no element is lost, stale or unexpected.
+ * Tracks each set element through all reads, in time linear in the size of their results. A
+ * linearizable set has no lost, stale or unexpected elements.
  */
 export function setElements({ columns, starts }: GroupedColumns): SetElements {
   const counts: Counts = {
@@ -54,7 +56,7 @@ export function setElements({ columns, starts }: GroupedColumns): SetElements {
     countSet(sliceColumns(columns, starts[part] as number, starts[part + 1] as number), counts);
   }
   const { attempted, acknowledged, stable, stableNs, lostNs } = counts;
-  // Where a source has no times, positions stand in their place.
+  // A history without timestamps has positions in its time columns.
   const hasTimes = columns.linesForTimes === undefined;
   return {
     type: 'set',
@@ -82,14 +84,14 @@ interface Counts {
   readonly lostNs: number[];
 }
 
-/** What is known of one element. Rows, or NONE. */
+/** The observations of one element. Operations are given as row numbers, or NONE. */
 interface Life {
   readonly id: number;
   isAdded: boolean;
   isAcknowledged: boolean;
-  /** Whose completion made it known: of an add, or of a read. */
+  /** The add or read whose completion first proved that the element exists. */
   known: number;
-  /** The last reads to begin that returned it, and that did not. */
+  /** The last read (by invocation) that returned the element, and the last that missed it. */
   lastSeen: number;
   lastMissed: number;
 }
@@ -101,7 +103,7 @@ function countSet(set: Columns, counts: Counts): void {
     if (isAdded) counts.attempted++;
     else counts.unexpected.add(set, id);
     if (isAcknowledged) counts.acknowledged++;
-    // A read that began before it was known may miss it.
+    // A read may miss an element if it began before the element was known to exist.
     const isMissed =
       known !== NONE &&
       lastMissed !== NONE &&
@@ -157,7 +159,7 @@ function livesOf(set: Columns): readonly Life[] {
     life.isAcknowledged = true;
     learn(life, row);
   }
-  // Reads one after the other that returned the same count as one: most do where little is added.
+  // Consecutive reads with the same result are handled together, which is common with few adds.
   for (let first = 0, next: number; first < reads.length; first = next) {
     const result = output[reads[first] as number] as number;
     let soonest = reads[first] as number;

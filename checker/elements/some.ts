@@ -1,12 +1,12 @@
 import type { Json } from '../history/history.ts';
 import { ABSENT, type Columns } from '../history/table.ts';
 
-/** Elements that have something in common: how many, and the first of them. */
+/** A count of elements, with the first few as examples. */
 export interface SomeElements {
   readonly count: number;
-  /** At most `SHOWN_MAX`; one that counts several times is there once. */
+  /** At most `EXAMPLES_MAX` distinct elements. */
   readonly first: readonly {
-    /** Of the object that it belongs to; null where there are no keys. */
+    /** The key of the collection that holds the element; null if the history has no keys. */
     readonly key: string | null;
     readonly element: Json;
   }[];
@@ -14,12 +14,12 @@ export interface SomeElements {
 
 export const SHOWN_MAX = 8;
 
-/** Counts elements, and keeps the first. */
+/** Counts elements and keeps the first few as examples. */
 export class ElementCount {
   #count = 0;
   readonly #first: SomeElements['first'][number][] = [];
 
-  /** @param columns - of one object; `id` is one of their values */
+  /** @param columns - the operations of one key; `id` is a value id in these columns */
   add(columns: Columns, id: number, times: number = 1): void {
     if (times <= 0) return;
     this.#count += times;

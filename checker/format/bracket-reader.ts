@@ -11,28 +11,28 @@ import {
 import { LINE_BYTES_MAX } from './json/jsonl.ts';
 
 const NEWLINE = 10;
-const BEHIND_THE_END = 'text behind the end of the history';
-/** Within brackets all others are passed over: what they mean is for the parser. */
+const BEHIND_THE_END = 'unexpected text after the end of the history';
+/** The characters that affect nesting. Inside brackets, all others are left to the parser. */
 const MEANS_SOMETHING = flagsOf('\n;"\\()[]{}#');
 const IS_BLANK = flagsOf(' ,\t\n\v\f\r');
-/** What ends a number or a name. */
+/** The characters that end a number or a symbol. */
 const ENDS_WORD = flagsOf(' ,\t\n\v\f\r;"()[]{}\\');
 
-/** What the next character belongs to. */
+/** The lexical context of the next character. */
 type Place =
   | 'value'
-  /** A number, a name or a character outside of brackets. */
+  /** A number, symbol or character literal outside brackets. */
   | 'word'
   | 'tag'
   | 'text'
-  | 'escape in a text'
+  | 'string escape'
   | 'comment'
   | 'character'
   | 'behind #'
   /** As in `#<Object java.lang.Object@1f>`. */
   | 'unreadable';
 
-/** Ends the reading. */
+/** A syntax error with its position, thrown to stop reading. */
 class Misplaced extends Error {
   readonly error: InputError;
 
@@ -43,43 +43,48 @@ class Misplaced extends Error {
 }
 
 /**
- * Reads the entries of a file of EDN or JSON: one vector, list or array of them, or one after the other. Of what
- * has no end yet no more than one entry is held back, and each character is looked at twice, however small the
- * pieces are.
+ * Splits an EDN or JSON file into entries, which are either concatenated or wrapped in one vector,
+ * list or array. It buffers at most one incomplete entry and examines each character twice,
+ * regardless of the chunk size.
  */
 export class BracketReader implements EntryReader {
   readonly remarks: readonly string[] = [];
   readonly #parse: (text: string) => Json | undefined;
-  /** The piece that came last, and the next character of it to be looked at. */
+  /** The current chunk and the offset of its next character. */
   #text = '';
   #at = 0;
-  /** What earlier pieces had of the entry. To look into it would copy it: that is done once, when it is whole. */
+  /**
+   * The entry's text from earlier chunks. Reading it forces a copy, so it is read only once
+   * complete.
+   */
   #held = '';
-  /** Where in the piece the entry begins, or goes on. */
+  /** The offset in the chunk at which the entry starts or continues. */
   #from = 0;
   #place: Place = 'value';
-  /** Where the entry begins; undefined between two. */
+  /** The start of the current entry; undefined between entries. */
   #begin: Position | undefined;
   #depth = 0;
-  /** Values that the entry still needs: several where there is metadata, or something to leave out. */
+  /** The number of values the entry still needs. Metadata and discarded forms each add one. */
   #missing = 0;
-  /** How many `<` of an unreadable object are open. */
+  /** The nesting depth of `<` in an unreadable object. */
   #angles = 0;
-  /** What would close the entry, where it may be the vector or list around all of them. */
+  /** The matching bracket, while the current entry may still turn out to be the outer list. */
   #opening: string | undefined;
-  /** What closes the vector or list around all entries; undefined outside of one. */
+  /** The bracket that closes the outer list of entries; undefined outside such a list. */
   #close: string | undefined;
   #hasBegun = false;
   #isOver = false;
-  /** Where a second vector or list of entries begins. */
+  /** The start of a second outer list, if the file has one. */
   #second: Position | undefined;
   /** The line in which the previous entry ended. */
   #previousLine = 0;
-  /** That of the next character, and where in the piece it begins: it may have begun before. */
+  /**
+   * The current line and its start offset in the chunk, negative if it began in an earlier chunk.
+   */
   #line = 1;
   #lineBegin = 0;
 
-  /** @param parse - one entry; undefined for one that does not count. Throws EntryError */
+  /** @param parse - parses one entry; returns undefined to skip it, or throws EntryError */
   constructor(parse: (text: string) => Json | undefined) {
     this.#parse = parse;
   }
@@ -114,10 +119,9 @@ export class BracketReader implements EntryReader {
     return { entries, error: new Misplaced(message, this.#begin).error };
   }
 
-  /** Ends the input. */
   end(): Entries {
     const end = this.#position();
-    // An atom ends with the file, too.
+    // The end of the file also ends an atom.
     const last = this.push('\n');
     if (last.error !== undefined) return last;
     if (this.#opening !== undefined) this.#open(this.#opening);
@@ -158,12 +162,12 @@ export class BracketReader implements EntryReader {
     switch (this.#place) {
       case 'text':
         if (character === '"') this.#endValue(this.#at + 1, entries);
-        else if (character === '\\') this.#place = 'escape in a text';
+        else if (character === '\\') this.#place = 'string escape';
         break;
       case 'comment':
         if (character === '\n') this.#place = 'value';
         break;
-      case 'escape in a text':
+      case 'string escape':
         this.#place = 'text';
         break;
       case 'character':
@@ -199,7 +203,7 @@ export class BracketReader implements EntryReader {
       return;
     }
     if (this.#opening !== undefined) {
-      // Operations are maps; or vectors, which begin with the name of a process.
+      // An operation is a map, or a vector that starts with a process name.
       if ('()[]{}#^'.includes(character)) this.#open(this.#opening);
       this.#opening = undefined;
     }
@@ -234,7 +238,7 @@ export class BracketReader implements EntryReader {
       case '^':
         if (this.#depth === 0) this.#missing++;
         break;
-      // Quotes are no values, nor the end of one.
+      // Quote characters neither start nor end a value.
       case "'":
       case '`':
       case '~':
@@ -245,7 +249,9 @@ export class BracketReader implements EntryReader {
     }
   }
 
-  /** Within brackets names are passed over, which may have a `#` themselves. */
+  /**
+   * Whether a `#` is part of a symbol. Symbols inside brackets are not tracked, so this looks back.
+   */
   #isWithinWord(): boolean {
     const before = this.#at === 0 ? this.#held.at(-1) : this.#text[this.#at - 1];
     return this.#depth > 0 && before !== undefined && !isAmong(ENDS_WORD, before);
@@ -255,7 +261,7 @@ export class BracketReader implements EntryReader {
     const isFirst = this.#held.length + this.#at - this.#from === 1;
     switch (character) {
       case '_':
-        // In front of an entry it is one by itself, which does not count.
+        // A `#_` form at the start of an entry is an entry of its own, which the parser discards.
         if (this.#depth === 0 && !isFirst) this.#missing++;
         break;
       case '!':
@@ -284,7 +290,7 @@ export class BracketReader implements EntryReader {
     this.#missing = 1;
   }
 
-  /** The entry that has begun is the vector or list around all of them. */
+  /** Reinterprets the current entry as the outer list that holds all entries. */
   #open(close: string): void {
     this.#begin = undefined;
     this.#opening = undefined;
@@ -301,7 +307,7 @@ export class BracketReader implements EntryReader {
     }
     if (this.#begin !== undefined) this.#endEntry(this.#at, entries);
     if (character !== this.#close) {
-      throw new Misplaced(`"${character}" closes nothing`, this.#position());
+      throw new Misplaced(`unmatched "${character}"`, this.#position());
     }
     this.#close = undefined;
     this.#isOver = true;
@@ -313,7 +319,7 @@ export class BracketReader implements EntryReader {
   }
 
   #endEntry(end: number, entries: Entry[]): void {
-    const begin = defined(this.#begin, 'an entry has begun');
+    const begin = defined(this.#begin, 'the start of the entry');
     const text = this.#held + this.#text.slice(this.#from, end);
     this.#begin = undefined;
     this.#held = '';
@@ -329,13 +335,12 @@ export class BracketReader implements EntryReader {
     }
   }
 
-  /** Of the next character. */
   #position(): Position {
     return { line: this.#line, column: this.#at - this.#lineBegin + 1 };
   }
 }
 
-/** Where a character of a text stands that begins there. */
+/** Returns the file position of offset `at` in a text that starts at the given position. */
 function placeWithin(text: string, at: number, { line, column }: Position): Position {
   const lines = text.slice(0, at).split('\n');
   const before = lines.at(-1)?.length ?? 0;

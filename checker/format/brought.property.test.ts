@@ -13,7 +13,7 @@ import { WAYS } from './testing/ways-to-write.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
-/** A verdict, or why there is none. */
+/** Returns the verdict, or the error message if there is none. */
 function verdictOf(operations: readonly Operation[], model: string): boolean | string {
   const its = defined(MODELS.get(model), 'a model');
   const malformed = findMalformed(operations, its);
@@ -24,7 +24,7 @@ function verdictOf(operations: readonly Operation[], model: string): boolean | s
 
 function verdictOfFile(text: string, model: string, options: ReadOptions): boolean | string {
   const format = detectFormat(text);
-  if (format === undefined) return 'no format is known that begins so';
+  if (format === undefined) return 'the format was not detected';
   const reader = openColumns(format, options);
   const error = reader.push(new TextEncoder().encode(text));
   if (error !== undefined) return `${error.line}: ${error.message}`;
@@ -36,10 +36,10 @@ function verdictOfFile(text: string, model: string, options: ReadOptions): boole
 /** Only a delete that found nothing makes this history invalid. */
 const REFUSED_DELETE = { seed: 644_402_675, model: 'kv', operations: 8, changes: 1 } as const;
 
-/** Of all ways together. */
+/** Totals over all writers. */
 const tried = { files: 0, refused: 0 };
 
-test.each(WAYS)('a history that was written by $name keeps its verdict', ({ write, options }) => {
+test.each(WAYS)('a history written by $name has the same verdict after it is read back', ({ write, options }) => {
   const seen = { valid: 0, invalid: 0, refused: 0 };
   const recordings = fc.record({
     seed: fc.integer({ min: 0, max: 1_000_000_000 }),
@@ -51,7 +51,7 @@ test.each(WAYS)('a history that was written by $name keeps its verdict', ({ writ
   fc.assert(
     fc.property(recordings, (chosen) => {
       const recording = record(chosen);
-      // Jepsen's formats write a refused condition as `fail`, which says less.
+      // Jepsen's formats record a rejected condition as `fail`, which loses information.
       const written = recording.events.map((event) =>
         options !== undefined && event.applied === false
           ? { ...event, type: 'fail' as const }
@@ -61,7 +61,7 @@ test.each(WAYS)('a history that was written by $name keeps its verdict', ({ writ
       if (!paired.ok) throw new Error(paired.error.message);
       const expected = verdictOf(paired.history.operations, chosen.model);
       const text = write(recording, new Dice(chosen.seed + 1));
-      // Some leave out what failed, and then have nothing to write.
+      // Some writers omit failed operations, which can leave the file empty.
       fc.pre(text.trim() !== '');
       const hasKeys = recording.events.some(({ key }) => key !== undefined);
       const isIndependent = options !== undefined && hasKeys;
@@ -69,7 +69,7 @@ test.each(WAYS)('a history that was written by $name keeps its verdict', ({ writ
         ...options,
         ...(isIndependent ? { isIndependent } : {}),
       });
-      // Only a file that may be read in two ways is refused, with what settles it.
+      // Only an ambiguous file is rejected, and the error names the flag that resolves it.
       const isRefused = typeof found === 'string' && / --[a-z]+ /.test(found);
       if (isRefused) seen.refused++;
       expect(isRefused ? expected : found, text).toBe(expected);
@@ -77,12 +77,12 @@ test.each(WAYS)('a history that was written by $name keeps its verdict', ({ writ
     }),
     { numRuns, examples: [[REFUSED_DELETE]] },
   );
-  // How many there are is for chance to decide.
+  // The counts are random, so the bound is minimal.
   expect(Math.min(seen.valid, seen.invalid)).toBeGreaterThan(0);
   tried.files += numRuns;
   tried.refused += seen.refused;
 });
 
-test('few files are refused because they may be read in two ways', () => {
+test('at most 5% of the generated files are rejected as ambiguous', () => {
   expect(tried.refused).toBeLessThanOrEqual(tried.files / 20);
 });

@@ -16,7 +16,11 @@ import { JsonColumns } from './json/json-columns.ts';
 import { HistoryScanner, type ScanOptions } from './json/scan.ts';
 import { TableColumns } from './csv/table-columns.ts';
 
-/** @param reading - how it is to be read, where its format leaves that open */
+/**
+ * Opens a streaming reader that parses a history file of any format into columns.
+ *
+ * @param reading - resolves what the format leaves ambiguous
+ */
 export function openColumns(
   format: FormatName,
   reading: ReadOptions,
@@ -39,7 +43,7 @@ export function isStrict(reading: ReadOptions): boolean {
   return Object.values(others).every((value) => value === undefined || value === false);
 }
 
-/** Runs count nanoseconds from their beginning. */
+/** Gong's runs count nanoseconds from the start of the run. */
 const OWN_CLOCK: Clock = { zeroNs: 0n, nsPerUnit: 1, isTold: true };
 
 class OwnColumns implements ColumnReader {

@@ -6,7 +6,7 @@ import type { HistoryReader, ReadError } from './history-reader.ts';
 import type { ScanError, ScannedHistory } from './json/scan.ts';
 import type { Shape } from './shape.ts';
 
-/** Where and why an input is no history; the column where its format has more than one entry a line. */
+/** An error in the input. `column` is set if the format allows several entries per line. */
 export interface ColumnError {
   readonly type: ScanError['type'];
   readonly line: number;
@@ -15,15 +15,15 @@ export interface ColumnError {
   readonly code?: ReadError['code'];
 }
 
-/** A history of any format. */
+/** A history in columns, read from any format. */
 export interface ReadColumns extends ScannedHistory {
-  /** The line of each event, from 1; undefined where it is its position. */
+  /** The 1-based line of each event; undefined if every event's line equals its position. */
   readonly lines: Int32Array | undefined;
-  /** What was left out, or taken in one of several ways: a sentence each, for people. */
+  /** Human-readable notes on input that was skipped or ambiguous. */
   readonly remarks: readonly string[];
-  /** What its times count from; undefined where it has none, or none that others can be compared with. */
+  /** The origin and unit of the timestamps; undefined if they are missing or not comparable. */
   readonly clock?: Clock | undefined;
-  /** Present: events were put in another order than that of the file. */
+  /** Set if the events were reordered relative to the file. */
   readonly isRearranged?: true;
   /** Absent if the format fixes what its values are. */
   readonly shape?: Shape | undefined;
@@ -33,30 +33,29 @@ export type ColumnResult =
   | { readonly ok: true; readonly history: ReadColumns }
   | { readonly ok: false; readonly error: ColumnError };
 
-/** Reads a history from chunks of bytes that may end anywhere into columns. */
+/** A streaming parser from bytes to columns. Chunks may end anywhere. */
 export interface ColumnReader {
-  /** The chunk may be reused by its owner after the call. @returns the first error, which ends it */
+  /** Parses a chunk, which the caller may then reuse. Returns the first error, which is final. */
   push(chunk: Uint8Array): ColumnError | undefined;
-  /** @param isWhole - false where nobody read on to the end. Default true */
+  /** @param isWhole - false if the input was not read to its end; defaults to true */
   finish(isWhole?: boolean): ColumnResult;
 }
 
-/** The error as columns tell it. */
 export function told(error: ReadError | undefined): ColumnError | undefined {
   if (error === undefined) return undefined;
   return { ...error, type: error.code === undefined ? 'line' : 'history' };
 }
 
 export interface FinishOptions {
-  /** False where nobody read on to the end. Default true. */
+  /** False if the input was not read to its end. Defaults to true. */
   readonly isWhole?: boolean | undefined;
-  /** What completions have changed. */
+  /** Supplies notes on the operations whose value was changed by their completion. */
   readonly completions?: Completions | undefined;
-  /** Present: operations stand in this order, whatever the other one says. */
+  /** Forces this event order, even if the other order contradicts it. */
   readonly order?: EventOrder | undefined;
 }
 
-/** Ends the input of a reader whose sink is the pairing. */
+/** Finishes a reader that feeds `pairing`, and returns the history in columns. */
 export function finished(
   reader: HistoryReader,
   pairing: ColumnPairing,
@@ -66,7 +65,7 @@ export function finished(
   const error = told(cause);
   if (error !== undefined) return { ok: false, error };
   const { processNames } = reader;
-  // What was recorded as a whole is in the order of its times by now.
+  // A history with one record per operation is already sorted by time.
   const isOrdered = history !== undefined;
   const hasTimes = isOrdered || reader.hasTimes;
   const read = { lines: reader.lines, ...(history ?? pairing.finish()) };

@@ -23,7 +23,7 @@ function read(format: FormatName, text: string, options: ReadOptions = {}): Read
   return { operations: new Table(columns).operations(), remarks };
 }
 
-/** What is left of the text as events, as it is converted; in pieces of so many bytes. */
+/** Reads the text as `gong convert` does, in chunks of `size` bytes. */
 function converted(format: FormatName, text: string, options: ReadOptions, size: number): Read {
   const completions = completionsOf(format, options);
   const settled = new SettledEvents(completions);
@@ -44,7 +44,7 @@ function converted(format: FormatName, text: string, options: ReadOptions, size:
   return { operations: pairing.finish().operations, remarks };
 }
 
-/** One operation that completes, in EDN. */
+/** Returns the EDN for one invocation and its completion. */
 const one = (f: string, asked: string, done: string, type = 'ok'): string =>
   `{:process 1, :type :invoke, :f :${f}, :value ${asked}}\n` +
   `{:process 1, :type :${type}, :f :${f}, :value ${done}}\n`;
@@ -59,13 +59,10 @@ test.each<[string, string, string, Json]>([
   ['put', '{:v 1}', '{:v 2}', { v: 2 }],
   ['cas', '[0 1]', '[0 2]', [0, 2]],
   ['cas', 'nil', '[0 2]', [0, 2]],
-])('%s of %s that completes with %s put that in', (f, asked, done, value) => {
+])("%s invoked with %s and completed with %s writes the completion's value", (f, asked, done, value) => {
   const { operations, remarks } = read('edn', one(f, asked, done));
   expect(operations).toMatchObject([{ input: value, output: value }]);
-  expect(remarks).toEqual([
-    'operations ended with another value than they began with (1, the first in line 2): as in Knossos, ' +
-      'the value at the end is what was written',
-  ]);
+  expect(remarks).toEqual([expect.stringContaining('(1, the first in line 2)')]);
 });
 
 test.each([
@@ -84,19 +81,19 @@ test.each([
   ['incr', '5', '12'],
   ['acquire', 'nil', '7'],
   ['read', 'nil', '7'],
-])('%s of %s that completes with %s is what it was: that is an answer', (f, asked, done) => {
+])('%s invoked with %s keeps its input when the completion is the acknowledgement %s', (f, asked, done) => {
   const { operations, remarks } = read('edn', one(f, asked, done));
   const [plain] = read('edn', one(f, asked, asked)).operations;
   expect(operations).toMatchObject([{ input: plain?.input ?? null }]);
   expect(remarks).toEqual([]);
 });
 
-test('a completion says nothing of what was written where the operation failed, or may have', () => {
+test('an info or fail completion does not change the written value', () => {
   expect(read('edn', one('write', '1', '2', 'info')).operations).toMatchObject([{ input: 1 }]);
   expect(read('edn', one('write', '1', '2', 'fail')).operations).toEqual([]);
 });
 
-test('lines of a log and of history.txt say the same, with keys of independent objects, too', () => {
+test("the completion's value also wins in Jepsen logs and history.txt, with independent keys", () => {
   const txt = '1\t:invoke\t:write\t[:x 1]\n1\t:ok\t:write\t[:x 2]\n';
   const log = txt
     .replaceAll(/^/gm, 'INFO  jepsen.util - ')
@@ -112,7 +109,7 @@ test('lines of a log and of history.txt say the same, with keys of independent o
   }
 });
 
-test('in other formats, and for models that know answers, what was asked for was written', () => {
+test("the invocation's value is the written one in JSON, and with isAnswerApart", () => {
   const json =
     '{"process":1,"type":"invoke","f":"write","value":1}{"process":1,"type":"ok","f":"write","value":2}';
   expect(read('json', json).operations).toMatchObject([{ input: 1, output: 2 }]);
@@ -120,7 +117,7 @@ test('in other formats, and for models that know answers, what was asked for was
   expect(apart).toMatchObject({ operations: [{ input: 5, output: 1 }], remarks: [] });
 });
 
-test('reads of nil within transactions say nothing where nil is unknown', () => {
+test('reads of nil within transactions are dropped if nil means unknown', () => {
   const asked = '[[:if :y 1] [:r :x nil] [:w :x 1] [:read :z nil]]';
   const text = one('txn', asked, '[[:if :y 1] [:r :x nil] [:w :x 1] [:read :z 3]]');
   const left = [
@@ -131,10 +128,7 @@ test('reads of nil within transactions say nothing where nil is unknown', () => 
   expect(unknown.operations).toMatchObject([
     { input: [...left, ['read', 'z', null]], output: [...left, ['read', 'z', 3]] },
   ]);
-  expect(unknown.remarks).toEqual([
-    'reads of nil within transactions say nothing, as in Knossos (1); where nil means that there was no value: ' +
-      '--nil absent',
-  ]);
+  expect(unknown.remarks).toEqual([expect.stringMatching(/\(1\).*--nil absent/)]);
   const absent = read('edn', text, { nil: 'absent' });
   expect(absent.remarks).toEqual([]);
   expect(absent.operations[0]?.output).toHaveLength(4);
@@ -146,7 +140,7 @@ test('reads of nil within transactions say nothing where nil is unknown', () => 
   expect(read('json', json, { nil: 'unknown' }).operations[0]?.output).toEqual([]);
 });
 
-test('a transaction wrote what its completion says, and is none of another kind', () => {
+test('a transaction writes the values in its completion only if the steps match', () => {
   const { operations } = read(
     'edn',
     one('txn', '[[:w :x 1] [:r :y nil]]', '[[:w :x 9] [:r :y 2]]'),
@@ -178,7 +172,7 @@ const VALUES: readonly Json[] = [
   [['w', 'x', 1]],
 ];
 
-test('what is converted is what is judged, however the pieces fall', () => {
+test('converting a history gives the same operations as checking it, for any chunk size', () => {
   fc.assert(
     fc.property(
       fc.array(

@@ -3,31 +3,33 @@ import { fieldsOf, isArray, sameJson } from '../history/json.ts';
 import { FORMATS, type FormatName, type ReadOptions } from './formats.ts';
 import { WRITES } from './functions.ts';
 
-/** Within transactions, where these have short names as well. */
+/** The names of write and read steps within a transaction. */
 const PART_WRITES = ['write', 'w', 'append'];
 const PART_READS = ['read', 'r'];
-/** Formats of Jepsen's, in which the value of a completion is that of the operation. */
+/** Jepsen's formats, in which the completion's value overrides the invocation's. */
 const OF_JEPSEN: readonly FormatName[] = ['edn', 'txt', 'log'];
-/** What a store answers that has done as it was told. */
+/** Response values that only acknowledge a write. */
 const ANSWER =
   /^(?:ok|success|done|true|ack|acknowledged|applied|committed|created|stored|written)$/i;
 
-/** An operation as its completion leaves it. */
+/** The final input and output of a completed operation. */
 export interface Settled {
   readonly input: Json;
   readonly output: Json;
 }
 
 /**
- * What the completions of a file say of what was asked. Knossos takes the value at completion for that of the whole
- * operation (`knossos.history/complete`): an element that the client chose late, or changed, was put in as it
- * stands there. Where a completion holds something of another kind it is an answer, such as "OK", and changes nothing.
- * Reads of nil within transactions say nothing where the file means that by nil: they are left out.
+ * Applies Knossos's rules for completions. The completion's value replaces the invocation's
+ * (`knossos.history/complete`), because a client may choose or change the value late. A completion
+ * value of another type, such as "OK", is an acknowledgement and changes nothing. If nil means
+ * "unknown", reads of nil within transactions are dropped.
  */
 export class Completions {
   readonly #isFinal: boolean;
   readonly #isNilUnknown: boolean;
-  /** Operations that took the value of their completion, and the first such completion, by its index. */
+  /**
+   * The number of operations whose value was replaced, and the index of the first such completion.
+   */
   #changed = 0;
   #first = 0;
   #unknownReads = 0;
@@ -37,15 +39,15 @@ export class Completions {
     this.#isNilUnknown = options.isNilUnknown;
   }
 
-  /** Whether an operation may be another one once it has completed. */
+  /** Whether a completion can change an operation with this function. */
   concerns(f: string): boolean {
     return f === 'txn' || (this.#isFinal && WRITES.includes(f));
   }
 
   /**
-   * @param f - one that this concerns
-   * @param index - of the completion, an `ok`
-   * @returns undefined where the operation stays as it is
+   * @param f - a function for which `concerns` is true
+   * @param index - the index of the `ok` completion
+   * @returns undefined if the operation is unchanged
    */
   settle(f: string, { input, output }: Settled, index: number): Settled | undefined {
     if (f === 'txn') return this.#settleParts(input, output, index);
@@ -54,20 +56,18 @@ export class Completions {
     return { input: output, output };
   }
 
-  /** A sentence each, for people. @param lines - of each event, by its index */
+  /** Returns notes for the user. `lines` maps event indexes to line numbers. */
   remarks(lines: Int32Array | undefined): readonly string[] {
     const line = lines?.[this.#first] ?? this.#first + 1;
     return [
       ...(this.#changed > 0
         ? [
-            `operations ended with another value than they began with (${this.#changed}, the first in line ` +
-              `${line}): as in Knossos, the value at the end is what was written`,
+            'operations completed with a different value than they were invoked with ' + `(${this.#changed}, the first in line ${line}): as in Knossos, the completion's ` + 'value counts as written',
           ]
         : []),
       ...(this.#unknownReads > 0
         ? [
-            `reads of nil within transactions say nothing, as in Knossos (${this.#unknownReads}); where nil means ` +
-              'that there was no value: --nil absent',
+            'reads of nil within transactions are ignored, as in Knossos ' + `(${this.#unknownReads}); if nil means that the key had no value, pass --nil ` + 'absent',
           ]
         : []),
     ];
@@ -85,7 +85,7 @@ export class Completions {
     for (const [i, end] of output.entries()) {
       const begin = input[i] ?? null;
       const value = valueOfPart(begin, end);
-      // Another transaction: whoever judges it says so.
+      // The steps do not match. The checker reports that later.
       if (value === undefined) return undefined;
       const [f, key, before] = value.asked;
       if (this.#isNilUnknown && PART_READS.includes(f) && value.done === null) continue;
@@ -100,7 +100,7 @@ export class Completions {
   }
 }
 
-/** @returns undefined where completions of that format say nothing but what was answered */
+/** Returns undefined for formats in which a completion only carries the response. */
 export function completionsOf(
   format: FormatName,
   { nil, isAnswerApart = false }: ReadOptions,
@@ -114,11 +114,11 @@ export function completionsOf(
 
 interface PartValue {
   readonly asked: readonly [f: string, key: Json, value: Json];
-  /** Its value at completion. */
+  /** The step's value in the completion. */
   readonly done: Json;
 }
 
-/** @returns undefined where these are not the same part of a transaction, but for its value */
+/** Returns undefined unless both steps have the same function and key. */
 function valueOfPart(begin: Json, end: Json): PartValue | undefined {
   if (!isArray(begin) || !isArray(end) || begin.length !== 3 || end.length !== 3) return undefined;
   const [f, key = null, value = null] = begin;
@@ -127,7 +127,7 @@ function valueOfPart(begin: Json, end: Json): PartValue | undefined {
   return { asked: [f, key, value], done };
 }
 
-/** Whether the value at completion stands for the one that was asked for. */
+/** Whether the completion's value replaces the requested value. */
 function isOther(asked: Json, done: Json): boolean {
   if (done === null || sameJson(asked, done)) return false;
   if (typeof done === 'boolean' || (typeof done === 'string' && ANSWER.test(done))) return false;
@@ -138,7 +138,7 @@ function isOther(asked: Json, done: Json): boolean {
   return sameJson(Object.keys(asked).toSorted(), Object.keys(fieldsOf(done)).toSorted());
 }
 
-/** Numbers that no double holds are texts. */
+/** Integers too large for a double are stored as strings, but count as numbers. */
 function kindOf(value: Json): string {
   if (typeof value === 'string' && /^-?\d{16,}$/.test(value)) return 'number';
   return isArray(value) ? 'array' : typeof value;

@@ -1,14 +1,13 @@
-/** Which of two numbers is the day where a date leaves it open: 1/2/2026. */
+/** How to read an ambiguous date such as 1/2/2026. */
 export type DateOrder = 'day-first' | 'month-first';
 export const DATE_ORDERS: readonly DateOrder[] = ['day-first', 'month-first'];
 
-/** A date and time as it was written. */
 export interface WrittenDate {
-  /** Nanoseconds since 1970, by its own offset from UTC (0 where it has none). */
+  /** Nanoseconds since the Unix epoch. A date without an offset is taken as UTC. */
   readonly ns: bigint;
-  /** Present where both numbers may be the day: the day as it is written. */
+  /** The date as written, if day and month could be swapped. */
   readonly ambiguous?: string;
-  /** No seconds were written. */
+  /** Whether the time was written without seconds. */
   readonly isOfMinutes: boolean;
 }
 
@@ -16,18 +15,18 @@ const MONTHS = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
 const NS_PER_MS = 1_000_000n;
 const MS_PER_MINUTE = 60_000;
 
-/** Hours, minutes, perhaps seconds and their fraction, perhaps half of a day. */
+/** Matches hours and minutes, with optional seconds, fraction and AM/PM. */
 const TIME = /(?:^|[T\s])(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?:\s*([AaPp])\.?[Mm]\.?)?/;
 const COMPACT = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(.*)$/;
-/** An offset from UTC behind the time. Names of zones are the same all over a file. */
+/** Matches a UTC offset after the time. Zone names are ignored, since a file uses only one. */
 const OFFSET = /^\s*([+-])(\d\d):?(\d\d)?(?![\d.])/;
 const YEAR_FIRST = /^(\d{4})[-/.](\d{1,2})[-/.](\d{1,2})$/;
 const YEAR_LAST = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4}|\d{2})$/;
 
 /**
- * Reads dates with a time as ISO 8601, spreadsheets, Python, Go and logs write them.
+ * Parses a date and time in the formats of ISO 8601, spreadsheets, Python, Go and common logs.
  *
- * @param order - of day and month where their signs do not tell it
+ * @param order - applies if the date itself does not show the order of day and month
  */
 export function parseDate(text: string, order: DateOrder): WrittenDate | undefined {
   const plain = text.trim().replace(COMPACT, '$1-$2-$3T$4:$5:$6$7');
@@ -67,7 +66,7 @@ function dayOf(before: string, after: string, order: DateOrder): Day | undefined
   const last = YEAR_LAST.exec(before);
   if (last !== null) {
     const [, a, sign, b, year] = last;
-    // Nobody writes the month first with dots.
+    // Dates with dots always put the day first.
     const isTold = sign === '.' || Number(a) > 12 || Number(b) > 12;
     const isDayFirst = sign === '.' || Number(a) > 12 || (Number(b) <= 12 && order === 'day-first');
     const [day, month] = isDayFirst ? [a, b] : [b, a];
@@ -76,7 +75,7 @@ function dayOf(before: string, after: string, order: DateOrder): Day | undefined
   return namedDay(before, after);
 }
 
-/** `1 Mar 2026`, `Mar 1, 2026`, `Sun Mar  1` with the year behind the time. */
+/** Parses `1 Mar 2026`, `Mar 1, 2026`, or `Sun Mar  1` with the year after the time. */
 function namedDay(before: string, after: string): Day | undefined {
   const name = /[A-Za-z]{3,9}/g;
   const names = before.match(name) ?? [];

@@ -1,10 +1,10 @@
 import type { EventType, HistoryEvent } from '../history/history.ts';
 import { canonicalJson, type Fields } from '../history/json.ts';
 
-/** What else an event of ours may tell in numbers. */
+/** The optional numeric fields of a Gong event. */
 const NUMBERS = ['intended', 'term', 'appliedIndex'] as const;
 
-/** What an event tells beside its operation: who served it, at what term, what went wrong. */
+/** The metadata of an event, such as the serving node, its term and any error. */
 export type Description = Omit<
   HistoryEvent,
   'index' | 'time' | 'type' | 'process' | 'f' | 'key' | 'value'
