@@ -43,33 +43,33 @@ test.each<[string, Json]>([
     "[#<Refusal app.Refusal: can't (see <log>)> 1]",
     ["#<Refusal app.Refusal: can't (see <log>)>", 1],
   ],
-])('%s is read as Clojure reads it', (text, value) => {
+])('the EDN parser reads %s as Clojure does', (text, value) => {
   expect(parseEdn(text)).toEqual(value);
 });
 
 test.each([
-  ['08', '08 is no number', 0],
-  ['[0xfg]', '0xfg is no number', 1],
-  ['3r12345', '3r12345 is no number', 0],
-  ['1/0', '1/0 is no number', 0],
-  ['{:a 1, ^:b}', 'expected a value behind its metadata', 10],
-  ['#"abc', 'nothing closes this text', 1],
-  ['#<abc', 'nothing closes this "#<"', 0],
+  ['08', 'invalid number 08', 0],
+  ['[0xfg]', 'invalid number 0xfg', 1],
+  ['3r12345', 'invalid number 3r12345', 0],
+  ['1/0', 'invalid number 1/0', 0],
+  ['{:a 1, ^:b}', 'expected a value after the metadata', 10],
+  ['#"abc', 'unterminated string', 1],
+  ['#<abc', 'unclosed "#<"', 0],
   [`${'#_'.repeat(100_000)}1`, 'values are nested more than 256 levels deep', 514],
-])('%.20s is malformed, and where', (text, message, at) => {
+])('the EDN parser rejects %.20s and reports the offset', (text, message, at) => {
   expect(() => parseEdn(text)).toThrow(expect.objectContaining({ message, at }));
 });
 
-test('keys that JSON calls the same stay apart, in whatever order they stand', () => {
+test('EDN map keys that collide in JSON stay distinct, in any order', () => {
   const all = [':1 "k"', '"1" "t"', '1 "n"', '1.0 "d"', '\\1 "c"'];
   const value = parseEdn(`{${all.join(' ')}}`);
   expect(value).toEqual({ 1: 'n', ':1': 'k', '"1"': 't', '\\1': 'c', '.1': 'd' });
   expect(parseEdn(`{${all.toReversed().join(' ')}}`)).toEqual(value);
   expect(parseEdn('{"a" 1, :a 2}')).toEqual({ a: 2, '"a"': 1 });
-  expect(() => parseEdn('{:a 1, "a" 2, "a" 3}')).toThrow('a map has the key a twice');
+  expect(() => parseEdn('{:a 1, "a" 2, "a" 3}')).toThrow('duplicate map key a');
 });
 
-/** An operation that failed for a reason which Clojure printed in its own way, and one after it. */
+/** A failed operation with the given Clojure error value, followed by another operation. */
 const withError = (error: string): string => `{:process 1, :type :invoke, :f :write, :value 3}
 {:process 1, :type :fail, :f :write, :value 3, :error ${error}}
 #_{:process 7}
@@ -92,7 +92,7 @@ test.each([
   '{:a 1, "a" 2}',
   "#<SocketTimeoutException java.net.SocketTimeoutException: can't read (n1>",
   '\\}',
-])('an error does not disturb a history: %s', (error) => {
+])('a history is readable when an :error field holds %s', (error) => {
   const text = withError(error);
   for (const all of [text, `[${text}]`, text.replaceAll('\n', ' ')]) {
     for (const places of [[], Array.from({ length: all.length }, (_, i) => i)]) {
@@ -104,12 +104,12 @@ test.each([
 });
 
 test.each([
-  ['with something left out in front', '#_ #_ 1 2 [{:f :a}{:f :b}]', ['a', 'b']],
+  ['with discarded forms', '#_ #_ 1 2 [{:f :a}{:f :b}]', ['a', 'b']],
   ['with metadata and tags', '^{:a 1} {:f :a} #op ^:x #op/b {:f :b}', ['a', 'b']],
-  ['behind a line for the shell', '#!/usr/bin/env clj\n({:f :a} {:f :b} #_ {:f :c})', ['a', 'b']],
+  ['with a shebang line', '#!/usr/bin/env clj\n({:f :a} {:f :b} #_ {:f :c})', ['a', 'b']],
   ['with quotes', "'{:f :a} #_ x '{:f :b} #_\n{:f :c}", ['a', 'b']],
-  ['with names that hold a #', '{:f a#<b} {:f a#_} {:f #_b c}', ['a#<b', 'a#_', 'c']],
-])('a history %s has its entries, whatever its pieces', (_, text, functions) => {
+  ['with symbols that contain #', '{:f a#<b} {:f a#_} {:f #_b c}', ['a#<b', 'a#_', 'c']],
+])('an EDN history %s yields the same entries for any chunk size', (_, text, functions) => {
   for (const pieces of [[text], Array.from(text)]) {
     const reader = new BracketReader(parseEdn);
     const parts = [...pieces.map((piece) => reader.push(piece)), reader.end()];

@@ -35,35 +35,35 @@ test.each<[string, Json]>([
   ['#jepsen.independent.Tuple{:key 1, :value 2}', { key: 1, value: 2 }],
   ['[1 #_ 2 #_{:a 3} 4 ; 5\n 6]', [1, 4, 6]],
   [' ; first\n 1 ; last', 1],
-])('%s', (text, value) => {
+])('the EDN parser reads %s', (text, value) => {
   expect(parseEdn(text)).toEqual(value);
 });
 
-test('what a map calls __proto__ is a key like others', () => {
+test('the EDN parser treats __proto__ as an ordinary map key', () => {
   const value = parseEdn('{:__proto__ 1}');
   expect(Object.entries(value ?? {})).toEqual([['__proto__', 1]]);
 });
 
 test.each([
   ['{:a}', 'expected a value for the key a', 3],
-  ['{:a 1 :a 2}', 'a map has the key a twice', 8],
-  ['[1 2', 'nothing closes this "["', 0],
-  ['[1 2)', '")" where "]" was expected', 4],
-  ['"abc', 'nothing closes this text', 0],
-  ['"\\q"', '\\q stands for nothing', 1],
-  ['12x', '12x is no number', 0],
-  [': 1', '":" names no keyword', 0],
-  ['\\abc', '\\abc is no character', 0],
-  ['1 2', 'a second value, expected one', 3],
-  ['1 ]', '"]" ends nothing', 2],
-  ['#_', 'expected a value to leave out', 2],
-  ['[#tag]', 'expected a value behind #tag', 5],
+  ['{:a 1 :a 2}', 'duplicate map key a', 8],
+  ['[1 2', 'unclosed "["', 0],
+  ['[1 2)', 'unexpected ")", expected "]"', 4],
+  ['"abc', 'unterminated string', 0],
+  ['"\\q"', 'invalid escape sequence \\q', 1],
+  ['12x', 'invalid number 12x', 0],
+  [': 1', 'invalid keyword ":"', 0],
+  ['\\abc', 'invalid character literal \\abc', 0],
+  ['1 2', 'unexpected second value', 3],
+  ['1 ]', 'unmatched "]"', 2],
+  ['#_', 'expected a value to discard after #_', 2],
+  ['[#tag]', 'expected a value after #tag', 5],
   ['['.repeat(300), 'values are nested more than 256 levels deep', 257],
-])('%s is refused, and where', (text, message, at) => {
+])('the EDN parser rejects %s and reports the offset', (text, message, at) => {
   expect(() => parseEdn(text)).toThrow(expect.objectContaining({ message, at }));
 });
 
-/** All of it, in pieces that end at the given places. */
+/** Reads the text in chunks that end at the given offsets. */
 function read(text: string, places: readonly number[] = []): Entries {
   const reader = new BracketReader(parseEdn);
   const ends = [...places.map((place) => place % (text.length + 1)), text.length];
@@ -83,10 +83,10 @@ const ONE = '{:f :write ; } no end\n :value ["}" \\} {:a "\\""}]}';
 test.each([
   ['a vector', `; a history\n[${ONE}\n ${ONE}]\n`, [2, 4]],
   ['a list', `(${ONE},${ONE})`, [1, 2]],
-  ['one after the other', `${ONE}\n\n${ONE}`, [1, 4]],
-  ['with one left out', `[#_${ONE} ${ONE}]`, [2]],
-  ['with tags', `#op ${ONE} #op${ONE}`, [1, 2]],
-])('a history is %s, whatever its pieces', (_, text, lines) => {
+  ['concatenated maps', `${ONE}\n\n${ONE}`, [1, 4]],
+  ['a vector with a discarded entry', `[#_${ONE} ${ONE}]`, [2]],
+  ['tagged maps', `#op ${ONE} #op${ONE}`, [1, 2]],
+])('an EDN history written as %s is read the same for any chunking', (_, text, lines) => {
   const value = { f: 'write', value: ['}', '}', { a: '"' }] };
   const whole = read(text);
   expect(whole.error).toBeUndefined();
@@ -101,12 +101,12 @@ test.each([
 });
 
 test.each([
-  ['[{:a 1}\n {:a 1\n  :a 2}]', { line: 3, column: 5, message: 'a map has the key a twice' }],
+  ['[{:a 1}\n {:a 1\n  :a 2}]', { line: 3, column: 5, message: 'duplicate map key a' }],
   ['[{:a 1}\n', { line: 2, column: 1, message: 'the input ends before the closing "]"' }],
   ['{:a 1}\n {:a', { line: 2, column: 2, message: 'the input ends before the end of this entry' }],
-  ['[{:a 1}]\n {:a 1}', { line: 2, column: 2, message: 'text behind the end of the history' }],
-  ['{:a 1})', { line: 1, column: 7, message: '")" closes nothing' }],
-])('%s: what is wrong has a place, whatever the pieces', (text, error) => {
+  ['[{:a 1}]\n {:a 1}', { line: 2, column: 2, message: 'unexpected text after the end of the history' }],
+  ['{:a 1})', { line: 1, column: 7, message: 'unmatched ")"' }],
+])('the error in %s has the same line and column for any chunking', (text, error) => {
   fc.assert(
     fc.property(fc.array(fc.nat(), { maxLength: 10 }), (places) => {
       expect(read(text, places).error).toEqual(error);
@@ -138,7 +138,7 @@ const PIECES = [
   'é',
 ];
 
-test('damaged input is an error or other values, and never anything else', () => {
+test('the EDN reader never throws on corrupted input', () => {
   const text = `[${ONE} #{1 2} [:a "b" 1.5] ${ONE}]`;
   const change = fc.record({
     at: fc.nat(text.length),

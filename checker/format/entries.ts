@@ -1,52 +1,51 @@
 import type { Json } from '../history/history.ts';
 
-/** A place in a text. */
+/** A line and column in a text file. */
 export interface Position {
-  /** From 1. */
+  /** 1-based. */
   readonly line: number;
-  /** Of the line, in characters, from 1. */
+  /** 1-based, in characters. */
   readonly column: number;
 }
 
-/** Where an input is not what it should be, and what was expected. */
+/** An error in the input, with its position. */
 export interface InputError extends Position {
   readonly message: string;
 }
 
-/** One operation, event or row as a file has it, and where it begins. */
+/** One parsed record of a file (an operation, event or row) and its start position. */
 export interface Entry extends Position {
   readonly value: Json;
 }
 
 export interface Entries {
-  /** Those that became complete with this call, in order; also those before an error. */
+  /** The entries that this call completed, in order, including those before an error. */
   readonly entries: readonly Entry[];
-  /** The first one; nothing may be pushed after it. */
+  /** The first error. No more input may be pushed after it. */
   readonly error?: InputError;
   /**
-   * Only at the end of the input: `error` leaves the entries intact. `torn`: the writer stopped
-   * within the last line, or before the closing bracket. `joined`: several arrays follow each other.
+   * Set at the end of the input if `error` leaves the entries intact. `torn`: the writer stopped
+   * within the last line or before the closing bracket. `joined`: several arrays are concatenated.
    */
   readonly flaw?: 'torn' | 'joined';
 }
 
-/** Finds the entries of a text that comes in pieces, which may end anywhere. */
+/** Splits text into entries. The text arrives in chunks that may end anywhere. */
 export interface EntryReader {
   push(text: string): Entries;
-  /** Ends the input. */
   end(): Entries;
-  /** What was passed over: a sentence each, for people. */
+  /** Human-readable notes on skipped input. */
   readonly remarks: readonly string[];
-  /** Whether the next character may begin an entry. */
+  /** Whether the reader is between two entries. */
   readonly isBetween: boolean;
-  /** Passes over a line that somebody else has read. */
+  /** Counts a line that the fast path has already parsed. */
   skipLine(): void;
 }
 
-/** A text is no value of its format. */
+/** A syntax error within one entry. */
 export class EntryError extends Error {
   override readonly name = 'EntryError';
-  /** The character of the text at which that shows, from 0. */
+  /** The 0-based offset of the error in the entry's text. */
   readonly at: number;
 
   constructor(message: string, at: number) {
@@ -55,7 +54,7 @@ export class EntryError extends Error {
   }
 }
 
-/** A value as messages show it. */
+/** Formats a value for an error message, truncated to 40 characters. */
 export function shown(value: Json | undefined): string {
   if (value === undefined) return 'missing';
   const text = JSON.stringify(value);

@@ -1,16 +1,15 @@
 import { joinedLogs, orderByTime, type LogEvidence } from '../history/order-by-time.ts';
 import type { ReadColumns } from './column-result.ts';
 
-/** What tells in which order events happened: the lines of a file, or the times that they have. */
+/** The source of the event order: the line order of the file, or the timestamps. */
 export type EventOrder = 'lines' | 'time';
 export const EVENT_ORDERS: readonly EventOrder[] = ['lines', 'time'];
 
 /**
- * A history in the order in which its events happened. That is the order of its lines, but for logs of several clients
- * that were joined one after the other: those are put in the order of their times. What was done, or might have been, is
- * told.
+ * Puts a history into real-time order. That is the line order, except for concatenated logs of
+ * several clients, which are sorted by timestamp. Adds a note if timestamps contradict the lines.
  *
- * @param order - present: somebody has said which one counts
+ * @param order - overrides the detection
  */
 export function inOrder(
   history: ReadColumns,
@@ -23,13 +22,11 @@ export function inOrder(
   const line = history.lines?.[position] ?? position + 1;
   if (found.type === 'joined') {
     const remark =
-      `${found.logs} logs stand one after the other (the second begins in line ${line}): their operations count in the ` +
-      'order of their times, as if all clocks agreed; --order lines keeps them as they stand';
+      `the file concatenates ${found.logs} logs (the second begins in line ${line}): ` + 'operations are ordered by timestamp, assuming synchronized clocks; pass --order lines ' + 'to keep the file order';
     const ordered = orderByTime(history, { slackNs: 0 });
     return { ...ordered, isRearranged: true, remarks: [...history.remarks, remark] };
   }
   const remark =
-    `times run back (${found.times === 1 ? '' : `${found.times} times, first `}in line ${line}): the order of the lines counts; ` +
-    '--order time takes that of the times';
+    `timestamps go backwards (${found.times === 1 ? '' : `${found.times} times, first `}in ` + `line ${line}): the line order is used; pass --order time to order by timestamp`;
   return { ...history, remarks: [...history.remarks, remark] };
 }

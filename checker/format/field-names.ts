@@ -5,7 +5,7 @@ import { plainName } from './plain-name.ts';
 import { truthOf } from './csv/truth.ts';
 import { eventTypeOf } from './type-words.ts';
 
-/** What an entry of a history may have. */
+/** The canonical name of a field in a history entry. */
 export type FieldName =
   | 'process'
   | 'type'
@@ -28,7 +28,7 @@ export type FieldName =
   | 'term'
   | 'appliedIndex';
 
-/** What else the fields of a history are called, as `plainName` has it. The first that a file has counts. */
+/** Alternative names for each field, normalized by `plainName`, in order of preference. */
 const ALIASES: Readonly<Record<FieldName, string>> = {
   process:
     'client clientid clientname processid proc pid thread threadid worker workerid session ' +
@@ -63,9 +63,14 @@ const NAMES = Object.keys(ALIASES) as readonly FieldName[];
 const PLAIN: ReadonlyMap<string, FieldName> = new Map(
   NAMES.map((name) => [plainName(name), name] as const),
 );
-/** Fields that tell how operations ended, in whatever words: to pass over one would take failures for successes. */
+/**
+ * Names of outcome fields, accepted with any values: ignoring one would turn failures into
+ * successes.
+ */
 const OUTCOMES = ['status', 'outcome', 'statuscode', 'httpstatus'];
-/** Names of fields that say of what an operation is, though nobody calls them a key. */
+/**
+ * Matches field names that may identify an operation's object, although they are not key aliases.
+ */
 const LIKE_A_KEY = /key|object|register|account|item|resource|entity|record|row|path|topic|^id$/;
 
 /** Boolean fields, each with the value that denies the success of an operation. */
@@ -75,27 +80,27 @@ export const SUCCESS_FLAGS: readonly (readonly [field: FieldName, denial: boolea
   ['timedOut', true],
 ];
 
-/** Without these an operation would be another one, on another object, or at another time. */
+/** The fields that determine an operation's identity, object and time. */
 const NEEDED: readonly FieldName[] = ['process', 'type', 'f', 'key', 'value', 'start', 'end'];
 
-/** A field or column of a file, and some of what stands in it. */
+/** A field or column of a file, with sample values. */
 export interface Column {
   readonly name: string;
   readonly samples: readonly Json[];
 }
 
 /**
- * Recognises what a file calls the fields of its operations: by a mapping, by our names in any spelling, and by
- * what others commonly call them. A field that a better name has taken is nobody's.
+ * Maps a file's field names to canonical names: first by the user's mapping, then by canonical
+ * names in any spelling, then by common aliases. A field is ignored if a better match exists.
  */
 export class FieldNames {
   readonly #mapped: ReadonlyMap<string, FieldName>;
-  /** Fields that contain a mapped field. Their own names suggest nothing. */
+  /** Fields that contain a mapped field. Their own names are not matched against aliases. */
   readonly #containers = new Set<string>();
   readonly #mapping: NonNullable<Mapping['fields']>;
   readonly #known = new Map<string, FieldName | undefined>();
   readonly #taken = new Set<FieldName>();
-  /** What numbers count in fields whose names say it: `start_ms`. */
+  /** The time units given by field name suffixes, as in `start_ms`. */
   readonly units: Map<FieldName, TimeUnit> = new Map();
 
   constructor({ fields = {} }: Mapping = {}) {
@@ -109,7 +114,7 @@ export class FieldNames {
     this.#mapping = fields;
   }
 
-  /** Looks at all fields together, so that the best name of each kind wins. */
+  /** Assigns all columns at once, so that the best match for each field wins. */
   learn(columns: readonly Column[]): void {
     const isExact = (name: string): boolean => NAMES.some((ours) => ours === name);
     const first = columns.toSorted((a, b) => Number(isExact(b.name)) - Number(isExact(a.name)));
@@ -130,18 +135,17 @@ export class FieldNames {
     for (const { name } of columns) if (!this.#known.has(name)) this.#known.set(name, undefined);
   }
 
-  /** Our name of the field; undefined for one that no history knows. */
+  /** Returns the canonical name of a field, or undefined if it is not recognized. */
   of(name: string): FieldName | undefined {
     if (!this.#known.has(name)) this.learn([{ name, samples: [] }]);
     return this.#known.get(name);
   }
 
-  /** Whether the file has such a field. */
   has(ours: FieldName): boolean {
     return [...this.#known.values()].includes(ours);
   }
 
-  /** Fields that a mapping names and no operation can do without, and that have not been met: their names. */
+  /** The essential fields that the mapping names but that the file has not contained so far. */
   get missing(): readonly string[] {
     return NEEDED.flatMap((ours) => {
       const theirs = this.#mapping[ours];
@@ -149,7 +153,7 @@ export class FieldNames {
     });
   }
 
-  /** Fields that are not read, but look as if they said which object an operation is on. */
+  /** The ignored fields whose names suggest that they hold a key. */
   get likeKeys(): readonly string[] {
     if (this.#taken.has('key')) return [];
     return [...this.#known].flatMap(([name, ours]) =>
@@ -171,7 +175,7 @@ export class FieldNames {
     }
   }
 
-  /** A column called `type` that holds functions, beside one that tells how they ended. */
+  /** Reassigns a column named `type` to `f` if it holds function names instead of outcomes. */
   #freeFunctions(columns: readonly Column[]): void {
     if (this.#taken.has('f')) return;
     const type = columns.find(({ name }) => this.#known.get(name) === 'type');
@@ -189,7 +193,7 @@ export class FieldNames {
   }
 }
 
-/** Fields that say what an operation did. The others only describe it. */
+/** The fields that affect the meaning of an operation, as opposed to metadata. */
 const DECISIVE: readonly (FieldName | undefined)[] = [
   ...NEEDED,
   'time',
@@ -199,7 +203,7 @@ const DECISIVE: readonly (FieldName | undefined)[] = [
   ...SUCCESS_FLAGS.map(([field]) => field),
 ];
 
-/** The field of an operation that a name may stand for; undefined if it cannot change the operation. */
+/** Returns the canonical field for a name, or undefined if it cannot affect the operation. */
 export function decisiveMeaningOf(name: string): FieldName | undefined {
   const meaning = new FieldNames().of(name);
   return DECISIVE.includes(meaning) ? meaning : undefined;
@@ -213,11 +217,11 @@ function isTold(sample: Json): boolean {
   return sample !== null && sample !== '';
 }
 
-/** Whether a column can be what its name may stand for: how operations ended is told by few words. */
+/** Whether the sample values are plausible for the field, such as known outcomes for `type`. */
 function fits(ours: FieldName, { name, samples }: Column): boolean {
   const told = samples.filter(isTold);
   if (SUCCESS_FLAGS.some(([field]) => field === ours)) {
-    // A timeout of 1 is a duration.
+    // A numeric `timeout` is a duration, not a flag.
     const isDuration =
       isCalled(name, 'timeout') && told.some((sample) => /\d/.test(JSON.stringify(sample)));
     return !isDuration && told.every((sample) => truthOf(sample) !== undefined);
@@ -239,9 +243,9 @@ const UNIT_WORDS: ReadonlyMap<string, TimeUnit> = new Map<string, TimeUnit>([
 
 const NAME_MAX = 100;
 
-/** `start_ms`, `start (ms)`, `startMs`, `StartUnixNano`: the name, and what its numbers count. */
+/** Splits a name such as `start_ms`, `start (ms)` or `StartUnixNano` into base name and unit. */
 function withoutUnit(name: string): { readonly plain: string; readonly unit?: TimeUnit } {
-  // Nobody calls a column so, and looking for a unit takes time with the square of its length.
+  // Real column names are shorter, and the patterns below take quadratic time.
   if (name.length > NAME_MAX) return { plain: plainName(name) };
   const [, rest = '', word = ''] =
     /^(.*?)[^\p{L}\p{N}]+(\p{L}+)[^\p{L}\p{N}]*$/u.exec(name) ??

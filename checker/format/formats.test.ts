@@ -23,11 +23,11 @@ test.each<[FormatName | undefined, string]>([
   [undefined, 'nothing that anybody knows'],
   [undefined, ''],
   [undefined, '\u0000\u0001\u0002'],
-])('%s is found: %s', (format, head) => {
+])('detectFormat returns %s for %s', (format, head) => {
   expect(detectFormat(head)).toBe(format);
 });
 
-test("history.txt and a log tell an operation in a line, and other loggers' lines are none", () => {
+test("history.txt and Jepsen logs have one event per line, and other loggers' lines are skipped", () => {
   const lines = `0\t:invoke\t:cas\t[1 "a b"]
 1\t:invoke\t:read\tnil
 0\t:fail\t:cas\t[1 "a b"]\t:precondition
@@ -50,7 +50,7 @@ test("history.txt and a log tell an operation in a line, and other loggers' line
   expect(readAs('txt', 'nonsense').error?.message).toContain('expected PROCESS :TYPE :F VALUE');
 });
 
-test('what newer recorders add to a line of the log is no part of the value', () => {
+test('extra fields at the end of a Jepsen log line are not part of the value', () => {
   const log = `INFO  jepsen.util - 6 \t:invoke :write \t38 \t:hint 0
 INFO  jepsen.util - 4 \t:invoke :read \tnil \t:hint 0
 INFO  jepsen.util - 6 \t:ok :write \t38 \t:hint 2
@@ -66,7 +66,7 @@ INFO  jepsen.util - 4 \t:ok :read \t38 \t:hint 2
   ]);
 });
 
-test('a read without a value says nothing where nil does, and is damaged elsewhere', () => {
+test('a read without a value is dropped if nil means unknown, and is an error otherwise', () => {
   const text = '{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read}\n';
   expect(readAs('edn', text)).toMatchObject({ events: [{}, { type: 'fail' }], error: undefined });
   expect(readAs('edn', text, { nil: 'absent' }).error).toMatchObject({ line: 2 });
@@ -79,7 +79,7 @@ a,info,write,x,"2",2026-01-01T00:00:00.000004Z,
 a,ok,cas,x,"[1,3]",2026-01-01T00:00:00.000006Z,2026-01-01T00:00:00.000007Z
 `;
 
-test('a table of whole operations becomes events in the order of time', () => {
+test('CSV rows with start and end become events in time order', () => {
   const { events, lines, error } = readAs('csv', TABLE);
   expect(error).toBeUndefined();
   expect(
@@ -90,14 +90,14 @@ test('a table of whole operations becomes events in the order of time', () => {
     [2000, 'ok', 0, 'write', 1],
     [3000, 'invoke', 0, 'write', 2],
     [4000, 'ok', 1, 'read', 1],
-    // What a may still be at is nothing that its next operation waits for.
+    // The crashed write of client a may still be running, so its next operation gets a new process.
     [5000, 'invoke', 2, 'cas', [1, 3]],
     [6000, 'ok', 2, 'cas', [1, 3]],
   ]);
   expect(lines).toEqual([2, 3, 2, 4, 3, 5, 5]);
 });
 
-test('what begins at the instant at which another operation ends counts as concurrent with it', () => {
+test('an operation that starts at the timestamp at which another ends is concurrent with it', () => {
   const rows = 'f,value,start,end\nwrite,1,0,5\nread,,5,9\n';
   expect(readAs('csv', rows).events.map(({ f, type }) => `${f} ${type}`)).toEqual([
     'write invoke',
@@ -108,11 +108,11 @@ test('what begins at the instant at which another operation ends counts as concu
 });
 
 test.each([
-  ['process,f,f\n', 1, 'two columns are called f'],
-  ['f,value\nread\n', 2, 'the row has 1 fields, expected 2 as in the first'],
-  ['f,value\nread,"1\n2', 2, 'nothing closes a quoted field of this row'],
-  ['f,value\nread,"1"2\n', 2, 'text behind a quoted field'],
-  ['f,value\nread,1"2"\n', 2, 'a quote within a field that has none around'],
+  ['process,f,f\n', 1, 'duplicate column name f'],
+  ['f,value\nread\n', 2, 'the row has 1 fields, expected 2 as in the first row'],
+  ['f,value\nread,"1\n2', 2, 'unterminated quoted field'],
+  ['f,value\nread,"1"2\n', 2, 'unexpected text after a quoted field'],
+  ['f,value\nread,1"2"\n', 2, 'unexpected quote in an unquoted field'],
   ['f,start,end\nread,5,3\n', 2, 'end is "3", before start ("5")'],
   ['f,start,end\nread,now,3\n', 2, 'start is "now", expected a number or a date'],
   [
@@ -123,18 +123,18 @@ test.each([
   [
     'f,type,start,end\nread,invoke,1,2\n',
     2,
-    'type is "invoke", expected ok, fail or info: how the operation ended',
+    'type is "invoke", expected an outcome: ok, fail or info',
   ],
   [
     'f,type,process,start\nread,invoke,1,\nread,ok,1,5\n',
     3,
-    'operations as a whole (with start and end) stand beside events, expected either',
+    'the file mixes events with operations that have a start and an end',
   ],
-])('%j is no table of operations', (text, line, message) => {
+])('the CSV reader rejects %j and reports the line', (text, line, message) => {
   expect(readAs('csv', text).error).toMatchObject({ line, message });
 });
 
-test('objects of JSON, one after the other or in an array, on as many lines as they like', () => {
+test('JSON objects may be concatenated or in an array, and may span lines', () => {
   const one = { process: 'client-7', type: 'invoke', f: 'write', key: 'x', value: { a: [1] } };
   const all = [one, { ...one, type: 'ok' }];
   const texts = [
@@ -149,13 +149,13 @@ test('objects of JSON, one after the other or in an array, on as many lines as t
     expect(events[1]).toMatchObject({ process: 0, type: 'ok', key: 'x', value: { a: [1] } });
   }
   expect(read[1]?.lines).toEqual([2, 13]);
-  expect(readAs('json', '{"f": "read" "x": 1}').error?.message).toContain('that is no JSON');
+  expect(readAs('json', '{"f": "read" "x": 1}').error?.message).toContain('invalid JSON');
   expect(readAs('json', `${'['.repeat(400)}1`).error?.message).toContain('the input ends before');
   const deep = `{"f":"read","value":${'['.repeat(10_000)}${']'.repeat(10_000)}}`;
   expect(readAs('json', deep).error?.message).toContain('nested more than 256 levels deep');
 });
 
-test('numbers that a double cannot hold stay apart', () => {
+test('integers too large for a double stay distinct', () => {
   const write = (value: string, process: number): string =>
     `{"process":${process},"type":"invoke","f":"write","value":${value}}`;
   const [a, b, c] = ['9007199254740992', '9007199254740993', `1${'0'.repeat(400)}`].map(write);
@@ -163,7 +163,7 @@ test('numbers that a double cannot hold stay apart', () => {
   expect(new Set(values).size).toBe(3);
 });
 
-test('a mapping says how a file calls what a history has', () => {
+test('a mapping translates field, function and type names and sets the time unit', () => {
   const mapping: Mapping = {
     fields: { process: 'client', f: 'request.op', value: 'request.arg', start: 'at', end: 'until' },
     functions: { SET: 'write', GET: 'read' },
@@ -181,7 +181,7 @@ test('a mapping says how a file calls what a history has', () => {
   expect(readAs('csv', table, { mapping }).events).toEqual(events);
 });
 
-test('a line that is no text is told', () => {
+test('invalid UTF-8 is reported with its line number', () => {
   const bytes = new TextEncoder().encode('{:process 0 :type :invoke\n:f :read}\n{:process "é"}\n');
   bytes[bytes.lastIndexOf(0xc3)] = 0xff;
   expect(readAs('edn', bytes).error).toMatchObject({ line: 3, message: 'the line is not UTF-8' });

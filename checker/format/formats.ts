@@ -14,29 +14,29 @@ import type { Mapping } from './mapping.ts';
 import { Operations, type OperationOptions } from './operations.ts';
 import { findTable, looksLikeTable } from './csv/table-shape.ts';
 
-/** What a history may be written in. */
+/** The name of a supported history file format. */
 export type FormatName = 'jsonl' | 'etcd' | 'json' | 'edn' | 'txt' | 'log' | 'csv';
 
 export interface Format {
-  /** What it is, one line for people. */
+  /** A one-line description for help output. */
   readonly about: string;
-  /** What a read of nil has seen, where nobody says otherwise. */
+  /** The default meaning of a read of nil: the key was absent, or the result is unknown. */
   readonly nil: 'absent' | 'unknown';
-  /** Whether a file that begins so has it. Asked in the order of `FORMATS`. */
+  /** Whether a file that starts with `head` has this format. Tried in the order of `FORMATS`. */
   fits(head: string): boolean;
   entries(mapping: Mapping | undefined): EntryReader;
-  /** Knows what entries mean, where they are not operations as Jepsen has them. */
+  /** Creates the interpreter for a format whose entries are not Jepsen-style operations. */
   readonly interpreter?: () => Interpreter;
 }
 
 const OPERATION_LINE = /^(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/m;
 
-/** Every format, by name. */
+/** The supported history formats, by name. */
 export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Format>([
   [
     'jsonl',
     {
-      about: "Gong's own: one event per line, as JSON with index, time, type, process, f and value",
+      about: "Gong's format: one JSON event per line, with index, time, type, process, f and value",
       nil: 'absent',
       fits: (head) => isOwn(head),
       entries: () => new BracketReader(parseJson),
@@ -45,7 +45,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
   [
     'etcd',
     {
-      about: "operations.json of etcd's robustness tests: of one client, or the directory of all",
+      about: "operations.json of etcd's robustness tests: one client's file, or the whole directory",
       nil: 'absent',
       fits: (head) => /^\s*\{\s*"ClientId"\s*:/.test(head),
       entries: () => new BracketReader(parseJson),
@@ -55,7 +55,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
   [
     'json',
     {
-      about: 'objects of JSON with other fields, or without some: an array, or one after the other',
+      about: 'JSON objects with other or missing fields, in an array or concatenated',
       nil: 'absent',
       fits: (head) => /^\s*(?:\[\s*)*\{\s*(?:"|\})/.test(head) && !isJsonLog(head),
       entries: () => new BracketReader(parseJson),
@@ -66,7 +66,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
     {
       about: "Jepsen's history.edn, histories of Knossos, and the key-value files of Porcupine",
       nil: 'unknown',
-      // A comment of a table begins with the same sign, and a blank.
+      // CSV comments also start with `#`, but a space follows it.
       fits: (head) =>
         /^(?:[\s,]|;[^\n]*(?:\n|$))*(?:#(?:[{_]|[\w./-]+\s*[[({"])|['^]*[[({])/.test(head) &&
         !isJsonLog(head),
@@ -94,7 +94,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
   [
     'csv',
     {
-      about: 'a table: process, type, f, key, value, and start and end for operations as a whole',
+      about: 'a table with process, type, f, key and value; start and end if a row is an operation',
       nil: 'absent',
       fits: (head) =>
         !OPERATION_LINE.test(head) && (findTable(head) ?? looksLikeTable(head)) !== undefined,
@@ -103,48 +103,49 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
   ],
 ]);
 
-/** An object with all that an event of ours has, on the first line; the rest may be damaged. */
+/** Whether the first line looks like an event in Gong's format. The rest may be corrupt. */
 function isOwn(head: string): boolean {
   const [first = ''] = head.trimStart().split('\n', 1);
-  // Others may number their events as well, but have no times, or names for processes.
+  // Other formats may have an index too, but lack times or use strings as processes.
   const isOfOthers =
     /"process"\s*:\s*"(?!nemesis")/.test(first) ||
     (/\}\s*$/.test(first) && !/"time"\s*:/.test(first));
   return /^\s*\{.*"index"\s*:/.test(first) && /"process"\s*:/.test(first) && !isOfOthers;
 }
 
-/** @returns undefined when no format is known that begins so */
+/** Detects the format of a history from the start of its text; undefined if no format matches. */
 export function detectFormat(head: string): FormatName | undefined {
   const text = head.replace(/^\uFEFF/, '');
   for (const [name, format] of FORMATS) if (format.fits(text)) return name;
   return undefined;
 }
 
-/** A comment that a history in EDN begins with when its nils say that there was no value. */
+/** The leading comment that marks an EDN history in which nil means "absent". */
 export const NIL_IS_ABSENT = '; a read of nil found no value';
 
-/** What a file says of its nils; undefined where it says nothing. */
+/** Returns the meaning of nil that a file declares in its leading comment, if any. */
 export function toldNil(head: string): 'absent' | undefined {
   return head.startsWith(NIL_IS_ABSENT) ? 'absent' : undefined;
 }
 
-/** How a file is to be read, where its format leaves that open. */
+/** Options that resolve what a file's format leaves ambiguous. */
 export interface ReadOptions extends Partial<OperationOptions> {
-  /** The sign before the fractions of numbers in a table; found by its numbers when absent. */
+  /** The decimal separator of a CSV file. Detected by default. */
   readonly decimal?: DecimalSign;
-  /** What counts where times contradict the order of lines; found when absent. */
+  /** The order to use if timestamps contradict the line order. Detected by default. */
   readonly order?: EventOrder;
   /**
-   * Whether the value of a completion is what was answered, and never what was written in place of that which was asked
-   * for. By default so in all formats but Jepsen's.
+   * Whether a completion's value is only the response and never replaces the invocation's value.
+   * This is the default in all formats except Jepsen's.
    */
   readonly isAnswerApart?: boolean;
 }
 
 /**
- * Reads a history of that format into a sink.
+ * Opens a streaming reader that parses a history in the named format and passes its events to
+ * `sink`.
  *
- * @param isShared - whether columns that it makes itself lie in memory that other threads see
+ * @param isShared - allocates any columns in shared memory, for use by other threads
  */
 export function openHistory(
   name: FormatName,
@@ -153,7 +154,7 @@ export function openHistory(
   isShared: boolean = false,
 ): HistoryReader {
   const format = FORMATS.get(name);
-  if (format === undefined) throw new RangeError(`there is no format ${name}`);
+  if (format === undefined) throw new RangeError(`unknown history format ${name}`);
   const { mapping } = options;
   const interpreter = format.interpreter?.();
   if (interpreter !== undefined) {
@@ -166,7 +167,7 @@ export function openHistory(
   return new HistoryReader(format.entries(mapping), operations, sink, name === 'jsonl');
 }
 
-/** The parts that read a table. */
+/** The components of a CSV history reader. */
 export interface OpenTable {
   readonly reader: HistoryReader;
   readonly table: CsvReader;

@@ -1,7 +1,7 @@
-/** Functions that read an object. */
+/** The functions that read an object. */
 export const READS: readonly string[] = ['read', 'get'];
 
-/** Functions without an argument: their value comes with the response. */
+/** The functions that take no argument and return their value in the response. */
 export const ANSWERS: readonly string[] = [
   ...READS,
   'dequeue',
@@ -11,7 +11,7 @@ export const ANSWERS: readonly string[] = [
   'drain',
 ];
 
-/** Conditional functions. A response of true or false says whether the condition held. */
+/** The conditional functions. A boolean response indicates whether the condition held. */
 export const CONDITIONAL: readonly string[] = ['cas', 'delete', 'acquire'];
 
 /** Functions that store their argument. */

@@ -6,29 +6,29 @@ import type { Emit, Interpreter } from './interpreter.ts';
 import type { IntervalHistory } from './intervals.ts';
 import type { Shape } from './shape.ts';
 
-/** Takes events one after the other. */
+/** A consumer of history events, in order. */
 export interface EventSink {
-  /** @returns why it cannot follow those before it; undefined when it can */
+  /** Returns an error if the event is inconsistent with the earlier events. */
   add(event: HistoryEvent, lineOf?: LineOfEvent): HistoryError | undefined;
 }
 
-/** Where and why an input is no history. */
+/** An error in a history file. */
 export interface ReadError extends InputError {
-  /** Present: each event is one, but this cannot follow those before it. */
+  /** Set if the event is well-formed but inconsistent with the earlier events. */
   readonly code?: HistoryErrorCode;
 }
 
-/** So much text without an operation is no history: nobody reads on for ever. */
+/** The number of characters without an operation after which the reader gives up. */
 const QUIET_MAX = 16 * 1024 * 1024;
-/** So many characters of entries show what the fields of a file mean. */
+/** The number of leading characters from which the meaning of the fields is inferred. */
 const LEARNT_FROM = 1 << 15;
-/** Long entries are sampled beyond `LEARNT_FROM`, up to this number. */
+/** The minimum number of entries to sample, even if they exceed `SAMPLE_CHARACTERS`. */
 const SAMPLES_MIN = 8;
 const NEWLINE = 10;
 
 /**
- * Reads a history of any format from bytes that may end anywhere, and gives its events to a sink. It remembers
- * the line of each, since one of them need not stand on one line.
+ * Parses a history of any format from byte chunks and passes its events to a sink. It records the
+ * line of each event, because events and lines need not correspond one to one.
  */
 export class HistoryReader {
   readonly #entries: EntryReader;
@@ -36,15 +36,15 @@ export class HistoryReader {
   readonly #sink: EventSink;
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
   readonly #lines = new Lines();
-  /** The character that has no end yet, and the line that it is in. */
+  /** The bytes of an incomplete UTF-8 character at the end of the last chunk. */
   #rest: Uint8Array = new Uint8Array(0);
   #line = 1;
   #quiet = 0;
   #error: ReadError | undefined;
-  /** The first entries, until there are enough to learn from; undefined afterwards. */
+  /** The first entries, buffered until the sample is complete; undefined afterwards. */
   #first: Entry[] | undefined;
   #characters = 0;
-  /** The number of entries within the first `LEARNT_FROM` characters. */
+  /** The number of entries within the first `SAMPLE_CHARACTERS` characters. */
   #samples = 0;
   /** The entries that wait for the decision on the shape; undefined afterwards. */
   #probed: Entry[] | undefined;
@@ -61,17 +61,17 @@ export class HistoryReader {
     if (interpreter.learn !== undefined) this.#first = [];
   }
 
-  /** The line of each event, from 1, by its index; undefined where it is its position. */
+  /** The 1-based line of each event; undefined if every event's line equals its position. */
   get lines(): Int32Array | undefined {
     return this.#lines.all();
   }
 
-  /** Always present: see `lines`. */
+  /** Like `lines`, but never undefined. */
   get allLines(): Int32Array {
     return this.#lines.all() ?? positions(this.#lines.length);
   }
 
-  /** Whether the next line may begin an entry, and nothing is held back. */
+  /** Whether the reader is between entries and has nothing buffered. */
   get isBetween(): boolean {
     const isHolding = this.#first !== undefined || this.#probed !== undefined;
     return this.#rest.length === 0 && !isHolding && this.#entries.isBetween;
@@ -82,7 +82,7 @@ export class HistoryReader {
     return this.#interpreter.shape;
   }
 
-  /** Whether the last line was incomplete, and was left out. */
+  /** Whether an incomplete last line was dropped. */
   get isTorn(): boolean {
     return this.#isTorn;
   }
@@ -100,15 +100,15 @@ export class HistoryReader {
     return this.#interpreter.hasSplitClients ?? false;
   }
 
-  /** The line that comes next, from 1. */
+  /** The 1-based number of the next line. */
   get line(): number {
     return this.#line;
   }
 
   /**
-   * Passes over a line that somebody else has read.
+   * Counts a line that the fast path has already parsed.
    *
-   * @param hasEvent - whether he gave one event to the sink, or none
+   * @param hasEvent - whether the fast path passed an event to the sink
    */
   skipLine(hasEvent: boolean = true): void {
     if (hasEvent) this.#lines.push(this.#line);
@@ -116,31 +116,27 @@ export class HistoryReader {
     this.#entries.skipLine();
   }
 
-  /** Whether any event tells its time. */
+  /** Whether any event has a timestamp. */
   get hasTimes(): boolean {
     return this.#interpreter.hasTimes ?? true;
   }
 
-  /** What its times count from; undefined where other files cannot be compared with it. */
+  /** The origin and unit of the timestamps; undefined if they are not comparable across files. */
   get clock(): Clock | undefined {
     return this.#interpreter.clock;
   }
 
-  /** What the source calls processes whose numbers are not their names. */
+  /** The original names of processes that had to be renumbered. */
   get processNames(): ReadonlyMap<number, string> {
     return this.#interpreter.processNames ?? new Map();
   }
 
-  /** What was left out, or taken in one of several ways. */
+  /** Human-readable notes on input that was skipped or ambiguous. */
   get remarks(): readonly string[] {
     return [...this.#entries.remarks, ...this.#interpreter.remarks];
   }
 
-  /**
-   * The chunk may be reused by its owner after the call.
-   *
-   * @returns the first error, after which nothing more may be pushed
-   */
+  /** Parses a chunk, which the caller may then reuse. Returns the first error, which is final. */
   push(chunk: Uint8Array): ReadError | undefined {
     const bytes = this.#rest.length === 0 ? chunk : joined(this.#rest, chunk);
     const end = wholeCharacters(bytes);
@@ -148,7 +144,7 @@ export class HistoryReader {
     try {
       text = this.#decoder.decode(bytes.subarray(0, end), { stream: true });
     } catch {
-      // What is wrong before that comes first.
+      // An error in an earlier line takes precedence over the encoding error.
       const before = textLines(bytes);
       return this.#read(before) ?? this.#release() ?? this.#notText();
     }
@@ -156,7 +152,9 @@ export class HistoryReader {
     return this.#read(text);
   }
 
-  /** Ends the input. @param isWhole - false where nobody read on: what has no end yet is left out */
+  /**
+   * Ends the input. If `isWhole` is false, reading stopped early and a partial entry is dropped.
+   */
   end(isWhole: boolean = true): ReadError | undefined {
     const error = this.#endEntries(isWhole);
     if (error !== undefined) return error;
@@ -165,9 +163,9 @@ export class HistoryReader {
   }
 
   /**
-   * Ends the input for who wants columns: a history that was held until now need not go through the sink.
+   * Like `end`, but returns a fully buffered history as columns, bypassing the sink.
    *
-   * @returns `history` is undefined where its events are in the sink
+   * @returns no `history` if the events went to the sink
    */
   endInColumns(isWhole?: boolean): {
     readonly error?: ReadError | undefined;
@@ -203,7 +201,7 @@ export class HistoryReader {
     return this.#isTorn || (flaw === 'joined' && isOfTransactions);
   }
 
-  /** What is learnt must not depend on the pieces that a file comes in. */
+  /** Splits the text at the sample boundary, so that the sample does not depend on chunk sizes. */
   #read(text: string): ReadError | undefined {
     const room = LEARNT_FROM - this.#characters;
     if (this.#first === undefined || room <= 0 || text.length <= room) return this.#readPiece(text);
@@ -222,7 +220,7 @@ export class HistoryReader {
     const error = this.#take(read);
     this.#quiet = read.entries.length === 0 ? this.#quiet + text.length : 0;
     if (error !== undefined || this.#quiet <= QUIET_MAX) return error;
-    const message = `there is no operation in ${QUIET_MAX} characters, expected a history`;
+    const message = `no operation found in ${QUIET_MAX} characters, expected a history`;
     return { line: this.#line, column: 1, message };
   }
 
@@ -241,7 +239,7 @@ export class HistoryReader {
     return isEnough ? this.#learn() : undefined;
   }
 
-  /** Ends the time of learning. */
+  /** Ends sampling and passes the sample to the interpreter. */
   #learn(): ReadError | undefined {
     const first = this.#first;
     if (first === undefined) return undefined;
@@ -262,7 +260,7 @@ export class HistoryReader {
     return isSettled ? this.#release() : undefined;
   }
 
-  /** Interprets all entries that are held back, with what is known about the file so far. */
+  /** Interprets all buffered entries, based on the input so far. */
   #release(): ReadError | undefined {
     const error = this.#learn();
     const probed = this.#probed ?? [];
@@ -292,9 +290,9 @@ export class HistoryReader {
   };
 }
 
-/** The line of each event, from 1. */
+/** A growable list of the 1-based line of each event. */
 class Lines {
-  /** Undefined while each event has one of its own, from the first on: most files are so. */
+  /** Undefined while event i is on line i + 1, as in most files. */
   #lines: Int32Array | undefined;
   length = 0;
 
@@ -322,7 +320,7 @@ class Lines {
   }
 }
 
-/** The first numbers from 1 on, with room for others. */
+/** Returns an array of the given length that starts with 1 to `count`. */
 function positions(count: number, length: number = count): Int32Array {
   const numbers = new Int32Array(length);
   for (let i = 0; i < count; i++) numbers[i] = i + 1;
@@ -336,7 +334,7 @@ function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
   return both;
 }
 
-/** The lines before the first that is no text. */
+/** Decodes the lines before the first line with invalid UTF-8. */
 function textLines(bytes: Uint8Array): string {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   let text = '';
@@ -352,7 +350,7 @@ function textLines(bytes: Uint8Array): string {
   return text;
 }
 
-/** Where the last character begins that may go on in the next piece (RFC 3629); the length when none does. */
+/** Returns the length of `bytes` without an incomplete last UTF-8 character (RFC 3629). */
 function wholeCharacters(bytes: Uint8Array): number {
   for (let back = 1; back <= Math.min(3, bytes.length); back++) {
     const byte = bytes[bytes.length - back] as number;

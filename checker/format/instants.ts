@@ -3,28 +3,27 @@ import { textOf } from '../history/json.ts';
 import { DATE_ORDERS, parseDate, type DateOrder } from './dates.ts';
 import { EntryError, shown } from './entries.ts';
 
-/** What numbers of a file may count, in nanoseconds. */
+/** The length of each time unit in nanoseconds. */
 const NANOSECONDS = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 } as const;
 export type TimeUnit = keyof typeof NANOSECONDS;
 export const TIME_UNITS: readonly TimeUnit[] = ['ns', 'us', 'ms', 's'];
 const DAY = 86_400e9;
 
 /**
- * An instant of one file, exact in the unit that it was written in: whole units since the origin, and the fraction of
- * one, from 0 to less than 1.
+ * An exact timestamp in the file's own unit: whole units since the origin, plus a fraction in [0,
+ * 1).
  */
 export interface Instant {
   readonly whole: number;
   readonly rest: number;
 }
 
-/** What the times of a file count from, and in what. */
+/** The origin and unit of a file's timestamps. */
 export interface Clock {
-  /** Of its time 0, in nanoseconds since 1970; 0 where it counts from a beginning that it does not tell. */
+  /** Time 0 in nanoseconds since the Unix epoch; 0 if the file's origin is unknown. */
   readonly zeroNs: bigint;
-  /** What its numbers count, in nanoseconds. */
   readonly nsPerUnit: number;
-  /** Whether the file or somebody has said that: else it is what numbers like these mostly count. */
+  /** Whether the unit is known from the file or an option, rather than guessed. */
   readonly isTold: boolean;
 }
 
@@ -34,7 +33,7 @@ export interface InstantOptions {
 }
 
 const NUMBER = /^([+-]?)(\d*)(?:[.,](\d*))?(?:[eE]([+-]?\d{1,3}))?$/;
-/** Go's durations, and numbers with a unit behind them. */
+/** Matches Go durations and numbers with a unit suffix. */
 const DURATION = /^(?:\d+(?:[.,]\d+)?\s*(?:ns|us|µs|μs|ms|s|min|m|h)\s*)+$/;
 const PART = /(\d+)(?:[.,](\d+))?\s*(ns|us|µs|μs|ms|s|min|m|h)/g;
 const PARTS: Readonly<Record<string, bigint>> = {
@@ -48,10 +47,10 @@ const PARTS: Readonly<Record<string, bigint>> = {
   m: 60_000_000_000n,
   h: 3_600_000_000_000n,
 };
-/** The time of a day, or since a beginning. */
+/** Matches a time of day or an elapsed time, as in 12:34:56.789. */
 const CLOCK = /^(\d{1,3}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?$/;
 
-/** Numbers that count from 1970: their unit shows in their size, from 2001 to 2033. */
+/** Unix timestamps from 2001 to 2033, whose magnitude reveals their unit. */
 const SINCE_1970 = [
   { unit: 1e9, least: 1e9, spread: 1e6 },
   { unit: 1e6, least: 1e12, spread: 1e9 },
@@ -59,7 +58,7 @@ const SINCE_1970 = [
   { unit: 1, least: 1e18, spread: 1e15 },
 ];
 
-/** What a text or number says before anybody knows the origin. */
+/** A parsed time before the origin is subtracted. */
 interface Absolute {
   readonly whole: bigint;
   readonly rest: number;
@@ -67,28 +66,28 @@ interface Absolute {
 }
 
 /**
- * Instants of one file. Numbers are compared as they are written, so that their order is exact whatever they count;
- * what that is, is only needed to tell durations.
+ * Parses the timestamps of one file. Numbers are compared as written, so their order is exact in
+ * any unit. The unit is only needed for durations.
  */
 export class Instants {
   readonly #unit: TimeUnit | undefined;
   readonly #dates: DateOrder | undefined;
   #order: DateOrder;
-  /** A day that may be two, and was met first. */
+  /** The first date whose day and month could be swapped. */
   #ambiguousDay: string | undefined;
   #origin: bigint | undefined;
-  /** The origin as `of` has it, in two parts that doubles hold exactly. */
+  /** The origin, split into two parts that doubles represent exactly. */
   #originBillions = 0;
   #originRest = 0;
   #isNumber: boolean | undefined;
   #nsPerNumber: number;
   #isSince1970 = false;
   #hasMinutes = false;
-  /** The last time of a day, with the days that it is after the first. */
+  /** The previous time of day, plus the days elapsed since the first one. */
   #lastClock: bigint | undefined;
   #passesMidnight = false;
   #isGuess = false;
-  /** Somebody has said what numbers count. */
+  /** Whether an option or a field name gave the unit. */
   #isTold: boolean;
 
   constructor({ unit, dates }: InstantOptions = {}) {
@@ -99,12 +98,12 @@ export class Instants {
     this.#isTold = unit !== undefined;
   }
 
-  /** Nanoseconds in a unit of the instants that were given. */
+  /** The length of one unit of the parsed timestamps, in nanoseconds. */
   get nsPerUnit(): number {
     return this.#isNumber === false ? 1 : this.#nsPerNumber;
   }
 
-  /** What the instants count from, and in what, so that those of another file can be compared. */
+  /** The origin and unit, which allow comparison with another file's timestamps. */
   get clock(): Clock {
     const nsPerUnit = this.nsPerUnit;
     const isTold = this.#isNumber === false || this.#isSince1970 || this.#isTold;
@@ -115,20 +114,19 @@ export class Instants {
     return [
       ...(this.#isGuess && this.#isNumber === true
         ? [
-            `times have fractions and no unit: they are taken for ${this.#nsPerNumber === DAY ? 'days' : 'seconds'} ` +
-              '(--time-unit says otherwise; the verdict does not depend on it)',
+            'times have fractions but no unit: assuming ' + `${this.#nsPerNumber === DAY ? 'days' : 'seconds'} (override with --time-unit; ` + 'the verdict does not depend on it)',
           ]
         : []),
       ...(this.#passesMidnight
-        ? ['times have no date, and pass midnight: those behind it count as of the next day']
+        ? ['times have no date and cross midnight: later times are assigned to the next day']
         : []),
       ...(this.#hasMinutes
-        ? ['dates have no seconds: what happened within one minute counts as concurrent']
+        ? ['dates have no seconds: operations within the same minute count as concurrent']
         : []),
     ];
   }
 
-  /** Finds out from some of a file's times what the others mean. @param unit - as the file names it */
+  /** Infers the unit and date order from sample times. `unit` is the unit in the field name. */
   learn(samples: readonly Json[], unit?: TimeUnit): void {
     this.#learnOrder(samples);
     if (this.#unit !== undefined) return;
@@ -139,7 +137,7 @@ export class Instants {
     }
     const numbers = samples.flatMap((sample) => {
       const text = typeof sample === 'number' ? String(sample) : sample;
-      // The end of an operation that never had one says nothing of the others.
+      // Placeholder end times of unfinished operations would distort the sample.
       if (typeof text !== 'string' || isNever(text) || !isNumberText(text)) return [];
       return [Number(text.trim().replace(',', '.'))];
     });
@@ -162,9 +160,9 @@ export class Instants {
   }
 
   /**
-   * @param value - a number, a date, a duration or a time of day, as text or not
-   * @returns undefined: it is none
-   * @throws EntryError where it may be one of several, with the option that settles it
+   * Parses a number, date, duration or time of day. Returns undefined for any other value.
+   *
+   * @throws EntryError if the value is ambiguous; the message names the option to set
    */
   of(value: Json | undefined): Instant | undefined {
     const absolute = this.#absolute(value);
@@ -173,7 +171,7 @@ export class Instants {
     this.#isNumber ??= isNumber;
     if (this.#isNumber !== isNumber) {
       throw new EntryError(
-        `${shown(value)} stands beside times that are ${isNumber ? 'dates' : 'numbers'}, expected one kind`,
+        `${shown(value)} does not match the other times, which are ${isNumber ? 'dates' : 'numbers'}`,
         0,
       );
     }
@@ -186,9 +184,8 @@ export class Instants {
   }
 
   /**
-   * Whole units since the origin of a number whose digits somebody else has read: billions·10⁹ + rest.
-   *
-   * @returns NaN where `of` must decide
+   * Returns the whole units since the origin for the number billions·10⁹ + rest, or NaN if the
+   * value needs the full parser.
    */
   wholeOf(billions: number, rest: number): number {
     if (this.#isNumber !== true) return Number.NaN;
@@ -196,7 +193,7 @@ export class Instants {
     return Number.isSafeInteger(whole) ? whole : Number.NaN;
   }
 
-  /** In nanoseconds since the origin. */
+  /** Converts a timestamp to nanoseconds since the origin. */
   ns({ whole, rest }: Instant): number {
     return (whole + rest) * this.nsPerUnit;
   }
@@ -223,7 +220,7 @@ export class Instants {
     return { whole: this.#dayOf(ns), rest: 0 };
   }
 
-  /** Nobody is at work for most of a day without a line: such a step back is one over midnight. */
+  /** Adds the date to a time of day. A jump of more than 18 hours is taken to cross midnight. */
   #dayOf(clock: bigint): bigint {
     const last = this.#lastClock ?? clock;
     const day = ((last - (last % PARTS_DAY)) / PARTS_DAY) * PARTS_DAY;
@@ -234,14 +231,13 @@ export class Instants {
     return this.#lastClock;
   }
 
-  /** Where all happens on one day, nobody needs to know which that is. */
+  /** Throws at a second ambiguous date. The order does not matter if everything is on one day. */
   #mustBeKnown(day: string, text: string): void {
     if (this.#dates !== undefined || this.#ambiguousDay === LEARNT) return;
     this.#ambiguousDay ??= day;
     if (this.#ambiguousDay === day) return;
     throw new EntryError(
-      `the first or the second number of ${shown(text)} may be the day: ` +
-        `--dates ${DATE_ORDERS.join(' or --dates ')} says which`,
+      `day and month are ambiguous in ${shown(text)}: pass --dates ${DATE_ORDERS.join(' or --dates ')}`,
       0,
     );
   }
@@ -258,19 +254,16 @@ export class Instants {
   }
 }
 
-/** Other dates of the file have told which number is the day. */
+/** Marks that other dates in the file have revealed the order of day and month. */
 const LEARNT = 'learnt';
 const PARTS_S = 1_000_000_000n;
 
 const PARTS_DAY = 86_400n * PARTS_S;
 const MOST_OF_DAY = 18n * 3600n * PARTS_S;
-/** Larger numbers are counted from the first: a double would not hold them. */
+/** Larger numbers are stored relative to the first one, because a double would lose precision. */
 const EXACT_MAX = 10n ** 15n;
 
-/**
- * Whether an end is one that never came: programs write zero, minus one, the largest integer, the beginning of
- * their calendar.
- */
+/** Whether an end time is a placeholder for "never": 0, -1, a maximal integer or year 1. */
 function isNever(value: Json | undefined): boolean {
   if (value === undefined || value === null) return true;
   const text = (typeof value === 'number' ? String(value) : textOf(value)).trim();
@@ -292,7 +285,7 @@ function isNumberText(text: string): boolean {
   return numberOf(text.trim()) !== undefined;
 }
 
-/** Digits with a fraction and an exponent, exactly. */
+/** Parses a decimal number with optional fraction and exponent, keeping the integer part exact. */
 function numberOf(text: string): Omit<Absolute, 'isNumber'> | undefined {
   const match = NUMBER.exec(text);
   if (match === null) return undefined;

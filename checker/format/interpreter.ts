@@ -4,19 +4,19 @@ import type { Clock } from './instants.ts';
 import type { IntervalHistory } from './intervals.ts';
 import type { Shape } from './shape.ts';
 
-/** An event as a file tells it; its time is undefined where the file has none. */
+/** An event as parsed from a file. Its time is undefined if the file has no timestamps. */
 export type ToldEvent = Omit<HistoryEvent, 'index' | 'time'> & {
   readonly time: number | undefined;
 };
 
-/** Takes an event, and the place in its file that told it. */
+/** Receives an event and its position in the file. */
 export type Emit = (event: ToldEvent, place: Position) => void;
 
-/** Knows what the entries of one source mean. */
+/** Converts the entries of one file into events. */
 export interface Interpreter {
-  /** @returns what is wrong with the entry, and what was expected; undefined when nothing is */
+  /** Interprets one entry. Returns an error message if the entry is invalid. */
   take(entry: Entry, emit: Emit): string | undefined;
-  /** Given once, before all others: the first entries of the file, to learn what its fields and times mean. */
+  /** Called once, first, with a sample of entries from which to infer fields and time units. */
   learn?(entries: readonly Entry[]): void;
   /**
    * Receives the first entries after `learn` and before `take`, to decide the shape of the history.
@@ -29,21 +29,21 @@ export interface Interpreter {
   readonly lastIndex?: number;
   /** Whether the events of one client have more than one process number. Final after `end`. */
   readonly hasSplitClients?: boolean;
-  /** There are no more. @returns what is wrong with all of them; undefined when nothing is */
+  /** Validates the input as a whole after the last entry. Returns an error message, if any. */
   check?(): string | undefined;
-  /** Emits events that depend on all entries, which were checked. */
+  /** Emits the events that could only be produced after the last entry. */
   end(emit: Emit): void;
   /**
-   * What `end` would emit, as columns, which take less time and memory. Absent, or undefined: only `end` knows, or
-   * some events were emitted before.
+   * A faster, smaller alternative to `end` that returns the history as columns. Returns undefined
+   * if that is not possible, for example because events were already emitted.
    */
   columns?(): IntervalHistory | undefined;
-  /** Whether any event tells its time. Absent: all do. */
+  /** Whether any event has a timestamp. Defaults to true. */
   readonly hasTimes?: boolean;
-  /** What its times count from; undefined where other files cannot be compared with it. */
+  /** The origin and unit of the timestamps; undefined if they are not comparable across files. */
   readonly clock?: Clock | undefined;
-  /** What the source calls processes whose numbers are not their names. */
+  /** The original names of processes that had to be renumbered. */
   readonly processNames?: ReadonlyMap<number, string>;
-  /** What was left out, or taken in one of several ways: a sentence each, for people. */
+  /** Human-readable notes on input that was skipped or ambiguous. */
   readonly remarks: readonly string[];
 }

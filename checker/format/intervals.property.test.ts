@@ -10,7 +10,7 @@ import { runs } from '../testing/runs.ts';
 import type { Instant } from './instants.ts';
 import { Intervals, type Interval } from './intervals.ts';
 
-/** Few, so that several things happen at one instant, and many that a sum of both parts could not tell apart. */
+/** Few distinct values cause ties, and large ones would collide if both parts were added. */
 const instant = fc.record({
   whole: fc.oneof(
     { weight: 9, arbitrary: fc.integer({ min: 0, max: 40 }) },
@@ -71,7 +71,7 @@ function filled(all: readonly Interval[]): Intervals {
   return intervals;
 }
 
-/** The events, and the interval that each is of. */
+/** Returns the emitted events, each with the line of its interval. */
 function emitted(
   all: readonly Interval[],
   nsPerUnit: number,
@@ -88,7 +88,7 @@ function operationsOf({ columns }: Pick<ColumnHistory, 'columns'>): readonly Ope
   return new Table(columns).operations();
 }
 
-/** Those that certainly did not happen, one key after the other. */
+/** Returns the failed operations, grouped by key. */
 function refusedOf({ columns: { refused } }: ColumnHistory): readonly Operation[] {
   if (refused === undefined) return [];
   const { starts } = groupByKey(refused);
@@ -97,12 +97,12 @@ function refusedOf({ columns: { refused } }: ColumnHistory): readonly Operation[
   ).flat();
 }
 
-test('events have the order of their instants, exactly as they were written; what begins at one comes before what ends', () => {
+test('events are ordered by exact timestamp, with invocations before completions on a tie', () => {
   fc.assert(
     fc.property(intervals, (all) => {
       const expected = all
         .flatMap(({ start, end, place: { line } }) => [
-          // At one instant, operations without duration start first.
+          // At equal timestamps, operations without duration start first.
           { at: start, isEnd: false, line, rank: end && compare(start, end) === 0 ? 0 : 1 },
           ...(end === undefined ? [] : [{ at: end, isEnd: true, line, rank: 2 }]),
         ])
@@ -121,7 +121,7 @@ test('events have the order of their instants, exactly as they were written; wha
   );
 });
 
-test('an event tells all that its operation tells', () => {
+test('emitted events carry all fields of their interval', () => {
   fc.assert(
     fc.property(intervals, (all) => {
       for (const { index: _, time: _t, process: _p, line, ...event } of emitted(all, 1)) {
@@ -137,7 +137,7 @@ test('an event tells all that its operation tells', () => {
   );
 });
 
-test('columns have the history that the events have', () => {
+test('intervals give the same history as columns and as events', () => {
   fc.assert(
     fc.property(intervals, fc.constantFrom(1, 1e6), (all, nsPerUnit) => {
       const pairing = new ColumnPairing(false);
@@ -155,7 +155,7 @@ test('columns have the history that the events have', () => {
   );
 });
 
-test('each operation is by the process that its source names, or by one of its own with the same name', () => {
+test('each operation keeps its process name, even if it gets a new process number', () => {
   fc.assert(
     fc.property(intervals, (all) => {
       const { columns, lines } = filled(all).columns(1);
@@ -164,7 +164,7 @@ test('each operation is by the process that its source names, or by one of its o
         const source = all[(lines[id] as number) - 1]?.process ?? null;
         const name = typeof source === 'string' ? source : `process ${Number(source ?? process)}`;
         expect(processNameOf(columns, process) ?? `process ${process}`).toBe(name);
-        // Nobody in particular is somebody else each time.
+        // Each anonymous operation gets a new process.
         const isKnown = sources.has(process) && sameJson(sources.get(process) ?? null, source);
         expect(isKnown && source !== null).toBe(sources.has(process));
         sources.set(process, source);

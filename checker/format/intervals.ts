@@ -12,18 +12,18 @@ import type { Instant } from './instants.ts';
 import type { Emit } from './interpreter.ts';
 import { ProcessNumbers } from './process-numbers.ts';
 
-/** An operation that was recorded as a whole. */
+/** An operation recorded as one entry with a start and an end time. */
 export interface Interval<Time = Instant> {
   readonly start: Time;
-  /** Undefined: nobody knows whether it happened, or when. */
+  /** Undefined if the outcome and the end time are unknown. */
   readonly end: Time | undefined;
   readonly outcome: 'ok' | 'fail' | 'info';
-  /** Null where the file names none. */
+  /** Null if the file names no process. */
   readonly process: Json;
   readonly input: Json;
   readonly output: Json;
   readonly common: Pick<HistoryEvent, 'f' | 'key' | 'node'>;
-  /** What else its end tells. */
+  /** The metadata of the completion. */
   readonly more: Pick<
     HistoryEvent,
     'applied' | 'error' | 'servedBy' | 'intended' | 'term' | 'appliedIndex'
@@ -31,28 +31,28 @@ export interface Interval<Time = Instant> {
   readonly place: Position;
 }
 
-/** A history of operations that were recorded as a whole. */
+/** A history read from entries with start and end times. */
 export interface IntervalHistory extends ColumnHistory {
-  /** The line of each event, from 1, by its position. */
+  /** The 1-based line of each event, indexed by position. */
   readonly lines: Int32Array;
 }
 
-/** An interval whose values are ids of `Intervals.values`; `rest` as in `Instant`. */
+/** An interval for the fast path, with value ids from `Intervals.values` and split timestamps. */
 export interface PlainInterval {
   readonly start: number;
   readonly startRest: number;
-  /** Infinity: nobody knows whether it happened, or when. */
+  /** Infinity if the outcome and the end time are unknown. */
   readonly end: number;
   readonly endRest: number;
-  /** A place in `OUTCOMES`. */
+  /** An index into `OUTCOMES`. */
   readonly outcome: number;
   readonly process: number;
   readonly f: number;
-  /** The id of a text, or NULL. */
+  /** A string id, or NULL. */
   readonly key: number;
   readonly input: number;
   readonly output: number;
-  /** Ids of texts, or NULL. */
+  /** String ids, or NULL. */
   readonly node: number;
   readonly servedBy: number;
   readonly line: number;
@@ -60,31 +60,31 @@ export interface PlainInterval {
 
 export const OUTCOMES: readonly Interval['outcome'][] = ['ok', 'fail', 'info'];
 const [OK, FAIL, INFO] = [0, 1, 2];
-/** What an end tells of `applied`. */
+/** The three states of a completion's `applied` field. */
 const [UNTOLD, APPLIED, NOT_APPLIED] = [0, 1, 2];
 const NUMBERS = ['intended', 'term', 'appliedIndex'] as const;
 const FUNCTIONS_MAX = 0x1_0000;
 
 /**
- * Operations whose beginnings and ends are known, in any order, as columns: there may be more of them than there is
- * memory for objects. At one instant all that begins comes before all that ends.
+ * Stores operations with start and end times, in any order. It uses columns because objects may not
+ * fit in memory. At equal timestamps, invocations come before completions.
  *
- * Where operations of one process overlap, or follow one whose outcome is unknown, they get processes of
- * their own, which changes nothing: all that counts is when operations began and ended.
+ * An operation that overlaps another of its process, or follows an indeterminate one, gets a new
+ * process number. This cannot change the verdict, which depends only on start and end times.
  */
 export class Intervals {
   readonly values: Values;
   readonly #isShared: boolean;
   #size = 0;
   #failed = 0;
-  /** Of the beginning of the operation i at 2·i, of its end at 2·i+1; an end that is not known is infinite. */
+  /** Operation i starts at index 2·i and ends at 2·i+1. An unknown end is infinite. */
   readonly #whole = new Doubles();
   readonly #rest = new Doubles();
   readonly #outcome = new Integers(OK);
   /** Whether `emit` gave a client more than one process number. */
   hasSplitClients = false;
   readonly #applied = new Integers(UNTOLD);
-  // Ids of `values`.
+  // The following columns hold ids from `values`.
   readonly #source = new Integers(NULL);
   readonly #f = new Integers();
   readonly #key = new Integers(NULL);
@@ -93,12 +93,12 @@ export class Intervals {
   readonly #node = new Integers(NULL);
   readonly #servedBy = new Integers(NULL);
   readonly #error = new Integers(NULL);
-  /** Arrays of what `NUMBERS` names. */
+  /** The ids of arrays with the fields in `NUMERIC_FIELDS`. */
   readonly #numbers = new Integers(NULL);
   readonly #line = new Integers(1);
   readonly #column = new Integers(1);
 
-  /** @param isShared - whether other threads are to see the columns without a copy */
+  /** @param isShared - allocates the columns in shared memory, for use by other threads */
   constructor(isShared: boolean = false) {
     this.#isShared = isShared;
     this.values = new Values(isShared);
@@ -108,7 +108,7 @@ export class Intervals {
     return this.#size;
   }
 
-  /** The object is not kept. */
+  /** Copies an interval into the columns. */
   add({ start, end, outcome, process, input, output, common, more, place }: Interval): void {
     const { values } = this;
     const row = this.#size;
@@ -155,7 +155,7 @@ export class Intervals {
     this.#line.set(row, interval.line);
   }
 
-  /** Gives the events of all operations, in order. @param nsPerUnit - of the instants */
+  /** Emits the events of all operations in time order. */
   emit(nsPerUnit: number, emit: Emit): void {
     const { values } = this;
     const events = this.#events();
@@ -186,11 +186,7 @@ export class Intervals {
     }
   }
 
-  /**
-   * The same history without an object for each event. Nothing may be added afterwards.
-   *
-   * @param nsPerUnit - of the instants
-   */
+  /** Returns the history that `emit` would produce, as columns. Nothing may be added afterwards. */
   columns(nsPerUnit: number): IntervalHistory {
     const events = this.#events();
     const { processes, ...names } = this.#processes(events);
@@ -225,7 +221,7 @@ export class Intervals {
       ...names,
     } satisfies Columns;
     const lines = new Int32Array(events.length);
-    /** Where the operation went. */
+    /** Maps each stored row to its row in the result. */
     const places = new Int32Array(this.#size);
     let next = 0;
     for (let position = 0; position < events.length; position++) {
@@ -236,7 +232,7 @@ export class Intervals {
       if ((event & 1) === 0) {
         const at = next++;
         places[row] = at;
-        // No model knows as many functions: one that comes earlier is reported.
+        // No model has this many functions, so an earlier one is already reported as unknown.
         columns.f[at] = Math.min(numberOf(functionOf, this.#f.get(row)), FUNCTIONS_MAX - 1);
         columns.input[at] = this.#input.get(row);
         columns.invoke[at] = position;
@@ -268,7 +264,6 @@ export class Intervals {
     return this.#isShared ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
   }
 
-  /** What else the end tells. */
   #more(row: number): Interval['more'] {
     const { values } = this;
     const applied = this.#applied.get(row);
@@ -296,7 +291,7 @@ export class Intervals {
     );
   }
 
-  /** The instant that times count from once `columns` has made them. */
+  /** The earliest start time, which is the origin of the times in `columns`. */
   get first(): Instant {
     let first = 0;
     for (let row = 1; row < this.#size; row++) {
@@ -306,7 +301,7 @@ export class Intervals {
     return { whole: this.#whole.get(2 * first), rest: this.#rest.get(2 * first) };
   }
 
-  /** Nanoseconds of an event since the first one. */
+  /** Returns a function that gives an event's time in nanoseconds since the first event. */
   #clock(events: Int32Array, nsPerUnit: number): (event: number) => number {
     const first = events[0] ?? 0;
     const [whole, rest] = [this.#whole.get(first), this.#rest.get(first)];
@@ -315,7 +310,7 @@ export class Intervals {
       Math.round(nsPerUnit * (this.#rest.get(event) - rest));
   }
 
-  /** The process of each operation, and what its source calls those that are not called by their numbers. */
+  /** Assigns a process number to each operation and collects the original process names. */
   #processes(events: Int32Array): {
     readonly processes: Float64Array;
     readonly processNames: ReadonlyMap<number, string>;
@@ -335,22 +330,22 @@ export class Intervals {
   }
 }
 
-/** Nobody in particular. */
+/** The client number of operations that name no client. */
 const NOBODY = 0;
 
-/** Who the operations of a file are by, and the processes that each of them is at a time: as many as overlap. */
+/** Allocates process numbers to the clients of a file, one for each overlapping operation. */
 class Sources {
   readonly #values: Values;
   readonly #numbers = new ProcessNumbers();
-  /** By the id of what the file calls it, from 1. */
+  /** Maps the value id of a client's name to its number, from 1. */
   readonly #known = new Map<number, number>([[NULL, NOBODY]]);
-  /** The first process of each. */
+  /** The primary process of each client. */
   readonly #own = [0];
   readonly #isBusy = [false];
-  /** Further processes that are not at work. */
+  /** The additional processes of each client that are currently idle. */
   readonly #idle = new Map<number, number[]>();
   readonly names = new Map<number, string>();
-  /** Of the first process that was added while operations began. */
+  /** The first additional process number. */
   #from: number | undefined;
   #count = 0;
   readonly #namesakes = new Doubles();
@@ -359,7 +354,7 @@ class Sources {
     this.#values = values;
   }
 
-  /** All must be known before the first begins. @param id - of what the file calls it */
+  /** Registers a client by the value id of its name. All must be registered before `begin`. */
   of(id: number): number {
     const known = this.#known.get(id);
     if (known !== undefined) return known;
@@ -371,7 +366,7 @@ class Sources {
     return this.#own.push(process) - 1;
   }
 
-  /** @returns the process that an operation is by that begins now */
+  /** Returns the process for an operation of the client that starts now. */
   begin(source: number): number {
     if (source === NOBODY) return this.#another();
     const own = this.#own[source] as number;
@@ -388,7 +383,9 @@ class Sources {
     return { from: this.#from ?? 0, of: this.#namesakes.first(this.#count) };
   }
 
-  /** @param namesake - none: it goes by its number */
+  /**
+   * @param namesake - the process whose name the new one shares; by default it has only its number
+   */
   #another(namesake?: number): number {
     const process = this.#numbers.another();
     this.#from ??= process;
@@ -413,7 +410,7 @@ function nameOf(process: Json): string {
   return typeof process === 'string' ? process : `process ${canonicalJson(process)}`;
 }
 
-/** Gives the events of operations with times in nanoseconds. */
+/** Emits the events of intervals whose times are in nanoseconds. */
 export function emitIntervals(intervals: readonly Interval<number>[], emit: Emit): void {
   const instant = (time: number): Instant => {
     const whole = Math.floor(time);

@@ -1,15 +1,15 @@
 import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
 
-/** Only such a text may be what another kind of value looks like. */
+/** Matches strings that could be mistaken for the JSON form of another type. */
 const LIKE_JSON = /^(?:[-\d[{]|true$|false$)/;
 
 /**
- * Names of objects. A key may be any value, and a name is a text: 7 is called `7`, and so is `"7"`, unless both occur.
- * Then the one that came later is named as what it is.
+ * Converts keys of any JSON type to string names. Both 7 and "7" are named `7`, unless both occur;
+ * the later one then gets a name that shows its type.
  */
 export class KeyNames {
-  /** What has a name that may be that of two, by the name. */
+  /** Maps each potentially ambiguous name to the JSON of the key that has it. */
   readonly #owners = new Map<string, string>();
 
   of(key: Json): string {

@@ -2,22 +2,22 @@ import type { Json } from '../history/history.ts';
 import { EntryError, type Entries, type Entry, type EntryReader } from './entries.ts';
 import { LINE_BYTES_MAX } from './json/jsonl.ts';
 
-/** Reads a file that has one entry in each line, or none. */
+/** Reads a file with at most one entry per line. */
 export class LineReader implements EntryReader {
   readonly #parse: (line: string) => Json | undefined;
-  /** The line that has no end yet. */
+  /** The incomplete last line of the previous chunk. */
   #rest = '';
   #line = 1;
   #passedOver = 0;
 
-  /** @param parse - one line; undefined for one that has no entry. Throws EntryError */
+  /** @param parse - parses one line; returns undefined to skip it, or throws EntryError */
   constructor(parse: (line: string) => Json | undefined) {
     this.#parse = parse;
   }
 
   get remarks(): readonly string[] {
     const count = this.#passedOver;
-    return count === 0 ? [] : [`lines that tell no operation were left out (${count})`];
+    return count === 0 ? [] : [`skipped lines that contain no operation (${count})`];
   }
 
   get isBetween(): boolean {

@@ -1,13 +1,13 @@
 import type { TimeUnit } from './instants.ts';
 
-/** How a file calls what a history has. */
+/** Translates a file's field, type and function names to Gong's. */
 export interface Mapping {
-  /** By our names of fields theirs; of a field within another its path, as in `response.value`. */
+  /** Maps Gong's field names to the file's. Nested fields use a path such as `response.value`. */
   readonly fields?: Readonly<Record<string, string>>;
-  /** By their types of events ours: invoke, ok, fail, info. */
+  /** Maps the file's event types to invoke, ok, fail or info. */
   readonly types?: Readonly<Record<string, string>>;
-  /** By their functions ours. */
+  /** Maps the file's function names to the model's. */
   readonly functions?: Readonly<Record<string, string>>;
-  /** What numbers of time count. Found by the numbers when absent. */
+  /** The unit of numeric timestamps. Inferred from the values by default. */
   readonly timeUnit?: TimeUnit;
 }
