@@ -7,7 +7,7 @@ const read = (text: string, options: ReadOptions = {}) => readAs('edn', text, op
 const READ = `{:process 0, :type :invoke, :f :read, :value nil, :time 5, :index 7}
 {:process 0, :type :ok, :f :read, :value nil, :time 9}`;
 
-test('operations become events in their order, those of the nemesis too', () => {
+test('client and nemesis entries become events in file order', () => {
   const text = `${READ}
 {:process :nemesis, :type :info, :f :start-partition, :value [:isolated {"n1" #{"n2"}}], :time 10}
 {:process 1, :type :invoke, :f :cas, :value [1 2], :time 11}
@@ -50,7 +50,7 @@ test('operations become events in their order, those of the nemesis too', () => 
   ]);
 });
 
-test('a read of nil says that there was nothing, or nothing', () => {
+test('a read of nil is ok with --nil absent and counts as failed by default', () => {
   expect(read(READ, { nil: 'absent' })).toMatchObject({
     events: [{}, { type: 'ok' }],
     remarks: [],
@@ -58,12 +58,12 @@ test('a read of nil says that there was nothing, or nothing', () => {
   expect(read(READ)).toMatchObject({
     events: [{}, { type: 'fail' }],
     remarks: [
-      expect.stringContaining('reads of nil say nothing, as in Knossos, and count as failed (1)'),
+      expect.stringContaining('count as failed (1)'),
     ],
   });
 });
 
-test('independent objects are told apart by the keys of their tuples', () => {
+test('independent objects take their keys from [key value] tuples', () => {
   const text = `{:process 0 :type :invoke :f :write :value [:x 1]}
 {:process 0 :type :ok :f :write :value [:x 1]}
 {:process 0 :type :invoke :f :write :value [2 1]}
@@ -87,7 +87,7 @@ test('independent objects are told apart by the keys of their tuples', () => {
   });
 });
 
-test('what every object held at first was written before anything else', () => {
+test('the initial value is written to each key before its first operation', () => {
   const text = `{:process 0 :type :invoke :f :get :key "a" :value nil}
 {:process 1 :type :invoke :f :append :key "b" :value "1"}
 {:process 0 :type :ok :f :get :key "a" :value ""}
@@ -110,10 +110,10 @@ test.each([
   [
     '{:process 0 :type :ok}',
     1,
-    'f is missing, expected a name; --mapping FILE with {"fields":{"f":"NAME"}} names the field of the function',
+    'f is missing, expected a name; to select the function field, pass --mapping FILE with ' + '{"fields":{"f":"NAME"}}',
   ],
   ['{:process 1.5 :type :ok :f :read}', 1, 'process is 1.5, expected a number or a name'],
-  ['\n:ok', 2, '"ok" is no operation, expected process, type, f and value'],
+  ['\n:ok', 2, '"ok" is not an operation, expected process, type, f and value'],
   [
     '; one\n{:process 0 :type :invoke :f :read}\n\n{:process 0 :type :invoke :f :write :value 1}',
     4,
@@ -122,8 +122,8 @@ test.each([
   [
     `${READ}\n{:process 0 :type :ok :f :read :value 1}`,
     3,
-    'ok of read by process 0, which has nothing pending',
+    'ok of read by process 0, which has no pending operation',
   ],
-])('%s is no history', (text, line, message) => {
+])('the EDN history %s is rejected with the line of the error', (text, line, message) => {
   expect(read(text).error).toMatchObject({ line, column: 1, message });
 });

@@ -19,23 +19,20 @@ import { truthOf } from './csv/truth.ts';
 import { eventTypeOf } from './type-words.ts';
 
 export interface OperationOptions extends ShapeOptions {
-  /**
-   * What a read that got nil (or null) has seen: that there is no value; or nothing that is known, which is how
-   * Knossos takes it.
-   */
+  /** The meaning of a read of nil: the key was absent, or the result is unknown (as in Knossos). */
   readonly nil: 'absent' | 'unknown';
-  /** Whether a completed read without a value field found its key absent. Default: it is an error. */
+  /** Whether a completed read without a value field means "absent". By default it is an error. */
   readonly isMissingValueNil?: boolean;
-  /** What every object held before the first operation; by default nothing. */
+  /** The initial value of every object. By default objects start empty. */
   readonly initial?: Json;
   readonly mapping?: Mapping;
-  /** What numbers of time count; found by the numbers when absent. */
+  /** The unit of numeric timestamps. Inferred from the values by default. */
   readonly timeUnit?: TimeUnit;
-  /** Which number of a date is the day, where its signs do not tell. */
+  /** The order of day and month in ambiguous dates. */
   readonly dates?: DateOrder;
 }
 
-/** Where entries come from, and where their operations go. */
+/** Describes how the entries name their fields and where the columns are allocated. */
 export interface Source {
   /**
    * - `exact`: fields have Gong's names.
@@ -44,41 +41,41 @@ export interface Source {
    * - A function: the entry reader has renamed the fields, and returns what it recognized.
    */
   readonly fields: 'exact' | 'own' | 'fields' | (() => FieldNames);
-  /** Whether other threads are to see columns without a copy. Default false. */
+  /** Allocates the columns in shared memory, for use by other threads. Defaults to false. */
   readonly isShared?: boolean;
 }
 
-/** Who wrote what was there before anybody else did. */
+/** The process number of the synthetic writes that set initial values. */
 const FIRST_WRITER = -1;
 
 const TYPES: readonly EventType[] = ['invoke', 'ok', 'fail', 'info'];
-/** Functions of key-value stores: there a value is put. */
+/** The functions of key-value stores, whose initial value is set with `put` instead of `write`. */
 const OF_STORES = ['get', 'put', 'append', 'delete'];
 
 type Named = Fields & { readonly f: string };
 type Object_ = { readonly key: string | undefined; readonly value: Json };
 
 /**
- * Makes events out of entries with the fields that Jepsen gave them: `process`, `type`, `f` and `value`, in the
- * order in which they happened; or of operations as a whole, in any order, which have `start` and `end`
- * as well. A failed compare-and-set did not happen, and nothing is known of the value that it found.
+ * Converts entries with Jepsen's fields (`process`, `type`, `f`, `value`) to events. Entries are
+ * either events in real-time order, or operations with `start` and `end` in any order. A failed
+ * compare-and-set had no effect and reveals nothing about the current value.
  */
 export class Operations implements Interpreter {
   readonly #options: OperationOptions;
-  /** Absent where the format says what its fields and times are. */
+  /** Undefined if the format fixes the field names and the time unit. */
   readonly learn?: (entries: readonly Entry[]) => void;
   readonly #translation: Translation;
   readonly #names: () => FieldNames | undefined;
   readonly processes: ProcessNumbers = new ProcessNumbers();
   readonly keys: KeyNames = new KeyNames();
   readonly instants: Instants;
-  /** Objects that have been met. */
+  /** The keys whose initial value has been written. */
   readonly #known = new Set<string | undefined>();
   readonly intervals: Intervals;
   /** Whether any entry was a single event. */
   hasEvents = false;
   #isNewestFirst = false;
-  /** Whether any operation tells when it happened. */
+  /** Whether any operation has a timestamp. */
   hasTimes = false;
   readonly #probe: ShapeProbe;
   #shape: Shape;
@@ -89,16 +86,16 @@ export class Operations implements Interpreter {
   #index = -Infinity;
   /** Completed reads without a value field. */
   #valueless = 0;
-  /** Operations with a key, and without. */
+  /** The numbers of operations with and without a key. */
   #keyed = 0;
   #keyless = 0;
-  /** Operations that have no end, though nobody says how they ended. */
+  /** The number of operations with neither an end time nor a type. */
   #unanswered = 0;
-  /** Operations that ended with an error, though nobody says whether they happened. */
+  /** The number of operations with an error but no type. */
   #erroneous = 0;
   /** Operations whose success a boolean field denies. */
   #denied = 0;
-  /** Reads of nil that say nothing. */
+  /** The number of reads of nil whose result counts as unknown. */
   unknownReads = 0;
 
   constructor(options: OperationOptions, { fields, isShared }: Source = { fields: 'exact' }) {
@@ -124,8 +121,7 @@ export class Operations implements Interpreter {
     const remarks: string[] = [...this.instants.remarks];
     if (unknownReads > 0) {
       remarks.push(
-        `reads of nil say nothing, as in Knossos, and count as failed (${unknownReads}); where nil means ` +
-          'that there was no value: --nil absent',
+        `reads of nil are ignored, as in Knossos, and count as failed (${unknownReads}); if ` + 'nil means that the key had no value, pass --nil absent',
       );
     }
     if (this.#shape.isIndependent && this.#options.isIndependent === 'auto') {
@@ -136,7 +132,7 @@ export class Operations implements Interpreter {
     }
     if (this.#probe.hasUnexplainedPairs) {
       remarks.push(
-        'all values are pairs, and they count as values of one object; if they are [key value] pairs: --independent',
+        'all values are pairs and are treated as values of one object; if they are [key ' + 'value] pairs, pass --independent',
       );
     }
     if (this.#valueless > 0) {
@@ -144,24 +140,23 @@ export class Operations implements Interpreter {
     }
     if (this.#keyless > 0 && this.#keyed > 0) {
       remarks.push(
-        `some operations have no key (${this.#keyless}), though others do: they count as one object`,
+        `operations without a key (${this.#keyless}) are treated as one additional object`,
       );
     }
     const [likeKey] = this.#keyed > 0 ? [] : (this.#names()?.likeKeys ?? []);
     if (likeKey !== undefined) {
       remarks.push(
-        `all operations count as on one object; if ${likeKey} says on which object each is: ` +
-          `--mapping FILE with {"fields":{"key":${JSON.stringify(likeKey)}}}`,
+        `all operations are treated as one object; if ${likeKey} is the key, pass --mapping ` + `FILE with {"fields":{"key":${JSON.stringify(likeKey)}}}`,
       );
     }
     if (this.#unanswered > 0) {
       remarks.push(
-        `operations without an end (${this.#unanswered}) count as unanswered: they may have happened or not`,
+        `operations without an end time (${this.#unanswered}) count as info: they may or may ` + 'not have taken effect',
       );
     }
     if (this.#erroneous > 0) {
       remarks.push(
-        `operations with an error (${this.#erroneous}) may have happened or not: nothing says which`,
+        `operations with an error but no type (${this.#erroneous}) count as info: they may or ` + 'may not have taken effect',
       );
     }
     if (this.#denied > 0) {
@@ -200,7 +195,7 @@ export class Operations implements Interpreter {
     return !isIndependent && !hasCompletionsOnly;
   }
 
-  /** Whether the file has an `input` or `output` field that may not count. */
+  /** Whether the file has an `input` or `output` field that may have to be ignored. */
   get mayIgnoreFields(): boolean {
     return this.#translation.guessed.some((ours) => this.#names()?.has(ours));
   }
@@ -234,19 +229,19 @@ export class Operations implements Interpreter {
     return false;
   }
 
-  /** What a field of the file means; undefined: nothing. */
+  /** Returns the canonical name of a field, or undefined if it is ignored. */
   meaningOf(field: string): string | undefined {
     const names = this.#names();
     return names === undefined ? field : names.of(field);
   }
 
-  /** An operation has begun, here or with a reader of its own. */
+  /** Counts an invocation. The fast paths call this too. */
   count(hasKey: boolean): void {
     if (hasKey) this.#keyed++;
     else this.#keyless++;
   }
 
-  /** Our names of a type and a function, as `take` has them. */
+  /** Translates a type and a function name in the same way as `take`. */
   translated(words: { readonly type?: string; readonly f?: string }): Fields {
     return this.#translation.of(words);
   }
@@ -265,12 +260,15 @@ export class Operations implements Interpreter {
     const fields = areWhole ? (['start', 'end'] as const) : (['time'] as const);
     const times = named.flatMap((each) => fields.flatMap((field) => each[field] ?? []));
     const told = [...fields, 'time' as const].map((field) => units.get(field)).find(Boolean);
-    // Only Gong knows that field: its own times count nanoseconds.
+    // Only Gong writes `appliedIndex`, and Gong's times are in nanoseconds.
     const isOwn = this.#isOwn || names.has('appliedIndex');
     this.instants.learn(times, told ?? (isOwn ? 'ns' : undefined));
   }
 
-  /** Logs that were exported from a page begin with what happened last: an end, and times that only run back. */
+  /**
+   * Detects a newest-first log, as web pages export it: it starts with a completion and times
+   * decrease.
+   */
   #runsBack(named: readonly Fields[]): boolean {
     if (named[0]?.['type'] === 'invoke' || named.length < 2) return false;
     const { timeUnit: unit, dates } = this.#options;
@@ -291,7 +289,7 @@ export class Operations implements Interpreter {
   take(entry: Entry, emit: Emit): string | undefined {
     const { value } = entry;
     if (!isObject(value)) {
-      return `${shown(value)} is no operation, expected process, type, f and value`;
+      return `${shown(value)} is not an operation, expected process, type, f and value`;
     }
     const translated = this.#translation.of(value);
     const fields = this.#shape.isTransactional ? this.#asTransaction(translated) : translated;
@@ -302,18 +300,18 @@ export class Operations implements Interpreter {
       (this.#isOwn || this.#shape.isTransactional) &&
       (this.hasEvents || fields['type'] === 'invoke');
     const isWhole = !isEvent && fields['start'] !== undefined;
-    // In a table of whole operations a cell may be empty.
+    // In a CSV file with start and end columns, the start cell may be empty.
     if (!isEvent && !isWhole && fields['end'] !== undefined) {
       return `start is ${shown(fields['start'])}, expected a number or a date`;
     }
     if (isWhole ? this.hasEvents : this.intervals.size > 0) {
-      return 'operations as a whole (with start and end) stand beside events, expected either';
+      return 'the file mixes events with operations that have a start and an end';
     }
     const { applied = null } = fields;
     if (applied !== null && typeof applied !== 'boolean') {
       return `applied is ${shown(applied)}, expected true or false`;
     }
-    // The type `ok` is Jepsen's own, and leaves no doubt.
+    // A literal type `ok` is unambiguous and overrides any flags.
     const isDenied = value['type'] !== 'ok' && this.#isDenied(fields);
     const named = isDenied ? { ...fields, f, type: 'info' } : { ...fields, f };
     try {
@@ -324,7 +322,7 @@ export class Operations implements Interpreter {
         ? this.#takeCompletion(named, entry, emit)
         : this.#takeEvent(named, entry, emit);
     } catch (error) {
-      // Times may be one of several.
+      // The timestamp was ambiguous.
       if (error instanceof EntryError) return error.message;
       throw error;
     }
@@ -374,7 +372,7 @@ export class Operations implements Interpreter {
     const missing =
       this.#keyed + this.#keyless === 0 ? undefined : this.#translation.missing(isGuarded);
     if (missing === undefined) return undefined;
-    return `no operation has ${missing}, which the mapping names: its objects would be others, or its times`;
+    return `no operation has the field ${missing}, which the mapping names; without it, keys or ` + 'times would be misread';
   }
 
   end(emit: Emit): void {
@@ -394,14 +392,14 @@ export class Operations implements Interpreter {
   #takeEvent(fields: Named, entry: Entry, emit: Emit): string | undefined {
     const { f } = fields;
     const told = TYPES.find((one) => one === fields['type']);
-    // Jepsen knows no condition that was seen not to hold: whoever writes for it tells both.
+    // Jepsen's formats record an observed CAS mismatch as `fail` with `applied` false.
     const type = told === 'fail' && fields['applied'] === false ? 'ok' : told;
     if (type === undefined) {
       return `type is ${shown(fields['type'])}, expected invoke, ok, fail or info${this.#hintOf(fields['type'])}`;
     }
     const time = this.#timeOf(fields['time']);
     if (!this.hasEvents && this.#isNewestFirst) {
-      return 'the newest line comes first, expected the oldest: turn the lines round (tac FILE)';
+      return 'the lines are ordered newest first, expected oldest first; reverse them with tac FILE';
     }
     this.hasEvents = true;
     const value = valueAt(type, fields);
@@ -442,11 +440,11 @@ export class Operations implements Interpreter {
     const type = fields['type'] ?? (isEndless || isErroneous ? 'info' : 'ok');
     const outcome = TYPES.find((one) => one === type);
     if (outcome === undefined || outcome === 'invoke') {
-      return `type is ${shown(type)}, expected ok, fail or info: how the operation ended${this.#hintOf(type)}`;
+      return `type is ${shown(type)}, expected an outcome: ok, fail or info${this.#hintOf(type)}`;
     }
     const from = this.instants.of(start);
     if (from === undefined) return `start is ${shown(start)}, expected a number or a date`;
-    // When nobody knows whether it happened, its end says nothing.
+    // The end time of an indeterminate operation is irrelevant.
     const to = outcome === 'info' ? undefined : this.instants.of(end);
     if (to === undefined && outcome !== 'info') {
       return `end is ${shown(end)}, expected a number or a date (none where type is info)`;
@@ -488,14 +486,14 @@ export class Operations implements Interpreter {
     return undefined;
   }
 
-  /** Words of others mean what these meant by them. */
+  /** Suggests a mapping for an unrecognized type, whose meaning only the user knows. */
   #hintOf(type: Json | undefined): string {
     if (typeof type !== 'string' || type === 'invoke' || this.#names() === undefined) return '';
     const types = JSON.stringify({ types: { [type]: 'info' } });
-    return `; --mapping FILE with ${types} says that nobody knows whether it happened`;
+    return `; to treat it as indeterminate, pass --mapping FILE with ${types}`;
   }
 
-  /** Time is data: one that cannot be read is none. */
+  /** An event's time is only metadata, so an unreadable time is treated as missing. */
   #timeOf(time: Json | undefined): number | undefined {
     const instant = this.instants.of(time);
     if (instant === undefined) return undefined;
@@ -515,10 +513,10 @@ export class Operations implements Interpreter {
   }
 
   /**
-   * The key and the value of an entry, or the reason why it has none.
+   * Returns the key and the value of an entry, or an error message.
    *
-   * @param needsPair - false for a completion that may hold an error or a status in the place of
-   *   the pair; its key is that of the invocation
+   * @param needsPair - false for a completion that may hold an error or a status instead of the
+   *   pair; it takes the key of its invocation
    */
   #objectOf({ key = null, f }: Fields, value: Json, needsPair: boolean): Object_ | string {
     if (!this.#shape.isIndependent) {
@@ -544,7 +542,7 @@ export class Operations implements Interpreter {
     const isRead = READS.includes(f);
     if (type === 'invoke') return { type, value: isRead ? null : value };
     if (type === 'ok' && typeof value === 'boolean' && this.#isCondition(f, isOutput)) {
-      // A lock that was not to be had was not acquired.
+      // An acquire that returns false did not get the lock.
       if (f === 'acquire') return { type: value ? type : 'fail', value: null };
       return { type, value: null, applied: value };
     }
@@ -554,7 +552,7 @@ export class Operations implements Interpreter {
     return { type: 'fail', value };
   }
 
-  /** Whether true or false as an answer says that it was done or not: other fields may say that better. */
+  /** Whether a boolean response means "applied". An explicit `applied` field takes precedence. */
   #isCondition(f: string, isOutput: boolean): boolean {
     const names = this.#names();
     // In Gong's format, the field `value` never says whether a condition held.
@@ -562,7 +560,7 @@ export class Operations implements Interpreter {
     return names !== undefined && CONDITIONAL.includes(f) && !names.has('applied');
   }
 
-  /** An object that is met for the first time has been written before everything else. */
+  /** Emits a write of the initial value before the first operation on a key. */
   #first(
     { key, f, time }: Pick<ToldEvent, 'key' | 'f' | 'time'>,
     emit: (event: ToldEvent) => void,
@@ -583,22 +581,21 @@ export class Operations implements Interpreter {
 }
 
 const NO_RESULT =
-  'there is no value, expected what was read (null or nil for nothing); ' +
-  'if reads of an absent key have no value field: --nil absent';
-/** Spreadsheets and data frames make fractions of whole numbers: 1.0. */
+  'the read has no value, expected its result (null or nil for an absent key); if such reads ' + 'omit the value field, pass --nil absent';
+/** Matches an integer, including the form 1.0 that spreadsheets and data frames write. */
 export const WHOLE_NUMBER: RegExp = /^-?\d{1,15}(?:\.0*)?$/;
 
-/** Whether a CAS answers with something that may be the value that it found, or say that it was done. */
+/** Whether a CAS output could be either the observed value or a success code. */
 function isUnclear({ f, output = null, applied }: Named): boolean {
   if (f !== 'cas' || typeof applied === 'boolean') return false;
   return typeof output === 'number' || (typeof output === 'string' && eventTypeOf(output) !== 'ok');
 }
 
 function unclear({ output }: Named): string {
-  return `output of cas is ${shown(output)}, expected true or false: whether it exchanged the value`;
+  return `output of cas is ${shown(output)}, expected true or false to indicate whether it swapped the value`;
 }
 
-/** What Go, Python and JavaScript leave of an error: a text, or an object that may be empty. */
+/** Whether an error field is set. Go, Python and JavaScript write a string or an (empty) object. */
 function isError(error: Json | undefined): boolean {
   if (error === undefined || error === null || error === false || error === 0) return false;
   return typeof error !== 'string' || (error.trim() !== '' && eventTypeOf(error) !== 'ok');
@@ -608,14 +605,14 @@ function isObject(value: Json): value is Fields {
   return value !== null && typeof value === 'object' && !isArray(value);
 }
 
-/** What was given is told at the beginning, what came of it at the end. */
+/** Selects `input` for an invocation and `output` for an `ok`, with `value` as the fallback. */
 function valueAt(type: EventType, { value = null, input, output }: Fields): Json {
   return (type === 'invoke' ? input : type === 'ok' ? output : undefined) ?? value;
 }
 
 function hintOnFunction(f: Json | undefined): string {
   if (f === undefined)
-    return '; --mapping FILE with {"fields":{"f":"NAME"}} names the field of the function';
+    return '; to select the function field, pass --mapping FILE with {"fields":{"f":"NAME"}}';
   if (typeof f !== 'number' && typeof f !== 'boolean') return '';
-  return `; --mapping FILE with ${JSON.stringify({ functions: { [String(f)]: 'read' } })} gives the code a name`;
+  return `; to name this code, pass --mapping FILE with ${JSON.stringify({ functions: { [String(f)]: 'read' } })}`;
 }

@@ -6,20 +6,20 @@ import { LINE_BYTES_MAX } from './json/jsonl.ts';
 const NEWLINE = 0x0a;
 
 /**
- * Takes the line that begins there, if it is a plain one; it ends with a newline.
+ * Parses the newline-terminated line at `start` on the fast path.
  *
- * @returns where the next line begins; UNKNOWN: nothing has changed
+ * @returns the start of the next line, or UNKNOWN, without side effects, if the line is not simple
  */
 export type TakeLine = (bytes: Uint8Array, start: number) => number;
 
 /**
- * Gives plain lines to whoever reads them at once, and all others to the general reader, which decides what they
- * mean: results and errors are its own.
+ * Offers each line to a fast-path parser and falls back to the general reader, which defines the
+ * meaning of the format and reports all errors.
  */
 export class PlainLines {
   readonly #reader: HistoryReader;
   readonly #take: TakeLine;
-  /** The line that has no newline yet. */
+  /** The incomplete last line of the previous chunk. */
   #partial = new Uint8Array(1024);
   #partialBytes = 0;
 
@@ -28,7 +28,7 @@ export class PlainLines {
     this.#take = take;
   }
 
-  /** The chunk may be reused by its owner after the call. @returns the first error, which ends it */
+  /** Parses a chunk, which the caller may then reuse. Returns the first error, which is final. */
   push(chunk: Uint8Array): ColumnError | undefined {
     const last = chunk.lastIndexOf(NEWLINE);
     if (last < 0) return this.#hold(chunk);
@@ -41,14 +41,14 @@ export class PlainLines {
     return this.#lines(chunk, at, last + 1) ?? this.#hold(chunk.subarray(last + 1));
   }
 
-  /** Gives the reader what has no newline: its input may be ended then. */
+  /** Passes an unterminated last line to the general reader. */
   end(): ColumnError | undefined {
     return this.#endPartial();
   }
 
   #hold(piece: Uint8Array): ColumnError | undefined {
     const length = this.#partialBytes + piece.length;
-    // Nobody writes an operation on so long a line; the general reader holds less, and knows what to say.
+    // The line is too long for an operation. The general reader reports that with less buffering.
     if (length > LINE_BYTES_MAX) return this.#endPartial() ?? told(this.#reader.push(piece));
     if (length > this.#partial.length) {
       const grown = new Uint8Array(2 * length);

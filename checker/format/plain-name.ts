@@ -1,4 +1,4 @@
-/** A name without what people write in one way or another: letter case, blanks, quotes and marks. */
+/** Normalizes a name by lowercasing it and removing everything but letters and digits. */
 export function plainName(name: string): string {
   return name.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '');
 }

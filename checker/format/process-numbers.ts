@@ -2,12 +2,12 @@ import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
 
 /**
- * Numbers for processes, which files may name as they like: a number is its own unless a name has it. A process that
- * goes on although nobody knows what became of its last operation gets another number: that operation may be
- * under way still.
+ * Assigns numbers to processes, which a file may name arbitrarily. A numeric process keeps its
+ * number unless it is already taken. A process that continues after an indeterminate operation gets
+ * a new number, because that operation may still be running.
  */
 export class ProcessNumbers {
-  /** Those that are not their own. */
+  /** The assigned numbers, by the canonical JSON of the original name. */
   readonly #numbers = new Map<string, number>();
   readonly #given = new Set<number>();
   readonly #retired = new Set<number>();
@@ -16,12 +16,12 @@ export class ProcessNumbers {
   /** Whether a client has continued under a new number. */
   hasSplitClients = false;
 
-  /** Whether any process is called something else than its number. */
+  /** Whether any process has been renumbered. */
   get hasNames(): boolean {
     return this.#numbers.size > 0;
   }
 
-  /** What people are told of processes that are not called by their numbers. */
+  /** The display names of the renumbered processes. */
   get names(): ReadonlyMap<number, string> {
     return this.#names;
   }
@@ -43,17 +43,17 @@ export class ProcessNumbers {
     return number;
   }
 
-  /** Nobody knows what became of its last operation. */
+  /** Marks a process whose last operation is indeterminate. */
   retire(number: number): void {
     this.#retired.add(number);
   }
 
-  /** A process that goes by its number. */
+  /** Reserves the number of a numeric process. */
   seen(process: number): void {
     if (process >= this.#next) this.#next = process + 1;
   }
 
-  /** A number that no process has so far. */
+  /** Returns an unused process number. */
   another(): number {
     return this.#next++;
   }

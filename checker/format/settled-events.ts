@@ -3,29 +3,29 @@ import { requestedSteps } from '../steps.ts';
 import type { Completions } from './completions.ts';
 
 /**
- * Holds events back until nothing that is still to come changes what they say: an invocation may get the value of its
- * completion. What is held begins with the oldest operation under way of which that is true.
+ * Buffers events until they are final, because a completion may change its invocation's value. The
+ * buffer starts at the oldest pending invocation that can still change.
  */
 export class SettledEvents {
   readonly #completions: Completions | undefined;
   #events: HistoryEvent[] = [];
-  /** The index of the first event that is held. */
+  /** The index of the first buffered event. */
   #first = 0;
-  /** By its process the index of an invocation that may change, the oldest first. */
+  /** The index of each process's pending invocation that can still change, oldest first. */
   readonly #open = new Map<number | 'nemesis', number>();
 
   constructor(completions: Completions | undefined) {
     this.#completions = completions;
   }
 
-  /** The next event, which can follow those before it. */
+  /** Adds the next event, which must be consistent with the earlier ones. */
   add(event: HistoryEvent): void {
     this.#events.push(
       this.#completions === undefined ? event : this.#settled(event, this.#completions),
     );
   }
 
-  /** The next events that will not change, in order. @param isAll - true when no more come */
+  /** Removes and returns the final events. Pass `isAll` at the end of the input. */
   take(isAll: boolean = false): readonly HistoryEvent[] {
     const [oldest] = isAll ? [] : this.#open.values();
     const count = oldest === undefined ? this.#events.length : oldest - this.#first;

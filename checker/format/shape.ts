@@ -3,7 +3,7 @@ import { isArray, type Fields } from '../history/json.ts';
 import { isReadStep, isSteps, type RecordedStep } from '../steps.ts';
 import { ANSWERS, READS } from './functions.ts';
 
-/** What the values of a history are. */
+/** The structure of a history's values. */
 export interface Shape {
   /** Each value is a pair of a key and the value for that key, as in `jepsen.independent`. */
   readonly isIndependent: boolean;
@@ -13,7 +13,9 @@ export interface Shape {
   readonly hasCompletionsOnly: boolean;
 }
 
-/** What the caller knows about the shape. `auto` leaves the decision to the entries. Default false. */
+/**
+ * The known parts of the shape. `auto` infers a property from the entries; the default is false.
+ */
 export interface ShapeOptions {
   readonly isIndependent?: boolean | 'auto';
   readonly isTransactional?: boolean | 'auto';

@@ -10,7 +10,7 @@ const OVERRIDING: readonly (FieldName | undefined)[] = ['key', 'input', 'output'
 
 /** A head of this many characters may be only the start of its file. */
 const LONG_HEAD = 1 << 14;
-/** Names come from a file, which may have any number of them. */
+/** Bounds the cache, because a file may contain any number of field names. */
 const NAMES_MAX = 1000;
 const overriding = new Map<string, boolean>();
 
@@ -60,7 +60,7 @@ function isOwnEvent(fields: Fields): boolean {
   return typeof event !== 'string' && event.time <= Number.MAX_SAFE_INTEGER;
 }
 
-/** The strict reader reports lines that are no JSON. */
+/** Returns undefined for invalid JSON, which the strict reader reports later. */
 function parsed(line: string): Fields | undefined {
   try {
     return fieldsOf(JSON.parse(line) as Json);

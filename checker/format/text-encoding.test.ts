@@ -15,7 +15,7 @@ function utf16(text: string, isLittle: boolean): Uint8Array {
   return bytes;
 }
 
-/** All that comes of the bytes in pieces of that size. */
+/** Transcodes the bytes in chunks of the given size. */
 function plain(bytes: Uint8Array, size: number = bytes.length): Uint8Array {
   const text = new PlainText();
   const all: number[] = [];
@@ -29,31 +29,31 @@ const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 test.each([
   ['UTF-8', 'utf-8', utf8(TEXT)],
-  ['UTF-8 with a mark', 'utf-8', utf8(MARK + TEXT)],
+  ['UTF-8 with a BOM', 'utf-8', utf8(MARK + TEXT)],
   ['UTF-16 LE', 'utf-16le', utf16(TEXT, true)],
-  ['UTF-16 LE with a mark', 'utf-16le', utf16(MARK + TEXT, true)],
+  ['UTF-16 LE with a BOM', 'utf-16le', utf16(MARK + TEXT, true)],
   ['UTF-16 BE', 'utf-16be', utf16(TEXT, false)],
-  ['UTF-16 BE with a mark', 'utf-16be', utf16(MARK + TEXT, false)],
-])('%s becomes UTF-8 without a mark, wherever its pieces end', (_, encoding, bytes) => {
+  ['UTF-16 BE with a BOM', 'utf-16be', utf16(MARK + TEXT, false)],
+])('%s is transcoded to UTF-8 without a BOM, for any chunk size', (_, encoding, bytes) => {
   expect(encodingOf(bytes)).toBe(encoding);
   for (const size of [bytes.length, 1, 2, 3, 5, 7]) {
     expect(new TextDecoder('utf-8', { ignoreBOM: true }).decode(plain(bytes, size))).toBe(TEXT);
   }
 });
 
-test('UTF-8 is not copied', () => {
+test('UTF-8 input is passed through without a copy', () => {
   const text = new PlainText();
   const [first, next] = [utf8(MARK + TEXT), utf8(TEXT)];
   expect(text.push(first).buffer).toBe(first.buffer);
   expect(text.push(next)).toBe(next);
 });
 
-test('short texts and empty ones are whole at their end', () => {
+test('inputs shorter than four bytes are flushed at the end', () => {
   for (const short of ['', '[', '[]', 'é']) expect(plain(utf8(short))).toEqual(utf8(short));
   expect(plain(utf8(MARK))).toEqual(new Uint8Array(0));
 });
 
-test('what is no character in UTF-16 is none in UTF-8 either, and stays on its line', () => {
+test('invalid UTF-16 becomes invalid UTF-8 on the same line', () => {
   const fatal = new TextDecoder('utf-8', { fatal: true });
   const lone = plain(utf16('ab\ncd\uD83D\nef', true));
   expect(() => fatal.decode(lone)).toThrow();
@@ -74,13 +74,13 @@ test.each<[FormatName, string]>([
   ['edn', '{:process 0 :type :invoke :f :write :value 1}\n'],
   ['txt', '0\t:invoke\t:write\t1\n'],
   ['csv', 'process,type,f,value\n0,invoke,write,1\n'],
-])('whoever reads %s passes over a byte-order mark', (format, text) => {
+])('the %s reader skips a byte-order mark', (format, text) => {
   const reader = openColumns(format, {});
   expect(reader.push(utf8(MARK + text))).toBeUndefined();
   expect(reader.finish()).toMatchObject({ ok: true, history: { columns: { size: 1 } } });
 });
 
-test('so do those who read lines of our own', () => {
+test('HistoryScanner and JsonlReader skip a byte-order mark', () => {
   const scanner = new HistoryScanner();
   expect(scanner.push(utf8(MARK + OWN))).toBeUndefined();
   expect(scanner.finish()).toMatchObject({ ok: true, history: { events: 1 } });

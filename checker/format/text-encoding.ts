@@ -1,17 +1,17 @@
-/** How text became bytes. Whatever is none of the others is taken for UTF-8, and told where it is none. */
+/** A supported text encoding. Anything that is not UTF-16 is decoded as UTF-8. */
 export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 
-/** So many bytes tell an encoding. */
+/** The number of leading bytes that determine the encoding. */
 const HEAD_BYTES = 4;
-/** The first of three bytes: a character without its end. */
+/** A UTF-8 lead byte without continuation, emitted to mark a truncated character. */
 const CUT = 0xef;
 const NONE = -1;
 
 /**
- * By its byte-order mark, or else by its zero bytes: what histories begin with is ASCII in every format, and
- * UTF-16 has a zero beside each of those characters.
+ * Detects the encoding from the byte-order mark or else from zero bytes: every history format
+ * starts with ASCII, and UTF-16 pairs each ASCII character with a zero byte.
  *
- * @param head - what a text begins with, four bytes or all that there are
+ * @param head - at least the first four bytes, or the whole text if it is shorter
  */
 export function encodingOf(head: Uint8Array): TextEncoding {
   const [a, b, c, d] = head;
@@ -27,19 +27,18 @@ function isAscii(byte: number | undefined): boolean {
 }
 
 /**
- * Turns text of those encodings into UTF-8 without a byte-order mark, in pieces that may end anywhere. What is
- * UTF-8 already passes through as it is, and is not copied. What is no character stays none: readers of UTF-8
- * find it on its line.
+ * Transcodes chunks of text to UTF-8 without a byte-order mark. UTF-8 input is not copied. Invalid
+ * input stays invalid, so that the reader reports it with its line number.
  */
 export class PlainText {
   #encoding: TextEncoding | undefined;
-  /** What came before the encoding was known. */
+  /** The bytes buffered until the encoding is known. */
   #head: Uint8Array = new Uint8Array(0);
-  /** The first byte of a half character, and the first half of a pair. */
+  /** The pending first byte of a code unit, and the pending high surrogate. */
   #byte = NONE;
   #high = NONE;
 
-  /** @returns what has become whole with this piece; it may be the memory of the piece */
+  /** Returns the characters that this chunk completes. The result may alias the chunk. */
   push(piece: Uint8Array): Uint8Array {
     if (this.#encoding !== undefined) return this.#plain(piece);
     const head = this.#head.length === 0 ? piece : joined(this.#head, piece);
@@ -50,7 +49,7 @@ export class PlainText {
     return this.#begin(head);
   }
 
-  /** Ends the text. @returns the rest */
+  /** Ends the input and returns the remaining bytes. */
   end(): Uint8Array {
     if (this.#encoding === undefined) return this.#begin(this.#head);
     const isCut = this.#byte !== NONE || this.#high !== NONE;
@@ -69,7 +68,7 @@ export class PlainText {
   #plain(piece: Uint8Array): Uint8Array {
     if (this.#encoding === 'utf-8') return piece;
     const isLittle = this.#encoding === 'utf-16le';
-    // Three bytes for a half of 16 bits at most, and for one that is left from the last piece.
+    // Each code unit, including one left over from the last chunk, needs at most three bytes.
     const plain = new Uint8Array(3 * ((piece.length >>> 1) + 2));
     let end = 0;
     let first = this.#byte;
@@ -85,7 +84,7 @@ export class PlainText {
     return plain.subarray(0, end);
   }
 
-  /** Writes a character when it is whole. @returns where the next one goes */
+  /** Encodes one UTF-16 code unit and returns the next output offset. */
   #half(half: number, plain: Uint8Array, start: number): number {
     let at = start;
     if (this.#high !== NONE) {
@@ -115,7 +114,7 @@ export class PlainText {
   }
 }
 
-/** Half of a pair by itself becomes three bytes that are no UTF-8 (RFC 3629, section 3). */
+/** A lone surrogate becomes three bytes that are invalid UTF-8 (RFC 3629, section 3). */
 function threeBytes(half: number, plain: Uint8Array, at: number): number {
   plain[at] = 0xe0 | (half >>> 12);
   plain[at + 1] = 0x80 | ((half >>> 6) & 0x3f);

@@ -10,7 +10,7 @@ import { tupleOf } from './shape.ts';
 import { truthOf } from './csv/truth.ts';
 import { eventTypeOf, outcomeOfHttp } from './type-words.ts';
 
-/** What some write for functions of ours, in any spelling. */
+/** Maps normalized function names and their aliases to the canonical names. */
 const FUNCTIONS: ReadonlyMap<string, string> = new Map([
   ...[...VOCABULARY.values()].flat().map(({ f }) => [f, f] as const),
   ['compareandset', 'cas'],
@@ -18,14 +18,14 @@ const FUNCTIONS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Gives entries our names: of fields, of types and of functions. What a mapping says comes first; names in another
- * letter case, and common ones for the same, are recognised where no format has fixed them.
+ * Translates an entry's field, type and function names to Gong's. The user's mapping takes
+ * precedence. Common aliases and other spellings apply unless the format fixes the names.
  */
 export class Translation {
   readonly #mapping: Mapping;
-  /** Undefined: the format has our names, and no others. */
+  /** Undefined if the format allows only Gong's field names. */
   readonly #names: FieldNames | undefined;
-  /** Mapped fields within others. */
+  /** The mapped fields that are looked up by path. */
   readonly #paths: readonly (readonly [ours: FieldName, path: string])[];
   readonly #found = new Set<string>();
   readonly #functions = new Map<string, string>();
@@ -85,7 +85,7 @@ export class Translation {
     )?.[1];
   }
 
-  /** Looks at the first entries of a file, to tell its fields apart. */
+  /** Infers the meaning of the fields from the first entries of a file. */
   learn(entries: readonly Fields[]): void {
     this.#learnNames(entries);
     const named = entries.map((entry) => this.of(entry));
@@ -125,7 +125,7 @@ export class Translation {
     this.#names.learn(Array.from(samples, ([name, its]) => ({ name, samples: its })));
   }
 
-  /** The entry with our names. */
+  /** Returns the entry with Gong's names. */
   of(entry: Fields): Fields {
     const fields = this.#named(entry);
     for (const [ours, path] of this.#paths) {
@@ -146,7 +146,7 @@ export class Translation {
     }
     if (this.#isOutputHiding(fields)) delete fields['output'];
     const { output } = fields;
-    // Whoever writes `no` or 0 says as much as who writes false.
+    // Values such as `no` and 0 also mean false.
     if (applied !== undefined) fields['applied'] = truthOf(applied) ?? applied;
     if (typeof output === 'string' && fields['f'] === 'cas') {
       fields['output'] = truthOf(output) ?? output;
@@ -160,7 +160,7 @@ export class Translation {
     const fields: Record<string, Json> = {};
     for (const name in entry) {
       const ours = names.of(name);
-      // Their own name wins over another for the same.
+      // The canonical name wins over an alias.
       if (ours === undefined || (ours !== name && Object.hasOwn(entry, ours))) continue;
       fields[ours] = entry[name] ?? null;
     }
@@ -171,7 +171,7 @@ export class Translation {
     const mapped = mappedOf(this.#mapping.types, theirs);
     if (mapped !== undefined) return mapped;
     const ours = eventTypeOf(theirs) ?? outcomeOfHttp(theirs);
-    // Where names are fixed words are as well, but for their letter case.
+    // A format with fixed field names also has fixed type names, apart from letter case.
     const isKnown = this.#names !== undefined || ours === plainName(theirs);
     return isKnown ? (ours ?? theirs) : theirs;
   }
@@ -182,7 +182,7 @@ export class Translation {
     const mapped = mappedOf(this.#mapping.functions, theirs);
     const ours =
       mapped ?? (this.#hasExactFunctions ? theirs : (FUNCTIONS.get(plainName(theirs)) ?? theirs));
-    // Names come from a file: it may have any number of them.
+    // The cache is bounded, because a file may contain any number of names.
     if (this.#functions.size < FUNCTIONS_MAX) this.#functions.set(theirs, ours);
     return ours;
   }
@@ -223,7 +223,7 @@ function isKeyAlone(value: Json | undefined): boolean {
   return tupleOf(value ?? null)?.value === null;
 }
 
-/** As it is written, or in another letter case. */
+/** Looks up a name in a mapping, first exactly and then normalized. */
 function mappedOf(
   names: Readonly<Record<string, string>> | undefined,
   theirs: string,
@@ -237,7 +237,7 @@ function mappedOf(
   return Object.entries(names).find(([name]) => plainOf(name) === plain)?.[1];
 }
 
-/** A field by its name, or within others by its path; in another letter case where none has this one. */
+/** Looks up a field by name or dotted path, falling back to normalized names. */
 function at(entry: Fields, path: string): Json | undefined {
   if (Object.hasOwn(entry, path)) return entry[path];
   let value: Json | undefined = entry;

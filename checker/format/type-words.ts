@@ -1,7 +1,7 @@
 import type { EventType } from '../history/history.ts';
 import { plainName } from './plain-name.ts';
 
-/** What sources call the four types of events, beside their own names. */
+/** The aliases of the four event types. */
 const WORDS: Readonly<Record<EventType, readonly string[]>> = {
   invoke: (
     'invoke invoked invocation call called request requested req start started begin began ' +
@@ -22,17 +22,14 @@ const TYPES: ReadonlyMap<string, EventType> = new Map(
 );
 
 /**
- * The type that a word stands for, whatever its letter case. Words such as `error` are none: they do not say
- * whether the operation may have happened.
+ * Returns the event type for an alias, ignoring case. `error` is not an alias, because it leaves
+ * open whether the operation took effect.
  */
 export function eventTypeOf(word: string): EventType | undefined {
   return TYPES.get(plainName(word));
 }
 
-/**
- * What a number of HTTP says of an operation: an error of the server leaves open whether it happened. Others, such
- * as a conflict, mean what the server's author meant.
- */
+/** Maps HTTP 2xx to `ok` and 5xx to `info`. The meaning of other codes depends on the server. */
 export function outcomeOfHttp(status: string): EventType | undefined {
   if (/^2\d\d$/.test(status)) return 'ok';
   return /^5\d\d$/.test(status) ? 'info' : undefined;

@@ -10,17 +10,17 @@ import { readAs } from './testing/read-as.ts';
 import { WRITERS, type WritableFormat } from './writers.ts';
 
 const text = fc.string({ unit: 'binary', maxLength: 6 });
-/** No history holds numbers that a double cannot tell from their neighbours. */
+/** Histories never hold numbers that a double cannot represent exactly. */
 const value = fc
   .jsonValue({ maxDepth: 2, stringUnit: 'binary' })
   .map((each): Json => parseJson(JSON.stringify(each)));
-/** Fields that the writer of a history may add. */
+/** Optional metadata fields. */
 const more = fc.record(
   { node: text, servedBy: text, term: fc.nat(), appliedIndex: fc.nat(), intended: fc.nat() },
   { requiredKeys: [] },
 );
 
-/** One operation after the other: what can follow what is tried elsewhere. */
+/** Sequential histories only, since other tests cover the pairing of concurrent events. */
 const history: fc.Arbitrary<readonly HistoryEvent[]> = fc
   .tuple(
     fc.nat(),
@@ -77,7 +77,7 @@ function readBack(format: FormatName, written_: string): string {
 }
 
 test.each<WritableFormat>(['edn', 'csv', 'jsonl'])(
-  'a history written as %s and read again is the same, byte for byte',
+  'a history survives a round trip through %s byte for byte',
   (format) => {
     fc.assert(
       fc.property(history, (events) => {
@@ -88,7 +88,7 @@ test.each<WritableFormat>(['edn', 'csv', 'jsonl'])(
   },
 );
 
-test('history.txt keeps what operations did, and says what it does not keep', () => {
+test('the history.txt writer preserves operations and reports the information it drops', () => {
   const events = simulateEvents({ seed: 5, model: 'cas-register', operations: 60, processes: 4 });
   const txt = written('txt', events);
   const read = readAs('txt', txt, { nil: 'absent' }).events;

@@ -5,19 +5,19 @@ import { NIL_IS_ABSENT } from './formats.ts';
 import { READS, WRITES } from './functions.ts';
 import { writeJsonlLine } from './json/jsonl.ts';
 
-/** Writes a history in one format. */
+/** Serializes the events of a history in one format. */
 export interface HistoryWriter {
-  /** What stands before all events; nothing where there is nothing to say. */
+  /** The text before the first event; may be empty. */
   readonly head: string;
-  /** One event, its newline included. */
+  /** Returns the line for one event, including its newline. */
   write(event: HistoryEvent): string;
-  /** What could not be said of the events so far: a sentence each, for people. */
+  /** Human-readable notes on information that the format could not represent. */
   readonly losses: readonly string[];
-  /** False where events lose their times, so that their order is all that is left. Default true. */
+  /** False if the format drops timestamps and keeps only the order. Defaults to true. */
   readonly hasTimes?: boolean;
 }
 
-/** Formats that can be written. */
+/** A format that `WRITERS` can write. */
 export type WritableFormat = 'jsonl' | 'edn' | 'txt' | 'csv';
 
 export const WRITERS: ReadonlyMap<WritableFormat, () => HistoryWriter> = new Map<
@@ -61,20 +61,17 @@ function csvValue(value: Json): string {
   return csvText(typeof value === 'string' ? asRead(value, valueOfCell) : JSON.stringify(value));
 }
 
-/**
- * A text that a cell gives back: as JSON where it would be read as something else, or a spreadsheet would take it
- * for a formula.
- */
+/** Encodes a string as JSON if it would otherwise be read as another value or as a formula. */
 function asRead(text: string, read: (cell: string) => Json | undefined): string {
   return read(text) === text && !/^[=+\-@\t\r]/.test(text) ? text : JSON.stringify(text);
 }
 
-/** Quotes stand around all that is not plain, so that it is read as it is: blanks, and nothing at all. */
+/** Quotes all but simple strings, which preserves spaces and the empty string. */
 function csvText(text: string): string {
   return /^[\w.:/@#-]+$/.test(text) ? text : `"${text.replaceAll('"', '""')}"`;
 }
 
-/** Lines of Jepsen's `history.txt`, which know no keys but those of independent tuples, and no times. */
+/** Writes Jepsen's `history.txt`, which has no timestamps, and keys only as independent tuples. */
 class TxtWriter implements HistoryWriter {
   readonly head = '';
   readonly hasTimes = false;
@@ -87,19 +84,19 @@ class TxtWriter implements HistoryWriter {
   get losses(): readonly string[] {
     return [
       ...(this.#keys > 0
-        ? ['keys stand in pairs with their values: read it with --independent']
+        ? ['keys are written as [key value] pairs: read the file with --independent']
         : []),
       ...(this.#absent > 0
         ? [
-            'reads that found no value say nil, which is taken for unknown: read it with --nil absent',
+            'reads of an absent key are written as nil, which defaults to unknown: read the ' + 'file with --nil absent',
           ]
         : []),
       ...(this.#observations > 0
         ? [
-            `${this.#observations} conditions that did not hold count as failed, and are no observations`,
+            `${this.#observations} operations whose condition did not hold are written as ` + 'failed, so their observations are lost',
           ]
         : []),
-      'times and nodes cannot be said',
+      'times and nodes are not written',
     ];
   }
 

@@ -1,18 +1,18 @@
 import { Integers } from '../../history/growing.ts';
 import type { Values } from '../../history/values.ts';
 
-/** What a meaning is called that only the general reader can tell. No id is as great. */
+/** Marks a cell that only the general reader can interpret. It is larger than any id. */
 export const UNKNOWN = 0x7fff_ffff;
 const UNASKED = 0x7fff_fffe;
 
-/** What the cells of a column mean, asked once for each text. */
+/** Caches the interpretation of each distinct cell text in a column. */
 export class CellMeanings {
   readonly #values: Values;
   readonly #ask: (text: string) => number;
-  /** By the id of the text, as -2 - id. */
+  /** Indexed by -2 - id, where id is the string id of the text. */
   readonly #known = new Integers(UNASKED);
 
-  /** @param ask - gives an id, or UNKNOWN */
+  /** @param interpret - returns an id, or UNKNOWN */
   constructor(values: Values, ask: (text: string) => number) {
     this.#values = values;
     this.#ask = ask;

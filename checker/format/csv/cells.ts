@@ -4,23 +4,23 @@ import { EntryError } from '../entries.ts';
 import { parseJson } from '../json/json-value.ts';
 import { truthOfSpreadsheet } from './truth.ts';
 
-/** The sign before the fraction of a number. */
+/** The decimal separator. */
 export type DecimalSign = '.' | ',';
 
-/** What programs and spreadsheets write where there is nothing. */
+/** The spellings of null in programs and spreadsheets. */
 const NOTHING = /^(?:null|nil|none|undefined|nan|n\/a|#n\/a|<nil>|<null>|\\n)$/i;
-/** What a spreadsheet would take for a formula, behind the sign that keeps it from doing so. */
+/** Matches a formula-like cell that is escaped with a leading apostrophe. */
 const GUARDED = /^'+[=+\-@\t\r]/;
 
 /**
- * What a cell of a table says: JSON where it can be read as such; truth, numbers and lists as spreadsheets, Python, Go
- * and Clojure write them; nothing where there is nothing; else the text without the blanks around it.
+ * Parses a CSV cell as JSON, or as a null, boolean, number or list in the notation of spreadsheets,
+ * Python, Go or Clojure. Any other cell is returned as a trimmed string.
  */
 export function valueOfCell(cell: string, decimal: DecimalSign = '.'): Json {
   const text = cell.trim();
   if (text === '' || NOTHING.test(text) || text === 'NA') return null;
   const first = text.charCodeAt(0);
-  // Most cells are plain names, or numbers.
+  // 39 is an apostrophe.
   if (first === 39) return GUARDED.test(text) ? text.slice(1) : text;
   const lower = text.length <= 5 ? text.toLowerCase() : '';
   if (lower === 'true' || lower === 'false') return lower === 'true';
@@ -30,7 +30,7 @@ export function valueOfCell(cell: string, decimal: DecimalSign = '.'): Json {
   return parsed(plain, parseJson) ?? listOf(plain) ?? text;
 }
 
-/** A cell that holds a name: a text as it is, or as JSON has it; undefined where there is none. */
+/** Parses a cell that holds a name, as a bare or JSON string. Returns undefined for null. */
 export function nameOfCell(cell: string): string | undefined {
   const text = cell.trim();
   if (text === '' || NOTHING.test(text)) return undefined;
@@ -40,12 +40,12 @@ export function nameOfCell(cell: string): string | undefined {
   return typeof name === 'string' ? name : text;
 }
 
-/** Whether a text stands for nothing by a word of its own, which somebody may have meant as a value. */
+/** Whether a string is a spelling of null, such as `None`, that might be meant as a value. */
 export function isWordForNothing(text: string): boolean {
   return text !== '' && valueOfCell(text) === null;
 }
 
-/** A number with the signs that JSON has; any other text as it is. */
+/** Rewrites a localized number in JSON notation. Any other text is returned unchanged. */
 export function plainNumber(text: string, decimal: DecimalSign): string {
   if (!/^[+-]?\d[\d.,]*(?:[eE][+-]?\d+)?$/.test(text)) return text;
   const thousands = decimal === '.' ? ',' : '.';
@@ -62,7 +62,7 @@ function hasGroups(text: string, sign: string): boolean {
     .every((group, i) => (i === 0 ? /^[+-]?\d{1,3}$/ : /^\d{3}$/).test(group));
 }
 
-/** Lists as Python and Clojure print them. */
+/** Parses a list as Python or Clojure prints it. */
 function listOf(text: string): Json | undefined {
   if (!/^(?:[[({]|#\{|(?:frozen)?set\()/.test(text)) return undefined;
   return parsed(ofPython(text), parseJson) ?? parsed(text, (each) => parseEdn(each) ?? null);
@@ -74,7 +74,7 @@ const ESCAPE = /\\(?:x([\da-f]{2})|u([\da-f]{4})|U([\da-f]{8})|(.))/gis;
 const ESCAPED: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 
 const SET = /^(?:frozen)?set\((.*)\)$/s;
-/** Braces around elements, not around pairs. */
+/** Matches a Python set: braces around elements instead of key-value pairs. */
 const ELEMENTS = /^\{((?:[^'"{}:]|'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")+)\}$/s;
 
 function ofPython(printed: string): string {
@@ -110,13 +110,13 @@ function parsed(text: string, parse: (text: string) => Json): Json | undefined {
   }
 }
 
-/** The sign before fractions, or a number that has one of which nobody knows what it is. */
+/** The detected decimal separator, or a number that makes it ambiguous. */
 export type FoundSign = { readonly sign: DecimalSign } | { readonly ambiguous: string };
 
 /**
- * Which sign stands before the fractions of a file's numbers: its numbers tell it, but for a few files.
+ * Detects the decimal separator from the numbers in a file.
  *
- * @param usual - where there is no sign at all, or only one that is taken so
+ * @param defaultSign - applies if the numbers do not decide it
  */
 export function decimalSignOf(cells: Iterable<string>, usual: DecimalSign): FoundSign {
   let open: string | undefined;
@@ -138,7 +138,7 @@ export function decimalSignOf(cells: Iterable<string>, usual: DecimalSign): Foun
   }
   if (open === undefined) return { sign: usual };
   const sign = open.includes(',') ? ',' : '.';
-  // Who sets thousands apart does so in all numbers. Where each has the sign, both readings have one order.
+  // Thousands separators are used consistently. If every number has one, both readings sort alike.
   return hasPlain && !hasLong && sign !== usual ? { ambiguous: open } : { sign };
 }
 

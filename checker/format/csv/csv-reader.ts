@@ -14,36 +14,36 @@ import {
   type TableShape,
 } from './table-shape.ts';
 
-/** Columns that hold values of any kind; all others hold names and instants. */
+/** The columns that hold JSON values. All others hold names or timestamps. */
 const VALUES: readonly FieldName[] = ['value', 'input', 'output', 'applied'];
 const INSTANTS: readonly FieldName[] = ['start', 'end', 'time', 'intended'];
-/** So many characters tell where the table is and what its columns hold. */
+/** The number of leading characters used to find the header and infer the columns. */
 const HEAD_CHARACTERS = 1 << 15;
 
 export interface CsvOptions {
   readonly mapping?: Mapping | undefined;
-  /** Told where the numbers of a file leave it open. */
+  /** The decimal separator, for files in which it is ambiguous. */
   readonly decimal?: DecimalSign | undefined;
 }
 
-/** How the rows of a table are to be read. */
+/** The separators and column meanings of a CSV file. */
 export interface TableLayout {
   readonly separator: string;
-  /** What stands in each column; undefined: nothing that a history knows. */
+  /** The canonical field of each column; undefined for an ignored column. */
   readonly columns: readonly (FieldName | undefined)[];
   readonly decimal: DecimalSign;
 }
 
 /**
- * Reads a table of operations: cells of any separator, under the row that names its columns. Cells of values are
- * JSON or what spreadsheets and programs write in its place, texts otherwise, and nothing where they are empty.
+ * Reads operations from a CSV file with any separator and a header row. Value cells are parsed by
+ * `parseCellValue`.
  */
 export class CsvReader implements EntryReader {
   readonly #options: CsvOptions;
-  /** The beginning of the file, until there is enough to find the table in it. */
+  /** The start of the file, buffered until it is long enough to find the header. */
   #head = '';
   #table: Table | undefined;
-  /** What its columns are called, once it was begun. */
+  /** The column names, available once the header has been read. */
   names: FieldNames;
 
   constructor(options: CsvOptions = {}) {
@@ -51,7 +51,7 @@ export class CsvReader implements EntryReader {
     this.names = new FieldNames(options.mapping);
   }
 
-  /** What is known of the table once its rows have begun. */
+  /** Undefined until the header has been read. */
   get layout(): TableLayout | undefined {
     return this.#table?.layout;
   }
@@ -60,7 +60,7 @@ export class CsvReader implements EntryReader {
     const titles = this.#table?.titles ?? 0;
     const comments = this.#table?.commentedRows ?? 0;
     return [
-      ...(titles === 0 ? [] : [`rows above the names of the columns were passed over (${titles})`]),
+      ...(titles === 0 ? [] : [`skipped rows above the header (${titles})`]),
       ...(comments === 0
         ? []
         : [
@@ -98,15 +98,15 @@ export class CsvReader implements EntryReader {
     const shape = findTable(head, mapping) ?? looksLikeTable(head);
     if (shape === undefined) {
       if (head.trim() === '') return { entries: [] };
-      return { entries: [], error: at(1, 'there is no table, expected a row that names columns') };
+      return { entries: [], error: at(1, 'no table found, expected a header row with column names') };
     }
     const rows = new Rows(shape.separator);
     const first: Row[] = [];
     const error = rows.push(head, first);
     const begin = first.findIndex(({ line }) => line === shape.header.line);
-    // Only what is wrong above the table keeps its names from being read.
+    // The header can only be missing here because of an error in an earlier row.
     if (begin < 0)
-      return { entries: [], error: at(error?.line ?? 1, error?.message ?? 'no table') };
+      return { entries: [], error: at(error?.line ?? 1, error?.message ?? 'no table found') };
     const data = first.slice(begin + 1);
     const table = Table.of(shape, rows, data, this.names, decimal);
     if (!(table instanceof Table)) return { entries: [], error: table };
@@ -115,7 +115,7 @@ export class CsvReader implements EntryReader {
   }
 }
 
-/** A table whose columns are known. */
+/** Converts CSV rows to entries once the header is known. */
 class Table {
   readonly titles: number;
   /** The number of comments that have a cell for each column, and so may be operations. */
@@ -125,7 +125,7 @@ class Table {
   readonly #header: Row;
   readonly #columns: readonly (FieldName | undefined)[];
   readonly #decimal: DecimalSign;
-  /** Where all cells are quoted, quotes do not say that blanks within them count. */
+  /** If every header cell is quoted, quotes do not make surrounding spaces significant. */
   readonly #areAllQuoted: boolean;
 
   private constructor(
@@ -154,21 +154,20 @@ class Table {
     const columns = columnsOf(header, data, names);
     const called = header.cells.map(({ text }) => text.trim());
     const twice = called.find((name, i) => name !== '' && called.indexOf(name) !== i);
-    if (twice !== undefined) return at(header.line, `two columns are called ${twice}`);
+    if (twice !== undefined) return at(header.line, `duplicate column name ${twice}`);
     const [missing] = names.missing;
     if (missing !== undefined) {
-      return at(header.line, `no column is called ${missing}; there are ${called.join(', ')}`);
+      return at(header.line, `column ${missing} not found; the columns are ${called.join(', ')}`);
     }
     if (!columns.includes('f')) {
-      const message = `no column says what each operation did (f); there are ${called.join(', ')}`;
+      const message = `no column holds the function (f); the columns are ${called.join(', ')}`;
       return at(header.line, message);
     }
     const found = decimal === undefined ? signOf(data, columns, separator) : { sign: decimal };
     if ('ambiguous' in found) {
       return at(
         lineOf(data, found.ambiguous) ?? header.line,
-        `${found.ambiguous} may have a fraction or be more than a thousand: --decimal point or ` +
-          '--decimal comma says which',
+        `${found.ambiguous} may contain a decimal or a thousands separator: pass --decimal ` + 'point or --decimal comma',
       );
     }
     return new Table(shape, rows, columns, found.sign);
@@ -186,7 +185,7 @@ class Table {
     return this.entriesOf(rows, error === undefined ? undefined : at(error.line, error.message));
   }
 
-  /** @param error - what is wrong behind the rows */
+  /** @param error - an error that follows these rows */
   entriesOf(rows: readonly Row[], error: InputError | undefined): Entries {
     const entries: Entry[] = [];
     for (const row of rows) {
@@ -199,7 +198,7 @@ class Table {
     return error === undefined ? { entries } : { entries, error };
   }
 
-  /** Files that were joined name their columns again. */
+  /** Concatenated files repeat the header. */
   #isHeader({ cells }: Row): boolean {
     const { cells: names } = this.#header;
     return (
@@ -209,12 +208,12 @@ class Table {
     );
   }
 
-  /** @returns a text that says what is wrong */
+  /** Returns the entry, or an error message. */
   #entryOf(row: Row): { readonly [name: string]: Json } | string {
     const columns = this.#columns;
     const cells = row.cells.length > columns.length ? fitted(row.cells, columns.length) : row.cells;
     if (cells.length !== columns.length && !this.#canEnd(cells.length)) {
-      return `the row has ${row.cells.length} fields, expected ${columns.length} as in the first`;
+      return `the row has ${row.cells.length} fields, expected ${columns.length} as in the first row`;
     }
     const value: Record<string, Json> = {};
     for (let i = 0; i < cells.length; i++) {
@@ -226,7 +225,10 @@ class Table {
     return value;
   }
 
-  /** Spreadsheets leave out empty cells at the end of a row. Those that every operation needs are missing there. */
+  /**
+   * Whether a row may end early. Spreadsheets omit empty trailing cells, but required ones must
+   * exist.
+   */
   #canEnd(length: number): boolean {
     return this.#columns
       .slice(length)
@@ -251,9 +253,8 @@ class Table {
 const NEEDED: readonly FieldName[] = ['process', 'type', 'f', 'value', 'start', 'end', 'time'];
 
 /**
- * A row with more cells than columns: those too many are empty, or a list was written without quotes around it.
- *
- * @returns the cells; as many as before where that explains nothing
+ * Repairs a row with too many cells by dropping empty ones or rejoining an unquoted list. Returns
+ * the cells unchanged if neither helps.
  */
 function fitted(cells: readonly Cell[], count: number): readonly Cell[] {
   if (cells.slice(count).every(({ text }) => text.trim() === '')) return cells.slice(0, count);

@@ -17,26 +17,26 @@ import { truthOf } from './truth.ts';
 
 const MINUS = 0x2d;
 const ZERO = 0x30;
-/** More digits are for the general reader: these are exact. */
+/** Integers up to this length are exact. Longer ones go to the general reader. */
 const DIGITS_MAX = 15;
 
 const TYPES: readonly (Json | undefined)[] = ['invoke', 'ok', 'fail', 'info'];
 const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
 
-/** What is known of a function. */
+/** Cached properties of a function name. */
 interface FunctionMeaning {
-  /** The id of its name. */
+  /** The string id of the name. */
   readonly id: number;
   readonly isRead: boolean;
-  /** Nobody gives its value: that comes with the answer. */
+  /** Whether the function takes no argument and returns its value in the response. */
   readonly isAnswer: boolean;
-  /** True or false may say that it was done, or not. */
+  /** Whether a boolean response may indicate if the operation was applied. */
   readonly isConditional: boolean;
 }
 
 /**
- * Rows of plain cells under columns that are known: what words mean is asked of the general reader, once for each. It
- * takes a row only when it knows what the general reader would make of it.
+ * The fast path for CSV rows with simple cells. It asks the general reader once for the meaning of
+ * each distinct name, and accepts a row only if the general reader would give the same result.
  */
 export class PlainRows {
   readonly #parts: OpenTable;
@@ -47,22 +47,22 @@ export class PlainRows {
   readonly #times: PlainTimes;
   readonly #columns: ReturnType<typeof numbersOf>;
   readonly #functions: FunctionMeaning[] = [];
-  /** Gives numbers of `#functions`. */
+  /** Maps cells to indexes into `#functions`. */
   readonly #f: CellMeanings;
-  /** Gives numbers of `TYPES`. */
+  /** Maps cells to indexes into `TYPES`. */
   readonly #type: CellMeanings;
   readonly #key: CellMeanings;
   readonly #value: CellMeanings;
   readonly #name: CellMeanings;
-  /** What the file calls a process: its number, or its name. */
+  /** Maps cells to the value id of the process's number or name. */
   readonly #process: CellMeanings;
-  /** Numbers of processes by what they are called, until one of these calls another. */
+  /** Caches process numbers by name id. Cleared when a process is retired. */
   readonly #processes = new Map<number, number>();
   readonly #booleans: readonly number[];
   /** Columns such as `success`. `isDenial` gives 1 for a cell that denies the success. */
   readonly #flags: readonly { readonly column: number; readonly isDenial: CellMeanings }[];
 
-  /** @param isNilKnown - whether a read of nothing has seen that there was nothing */
+  /** @param isNilKnown - whether a read of nil means that the key was absent */
   constructor(
     { separator, columns, decimal }: TableLayout,
     parts: OpenTable,
@@ -102,8 +102,9 @@ export class PlainRows {
   }
 
   /**
-   * @param bytes - a newline stands somewhere after `start`
-   * @returns where the next row begins; NOT_TAKEN: nothing has changed, this one is for the general reader
+   * Parses the newline-terminated row at `start`.
+   *
+   * @returns the start of the next row, or NOT_TAKEN, without side effects, if it is not simple
    */
   take(bytes: Uint8Array, start: number): number {
     const next = this.#cells.find(bytes, start);
@@ -129,7 +130,7 @@ export class PlainRows {
       if (!this.#readTime(columns.end, bytes)) return false;
       ({ whole: end, rest: endRest } = this.#times);
       if (end < start || (end === start && endRest < startRest)) return false;
-      // An end that never came, or an error, says that nobody knows how it ended.
+      // A placeholder end time or an error makes the outcome indeterminate.
       if (type === NULL && isUnended(undefined, this.#text(columns.end, bytes))) return false;
       if (type === NULL && !this.#isEmpty(columns.error)) return false;
     }
@@ -174,7 +175,7 @@ export class PlainRows {
     const told = type === INVOKE ? columns.input : type === OK ? columns.output : -1;
     const own = this.#valueAt(told, bytes);
     const value = own === NULL ? this.#valueAt(columns.value, bytes) : own;
-    // What a read asks for may say something of the file.
+    // The argument of a read may reveal the shape of the history.
     if (type === INVOKE && its.isRead && value < NULL) return false;
     if (type === OK && (this.#isOpen(its, value) || (its.isConditional && own !== NULL)))
       return false;
@@ -206,7 +207,7 @@ export class PlainRows {
     return true;
   }
 
-  /** Whether only the general reader knows what such an answer says. */
+  /** Whether the response needs the general reader. */
   #isOpen({ isRead, isConditional }: FunctionMeaning, answer: number): boolean {
     const isNil = isRead && answer === NULL && !(this.#isNilKnown && this.#columns.value >= 0);
     return isNil || (isConditional && this.#booleans.includes(answer));
@@ -228,7 +229,7 @@ export class PlainRows {
     return column < 0 || this.#cells.begins[column] === this.#cells.ends[column];
   }
 
-  /** NULL for an empty cell, and where there is no such column. */
+  /** Returns NULL for an empty cell or a missing column. */
   #meaning(meanings: CellMeanings, column: number, bytes: Uint8Array): number {
     if (this.#isEmpty(column)) return NULL;
     const { begins, ends } = this.#cells;
@@ -246,7 +247,7 @@ export class PlainRows {
     return this.#times.read(bytes, begins[column] as number, ends[column] as number);
   }
 
-  /** The id of a value: most are integers, or words with a number. */
+  /** Returns the value id of a cell, with shortcuts for integers and names such as `x12`. */
   #valueAt(column: number, bytes: Uint8Array): number {
     if (this.#isEmpty(column)) return NULL;
     const begin = this.#cells.begins[column] as number;
@@ -258,7 +259,7 @@ export class PlainRows {
       : this.#value.of(bytes, begin, end);
   }
 
-  /** The id of what the file calls the process. */
+  /** Returns the value id of the process cell. */
   #processNamed(bytes: Uint8Array): number {
     const { process } = this.#columns;
     if (this.#isEmpty(process)) return NULL;
@@ -269,7 +270,7 @@ export class PlainRows {
       : this.#values.number(integer);
   }
 
-  /** The process's number; UNKNOWN for none, and for the nemesis. */
+  /** Returns the process number, or UNKNOWN for an empty cell or the nemesis. */
   #processNumber(bytes: Uint8Array): number {
     const name = this.#processNamed(bytes);
     const { processes } = this.#parts.operations;
@@ -289,7 +290,7 @@ export class PlainRows {
   }
 }
 
-/** Where the columns are that change an operation; -1 where they are not. */
+/** Returns the index of each relevant column, or -1 if it is missing. */
 function numbersOf(columns: TableLayout['columns']) {
   const at = (name: FieldName): number => columns.indexOf(name);
   return {
@@ -310,7 +311,7 @@ function numbersOf(columns: TableLayout['columns']) {
   };
 }
 
-/** An integer as JSON has it; UNKNOWN for anything else, and for one with many digits. */
+/** Parses a short JSON integer. Returns UNKNOWN for anything else. */
 function integerAt(bytes: Uint8Array, begin: number, end: number): number {
   const first = bytes[begin] === MINUS ? begin + 1 : begin;
   const digits = end - first;
@@ -325,7 +326,7 @@ function integerAt(bytes: Uint8Array, begin: number, end: number): number {
   return first === begin ? number : -number;
 }
 
-/** A letter, and a digit somewhere behind it: no value but a text begins so. */
+/** Whether a cell starts with a letter and contains a digit, which only a string can. */
 function isWordWithDigit(bytes: Uint8Array, begin: number, end: number): boolean {
   const letter = ((bytes[begin] as number) | 0x20) - 0x61;
   if (letter >>> 0 > 25) return false;

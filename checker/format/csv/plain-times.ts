@@ -3,18 +3,18 @@ import { EntryError } from '../entries.ts';
 import type { Instants } from '../instants.ts';
 
 const ZERO = 0x30;
-/** More digits are for `Instants` itself: these are exact. */
+/** Numbers up to this length are parsed exactly. Longer ones go to `TimestampParser`. */
 const DIGITS_MAX = 19;
 const FRACTION_DIGITS_MAX = 15;
-/** Digits of a number that are less than a billion. */
+/** The number of low-order digits that are parsed separately from the billions. */
 const REST_DIGITS = 9;
 const POWERS = Float64Array.from({ length: FRACTION_DIGITS_MAX + 1 }, (_, i) => 10 ** i);
 
-/** Reads instants from the bytes of cells. Those that are no plain numbers take the way through a text. */
+/** Parses numeric timestamps directly from bytes, and all others by way of a string. */
 export class PlainTimes {
   readonly #instants: Instants;
   readonly #decimal: DecimalSign;
-  /** The instant that was read last. */
+  /** The most recently parsed timestamp. */
   whole = 0;
   rest = 0;
 
@@ -23,7 +23,7 @@ export class PlainTimes {
     this.#decimal = decimal;
   }
 
-  /** @returns false for no instant, and for one that `Instants` objects to */
+  /** Returns false if the cell is not a valid, unambiguous timestamp. */
   read(bytes: Uint8Array, begin: number, end: number): boolean {
     let point = begin;
     while (point < end && isDigit(bytes[point])) point++;
@@ -38,12 +38,12 @@ export class PlainTimes {
       numberAt(bytes, middle, point),
     );
     if (Number.isNaN(this.whole)) return this.#readText(bytes, begin, end);
-    // Both are exact, so that the quotient is what parsing the text would give.
+    // Both operands are exact, so the quotient equals the result of parsing the text.
     this.rest = fraction === 0 ? 0 : numberAt(bytes, point + 1, end) / (POWERS[fraction] as number);
     return true;
   }
 
-  /** Whether the rest of a cell is a decimal sign and digits, or nothing. */
+  /** Whether the rest of the cell is empty, or a decimal separator followed by digits. */
   #isFraction(bytes: Uint8Array, point: number, end: number): boolean {
     if (point === end) return true;
     if (bytes[point] !== this.#decimal.charCodeAt(0)) return false;

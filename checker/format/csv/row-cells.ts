@@ -7,17 +7,17 @@ const QUOTE = 0x22;
 const HASH = 0x23;
 const TILDE = 0x7e;
 
-/** Finds the cells of a row in its bytes, where these are plain; any other row is for `Rows`. */
+/** Locates the cells of a simple row in its bytes. Other rows need `RowSplitter`. */
 export class RowCells {
   readonly #separator: number;
   readonly #count: number;
-  /** 1 for bytes that may stand in a cell without quotes around it. */
+  /** 1 for each byte that is allowed in an unquoted cell. */
   readonly #isPlain: Uint8Array;
-  /** Where each cell begins, and ends: blanks and quotes around it are none of it. */
+  /** The start and end offset of each cell, without surrounding spaces and quotes. */
   readonly begins: Int32Array;
   readonly ends: Int32Array;
 
-  /** @param count - of the columns */
+  /** @param count - the number of columns */
   constructor(separator: string, count: number) {
     const byte = separator.charCodeAt(0);
     this.#separator = byte;
@@ -29,8 +29,9 @@ export class RowCells {
   }
 
   /**
-   * @param bytes - a newline stands somewhere after `start`
-   * @returns where the next row begins; UNKNOWN when this one is not plain, or has another number of cells
+   * Scans the newline-terminated row at `start`.
+   *
+   * @returns the start of the next row, or UNKNOWN if the row is not simple or has a wrong length
    */
   find(bytes: Uint8Array, start: number): number {
     const separator = this.#separator;
@@ -38,12 +39,12 @@ export class RowCells {
     let at = start;
     for (let i = 0; i <= last; i++) {
       while (bytes[at] === SPACE) at++;
-      // A comment.
+      // The row is a comment.
       if (i === 0 && bytes[at] === HASH) return UNKNOWN;
       if (bytes[at] === QUOTE) {
         const begin = ++at;
         while (IN_QUOTES[bytes[at] as number] === 1) at++;
-        // Blanks within quotes may count.
+        // Spaces inside quotes may be significant.
         if (bytes[at] !== QUOTE || bytes[begin] === SPACE || bytes[at - 1] === SPACE)
           return UNKNOWN;
         this.begins[i] = begin;

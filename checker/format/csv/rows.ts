@@ -1,7 +1,6 @@
 import { assertNever } from '../../assert.ts';
 import { LINE_BYTES_MAX } from '../json/jsonl.ts';
 
-/** A field of a row as it stands there. */
 export interface Cell {
   readonly text: string;
   readonly isQuoted: boolean;
@@ -9,34 +8,33 @@ export interface Cell {
 
 export interface Row {
   readonly cells: readonly Cell[];
-  /** Where it begins, from 1. */
+  /** The 1-based line on which the row starts. */
   readonly line: number;
 }
 
-/** Why a text is no table. */
 export interface RowError {
   readonly line: number;
   readonly message: string;
 }
 
 /**
- * Cuts a text that comes in pieces into rows of cells (RFC 4180, with any separator). Blanks may stand around quotes;
- * quotes within a list or an object that was printed as it is belong to it.
+ * Splits chunks of text into rows of cells (RFC 4180, with any separator). It also allows spaces
+ * around quoted cells, and quotes inside an unquoted list or object.
  */
 export class Rows {
   readonly #separator: string;
   readonly #special: RegExp;
   #row: Cell[] = [];
-  /** What of the present cell was read. */
+  /** The text of the current cell so far. */
   #cell = '';
   #length = 0;
-  #place: 'begin' | 'plain' | 'quoted' | 'behind a quote' | 'behind the cell' = 'begin';
-  /** Whether a carriage return came last: the next character tells whether it ends a line alone. */
+  #place: 'begin' | 'plain' | 'quoted' | 'after-quote' | 'after-cell' = 'begin';
+  /** Whether the last character was a carriage return, which a line feed may follow. */
   #isReturned = false;
   #line: number;
   #rowLine: number;
 
-  /** @param line - of the first row */
+  /** @param line - the line number of the first row */
   constructor(separator: string, line: number = 1) {
     this.#separator = separator;
     this.#special = new RegExp(`[\\n\\r"${separator === '|' ? '\\|' : separator}]`, 'g');
@@ -44,7 +42,6 @@ export class Rows {
     this.#rowLine = line;
   }
 
-  /** Whether the next character begins a row. */
   get isBetween(): boolean {
     return (
       !this.#isReturned && this.#place === 'begin' && this.#row.length === 0 && this.#cell === ''
@@ -55,7 +52,7 @@ export class Rows {
     this.#rowLine = ++this.#line;
   }
 
-  /** @param rows - takes those that became complete. @returns the first error, after which nothing may be pushed */
+  /** Appends the completed rows to `rows`. Returns the first error, which is final. */
   push(text: string, rows: Row[]): RowError | undefined {
     for (let at = 0; at < text.length;) {
       const next = this.#place === 'quoted' ? this.#quoted(text, at) : this.#plain(text, at, rows);
@@ -69,11 +66,11 @@ export class Rows {
   }
 
   end(rows: Row[]): RowError | undefined {
-    if (this.#place === 'quoted') return this.#error('nothing closes a quoted field of this row');
+    if (this.#place === 'quoted') return this.#error('unterminated quoted field');
     return this.isBetween ? undefined : this.push('\n', rows);
   }
 
-  /** @returns where to go on */
+  /** Consumes quoted text and returns the next offset. */
   #quoted(text: string, at: number): number {
     const quote = text.indexOf('"', at);
     const end = quote < 0 ? text.length : quote;
@@ -81,14 +78,14 @@ export class Rows {
     for (let i = piece.indexOf('\n'); i >= 0; i = piece.indexOf('\n', i + 1)) this.#line++;
     this.#add(piece);
     if (quote < 0) return end;
-    this.#place = 'behind a quote';
+    this.#place = 'after-quote';
     return quote + 1;
   }
 
   #plain(text: string, at: number, rows: Row[]): number | RowError {
     const character = text[at] ?? '';
     if (this.#isReturned) {
-      // Old Macs end lines with it alone.
+      // Classic Mac OS ends lines with a carriage return alone.
       this.#isReturned = false;
       this.#endRow(rows);
       return character === '\n' ? at + 1 : at;
@@ -108,11 +105,11 @@ export class Rows {
     }
     if (character === ' ' && this.#place !== 'plain') {
       if (this.#place === 'begin') this.#add(' ');
-      else this.#place = 'behind the cell';
+      else this.#place = 'after-cell';
       return at + 1;
     }
-    if (this.#place === 'behind a quote' || this.#place === 'behind the cell') {
-      return this.#error('text behind a quoted field');
+    if (this.#place === 'after-quote' || this.#place === 'after-cell') {
+      return this.#error('unexpected text after a quoted field');
     }
     this.#special.lastIndex = at + 1;
     const end = this.#special.exec(text)?.index ?? text.length;
@@ -124,25 +121,25 @@ export class Rows {
   #quote(at: number): number | RowError {
     switch (this.#place) {
       case 'begin':
-        // Blanks before it are none of the cell's.
+        // Spaces before the opening quote are not part of the cell.
         this.#cell = '';
         this.#place = 'quoted';
         return at + 1;
-      case 'behind a quote':
-        // The second of two stands for one.
+      case 'after-quote':
+        // A doubled quote is an escaped quote.
         this.#add('"');
         this.#place = 'quoted';
         return at + 1;
       case 'plain':
-        // Lists and objects that were printed as they are.
+        // An unquoted list or object may contain quotes.
         if (!/^\s*[[{(#]/.test(this.#cell)) {
-          return this.#error('a quote within a field that has none around');
+          return this.#error('unexpected quote in an unquoted field');
         }
         this.#add('"');
         return at + 1;
       case 'quoted':
-      case 'behind the cell':
-        return this.#error('text behind a quoted field');
+      case 'after-cell':
+        return this.#error('unexpected text after a quoted field');
       default:
         return assertNever(this.#place);
     }
@@ -154,7 +151,7 @@ export class Rows {
   }
 
   #endCell(): void {
-    this.#row.push({ text: this.#cell, isQuoted: this.#place.startsWith('behind') });
+    this.#row.push({ text: this.#cell, isQuoted: this.#place.startsWith('after') });
     this.#cell = '';
     this.#length++;
     this.#place = 'begin';

@@ -11,7 +11,7 @@ import { completionsOf } from '../completions.ts';
 import { openHistory, type ReadOptions } from '../formats.ts';
 import { TableColumns } from './table-columns.ts';
 
-/** The general reader alone. */
+/** Returns a reader without the fast path. */
 function general(options: ReadOptions): ColumnReader {
   const completions = completionsOf('csv', options);
   const pairing = new ColumnPairing(false, 0, completions);
@@ -22,7 +22,7 @@ function general(options: ReadOptions): ColumnReader {
   };
 }
 
-/** @param size - of the pieces that the bytes come in */
+/** @param size - the chunk size in bytes */
 function read(reader: ColumnReader, text: string, size: number): object {
   const bytes = new TextEncoder().encode(text);
   for (let at = 0; at < bytes.length; at += size) {
@@ -57,7 +57,7 @@ function byKey(columns: Columns): readonly Operation[] {
 type Random = () => number;
 type Cells = Readonly<Record<string, string>>;
 
-/** Cells that the general reader has its own opinion on. */
+/** Unusual cell values that need the general reader, by column. */
 const ODD: Readonly<Record<string, readonly string[]>> = {
   process: ['', '1.0', '-1', '007', 'ä', 'nemesis', '"a"', '" a"', 'null', '#1', '2147483647'],
   type: ['invoke', '', 'error', 'Done', '"ok"', 'timeout'],
@@ -77,7 +77,7 @@ const ODD: Readonly<Record<string, readonly string[]>> = {
   node: ['null', '"n2"', 'ü'],
 };
 
-/** The cells, a few of them odd. @param share - of all cells */
+/** Replaces the given share of cells with unusual values. */
 function withOdd(random: Random, cells: Cells, share: number): Cells {
   const changed = Object.entries(cells).map(([column, cell]) => {
     const odd = ODD[['start', 'end'].includes(column) ? 'time' : column] ?? [];
@@ -99,10 +99,10 @@ function valueFor(random: Random): string {
   return pick(random, [number, number, `x${number}`, '']);
 }
 
-/** So much text that the table is known when the random rows begin. */
+/** A comment long enough to end header detection, so that later rows can take the fast path. */
 const COMMENT = `#${'.'.repeat(1 << 15)}`;
 
-/** @param rows - the first ones come before all is known */
+/** @param rows - the first four precede the end of header detection */
 function table(random: Random, columns: readonly string[], rows: readonly Cells[]): string {
   const separator = pick(random, [',', ',', ';', '\t', '|']);
   const lines = rows.map((cells) => columns.map((column) => cells[column] ?? '').join(separator));
@@ -118,7 +118,7 @@ const OPTIONS: readonly ReadOptions[] = [
   { mapping: { functions: { put: 'write' }, types: { done: 'ok' } } },
 ];
 
-/** Tries random tables. @param tableOf - `odd` is the share of cells that are */
+/** Compares both readers on random tables, in which a share `odd` of the cells is unusual. */
 function compare(tableOf: (random: Random, odd: number) => string): void {
   const seen = { histories: 0, errors: 0 };
   fc.assert(
@@ -138,7 +138,7 @@ function compare(tableOf: (random: Random, odd: number) => string): void {
   expect(seen.errors).toBeGreaterThan(0);
 }
 
-test('operations as a whole: the same history, or the same error, as by the general reader', () => {
+test('the CSV fast path matches the general reader on rows with start and end', () => {
   compare((random, odd) => {
     const optional = ['type', 'key', 'output', 'applied', 'error', 'node', 'term'];
     const columns = [
@@ -176,7 +176,7 @@ test('operations as a whole: the same history, or the same error, as by the gene
   });
 });
 
-test('single events: the same history, or the same error, as by the general reader', () => {
+test('the CSV fast path matches the general reader on rows of single events', () => {
   compare((random, odd) => {
     const optional = ['time', 'key', 'input', 'output', 'applied', 'node', 'servedBy', 'error'];
     const columns = ['process', 'type', 'f', 'value', ...optional.filter(() => random() < 0.6)];

@@ -13,9 +13,8 @@ import { PlainRows } from './plain-rows.ts';
 import type { ScanOptions } from '../json/scan.ts';
 
 /**
- * Reads a table straight into columns: the cells of most rows are plain, and their bytes become numbers without text,
- * objects or events in between. What words mean is asked of the general reader, once for each. Any other row, and
- * any with something wrong, goes to it as a whole: results and errors are its own.
+ * Reads CSV into columns. Simple rows are converted from bytes to numbers without intermediate
+ * strings or objects. All other rows, including invalid ones, go to the general reader.
  */
 export class TableColumns implements ColumnReader {
   readonly #completions: Completions | undefined;
@@ -23,12 +22,12 @@ export class TableColumns implements ColumnReader {
   readonly #parts: OpenTable;
   readonly #options: ReadOptions;
   readonly #lines: PlainLines;
-  /** Present once the columns are known. */
+  /** Created once the header has been read. */
   #rows: PlainRows | undefined;
   /** False if all rows need the general reader. */
   #isPlain: boolean | undefined;
 
-  /** @param options - none that says what objects held at first */
+  /** @param options - must not set an initial value */
   constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
     this.#options = options;
     this.#completions = completionsOf('csv', options);

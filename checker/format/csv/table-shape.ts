@@ -3,28 +3,27 @@ import { FieldNames, type FieldName } from '../field-names.ts';
 import type { Mapping } from '../mapping.ts';
 import { Rows, type Cell, type Row } from './rows.ts';
 
-/** How the cells of a file are told apart, and where its table begins. */
+/** The separator and header of a CSV file. */
 export interface TableShape {
   readonly separator: string;
-  /** The row that names the columns. */
   readonly header: Row;
-  /** Rows above it that are no comments, and not empty. */
+  /** The number of rows above the header that are neither comments nor empty. */
   readonly titles: number;
 }
 
 const SEPARATORS = [',', ';', '\t', '|'];
-/** A header further down is none. */
+/** The header must be within this many rows. */
 const HEADER_ROWS = 60;
-/** So much of a file is looked at. */
+/** The number of leading characters that are searched for the header. */
 const HEAD_CHARACTERS = 1 << 15;
-/** What databases write below a table. */
+/** Matches the row count that database clients print below a table. */
 const ROW_COUNT = /^\s*\(\d+ rows?\)\s*$/;
 const SEPARATOR_LINE = /^\s*"?sep=(.)"?\s*$/i;
 
 /**
- * Finds the table in the beginning of a file: its separator, and the row whose cells name most fields of operations.
+ * Finds the separator and the header, which is the row that names the most known fields.
  *
- * @returns undefined where no row names what the operations did
+ * @returns undefined if no row names a function column
  */
 export function findTable(head: string, mapping?: Mapping): TableShape | undefined {
   let best: (TableShape & { readonly fields: number }) | undefined;
@@ -40,7 +39,7 @@ export function findTable(head: string, mapping?: Mapping): TableShape | undefin
   return best;
 }
 
-/** A text that looks like a table, though nothing in it names what the operations did. */
+/** Finds a table by its structure alone, even if no column is recognized. */
 export function looksLikeTable(head: string): TableShape | undefined {
   for (const separator of separatorsOf(head)) {
     const [header, second] = rowsOf(head, separator).filter((row) => !isPassedOver(row));
@@ -57,7 +56,7 @@ export function isComment({ cells: [first] }: Pick<Row, 'cells'>): boolean {
   return first?.isQuoted === false && /^\s*#/.test(first.text);
 }
 
-/** Rows without any text, comments, and the line that tells spreadsheets the separator. */
+/** Whether a row is empty, a comment, a ruler, a row count or a `sep=` directive. */
 export function isPassedOver({ cells }: Row): boolean {
   const [first] = cells;
   if (isComment({ cells })) return true;
@@ -67,7 +66,7 @@ export function isPassedOver({ cells }: Row): boolean {
   return cells.every(({ text }) => text.trim() === '') || isRule(cells);
 }
 
-/** Which sign stands before fractions in those columns. */
+/** Detects the decimal separator from the time and value columns. */
 export function signOf(
   rows: readonly Row[],
   columns: readonly (FieldName | undefined)[],
@@ -87,7 +86,7 @@ export function signOf(
   return 'ambiguous' in ofValues ? found : ofValues;
 }
 
-/** The line between names and rows in tables that are drawn with signs. */
+/** Whether a row is the ruler below the header of an ASCII or Markdown table. */
 function isRule(cells: readonly Cell[]): boolean {
   const told = cells.filter(({ text }) => text.trim() !== '');
   return told.every(({ text, isQuoted }) => !isQuoted && /^\s*:?-{2,}[-+]*:?\s*$/.test(text));
@@ -102,19 +101,19 @@ function rowsOf(head: string, separator: string): readonly Row[] {
   const rows: Row[] = [];
   const reader = new Rows(separator);
   const text = head.slice(0, HEAD_CHARACTERS);
-  // What is wrong further down is told by whoever reads all of it. A last line may be cut off.
+  // The full parse reports later errors. The last line may be truncated.
   if (reader.push(text, rows) === undefined && text.length === head.length) reader.end(rows);
   return rows.slice(0, HEADER_ROWS);
 }
 
-/** How many fields of an operation a row names; 0 where its function is not among them. */
+/** Counts the known fields that a row names; 0 unless one of them is the function. */
 function fieldsNamed(header: Row, rows: readonly Row[], names: FieldNames): number {
   if (isPassedOver(header) || header.cells.length < 2) return 0;
   const columns = columnsOf(header, rows, names);
   return columns.includes('f') ? new Set(columns.filter((name) => name !== undefined)).size : 0;
 }
 
-/** What the columns of a table are. */
+/** Returns the canonical field of each column. */
 export function columnsOf(
   header: Row,
   rows: readonly Row[],

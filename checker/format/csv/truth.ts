@@ -1,6 +1,6 @@
 import type { Json } from '../../history/history.ts';
 
-/** What spreadsheets write in the languages of their users, always in capitals. */
+/** TRUE and FALSE in localized spreadsheets, which always use capitals. */
 const SPREADSHEETS: ReadonlyMap<string, boolean> = new Map([
   ...'WAHR VRAI VERDADERO VERO VERDADEIRO WAAR PRAWDA SANT SAND SANN TOSI PRAVDA IGAZ DOĞRU ИСТИНА'
     .split(' ')
@@ -12,12 +12,12 @@ const SPREADSHEETS: ReadonlyMap<string, boolean> = new Map([
 const YES = ['true', 'yes', 'y', 't', '1'];
 const NO = ['false', 'no', 'n', 'f', '0'];
 
-/** TRUE and FALSE as a spreadsheet of any language has them; undefined for all else. */
+/** Parses a localized TRUE or FALSE; undefined for any other text. */
 export function truthOfSpreadsheet(text: string): boolean | undefined {
   return SPREADSHEETS.get(text);
 }
 
-/** What a field says that can only be true or false; undefined where that is neither. */
+/** Parses a boolean field, accepting yes/no and 1/0; undefined for any other value. */
 export function truthOf(value: Json): boolean | undefined {
   if (typeof value === 'boolean') return value;
   if (typeof value !== 'string' && typeof value !== 'number') return undefined;

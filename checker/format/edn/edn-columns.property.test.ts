@@ -8,7 +8,7 @@ import { openColumns } from '../column-reader.ts';
 import type { ReadOptions } from '../formats.ts';
 import { writeEdn, writeEdnLine } from './edn-writer.ts';
 
-/** What a reader makes of bytes that come in pieces: the operations with their lines, or the error. */
+/** Reads the bytes in chunks and returns the operations with their lines, or the error. */
 function columnsOf(bytes: Uint8Array, options: ReadOptions, places: readonly number[]): unknown {
   const reader = openColumns('edn', options);
   const ends = [...places.map((place) => place % (bytes.length + 1)), bytes.length];
@@ -23,17 +23,17 @@ function columnsOf(bytes: Uint8Array, options: ReadOptions, places: readonly num
   return { ...more, lines, operations: new Table(columns).operations() };
 }
 
-/** As Jepsen prints it. */
+/** Formats an event as Jepsen prints it. */
 function jepsenLine({ process, type, f, key, value, error }: HistoryEvent): string {
   const its = key === undefined ? writeEdn(value) : `[${key} ${writeEdn(value)}]`;
   const more = error === undefined ? '' : `, :error :${error.split(' ')[0] ?? ''}`;
   return `{:process ${process}, :type :${type}, :f :${f}, :value ${its}${more}}\n`;
 }
 
-/** Bytes that mean something in EDN, or nothing anywhere. */
+/** Bytes that are either EDN syntax or invalid. */
 const DAMAGE = Array.from(new TextEncoder().encode('{}[]():;"\\ \n,#09-nx.\u0000')).concat(0xff);
 
-test('lines that are read at once give what the general reader gives, damaged or not', () => {
+test('the EDN fast path matches the general reader on valid and corrupted input', () => {
   let errors = 0;
   let histories = 0;
   fc.assert(
@@ -60,7 +60,7 @@ test('lines that are read at once give what the general reader gives, damaged or
         const keyed = events.map((event) =>
           isIndependent ? { ...event, key: String((event.index >>> 2) % 3) } : event,
         );
-        // An end has the key of its beginning.
+        // A completion has the key of its invocation.
         const sameKey = new Map<unknown, string>();
         const whole = keyed.map((event): HistoryEvent => {
           if (!isIndependent) return event;
@@ -78,7 +78,7 @@ test('lines that are read at once give what the general reader gives, damaged or
           isIndependent: isTuple,
         };
         const read = columnsOf(bytes, options, places);
-        // A mapping that maps nothing is for the general reader.
+        // An empty mapping disables the fast path.
         expect(read).toEqual(columnsOf(bytes, { ...options, mapping: {} }, []));
         if (typeof read === 'object' && read !== null && 'operations' in read) histories++;
         else errors++;
@@ -89,18 +89,18 @@ test('lines that are read at once give what the general reader gives, damaged or
   expect(Math.min(errors, histories)).toBeGreaterThan(runs(300));
 });
 
-test('operations without a key among others are told of, whoever reads their lines', () => {
+test('the EDN fast path reports operations that lack a key when others have one', () => {
   const invoke = (process: number, key: string): string =>
     `{:process ${process}, :type :invoke, :f :read, :value nil${key}}\n`;
   const text = [invoke(0, ', :key 1'), invoke(1, ''), invoke(2, '')].join('');
   expect(columnsOf(new TextEncoder().encode(text), {}, [])).toMatchObject({
-    remarks: ['some operations have no key (2), though others do: they count as one object'],
+    remarks: ['operations without a key (2) are treated as one additional object'],
   });
 });
 
 const KEYS = ['7', '"7"', ':7', '8', '"8"', ':a', '"a"', 'true', '"true"', '[7]', '"[7]"', 'nil'];
 
-test('keys that look alike stay apart, and processes go on, whoever reads their lines', () => {
+test('the EDN fast path matches the general reader on similar keys and reused processes', () => {
   const step = fc.record({
     process: fc.nat(2),
     end: fc.constantFrom('ok', 'ok', 'info', 'fail'),
@@ -114,7 +114,7 @@ test('keys that look alike stay apart, and processes go on, whoever reads their 
       const text = steps
         .flatMap(({ process, end, key, time, value }, i) =>
           ['invoke', end].map((type) => {
-            // Another value at the end is the one that was written.
+            // A different value in the completion replaces the invoked value.
             const its = type === 'ok' ? String(i) : value;
             const what = isIndependent ? `:value [${key} ${its}]` : `:key ${key}, :value ${its}`;
             return `{:process ${process}, :type :${type}, :f :write, ${what}${time}}\n`;
@@ -131,7 +131,7 @@ test('keys that look alike stay apart, and processes go on, whoever reads their 
   expect(histories).toBeGreaterThan(runs(900));
 });
 
-test('7 and "7" are two keys', () => {
+test('the number 7 and the string "7" are different keys', () => {
   const write = (key: string, value: number): string =>
     `{:process 1, :type :invoke, :f :write, :key ${key}, :value ${value}}\n` +
     `{:process 1, :type :ok, :f :write, :key ${key}, :value ${value}}\n`;

@@ -33,15 +33,15 @@ const LETTER_N = 0x6e;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
-/** 1 for bytes that stand for themselves in a text; 2 for those that a keyword may have, too. */
+/** Byte classes: 1 if allowed unescaped in a string, 2 if also allowed in a keyword. */
 const KIND = Uint8Array.from({ length: 256 }, (_, byte) => {
   if (byte < SPACE || byte > 0x7e || byte === QUOTE || byte === BACKSLASH) return 0;
   return /[\w.*+!?<>=/:-]/.test(String.fromCharCode(byte)) ? 2 : 1;
 });
 
-/** More digits are for the general parser: these are exact. */
+/** Integers up to this length are exact. Longer ones go to the general parser. */
 const DIGITS_MAX = 15;
-/** No value: all ids are greater or less. */
+/** Marks a value that the fast path cannot parse. It differs from every id. */
 const NO_VALUE = 0x7fff_ffff;
 
 const TYPES = ['invoke', 'ok', 'fail', 'info'].map(bytesOf);
@@ -51,9 +51,9 @@ const FIELDS = ['type', 'process', 'f', 'value', 'key', 'time', 'index'].map(byt
 const [TYPE, PROCESS, F, VALUE, KEY, TIME, INDEX] = [0, 1, 2, 3, 4, 5, 6];
 
 /**
- * Reads Jepsen's `history.edn` straight into columns: most lines hold one operation in a map of plain values,
- * whose bytes become numbers without text, objects or events in between. Any other line, and any with something
- * wrong, goes to the general reader, which decides what it means: results and errors are its own.
+ * Reads Jepsen's `history.edn` into columns. A line with one map of simple values is converted from
+ * bytes to numbers without intermediate strings or objects. All other lines, including invalid
+ * ones, go to the general reader.
  */
 export class EdnColumns implements ColumnReader {
   readonly #completions: Completions | undefined;
@@ -61,14 +61,14 @@ export class EdnColumns implements ColumnReader {
   readonly #reader: HistoryReader;
   readonly #operations: Operations;
   readonly #isNilKnown: boolean;
-  /** Whether what an object held at first must be said before its first operation. */
+  /** Whether an initial value must be written before the first operation on each key. */
   readonly #hasInitial: boolean;
   readonly #known = new Set<number>();
   readonly #order: EventOrder | undefined;
   readonly #lines: PlainLines;
-  /** Of keys, by their ids, whether the plain name is that of a number; else it is that of a text. */
+  /** For each key id, whether the number (true) or the string (false) owns the unqualified name. */
   readonly #isNumber = new Map<number, boolean>();
-  /** Whether the general reader has seen a time, and knows what times are. */
+  /** Whether the general reader has parsed a timestamp and so fixed their kind. */
   #hasTime = false;
   #end = 0;
 
@@ -103,7 +103,7 @@ export class EdnColumns implements ColumnReader {
     });
   }
 
-  /** One line, if it is as expected; it ends with a newline. @returns false: nothing has changed */
+  /** Parses one newline-terminated line. Returns false if it needs the general reader. */
   #line(bytes: Uint8Array, start: number): boolean {
     const pairing = this.#pairing;
     const { processes, shape } = this.#operations;
@@ -137,7 +137,7 @@ export class EdnColumns implements ColumnReader {
           f = pairing.values.ascii(bytes, begin + 1, at);
         }
       } else if (field === VALUE && shape.isIndependent) {
-        // A pair: its key may be a number, a keyword or a text.
+        // The value is a pair whose key is a number, keyword or string.
         if (bytes[at] !== OPEN_BRACKET) return false;
         const first = afterBlanks(bytes, at + 1);
         key = this.#name(bytes, first);
@@ -169,7 +169,7 @@ export class EdnColumns implements ColumnReader {
     const needed = (1 << TYPE) | (1 << PROCESS) | (1 << F);
     if (bytes[at] !== NEWLINE || (seen & needed) !== needed || process < 0 || time < 0)
       return false;
-    // Whether it had to be there is for the general reader.
+    // The general reader decides whether a missing value is an error.
     if ((seen & (1 << VALUE)) === 0) return false;
     if ((seen & (1 << TIME)) !== 0 && !this.#hasTime) {
       this.#hasTime = true;
@@ -178,7 +178,7 @@ export class EdnColumns implements ColumnReader {
     if (key !== NULL && !this.#isPlainKey(key, isNumberKey)) return false;
     const keyNumber = key === NULL ? ABSENT : pairing.keyNumber(key);
     if (this.#hasInitial && !this.#known.has(keyNumber)) {
-      // From here on it is: the general reader says it now.
+      // The general reader now emits the initial write for this key.
       this.#known.add(keyNumber);
       return false;
     }
@@ -188,7 +188,7 @@ export class EdnColumns implements ColumnReader {
     return true;
   }
 
-  /** Whether an object is called as its key is written: 7 and "7" are two, of which one has another name. */
+  /** Whether a key keeps its unqualified name. If both 7 and "7" occur, only one of them does. */
   #isPlainKey(key: number, isNumber: boolean): boolean {
     const owner = this.#isNumber.get(key);
     if (owner !== undefined) return owner === isNumber;
@@ -201,11 +201,11 @@ export class EdnColumns implements ColumnReader {
   #take(operation: {
     readonly type: number;
     readonly process: number;
-    /** An id. */
+    /** A string id. */
     readonly f: number;
     readonly isRead: boolean;
     readonly keyNumber: number;
-    /** An id. */
+    /** A value id. */
     readonly value: number;
     readonly time: number;
   }): boolean {
@@ -215,7 +215,7 @@ export class EdnColumns implements ColumnReader {
     const isUnknown = type === OK && isRead && value === NULL && !this.#isNilKnown;
     let step: Step;
     if (type === INVOKE) {
-      // What a read asks for may say something of the file.
+      // The argument of a read may reveal the shape of the history.
       if (isRead && value !== NULL) return false;
       step = pairing.invoke(process, f, keyNumber, value, ABSENT, time);
     } else if (type === FAIL || isUnknown) {
@@ -236,7 +236,7 @@ export class EdnColumns implements ColumnReader {
     return true;
   }
 
-  /** The id of a name, which numbers are as well; NO_VALUE when it is for the general parser. */
+  /** Returns the string id of a keyword, string or integer, or NO_VALUE for anything else. */
   #name(bytes: Uint8Array, start: number): number {
     const byte = bytes[start] as number;
     if (byte === QUOTE) return this.#text(bytes, start);
@@ -254,7 +254,7 @@ export class EdnColumns implements ColumnReader {
     return this.#pairing.values.ascii(bytes, start + 1, at);
   }
 
-  /** A number, with its end in `#end`. */
+  /** Parses an integer and stores its end offset in `#end`. */
   #integer(bytes: Uint8Array, start: number): number {
     const first = bytes[start] === MINUS ? start + 1 : start;
     let at = first;
@@ -269,7 +269,7 @@ export class EdnColumns implements ColumnReader {
     return first === start ? number : -number;
   }
 
-  /** The id of a value of any kind that is plain, with its end in `#end`. */
+  /** Returns the id of a simple value and stores its end offset in `#end`. */
   #simple(bytes: Uint8Array, start: number): number {
     const { values } = this.#pairing;
     const byte = bytes[start] as number;
@@ -290,7 +290,7 @@ export class EdnColumns implements ColumnReader {
     const array = values.beginArray();
     let at = afterBlanks(bytes, start + 1);
     while (bytes[at] !== CLOSE_BRACKET) {
-      // An array within another, and whatever is wrong, is the general parser's.
+      // Nested arrays and syntax errors go to the general parser.
       const element = bytes[at] === OPEN_BRACKET ? NO_VALUE : this.#simple(bytes, at);
       if (element === NO_VALUE || KIND[bytes[this.#end] as number] === 2) {
         values.abandonArrays();
@@ -312,7 +312,7 @@ function isNumberAt(bytes: Uint8Array, at: number): boolean {
   return bytes[at] !== QUOTE && bytes[at] !== COLON;
 }
 
-/** Commas are blanks. */
+/** In EDN, commas are whitespace. */
 function afterBlanks(bytes: Uint8Array, start: number): number {
   let at = start;
   while (bytes[at] === SPACE || bytes[at] === COMMA) at++;
@@ -325,7 +325,7 @@ function keywordEnd(bytes: Uint8Array, start: number): number {
   return at;
 }
 
-/** Which of the words stands there; UNKNOWN when none does. */
+/** Returns the index of the word that equals the byte range, or UNKNOWN. */
 function wordAt(
   words: readonly Uint8Array[],
   bytes: Uint8Array,

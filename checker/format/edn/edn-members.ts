@@ -1,23 +1,23 @@
 import type { Json } from '../../history/history.ts';
 
 /**
- * What a key of a map is, by what it is written with: a number or a collection, a keyword, a text, a symbol, a
- * character, a number with decimals, something tagged. Of keys that JSON calls the same the first of these gets the
- * plain name: a number has no other, and the fields of an operation are keywords.
+ * The kinds of map keys, by prefix: number or collection, keyword, string, symbol, character,
+ * decimal, tagged value. If keys collide in JSON, the earliest kind keeps the unqualified name,
+ * because numbers have no other spelling and operation fields are keywords.
  */
 const KINDS = ['', ':', '"', "'", '\\', '.', '#'] as const;
 export type KeyKind = (typeof KINDS)[number];
 
 /**
- * The members of a map. JSON has only texts for keys: where two that differ have one text (`:a` and `"a"`), one of them
- * is called as it is written, the same one in whatever order they stand.
+ * Builds a JSON object from an EDN map. If two keys have the same string form (`:a` and `"a"`), one
+ * keeps its EDN spelling, regardless of their order.
  */
 export class Members {
   readonly value: Record<string, Json> = {};
-  /** Of names whose key is no keyword: its kind, once more for each time that it was renamed. */
+  /** The kind of each non-keyword key, repeated once for each time the key was renamed. */
   #kinds: Map<string, string> | undefined;
 
-  /** @returns false where the map has that key already */
+  /** Returns false for a duplicate key. */
   add(name: string, kind: KeyKind, value: Json): boolean {
     if (kind !== ':' || name === '__proto__' || Object.hasOwn(this.value, name)) {
       return this.#add(name, kind, value);

@@ -1,19 +1,17 @@
 import type { Json } from '../../history/history.ts';
 import { isExact } from '../json/json-value.ts';
 
-/** Most numbers: a double holds them all. */
+/** Matches the common case: integers that a double represents exactly. */
 const SHORT_INTEGER = /^-?[1-9]\d{0,14}$/;
 const DECIMAL_INTEGER = /^[+-]?(?:0|[1-9]\d*)N?$/;
 const FLOAT = /^[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?M?$/;
-/** As Clojure's reader has them: hexadecimal, octal, or in any base up to 36. */
+/** Matches Clojure's hexadecimal, octal and radix (up to 36) notations. */
 const WITH_BASE = /^([+-]?)(?:0[xX]([\da-fA-F]+)|(0[0-7]+)|([1-9]\d?)[rR]([\da-zA-Z]+))N?$/;
 const RATIO = /^([+-]?\d+)\/(\d+)$/;
 
 /**
- * A number as Clojure writes and reads it. One that no double holds is a text: its decimal digits, or a ratio in
- * lowest terms.
- *
- * @returns undefined where the word is none
+ * Parses a Clojure number, or returns undefined. A number that a double cannot represent becomes a
+ * string of decimal digits or a ratio in lowest terms.
  */
 export function ednNumber(word: string): Json | undefined {
   if (SHORT_INTEGER.test(word)) return Number(word);
@@ -25,7 +23,7 @@ export function ednNumber(word: string): Json | undefined {
     const value = inBase(digits, Number(base));
     return value === undefined ? undefined : integer(value, sign);
   }
-  // A zero in front says octal, which 08 is not; 08.5 is a number.
+  // A leading zero means octal, so 08 is invalid, but 08.5 is valid.
   if (FLOAT.test(word) && !/^[+-]?0\d+$/.test(word)) return decimal(word);
   const [, numerator, denominator] = RATIO.exec(word) ?? [];
   return numerator === undefined || denominator === undefined

@@ -5,10 +5,10 @@ import { parseEdn } from './edn-value.ts';
 const TYPES: readonly Json[] = ['invoke', 'ok', 'fail', 'info'];
 
 /**
- * One operation of a history in EDN: a map; or a vector of its process, type, function and value, as the older data of
- * Knossos has it. What else stands in one is nothing that a history needs.
+ * Parses one operation: a map, or a vector `[process type f value]` as in older Knossos data.
+ * Further vector elements are ignored.
  *
- * @returns undefined for one that does not count
+ * @returns undefined for a discarded form
  * @throws EntryError
  */
 export function parseEdnOperation(text: string): Json | undefined {

@@ -5,12 +5,12 @@ import { ednNumber } from './edn-number.ts';
 import { EntryError } from '../entries.ts';
 import { DEPTH_MAX } from '../json/json-value.ts';
 
-/** Ends a number, a symbol or a keyword. */
+/** The characters that end a number, symbol or keyword. */
 const DELIMITERS = ' \t\r\n\f\v,;"()[]{}\\';
 const IS_DELIMITER = Uint8Array.from({ length: 128 }, (_, code) =>
   DELIMITERS.includes(String.fromCharCode(code)) ? 1 : 0,
 );
-/** What may stand in front of a value and says nothing of it. */
+/** Clojure's quoting prefixes, which the parser ignores. */
 const QUOTES = ["'", '`', '~', '@'];
 const ESCAPES: ReadonlyMap<string, string> = new Map([
   ['t', '\t'],
@@ -32,27 +32,26 @@ const NAMED_CHARACTERS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * One value of EDN (github.com/edn-format/edn), and of what else Clojure writes and reads, as JSON: keywords, symbols,
- * characters and patterns become texts, lists and vectors arrays, sets arrays in a fixed order, and a map an object
- * whose keys are texts. A tag is left out, its value stays; so do quotes and metadata. Numbers that a double cannot
- * hold stay apart from their neighbours: they become texts.
+ * Parses one EDN value (github.com/edn-format/edn), with Clojure's reader extensions, into JSON.
+ * Keywords, symbols, characters and regular expressions become strings. Lists and vectors become
+ * arrays, sets sorted arrays, and maps objects. Tags, quotes and metadata are dropped. Numbers that
+ * a double cannot represent become strings, so that they stay distinct.
  *
- * @returns undefined for a value that says of itself that it does not count (`#_`), and for no value
+ * @returns undefined for an empty text or a discarded form (`#_`)
  * @throws EntryError
  */
 export function parseEdn(text: string): Json | undefined {
   const parser = new Parser(text);
   const value = parser.next(0);
   const second = value === undefined ? undefined : parser.next(0);
-  if (second !== undefined) throw new EntryError('a second value, expected one', parser.at);
+  if (second !== undefined) throw new EntryError('unexpected second value', parser.at);
   parser.mustBeOver();
   return value;
 }
 
 /**
- * The first value of a text that goes on behind it.
+ * Parses the first value of a text and returns it with its end offset, if there is one.
  *
- * @returns where it ends; undefined where there is none
  * @throws EntryError
  */
 export function parseFirstEdn(
@@ -73,10 +72,10 @@ class Parser {
 
   mustBeOver(): void {
     const rest = this.#text[this.at];
-    if (rest !== undefined) throw new EntryError(`"${rest}" ends nothing`, this.at);
+    if (rest !== undefined) throw new EntryError(`unmatched "${rest}"`, this.at);
   }
 
-  /** @returns undefined in front of a closing bracket, and at the end */
+  /** Returns the next value, or undefined at a closing bracket or the end of the text. */
   next(depth: number): Json | undefined {
     for (;;) {
       this.#skipBlank();
@@ -85,7 +84,7 @@ class Parser {
       if (first !== '#' || this.#text[this.at + 1] !== '_') return this.#value(first, depth);
       this.#mustNotBeDeeper(depth);
       this.at += 2;
-      this.#required(depth + 1, 'a value to leave out');
+      this.#required(depth + 1, 'a value to discard after #_');
     }
   }
 
@@ -125,7 +124,7 @@ class Parser {
   #skipBlank(): void {
     for (;;) {
       const code = this.#text.charCodeAt(this.at);
-      // Space, comma, and from tab to return.
+      // These codes are space, comma, and tab through carriage return.
       if (code === 32 || code === 44 || (code >= 9 && code <= 13)) this.at++;
       else if (code !== 59 && !(code === 35 && this.#text[this.at + 1] === '!')) return;
       else {
@@ -145,7 +144,7 @@ class Parser {
     return values;
   }
 
-  /** @param namespace - that of all its keywords and symbols that name none, with a slash */
+  /** @param namespace - the prefix for unqualified keyword and symbol keys, including the slash */
   #map(depth: number, namespace: string): Json {
     const begin = this.at++;
     const members = new Members();
@@ -160,7 +159,7 @@ class Parser {
       if (namespace !== '' && (kind === ':' || kind === "'")) name = within(namespace, name);
       const value = this.#required(depth + 1, `a value for the key ${name}`);
       if (!members.add(name, kind, value)) {
-        throw new EntryError(`a map has the key ${name} twice`, keyEnd);
+        throw new EntryError(`duplicate map key ${name}`, keyEnd);
       }
     }
     this.#close('}', begin);
@@ -171,8 +170,8 @@ class Parser {
     const found = this.#text[this.at];
     if (found === close) this.at++;
     else if (found === undefined)
-      throw new EntryError(`nothing closes this "${this.#text[begin]}"`, begin);
-    else throw new EntryError(`"${found}" where "${close}" was expected`, this.at);
+      throw new EntryError(`unclosed "${this.#text[begin]}"`, begin);
+    else throw new EntryError(`unexpected "${found}", expected "${close}"`, this.at);
   }
 
   #string(): string {
@@ -183,12 +182,12 @@ class Parser {
       value += this.#text.slice(this.at, end);
       this.at = end + 1;
       if (this.#text[end] === '"') return value;
-      if (end >= this.#text.length) throw new EntryError('nothing closes this text', begin);
+      if (end >= this.#text.length) throw new EntryError('unterminated string', begin);
       value += this.#escaped(end);
     }
   }
 
-  /** Where the next quote or backslash stands. */
+  /** Returns the offset of the next quote or backslash. */
   #endOfPlain(): number {
     let end = this.at;
     for (; end < this.#text.length; end++) {
@@ -203,7 +202,7 @@ class Parser {
     if (letter === 'u') {
       const digits = this.#text.slice(this.at, this.at + 4);
       if (!/^[\da-fA-F]{4}$/.test(digits))
-        throw new EntryError('expected four digits of \\u', begin);
+        throw new EntryError('expected four hex digits after \\u', begin);
       this.at += 4;
       return String.fromCharCode(Number.parseInt(digits, 16));
     }
@@ -214,13 +213,13 @@ class Parser {
       return String.fromCharCode(Number.parseInt(octal, 8));
     }
     const character = ESCAPES.get(letter);
-    if (character === undefined) throw new EntryError(`\\${letter} stands for nothing`, begin);
+    if (character === undefined) throw new EntryError('invalid escape sequence \${letter}', begin);
     return character;
   }
 
   #character(): string {
     const begin = this.at++;
-    // The first may be a bracket, too.
+    // The first character may be a delimiter, such as a bracket.
     const first = String.fromCodePoint(this.#text.codePointAt(this.at) ?? 32);
     this.at += first.length;
     const name = first + this.#word();
@@ -230,11 +229,11 @@ class Parser {
     if (/^o[0-3]?[0-7]{1,2}$/.test(name))
       return String.fromCharCode(Number.parseInt(name.slice(1), 8));
     const character = NAMED_CHARACTERS.get(name);
-    if (character === undefined) throw new EntryError(`\\${name} is no character`, begin);
+    if (character === undefined) throw new EntryError('invalid character literal \${name}', begin);
     return character;
   }
 
-  /** What begins with `#`. */
+  /** Parses a form that starts with `#`. */
   #dispatched(depth: number): Json {
     const begin = this.at++;
     switch (this.#text[this.at] ?? '') {
@@ -260,12 +259,12 @@ class Parser {
 
   #tagged(begin: number, depth: number): Json {
     const tag = this.#word();
-    if (tag === '') throw new EntryError('expected a tag behind "#"', begin);
+    if (tag === '') throw new EntryError('expected a tag after "#"', begin);
     if (tag.startsWith(':')) {
       this.#skipBlank();
       if (this.#text[this.at] === '{') return this.#map(depth, `${tag.replace(/^:+/, '')}/`);
     }
-    return this.#required(depth + 1, `a value behind #${tag}`);
+    return this.#required(depth + 1, `a value after #${tag}`);
   }
 
   #set(depth: number): Json {
@@ -277,7 +276,7 @@ class Parser {
       .map(({ element }) => element);
   }
 
-  /** A regular expression, as it is written. */
+  /** Returns the source text of a regular expression. */
   #pattern(): string {
     const begin = this.at++;
     const first = this.at;
@@ -286,10 +285,10 @@ class Parser {
       this.at = end + (isOver ? 1 : 2);
       if (isOver) return this.#text.slice(first, end);
     }
-    throw new EntryError('nothing closes this text', begin);
+    throw new EntryError('unterminated string', begin);
   }
 
-  /** An object as Clojure wrote it before 1.7: `#<Object java.lang.Object@1f>`. */
+  /** Parses an object as Clojure printed it before 1.7: `#<Object java.lang.Object@1f>`. */
   #unreadable(begin: number): string {
     let open = 0;
     for (; this.at < this.#text.length; this.at++) {
@@ -297,26 +296,26 @@ class Parser {
       if (character === '<') open++;
       else if (character === '>' && --open === 0) return this.#text.slice(begin, ++this.at);
     }
-    throw new EntryError('nothing closes this "#<"', begin);
+    throw new EntryError('unclosed "#<"', begin);
   }
 
   #withMetadata(depth: number): Json {
     this.at++;
     this.#required(depth + 1, 'metadata');
-    return this.#required(depth + 1, 'a value behind its metadata');
+    return this.#required(depth + 1, 'a value after the metadata');
   }
 
   #quoted(depth: number): Json {
     const quote = this.#text[this.at++];
     if (quote === '~' && this.#text[this.at] === '@') this.at++;
-    return this.#required(depth + 1, `a value behind ${quote}`);
+    return this.#required(depth + 1, `a value after ${quote}`);
   }
 
   #word(): string {
     const begin = this.at;
     for (;;) {
       const code = this.#text.charCodeAt(this.at);
-      // NaN behind the end.
+      // The code is NaN past the end of the text.
       if (!(code >= 128 || IS_DELIMITER[code] === 0)) break;
       this.at++;
     }
@@ -331,18 +330,18 @@ class Parser {
     if (word === 'false') return false;
     const first = word.charCodeAt(0);
     if (first === 58) {
-      if (word.length === 1) throw new EntryError('":" names no keyword', begin);
+      if (word.length === 1) throw new EntryError('invalid keyword ":"', begin);
       return word.slice(1);
     }
     const digit = first === 43 || first === 45 ? word.charCodeAt(1) : first;
     if (!(digit >= 48 && digit <= 57)) return word;
     const number = ednNumber(word);
-    if (number === undefined) throw new EntryError(`${word} is no number`, begin);
+    if (number === undefined) throw new EntryError(`invalid number ${word}`, begin);
     return number;
   }
 }
 
-/** @param source - of a key that is no keyword */
+/** @param source - the source text of a key that is not a keyword */
 function kindOf(source: string): KeyKind {
   const [first = ''] = source;
   if (first === '"' || first === '\\' || first === '#') return first;
@@ -350,7 +349,7 @@ function kindOf(source: string): KeyKind {
   return /^[+-]?\d/.test(source) ? (source.includes('.') ? '.' : '') : "'";
 }
 
-/** The name of a key within a map of that namespace; `_` stands for none. */
+/** Qualifies a key with its map's namespace. The prefix `_/` opts out. */
 function within(namespace: string, name: string): string {
   if (name.startsWith('_/')) return name.slice(2);
   return name.includes('/') ? name : namespace + name;

@@ -1,10 +1,10 @@
 import type { HistoryEvent, Json } from '../../history/history.ts';
 import { isArray } from '../../history/json.ts';
 
-/** What can stand in a keyword as it is. */
+/** Matches names that are valid as a keyword. */
 const KEYWORD = /^[A-Za-z][\w.*+!?<>=-]*$/;
 
-/** A value as EDN: texts stay texts, and the names of a map's members are texts. */
+/** Serializes a JSON value as EDN. Strings and object keys become EDN strings. */
 export function writeEdn(value: Json): string {
   if (value === null) return 'nil';
   if (typeof value === 'string') return textOf(value);
@@ -15,8 +15,8 @@ export function writeEdn(value: Json): string {
 }
 
 /**
- * One operation as a map with Jepsen's names, its newline included. A compare-and-set that found another value is a
- * failed one to Jepsen; that it was seen is told beside it.
+ * Serializes an event as one line with Jepsen's field names. A CAS that observed a mismatch is
+ * written as `:fail`, as Jepsen expects, with `:applied false` to preserve the observation.
  */
 export function writeEdnLine(event: HistoryEvent): string {
   const { type, process, f, applied, ...more } = event;
@@ -35,12 +35,12 @@ export function writeEdnLine(event: HistoryEvent): string {
   return `{${fields.map(([name, text]) => `:${name} ${text}`).join(', ')}}\n`;
 }
 
-/** A name, which is a text where no keyword can say it. */
+/** Serializes a name as a keyword if possible, and otherwise as a string. */
 export function keywordOf(name: string): string {
   return KEYWORD.test(name) ? `:${name}` : textOf(name);
 }
 
-/** JSON escapes as EDN does, but for two letters. */
+/** EDN strings use JSON's escapes, except for \b and \f. */
 function textOf(text: string): string {
   return JSON.stringify(text).replaceAll(/\\[bf]/g, (escape) =>
     escape === '\\b' ? '\\u0008' : '\\u000c',

@@ -12,7 +12,7 @@ const OPERATIONS = [
 const BLUE = '\u001B[34m';
 const PLAIN = '\u001B[0;39m';
 
-/** As it is found and read. */
+/** Reads the text in its detected format. */
 function read(text: string): ReadAs {
   const format = detectFormat(text);
   if (format === undefined) throw new Error('no format');
@@ -57,7 +57,7 @@ test.each<[string, (operation: string, i: number) => string]>([
     (its) => `control_1  | INFO [2023-05-04 08:15:00,100] jepsen worker 2 - jepsen.util ${its}`,
   ],
   ['JSON', (message) => JSON.stringify({ ...JSON_LINE, message })],
-])('operations are read as %s has them', (_, line) => {
+])('Jepsen operations are read from the log layout: %s', (_, line) => {
   const text = OPERATIONS.map(line).join('\n');
   for (const all of [
     text,
@@ -86,7 +86,7 @@ const TRACE = `#error {
 test.each([
   ['history.txt', ''],
   ['a log', 'INFO  jepsen.util - '],
-])('what an error says on many lines does not disturb %s', (_, head) => {
+])('multi-line errors are skipped in %s', (_, head) => {
   const lines = [
     '0\t:invoke\t:write\t1',
     `0\t:info\t:write\t1\t${TRACE}`,
@@ -104,7 +104,7 @@ test.each([
   );
 });
 
-test('what else a log says, and what stood around it when it was copied, is left out', () => {
+test('other log messages and pasted shell output are skipped', () => {
   const text = `$ lein run test
 INFO [2019-04-17 17:38:16,800] jepsen test runner - jepsen.core Relative time begins now
 INFO [2019-04-17 17:38:16,855] jepsen worker 0 - jepsen.util 0  :invoke :write  1
@@ -117,7 +117,7 @@ Everything looks good!
 `;
   const { events, error } = read(text);
   expect(error).toBeUndefined();
-  // Times never run backwards: the order of the lines is what happened.
+  // Times are clamped to the line order, so they never decrease.
   expect(events.map(({ time, process, type }) => [time, process, type])).toEqual([
     [0, 0, 'invoke'],
     [0, 3, 'invoke'],
@@ -129,15 +129,15 @@ Everything looks good!
 test.each([
   [
     'INFO  jepsen.util - 0\t:invoke\t:read\tnil0\t:ok\t:read\t5\n',
-    'a second operation in the line',
+    'second operation',
   ],
   ['INFO  jepsen.util - 0\t:invoke\t:write\n', 'expected a value (nil for none)'],
-  ['INFO  jepsen.util - 0\t:invoke\t:write\t[1\n', 'nothing closes this "["'],
+  ['INFO  jepsen.util - 0\t:invoke\t:write\t[1\n', 'unclosed "["'],
   [
     'INFO  jepsen.util - 0\tinvoke\t:write\t1\n',
-    'is no operation, expected PROCESS :TYPE :F VALUE',
+    'is not an operation, expected PROCESS :TYPE :F VALUE',
   ],
-  ['INFO  jepsen.ut - 0\t:invoke\t:write\t1\n', 'an operation that "jepsen.util" did not log'],
-])('%j is damaged', (text, message) => {
+  ['INFO  jepsen.ut - 0\t:invoke\t:write\t1\n', 'logged by "jepsen.util"'],
+])('the corrupted log line %j is rejected', (text, message) => {
   expect(readAs('log', text).error?.message).toContain(message);
 });

@@ -4,34 +4,35 @@ import { parseFirstEdn } from './edn-value.ts';
 import { EntryError, shown } from '../entries.ts';
 
 const ESCAPE = '\u001B';
-/** What a terminal is told of colours. */
+/** Matches ANSI escape sequences. */
 const COLOURS = new RegExp(`${ESCAPE}\\[[\\d;]*[A-Za-z]`, 'g');
-/** Process and type; blanks are tabs in files, and anything in logs that were pasted. */
+/** Matches the process and type. Files separate them by tabs, pasted logs by any whitespace. */
 const BEGIN = /^\s*(-?\d+|:[^\s:]+)\s+:([^\s:]+)\s+(?=\S)/;
-/** An operation without the logger's words in front. */
+/** Matches an operation without a logger prefix. */
 const BARE = /^\s*(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/;
 const TEXTS = /"(?:[^"\\]|\\.)*"/g;
-/** An operation anywhere in a line. */
+/** Matches an operation anywhere in a line. */
 const WITHIN = /(?:\d|:nemesis)\s+:(?:invoke|ok|fail|info)\s+:/;
 /**
- * Who prints operations, and what stands between its name and them. The layouts: ` %-5p %c - %m` of log4j.properties
- * until 0.1.2, `%p [%d] %t - %c %m` of unilog before a test began, `%p\t[%t] %c: %m` on the console and the
- * same behind `%d{ISO8601}{GMT}` in jepsen.log (jepsen.store). `log-op` went from jepsen.util to jepsen.print in 0.3.12.
+ * Matches the name of the logger that prints operations. The layouts are ` %-5p %c - %m`
+ * (log4j.properties, until 0.1.2), `%p [%d] %t - %c %m` (unilog, before a test starts), and
+ * `%p\t[%t] %c: %m` (the console; jepsen.log prefixes it with `%d{ISO8601}{GMT}`, see
+ * jepsen.store). `log-op` moved from jepsen.util to jepsen.print in 0.3.12.
  */
 const LOGGER = /\bjepsen\.(?:util|print)(?:\s+-|:)?\s+/;
-/** What such a message begins with when it is an operation, or was one before it was damaged. */
+/** Matches a log message that is an operation, even a corrupted one. */
 const MEANT = /^(?:-?\d+|:nemesis)\s+\S|:(?:invoke|ok|fail|info)\s/;
-/** Any message of Jepsen's, in any of the layouts. */
+/** Matches any Jepsen log message in any layout. */
 const ANY_LOGGER = /\bjepsen\.[\w.-]+(?:\s+-|:)\s|^\W*(?:INFO|WARN|ERROR)\b.*\sjepsen\.[\w.-]+\s/;
-/** A line of a test with `:logging-json?`. */
+/** Matches a line from a test that ran with `:logging-json?`. */
 const JSON_LINE = /^\s*\{.*"logger_name"\s*:\s*"jepsen\./;
 const INSTANT = /(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)[.,](\d+)/;
 
 type Operation = { readonly [name: string]: Json };
 
 /**
- * Lines of Jepsen's `history.txt`, as `prn-op` prints them: process, type, function and value, and
- * what went wrong where something did. That may have several lines, which follow.
+ * Returns a parser for the lines of Jepsen's `history.txt`, as `prn-op` prints them: process, type,
+ * function, value and an optional error, which may continue on the following lines.
  */
 export function historyTxtLines(): (line: string) => Json | undefined {
   const logLine = jepsenLogLines();
@@ -39,7 +40,7 @@ export function historyTxtLines(): (line: string) => Json | undefined {
   return (coloured) => {
     const line = plain(coloured);
     if (LOGGER.test(line) && !BARE.test(line)) return logLine(line);
-    // What goes on from the line before is indented, or looks like nothing of ours.
+    // A continuation line is indented or does not look like an operation.
     const goesOn = !BARE.test(line) && (/^\s/.test(line) || !BEGIN.test(line));
     if (line.trim() === '' || (hasError && goesOn)) return undefined;
     const operation = parseOperation(line, 0);
@@ -49,8 +50,8 @@ export function historyTxtLines(): (line: string) => Json | undefined {
 }
 
 /**
- * Lines of Jepsen's log, among which are those operations; whatever else is logged does not count. An operation
- * that somebody else seems to log may be one whose line is damaged.
+ * Returns a parser that extracts operations from Jepsen's log and skips all other lines. An
+ * operation from an unexpected logger is an error, because its line may be corrupted.
  */
 export function jepsenLogLines(): (line: string) => Json | undefined {
   let latest = '';
@@ -59,31 +60,31 @@ export function jepsenLogLines(): (line: string) => Json | undefined {
     const logger = LOGGER.exec(line);
     if (logger === null && !BARE.test(line)) {
       if (!WITHIN.test(line)) return undefined;
-      throw new EntryError('an operation that "jepsen.util" did not log, expected that', 0);
+      throw new EntryError('expected this operation to be logged by "jepsen.util"', 0);
     }
     const begin = logger === null || BARE.test(line) ? 0 : logger.index + logger[0].length;
     if (!MEANT.test(line.slice(begin).trimStart())) return undefined;
     const [, day, time, fraction] = INSTANT.exec(line.slice(0, begin)) ?? [];
     const instant = day === undefined ? '' : `${day}T${time}.${fraction}Z`;
-    // Threads may log in another order than they looked at the clock; that of lines is what happened.
+    // Threads may log out of timestamp order. The line order is authoritative.
     if (instant > latest) latest = instant;
     const operation = parseOperation(line, begin);
     return latest === '' ? operation : { ...operation, time: latest };
   };
 }
 
-/** Whether a line is one of Jepsen's log, whatever it tells. */
+/** Whether a line comes from Jepsen's log. */
 export function isLogged(line: string): boolean {
   const text = plain(line);
   return ANY_LOGGER.test(text) || LOGGER.test(text) || BARE.test(text);
 }
 
-/** Whether a text has lines of a log that are objects of JSON. */
+/** Whether a text contains lines of Jepsen's JSON log. */
 export function isJsonLog(head: string): boolean {
   return head.split('\n').some((line) => JSON_LINE.test(line));
 }
 
-/** The line as all others are. */
+/** Strips colours from a log line, or converts a JSON log line to text. */
 function plain(line: string): string {
   if (!JSON_LINE.test(line)) return line.includes(ESCAPE) ? line.replaceAll(COLOURS, '') : line;
   try {
@@ -93,7 +94,7 @@ function plain(line: string): string {
     );
     return `${time} ${logger}: ${message}`;
   } catch {
-    // A damaged one is told where there was an operation in it.
+    // A corrupted line is reported later if it contains an operation.
     return line;
   }
 }
@@ -102,17 +103,18 @@ function parseOperation(line: string, begin: number): Operation {
   const text = line.slice(begin);
   const [before, who = '', type = ''] = BEGIN.exec(text) ?? [];
   if (before === undefined) {
-    throw new EntryError(`${shown(text)} is no operation, expected PROCESS :TYPE :F VALUE`, begin);
+    throw new EntryError(`${shown(text)} is not an operation, expected PROCESS :TYPE :F VALUE`, begin);
   }
   const process = /^-?\d+$/.test(who) ? Number(who) : who.slice(1);
   const f = valueOf(text, before.length, begin);
-  // What a failed operation says need not be a value, nor end with the line.
+  // A failed or indeterminate operation may print free text, over several lines, instead of a
+  // value.
   const isNeeded = process !== 'nemesis' && (type === 'invoke' || type === 'ok');
   const value = isNeeded ? valueOf(text, f.end, begin) : anyValueOf(text, f.end);
   const error = text.slice(value.end).trim();
   const rest = text.slice(f.end);
   if (WITHIN.test(rest) && WITHIN.test(rest.replaceAll(TEXTS, '""'))) {
-    throw new EntryError('a second operation in the line, expected one', begin + f.end);
+    throw new EntryError('unexpected second operation in the line', begin + f.end);
   }
   return {
     process,
@@ -128,7 +130,7 @@ interface Found {
   readonly end: number;
 }
 
-/** @param at - of the text, which begins in its line at `begin` */
+/** Parses the value at offset `at` of `text`, which starts at offset `begin` of its line. */
 function valueOf(text: string, at: number, begin: number): Found {
   const rest = text.slice(at);
   const blank = rest.length - rest.trimStart().length;

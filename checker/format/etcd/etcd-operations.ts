@@ -13,21 +13,21 @@ import { Instants } from '../instants.ts';
 import type { Emit, Interpreter } from '../interpreter.ts';
 import { emitIntervals, type Interval } from '../intervals.ts';
 
-/** The largest int64, as a double: the end of an operation that none is known of. */
+/** The largest int64 as a double, which marks an unknown end time. */
 const NEVER = 2 ** 63;
-/** Of a store that was empty, the first write makes this one. */
+/** The revision that the first write to an empty store creates. */
 const FIRST_WRITTEN = 2;
 
 /**
- * Operations as etcd's robustness tests keep them (`operations.json` of each client), in the words of the model
- * `etcd`, and judged as their own model does:
+ * Converts the `operations.json` files of etcd's robustness tests to operations of the `etcd`
+ * model, with the semantics of etcd's own model:
  *
- * - Who got an error may have changed something, at any time after the call.
- * - Who is known to have been heard (`Persisted`) has, at the revision that is told, if one is.
- * - A read of an old revision tells which one is the newest. What it found would need all that ever was.
- * - Compactions and defragmentations change nothing that is read here.
+ * - A request that returned an error may take effect at any time after its call.
+ * - A request marked `Persisted` took effect, at the recorded revision if there is one.
+ * - A read of an old revision is checked only for the current revision that it reports.
+ * - Compactions and defragmentations are skipped, because they affect no checked read.
  *
- * Source: tests/robustness/model/non_deterministic.go and validate/validate.go of etcd 3.6, and before
+ * Source: tests/robustness/model/non_deterministic.go and validate/validate.go, up to etcd 3.6.
  */
 export class EtcdOperations implements Interpreter {
   readonly #intervals: Interval<number>[] = [];
@@ -40,16 +40,16 @@ export class EtcdOperations implements Interpreter {
   get remarks(): readonly string[] {
     const remarks: string[] = [];
     if (this.#leftOut > 0) {
-      remarks.push(`compactions and defragmentations are not judged (${this.#leftOut})`);
+      remarks.push(`compactions and defragmentations are not checked (${this.#leftOut})`);
     }
     if (this.#past > 0) {
       remarks.push(
-        `reads of old revisions are judged by the newest revision that they tell, not by what they found (${this.#past})`,
+        'reads of old revisions are checked only for the current revision that they report, ' + `not for their results (${this.#past})`,
       );
     }
     if (this.#lowest > FIRST_WRITTEN && this.#lowest < Infinity) {
       remarks.push(
-        `no answer tells a revision below ${this.#lowest}, but the store is taken to have been empty at first`,
+        `no response has a revision below ${this.#lowest}, but the store is assumed to start empty`,
       );
     }
     return remarks;
@@ -59,7 +59,7 @@ export class EtcdOperations implements Interpreter {
     const { ClientId: client, Input: input, Output: output, Call: call, Return } = fieldsOf(value);
     const [start, end] = [call, Return].map((time) => this.#instants.of(time)?.whole);
     if (typeof client !== 'number' || start === undefined || end === undefined) {
-      return `${shown(value)} is no operation, expected ClientId, Input, Call, Output and Return`;
+      return `${shown(value)} is not an operation, expected ClientId, Input, Call, Output and Return`;
     }
     const request = requestOf(fieldsOf(input));
     if (typeof request === 'string') return request;
@@ -67,7 +67,7 @@ export class EtcdOperations implements Interpreter {
       this.#leftOut++;
       return undefined;
     }
-    // Older files have 0 where no end is known.
+    // Older files use 0 for an unknown end time.
     const isEnded = end >= start && Number(Return) < NEVER;
     this.#last = Math.max(this.#last, start, isEnded ? end : start);
     this.#intervals.push({
@@ -89,7 +89,7 @@ export class EtcdOperations implements Interpreter {
     emitIntervals(all, emit);
   }
 
-  /** @returns an infinite end for what has happened, but nobody knows when */
+  /** The end is Infinity for an operation that took effect at an unknown time. */
   #completion(
     request: EtcdRequest,
     output: Fields,
@@ -98,7 +98,7 @@ export class EtcdOperations implements Interpreter {
     const failure = failureOf(output);
     if (failure !== undefined) {
       const more = failure === '' ? {} : { error: failure };
-      // Who asked for nothing but a read, and got none, changed nothing.
+      // A failed read has no effect.
       return request.isRead
         ? { end: end ?? start, outcome: 'fail', output: null, more }
         : { end: undefined, outcome: 'info', output: null, more };
@@ -115,15 +115,15 @@ export class EtcdOperations implements Interpreter {
   }
 }
 
-/** @returns an empty text for an error that the file does not name; undefined where there is none */
+/** Returns the error message, an empty string for an unnamed error, or undefined on success. */
 function failureOf({ Error: error, ClientError: refusal, Err: older }: Fields): string | undefined {
   const named = [error, refusal].find((text) => typeof text === 'string' && text !== '');
   if (typeof named === 'string') return named;
-  // Go writes an error as an object without members.
+  // Go serializes an error as an empty object.
   return isThere(older) ? '' : undefined;
 }
 
-/** What is known of an operation without an answer that has happened; undefined for any other. */
+/** Returns the known output of an operation that took effect without a response, if this is one. */
 function persistedOf(output: Fields): Fields | undefined {
   const isTrue = (name: string): boolean => output[name] === true;
   if (isTrue('Persisted')) return toldRevision(output['PersistedRevision']);
@@ -131,7 +131,7 @@ function persistedOf(output: Fields): Fields | undefined {
   return isPartial ? toldRevision(output['Revision']) : undefined;
 }
 
-/** False for one that tells nothing at all. */
+/** Whether the output contains any response data. */
 function isAnswer(output: Fields): boolean {
   const parts: readonly (Json | undefined)[] = [
     output['Range'],
