@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { Arena } from './arena.ts';
 import { mulberry32 } from '../testing/generate.ts';
 
-test('different contents are different entries, also where their hashes are equal', () => {
-  // Of so many hashes of 32 bits, some fifty pairs are equal.
+test('the arena keeps different contents apart even if their hashes collide', () => {
+  // This many 32-bit hashes give about fifty collisions.
   const count = 600_000;
   const arena = new Arena(false);
   const random = mulberry32(1);
@@ -15,7 +15,7 @@ test('different contents are different entries, also where their hashes are equa
     words[1] = Math.floor(random() * 2 ** 32);
     const index = i % 2 === 0 ? arena.entry(1, words, 0, 2) : arena.byteEntry(1, bytes, 0, 8);
     if (i % 97 === 0) known.set(i, words[1]);
-    if (index !== i) throw new Error(`entry ${i} is taken for ${index}`);
+    if (index !== i) throw new Error(`entry ${i} was confused with entry ${index}`);
   }
   expect(arena.count).toBe(count);
   for (const [i, second] of known) {
@@ -26,7 +26,7 @@ test('different contents are different entries, also where their hashes are equa
   }
 });
 
-test('kind and size are part of the content', () => {
+test('arena entries that differ only in kind or length are distinct', () => {
   const arena = new Arena(false);
   const words = Int32Array.of(0, 0, 0);
   const bytes = new Uint8Array(8);
@@ -41,14 +41,14 @@ test('kind and size are part of the content', () => {
   expect(all.map((index) => arena.length(index))).toEqual([0, 0, 1, 2, 3, 1, 2, 3, 4, 5]);
 });
 
-test('who begins from a snapshot sees what was there, and adds for itself alone', () => {
+test('an arena created from a snapshot sees the old entries and adds new ones privately', () => {
   for (const isShared of [false, true]) {
     const first = new Arena(isShared);
     const word = (value: number): Int32Array => Int32Array.of(value);
     for (let value = 0; value < 100; value++) first.entry(1, word(value), 0, 1);
     const others = [1, 2].map(() => Arena.from(structuredClone(first.snapshot())));
     for (let value = 100; value < 110; value++) {
-      // The same numbers mean other entries in each.
+      // The same new numbers refer to different entries in each arena.
       expect(first.entry(1, word(value), 0, 1)).toBe(value);
       for (const [i, other] of others.entries()) {
         expect(other.entry(1, word(1000 * i + value), 0, 1)).toBe(value);
@@ -62,6 +62,6 @@ test('who begins from a snapshot sees what was there, and adds for itself alone'
         expect([...other.words(value)]).toEqual([content]);
       }
     }
-    expect(() => others[0]?.snapshot()).toThrow('only the arena that others began from');
+    expect(() => others[0]?.snapshot()).toThrow('cannot snapshot');
   }
 });

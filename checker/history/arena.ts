@@ -1,41 +1,43 @@
 import { assert } from '../assert.ts';
 
-/** An arena as it was at one moment. Can be posted to another thread. */
+/** The state of an arena at one moment, which can be posted to another thread. */
 export interface ArenaSnapshot {
-  /** All entries; what lies in the same memory beyond belongs to later ones. */
+  /** All entries. The same buffer may hold later entries beyond this view. */
   readonly words: Int32Array;
   readonly starts: Int32Array;
   readonly table: Int32Array;
 }
 
-/** What an entry begins with: its number, its size and kind, its hash. Its content follows. */
+/** The layout of an entry's header: its number, its size and kind, and its hash. */
 const SIZE = 1;
 const HASH = 2;
 const HEAD = 3;
 
-/** Size, in words or bytes, and kind share a word. */
+/** The size (in words or bytes) and the kind share one word. */
 const KINDS = 8;
 const SIZE_MAX = 0x7fff_ffff / KINDS;
 
 /**
- * Entries, each a kind (0 to 7) and some words or bytes, numbered from 0 in the order in which they came;
- * equal ones are one. They lie one after the other in one array; open addressing finds them by content:
- * a hash decides where to look, and only a full comparison that two are equal.
+ * Interns sequences of words or bytes, each with a kind from 0 to 7, and numbers them from 0 in
+ * insertion order. Entries are packed into one array and indexed by an open-addressing hash table.
+ * Equality is decided by a full comparison, never by the hash alone.
  */
 export class Arena {
   readonly #isShared: boolean;
-  /** Entries that came from elsewhere and are not written to; the own ones are numbered after them. */
+  /** Read-only entries from a snapshot. This arena's own entries are numbered after them. */
   readonly #base: Arena | undefined;
   readonly #baseCount: number;
   #count = 0;
   #words: Int32Array;
   #used = 0;
-  /** Where each own entry begins. */
+  /** The offset of each of this arena's own entries. */
   #starts: Int32Array;
-  /** Where an own entry begins plus 1, or 0. A power of two, at most half full. */
+  /**
+   * The hash table: an entry's offset plus 1, or 0. Its size is a power of two, at most half full.
+   */
   #table: Int32Array;
 
-  /** @param isShared - whether threads that get a snapshot see the same memory, not a copy */
+  /** @param isShared - whether snapshots share memory with other threads instead of being copied */
   constructor(isShared: boolean, base?: Arena) {
     this.#isShared = isShared;
     this.#base = base;
@@ -45,7 +47,7 @@ export class Arena {
     this.#table = words(32, isShared);
   }
 
-  /** Begins with those entries, and never writes to their memory. */
+  /** Creates an arena on top of a snapshot, whose memory it never writes. */
   static from(snapshot: ArenaSnapshot): Arena {
     const base = new Arena(false);
     base.#count = snapshot.starts.length;
@@ -56,9 +58,9 @@ export class Arena {
     return new Arena(false, base);
   }
 
-  /** @throws CheckerBug when the arena itself began from a snapshot: post that one again */
+  /** @throws CheckerBug if the arena was created from a snapshot; post the original instead */
   snapshot(): ArenaSnapshot {
-    assert(this.#base === undefined, 'only the arena that others began from has snapshots');
+    assert(this.#base === undefined, 'cannot snapshot an arena that was created from a snapshot');
     return {
       words: this.#words.subarray(0, this.#used),
       starts: this.#starts.subarray(0, this.#count),
@@ -74,19 +76,19 @@ export class Arena {
     return this.#size(index) % KINDS;
   }
 
-  /** In words or bytes, as it was entered. */
+  /** The length of an entry, in words or bytes. */
   length(index: number): number {
     return (this.#size(index) / KINDS) | 0;
   }
 
-  /** The content of an entry of words; a view that stays as it is, not to be written to. */
+  /** Returns a stable, read-only view of a word entry. */
   words(index: number): Int32Array {
     if (index < this.#baseCount && this.#base !== undefined) return this.#base.words(index);
     const content = (this.#starts[index - this.#baseCount] as number) + HEAD;
     return this.#words.subarray(content, content + this.length(index));
   }
 
-  /** A copy of the content of an entry of bytes. */
+  /** Returns a copy of a byte entry. */
   bytes(index: number): Uint8Array<ArrayBuffer> {
     if (index < this.#baseCount && this.#base !== undefined) return this.#base.bytes(index);
     const content = (this.#starts[index - this.#baseCount] as number) + HEAD;
@@ -97,7 +99,7 @@ export class Arena {
     return bytes;
   }
 
-  /** The entry with this content, new when there is none. @param end - exclusive */
+  /** Interns the words from `begin` up to, but excluding, `end`, and returns the entry's number. */
   entry(kind: number, source: Int32Array, begin: number, end: number): number {
     const hash = hashOfWords(kind, source, begin, end);
     const base = this.#base;
@@ -110,7 +112,7 @@ export class Arena {
     return this.#baseCount + this.#count - 1;
   }
 
-  /** The same for bytes. */
+  /** Like `entry`, for bytes. */
   byteEntry(kind: number, source: Uint8Array, begin: number, end: number): number {
     const hash = hashOfBytes(kind, source, begin, end);
     const base = this.#base;
@@ -123,7 +125,7 @@ export class Arena {
     return this.#baseCount + this.#count - 1;
   }
 
-  /** Among the own entries; -1 when there is none. */
+  /** Searches this arena's own entries. Returns -1 if there is no match. */
   #findWords(hash: number, kind: number, source: Int32Array, begin: number, end: number): number {
     const size = (end - begin) * KINDS + kind;
     for (let slot = this.#slot(hash, size, -1); slot >= 0; slot = this.#slot(hash, size, slot)) {
@@ -148,22 +150,22 @@ export class Arena {
     return -1;
   }
 
-  /** The next slot after `slot` (-1: the first) whose entry has this hash and size; -1 for none. */
+  /** Returns the next slot after `slot` (-1 to start) with this hash and size, or -1. */
   #slot(hash: number, size: number, slot: number): number {
     const mask = this.#table.length - 1;
     const all = this.#words;
     for (let at = slot < 0 ? hash & mask : (slot + 1) & mask; ; at = (at + 1) & mask) {
       const start = (this.#table[at] as number) - 1;
       if (start < 0) return -1;
-      // An entry of a thread that went on after the snapshot lies beyond, and counts for nothing here.
+      // The owning thread added this entry after the snapshot, so it is not visible here.
       if (start >= this.#used) continue;
       if (all[start + HASH] === hash && all[start + SIZE] === size) return at;
     }
   }
 
-  /** @returns where the new entry's content goes */
+  /** Adds an entry's header and returns the offset for its content. */
   #append(hash: number, kind: number, length: number, wordsNeeded: number): number {
-    assert(length < SIZE_MAX, 'a value is smaller than 2^28 elements');
+    assert(length < SIZE_MAX, 'a value must have fewer than 2^28 elements');
     const own = this.#count++;
     if (own === this.#starts.length) this.#starts = grown(this.#starts, 2 * own, this.#isShared);
     const start = this.#used;
@@ -217,7 +219,6 @@ function hashOfWords(kind: number, source: Int32Array, begin: number, end: numbe
   return mixed(hash);
 }
 
-/** The same over the words that the bytes make. */
 function hashOfBytes(kind: number, source: Uint8Array, begin: number, end: number): number {
   let hash = kind;
   for (let at = begin; at < end; at += 4) {
@@ -226,7 +227,7 @@ function hashOfBytes(kind: number, source: Uint8Array, begin: number, end: numbe
   return mixed(hash);
 }
 
-/** Four bytes, the first one lowest; zeros where they end. */
+/** Reads four bytes as a little-endian word, padded with zeros at the end. */
 function wordAt(source: Uint8Array, at: number, end: number): number {
   if (at + 4 > end) return lastWord(source, at, end);
   return (
@@ -244,7 +245,7 @@ function lastWord(source: Uint8Array, at: number, end: number): number {
   return word;
 }
 
-/** Every bit counts for the lowest ones, which choose the slot (the finalizer of MurmurHash3). */
+/** MurmurHash3's finalizer, which mixes all bits into the low bits that select the slot. */
 function mixed(hash: number): number {
   let bits = hash ^ (hash >>> 16);
   bits = Math.imul(bits, 0x85ebca6b);

@@ -16,7 +16,7 @@ function scan(options: { keys: number; seed?: number; isShared?: boolean }): Col
   return result.history.columns;
 }
 
-/** The parts as the columns of each, in both ways. */
+/** Partitions the columns both with `rowsByKey` and with `groupByKey`. */
 function parts(columns: Columns): { picked: readonly Columns[]; sliced: readonly Columns[] } {
   const { columns: grouped, starts } = groupByKey(columns);
   const sliced = Array.from(starts.subarray(1), (end, i) =>
@@ -25,7 +25,7 @@ function parts(columns: Columns): { picked: readonly Columns[]; sliced: readonly
   return { picked: rowsByKey(columns).map((rows) => pickColumns(columns, rows)), sliced };
 }
 
-test('a part has the operations of one key, in their order; parts follow by first invocation', () => {
+test("each partition holds one key's operations in order, and partitions follow first invocation", () => {
   for (let seed = 0; seed < 20; seed++) {
     const columns = scan({ keys: 7, seed });
     const operations = new Table(columns).operations();
@@ -39,7 +39,7 @@ test('a part has the operations of one key, in their order; parts follow by firs
   }
 });
 
-test('operations without a key are one part, beside those of keys', () => {
+test('operations without a key form a separate partition', () => {
   const columns = scan({ keys: 2 });
   const key = columns.key.map((number, row) => (row % 5 === 0 ? -1 : number));
   const { picked, sliced } = parts({ ...columns, key });
@@ -47,7 +47,7 @@ test('operations without a key are one part, beside those of keys', () => {
   expect(sliced.map((part) => part.invoke)).toEqual(picked.map((part) => part.invoke));
 });
 
-test('a history of one object is not copied, and none at all has no parts', () => {
+test('groupByKey does not copy a single-key history and finds no partitions in an empty one', () => {
   const one = scan({ keys: 0 });
   expect(groupByKey(one)).toEqual({ columns: one, starts: Int32Array.of(0, one.size) });
   expect(groupByKey(one).columns).toBe(one);
@@ -55,7 +55,7 @@ test('a history of one object is not copied, and none at all has no parts', () =
   expect(rowsByKey(sliceColumns(one, 0, 0))).toEqual([]);
 });
 
-test('what other threads are to see without a copy stays so', () => {
+test('groupByKey keeps shared columns in shared memory', () => {
   for (const isShared of [false, true]) {
     const { columns } = groupByKey(scan({ keys: 3, isShared }));
     const arrays = Object.values(columns).filter((column) => ArrayBuffer.isView(column));

@@ -1,19 +1,20 @@
 import type { Operation } from './history.ts';
 import { ABSENT, Cursor, Names, type Columns } from './table.ts';
 
-/** A history with the rows of each key next to one another. */
+/** A history whose rows are grouped by key. */
 export interface GroupedColumns {
-  /** Of each part, then by invocation: only `sliceColumns` of it is what engines know as columns. */
+  /**
+   * Ordered by partition and then by invocation. Engines need one partition, from `sliceColumns`.
+   */
   readonly columns: Columns;
-  /** Where each part begins, in order of their first invocations, and where the last one ends. */
+  /** The first row of each partition, in order of first invocation, followed by the total size. */
   readonly starts: Int32Array;
 }
 
 /**
- * Splits a history by key: it is linearizable exactly when every key's part is (P-compositionality,
- * Horn & Kroening 2015). Operations without a key are one object.
+ * Splits columns by key, as `partition` does for operations.
  *
- * @returns the rows of each part, ascending; parts in order of their first invocations
+ * @returns the ascending row numbers of each partition, in order of first invocation
  */
 export function rowsByKey(columns: Columns): readonly Int32Array[] {
   const { starts, places } = partition(columns);
@@ -25,10 +26,9 @@ export function rowsByKey(columns: Columns): readonly Int32Array[] {
 }
 
 /**
- * The same split with the columns themselves in the order of the parts. Every column is gone through
- * once: to pick the rows of one key after the other goes through all of the memory for each of them. A
- * history of one object stays as it is, not copied; the copy of another lies in shared memory when it
- * does itself.
+ * Reorders the columns by key, in one pass per column; picking each key's rows separately would
+ * scan all memory once per key. A history with one key is not copied. The copy is in shared memory
+ * if the original is.
  */
 export function groupByKey(columns: Columns): GroupedColumns {
   const { starts, places } = partition(columns);
@@ -36,9 +36,9 @@ export function groupByKey(columns: Columns): GroupedColumns {
 }
 
 /**
- * The same rows in another order, in shared memory when they lie there.
+ * Copies the rows in a new order, into shared memory if the original is shared.
  *
- * @param places - of each row, where it goes: each place is taken once
+ * @param targets - the new position of each row; must be a permutation
  */
 export function rearranged(columns: Columns, places: Int32Array): Columns {
   return {
@@ -58,7 +58,7 @@ export function rearranged(columns: Columns, places: Int32Array): Columns {
   };
 }
 
-/** The same history with other keys: a model may know better which operations are on one object. */
+/** Replaces the keys of a history, for models that define their own partitioning. */
 export function withKeys(columns: Columns, keyOf: (operation: Operation) => string): Columns {
   const keys = new Names();
   const cursor = new Cursor(columns);
@@ -73,7 +73,7 @@ export function withKeys(columns: Columns, keyOf: (operation: Operation) => stri
     try {
       return keys.number(keyOf(its.at(row)));
     } catch {
-      // Nobody has asked whether the model can read an operation that failed.
+      // Failed operations were not validated against the model, so `keyOf` may throw.
       return ABSENT;
     }
   };
@@ -81,7 +81,7 @@ export function withKeys(columns: Columns, keyOf: (operation: Operation) => stri
   return { ...keyed, refused: { ...refused, key: refusedKey, keys: keys.texts } };
 }
 
-/** Some rows next to one another, without a copy. @param end - exclusive */
+/** Returns a view of the rows from `begin` up to, but excluding, `end`. */
 export function sliceColumns(columns: Columns, begin: number, end: number): Columns {
   const { process: processes } = columns;
   return {
@@ -102,7 +102,7 @@ export function sliceColumns(columns: Columns, begin: number, end: number): Colu
   };
 }
 
-/** Where each part begins, and each row's place when parts follow one another. */
+/** Computes the start of each partition and the position of each row after grouping. */
 function partition({ key, keys, size }: Columns): {
   readonly starts: Int32Array;
   readonly places: Int32Array;
@@ -131,7 +131,7 @@ function partition({ key, keys, size }: Columns): {
   return { starts, places };
 }
 
-// One function for each type of array, so that each loop sees one.
+// There is one function per array type, so that each loop stays monomorphic.
 
 function placedIntegers(from: Int32Array, places: Int32Array): Int32Array {
   const placed = new Int32Array(memoryLike(from));
@@ -157,7 +157,7 @@ function placedBytes(from: Uint8Array, places: Int32Array): Uint8Array {
   return placed;
 }
 
-/** Zeros, as many bytes as there. */
+/** Allocates a zeroed buffer of the same size and kind (shared or not). */
 export function memoryLike({ buffer, byteLength }: ArrayBufferView): ArrayBufferLike {
   return buffer instanceof ArrayBuffer
     ? new ArrayBuffer(byteLength)

@@ -17,19 +17,19 @@ import { requestedSteps } from '../steps.ts';
 import { ABSENT, Names, NEVER, type Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
-/** A history as columns. */
+/** A history stored in columns. */
 export interface ColumnHistory {
-  /** No rows is a history that proves nothing: the caller decides. */
+  /** May be empty. Such a history proves nothing, which the caller must handle. */
   readonly columns: Columns;
-  /** Operations that certainly did not happen: no rows, but of `columns.refused`. */
+  /** The number of failed operations. They are stored only in `columns.refused`. */
   readonly failed: number;
-  /** Events of the fault injector, in order. */
+  /** The nemesis events, in order. */
   readonly nemesis: readonly HistoryEvent[];
-  /** How many events were read, those of the nemesis included. */
+  /** The number of events read, including nemesis events. */
   readonly events: number;
 }
 
-/** Why an event cannot follow those before it; FOLLOWS when it can. */
+/** The result of adding an event: ACCEPTED, or the reason for rejecting it. */
 export type Step = number;
 export const FOLLOWS: Step = 0;
 const BUSY: Step = 1;
@@ -38,22 +38,22 @@ const NOTHING_PENDING: Step = 3;
 const OTHER_FUNCTION: Step = 4;
 const OTHER_KEY: Step = 5;
 
-/** What is stored of a process: the row of its pending operation plus 1, or one of these. */
+/** A process's state is one of these, or the row of its pending operation plus 1. */
 const IS_IDLE = 0;
 const IS_RETIRED = -1;
 
-/** Processes from 0 to here are numbers of an array. */
+/** Processes below this number have their state in an array instead of a map. */
 const DENSE_PROCESSES = 1 << 22;
 
-/** Marks, in the column of completions, an operation that certainly did not happen. */
+/** Marks a failed operation in the `return` column. */
 export const FAILED: number = -1;
 
-/** More operations are not believed before they come. */
+/** The limit on the number of rows to preallocate. */
 const EXPECTED_MAX = 1 << 22;
 
 const FUNCTIONS_MAX = 0x1_0000;
 
-/** Says what completions make of operations: `Completions`, which knows formats. */
+/** Format-specific rules for how a completion changes its operation; see `Completions`. */
 export interface Settling {
   concerns(f: string): boolean;
   settle(
@@ -64,13 +64,13 @@ export interface Settling {
 }
 
 /**
- * Pairs invocations with completions as events arrive, straight into columns: what `Pairing` does,
- * with the same errors, without an object for each event.
+ * Pairs invocations with completions directly into columns. It behaves like `Pairing`, including
+ * its errors, but allocates no object per event.
  */
 export class ColumnPairing {
   readonly #isShared: boolean;
   readonly #settling: Settling | undefined;
-  /** Whether that concerns a function, by its number. */
+  /** Caches `concerns` by function number. */
   readonly #isSettled: boolean[] = [];
   readonly values: Values;
   readonly #functions = new Names();
@@ -103,9 +103,9 @@ export class ColumnPairing {
   #servedBy: Int32Array;
 
   /**
-   * @param isShared - whether other threads are to see the columns without a copy
-   * @param expected - operations, about: memory is taken for as many, and more when more come
-   * @param settling - where completions say more than what was answered
+   * @param isShared - allocates the columns in shared memory, for use by other threads
+   * @param expected - the approximate number of operations, used to preallocate
+   * @param settling - needed if completions can change an operation's input
    */
   constructor(isShared: boolean, expected: number = 0, settling?: Settling) {
     this.#isShared = isShared;
@@ -128,14 +128,14 @@ export class ColumnPairing {
     this.#returnTime = new Float64Array(this.#memory(8 * capacity));
   }
 
-  /** How many events were added: the index of the next. */
+  /** The number of events added, which is the index of the next event. */
   get position(): number {
     return this.#position;
   }
 
-  /** @param text - the id, among `values`, of the name */
+  /** @param text - the string id of the function's name */
   functionNumber(text: number): number {
-    // No model knows as many: one that comes earlier is reported.
+    // No model has this many functions, so an earlier one is already reported as unknown.
     return Math.min(this.#functionOf.number(text, this.values), FUNCTIONS_MAX - 1);
   }
 
@@ -148,12 +148,11 @@ export class ColumnPairing {
   }
 
   /**
-   * The next event, an invocation.
+   * Adds an invocation. Any result but ACCEPTED leaves the pairing unchanged.
    *
    * @param process - a safe integer
-   * @param f - `functionNumber`; `key` and `node` likewise, or ABSENT
-   * @param input - an id
-   * @returns FOLLOWS; or why not, then nothing has changed
+   * @param f - from `functionNumber`; `key` and `node` are numbered likewise, or ABSENT
+   * @param input - a value id
    */
   invoke(process: number, f: number, key: number, input: number, node: number, time: number): Step {
     const state = this.#state(process);
@@ -176,7 +175,7 @@ export class ColumnPairing {
     return FOLLOWS;
   }
 
-  /** The next event, an `ok`. @param key - ABSENT: as at its invocation */
+  /** Adds an `ok`. An ABSENT key matches the key of the invocation. */
   ok(
     process: number,
     f: number,
@@ -200,7 +199,7 @@ export class ColumnPairing {
     return FOLLOWS;
   }
 
-  /** The next event, a `fail`. @param value - the id of its value */
+  /** Adds a `fail`. `value` is a value id. */
   fail(process: number, f: number, key: number, value: number): Step {
     const step = this.#completes(process, f, key);
     if (step !== FOLLOWS) return step;
@@ -212,7 +211,7 @@ export class ColumnPairing {
     return FOLLOWS;
   }
 
-  /** The next event, an `info`: the operation stays as it is, and the process is retired. */
+  /** Adds an `info`, which leaves the operation open and retires the process. */
   info(process: number, f: number, key: number, value: number): Step {
     const step = this.#completes(process, f, key);
     if (step !== FOLLOWS) return step;
@@ -223,7 +222,7 @@ export class ColumnPairing {
     return FOLLOWS;
   }
 
-  /** The next event, any. @returns the error, after which nothing more may be added */
+  /** Adds an event of any type. After an error, nothing more may be added. */
   add(event: HistoryEvent, lineOf: LineOfEvent = lineByPosition): HistoryError | undefined {
     const position = this.#position;
     if (event.index !== position) return indexMismatch(position, event);
@@ -237,7 +236,7 @@ export class ColumnPairing {
     return step === FOLLOWS ? undefined : this.#error(step, event, event.process, lineOf);
   }
 
-  /** What has no completion yet is `info`: it may have happened. Nothing may be added afterwards. */
+  /** Ends the history. Pending operations become `info`, because they may have taken effect. */
   finish(): ColumnHistory {
     const size = this.#size;
     const columns: Columns = {
@@ -368,7 +367,7 @@ export class ColumnPairing {
   }
 
   #memory(bytes: number): ArrayBufferLike {
-    // Pages that are not written to take no memory: the capacity may be generous.
+    // Untouched pages use no memory, so a generous capacity is free.
     return this.#isShared ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
   }
 
@@ -405,10 +404,10 @@ export class ColumnPairing {
   }
 }
 
-/** Numbers of names whose texts are known by their ids. */
+/** Caches the numbers of names by their string ids. */
 export class TextNumbers {
   readonly #names: Names;
-  /** By the id, as -2 - id: the number plus 1, or 0. */
+  /** Indexed by -2 - id. Holds the number plus 1, or 0 if it is not cached. */
   #known = new Int32Array(64);
 
   constructor(names: Names) {

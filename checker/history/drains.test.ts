@@ -25,7 +25,7 @@ function operationsOf(told: readonly Told[]): readonly Operation[] {
 
 function apart(told: readonly Told[]): Undrained {
   const found = withoutDrains(columnsOf(operationsOf(told)), told.length);
-  if (found?.type !== 'undrained') throw new Error('it has drains');
+  if (found?.type !== 'undrained') throw new Error('expected the history to have drains');
   return found;
 }
 
@@ -41,7 +41,7 @@ const drained = (value: Json, process = 0): readonly Told[] => [
   [process, 'ok', 'drain', value],
 ];
 
-test('a drain is dequeues, one after the other, of which the last found nothing', () => {
+test('a drain becomes sequential dequeues, the last of which finds the queue empty', () => {
   const { columns, startOf, crowded } = apart([
     ...put(1),
     ...put(2),
@@ -64,27 +64,27 @@ test('a drain is dequeues, one after the other, of which the last found nothing'
   expect(crowded).toBe(0);
 });
 
-test('what a drain returns in another order is right of an unordered queue, and wrong of a FIFO queue', () => {
+test('a drain in a different order is valid for an unordered queue but not for a FIFO queue', () => {
   const history = [...put(1), ...put(2), ...drained([2, 1])];
   expect(verdictOf(history, unorderedQueue).valid).toBe(true);
   expect(verdictOf(history, queue).valid).toBe(false);
   expect(verdictOf([...put(1), ...put(2), ...drained([1, 2])], queue).valid).toBe(true);
 });
 
-test.each<readonly [string, readonly Told[], RegExp]>([
-  ['leaves behind', [...put(1), ...put(2), ...drained([2])], /found nothing, but enqueue of 1 had/],
+test.each<readonly [string, readonly Told[], Json]>([
+  ['leaves behind', [...put(1), ...put(2), ...drained([2])], null],
   [
-    'takes out twice',
+    'removes twice',
     [...put(1), ...drained([1]), ...drained([1], 1)],
-    /returned 1 .* and .* once/,
+    1,
   ],
-  ['makes up', [...put(1), ...drained([1, 5])], /returned 5, but nobody had begun to enqueue it/],
-])('an element that a drain %s is a violation', (_, history, sentence) => {
+  ['invents', [...put(1), ...drained([1, 5])], 5],
+])('an element that a drain %s is a violation', (_, history, output) => {
   const verdict = verdictOf(history, unorderedQueue);
-  expect(verdict).toMatchObject({ valid: false, sentence: expect.stringMatching(sentence) });
+  expect(verdict).toMatchObject({ valid: false, stuck: { operation: { f: 'dequeue', output } } });
 });
 
-test('a drain that crashed may have taken anything, now or later; nobody else is accused of it', () => {
+test('a crashed drain can explain any missing element, but not an invented one', () => {
   const history: readonly Told[] = [
     ...put(1),
     [7, 'invoke', 'drain'],
@@ -101,17 +101,17 @@ test('a drain that crashed may have taken anything, now or later; nobody else is
   }
 });
 
-test('a drain without an array is malformed, at its place', () => {
+test('a drain that does not return an array is reported with its position', () => {
   const operations = operationsOf([...put(1), ...drained('exhausted')]);
   expect(withoutDrains(columnsOf(operations), 4)).toEqual({
     type: 'malformed',
     position: 2,
-    message: 'drain returned "exhausted", expected an array of all that it took out',
+    message: 'drain returned "exhausted", expected an array of the dequeued elements',
   });
   expect(withoutDrains(columnsOf(operationsOf(put(1))), 2)).toBeUndefined();
 });
 
-/** Clients of a correct queue, of which several drain it at once, an element at a time. */
+/** Simulates clients that concurrently drain a correct queue, one element at a time. */
 function simulated(seed: number, isOrdered: boolean): readonly Told[] {
   const random = mulberry32(seed);
   const below = (bound: number): number => Math.floor(random() * bound);
@@ -144,7 +144,7 @@ function simulated(seed: number, isOrdered: boolean): readonly Told[] {
   return told;
 }
 
-test('what clients of a correct queue drain is valid, however many of them do it at once, and crash', () => {
+test('histories of a correct queue are valid with concurrent and crashed drains', () => {
   const met = { drains: 0, crowded: 0 };
   fc.assert(
     fc.property(fc.nat(), fc.boolean(), (seed, isOrdered) => {

@@ -5,37 +5,36 @@ const DRAIN = 'drain';
 const TAKE = 'dequeue';
 const PUT = 'enqueue';
 
-/** A history in which every drain is the dequeues that it was made of. */
+/** A history in which every drain has been replaced by dequeues. */
 export interface Undrained {
   readonly type: 'undrained';
   readonly columns: Columns;
-  /** Where each event of the history begins among those of `columns`, and where the last one ends. */
+  /** Maps each original event position to its first position in `columns`, plus the total. */
   readonly startOf: Int32Array;
-  /** Drains that completed, and during which others were at work on the same queue. */
+  /** The number of completed drains that overlapped other events on the same queue. */
   readonly crowded: number;
 }
 
-/** A drain whose answer cannot be read. */
+/** A drain whose result is not an array. */
 export interface MalformedDrain {
   readonly type: 'malformed';
-  /** Position of its invocation. */
+  /** The position of the drain's invocation. */
   readonly position: number;
   readonly message: string;
 }
 
 /**
- * Takes drains apart. A drain is no operation of its own: its client took out one element after the other,
- * as the answer tells them, until it found the queue empty, and others may have done something in between.
+ * Replaces drains by dequeues. A drain is not atomic: the client dequeued the returned elements one
+ * by one until the queue was empty.
  *
- * - Where nothing else began or ended on that queue meanwhile, the dequeues stand one after the other.
- * - Where something did, nobody knows what came between which of them: each may have happened at any time
- *   of the drain. That only adds orders, so that no queue is accused falsely; the order in which such a drain
- *   took its elements is not looked at.
- * - One that crashed may have taken anything, at any time afterwards. As many crashed dequeues as anything
- *   was put in can do all that, for this drain and for those that crash later.
+ * - If no other event on the queue occurred during the drain, the dequeues are sequential.
+ * - Otherwise each dequeue spans the whole drain. This only adds linearizations, so it causes no
+ *   false violation, but the order of the drained elements is not checked.
+ * - A crashed drain may remove anything at any later time. It becomes one crashed dequeue per
+ *   enqueue, which also covers the drains that crash later.
  *
- * @param events - how many events the history has
- * @returns undefined when there are no drains
+ * @param events - the number of events in the history
+ * @returns undefined if there are no drains
  */
 export function withoutDrains(
   columns: Columns,
@@ -67,17 +66,17 @@ function malformedDrain(columns: Columns, drain: number): MalformedDrain | undef
     const answer = output[row] as number;
     if (f[row] !== drain || answer === NULL || values.elements(answer) !== undefined) continue;
     const found = JSON.stringify(values.value(answer)).slice(0, 80);
-    const message = `drain returned ${found}, expected an array of all that it took out`;
+    const message = `drain returned ${found}, expected an array of the dequeued elements`;
     return { type: 'malformed', position: invoke[row] as number, message };
   }
   return undefined;
 }
 
-/** 1 for each drain that completed, and during which something else began or ended on its queue. */
+/** Returns 1 for each completed drain that overlapped another event on its queue. */
 function crowdedDrains(columns: Columns, drain: number): Uint8Array {
   const { f, key, keys, size } = columns;
   const isCrowded = new Uint8Array(size);
-  /** Events of each queue so far, and how many there were when the drain of a row began. */
+  /** The number of events per queue so far, and that number at each drain's invocation. */
   const counts = new Int32Array(keys.length + 1);
   const before = new Int32Array(size);
   for (const event of new Table(columns).events) {
@@ -92,12 +91,12 @@ function crowdedDrains(columns: Columns, drain: number): Uint8Array {
   return isCrowded;
 }
 
-/** Per drain: how many dequeues it becomes. The last of one that completed found nothing. */
+/** Counts the dequeues for each drain, including a final empty one if the drain completed. */
 function dequeuesOf(columns: Columns, drain: number): Int32Array {
   const { f, key, keys, size, functions } = columns;
   const dequeues = new Int32Array(size);
   const put = functions.indexOf(PUT);
-  /** Of each queue what is put in, while no drain has crashed. */
+  /** The number of enqueues per queue, reset to 0 by the first crashed drain. */
   const puts = new Int32Array(keys.length + 1);
   for (let row = 0; row < size; row++) {
     const queue = (key[row] as number) - ABSENT;
@@ -116,7 +115,7 @@ function dequeuesOf(columns: Columns, drain: number): Int32Array {
   return dequeues;
 }
 
-/** Ids of the elements that a drain returned. */
+/** Returns the ids of the elements that a drain returned. */
 function takenBy({ output, values }: Columns, row: number): Int32Array {
   const elements = values.elements(output[row] as number);
   return elements?.filter((id) => id !== NULL) ?? new Int32Array(0);
@@ -127,7 +126,7 @@ interface Series {
   readonly dequeues: Int32Array;
 }
 
-/** Makes room where drains began and ended. */
+/** Computes the new event positions, leaving space for the dequeues of each drain. */
 function placesOf(columns: Columns, parts: Series & { readonly events: number }): Int32Array {
   const { isCrowded, dequeues, events } = parts;
   const room = new Int32Array(events).fill(1);
@@ -136,7 +135,7 @@ function placesOf(columns: Columns, parts: Series & { readonly events: number })
     if (count === 0) continue;
     const end = columns.return[row] as number;
     const isAlone = end !== NEVER && isCrowded[row] === 0;
-    // Alone: all begin and end at its beginning, but for the end of the last.
+    // Sequential dequeues put all their events, except the last completion, at the invocation.
     room[columns.invoke[row] as number] = isAlone ? 2 * count - 1 : count;
     if (end !== NEVER && !isAlone) room[end] = count;
   }
@@ -151,7 +150,7 @@ function apart(
   columns: Columns,
   parts: Series & {
     readonly drain: number;
-    /** Of the columns, once for each operation that it becomes. */
+    /** The original row of each resulting operation. */
     readonly rows: readonly number[];
     readonly startOf: Int32Array;
   },
@@ -197,12 +196,12 @@ function apart(
   };
 }
 
-/** Operations that have no end, where their beginnings stand now. */
+/** Updates the invocation positions of operations without a completion. */
 function moved(columns: Columns, startOf: Int32Array): Columns {
   return { ...columns, invoke: columns.invoke.map((at) => startOf[at] as number) };
 }
 
-/** What is told of each event, told of each that it became. */
+/** Expands a per-event array to the events after drain expansion. */
 export function spread(ofEvents: Int32Array, startOf: Int32Array): Int32Array {
   const all = new Int32Array(startOf.at(-1) ?? 0);
   for (let at = 0; at < startOf.length - 1; at++) {

@@ -1,21 +1,20 @@
 import { sliceColumns } from './by-key.ts';
 import { ABSENT, Names, NEVER, type Columns } from './table.ts';
 
-/** Functions that change nothing, whatever the object. */
+/** The functions that are read-only in every model. */
 const READS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
 
-/** Whether a failed operation is kept: had it an effect after all, that may explain what others saw. */
+/** Whether to keep a failed operation. A failed write that took effect may explain a violation. */
 export function isKeptWhenRefused(f: string): boolean {
   return !READS.has(f);
 }
 
 /**
- * Puts failed operations apart from the others, as `refused`. Everything stays in the memory that it lies in,
- * since a history may have millions of them: the others move to the front, in their order, those that failed
- * take the room behind.
+ * Moves the failed operations into `refused`. It works in place, since there may be millions: the
+ * other operations move to the front in order, and the failed ones follow.
  *
- * @param columns - all operations, those that failed with `mark` for a completion; not to be used afterwards
- * @returns `functions` are those of operations that did not fail, `refused.functions` those of all
+ * @param columns - consumed; failed operations have `mark` as their completion
+ * @returns columns whose `functions` omit those that only failed; `refused.functions` has all
  */
 export function withRefusedApart(columns: Columns, mark: number): Columns {
   const { size, functions, f, key, return: returns } = columns;
@@ -56,10 +55,10 @@ export function withRefusedApart(columns: Columns, mark: number): Columns {
   };
 }
 
-/** Rows of each key next to one another, by the column of keys: made when the first of them is asked for. */
+/** Caches the rows sorted by key for each key column. */
 const ordered = new WeakMap<Int32Array, Int32Array>();
 
-/** Rows of those that failed on one key, by invocation. @param key - its number */
+/** Returns the rows of the failed operations on the numbered key, ordered by invocation. */
 export function refusedOn({ key: all, keys, size }: Columns, key: number): Int32Array {
   let rows = ordered.get(all);
   if (rows === undefined)
@@ -98,15 +97,14 @@ function rowsInOrderOfKeys(key: Int32Array, keys: number): Int32Array {
   return rows;
 }
 
-/** Where rows go. */
 interface Move {
-  /** Rows that go to the front, ascending. */
+  /** The rows that move to the front, ascending. */
   readonly front: Int32Array;
-  /** Those that follow them, ascending. */
+  /** The rows that follow them, ascending. */
   readonly behind: Int32Array;
 }
 
-// One function for each type of array, so that each loop sees one.
+// There is one function per array type, so that each loop stays monomorphic.
 
 function moveIntegers(column: Int32Array, { front, behind }: Move): void {
   const moved = new Int32Array(behind.length);

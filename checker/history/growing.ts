@@ -1,6 +1,6 @@
 /**
- * Integers, one for each row, as many as come. Where all are the same it takes no memory: what it holds are the bits
- * in which they differ from the usual one.
+ * A growable integer column. Values are stored XORed with a default, so a column of only defaults
+ * uses no memory.
  */
 export class Integers {
   readonly #usual: number;
@@ -27,11 +27,11 @@ export class Integers {
   }
 }
 
-/** The same for any numbers, of which 0 is the usual one. */
+/** A growable column of doubles that defaults to 0. */
 export class Doubles {
   #all = new Float64Array(0);
 
-  /** Whether any was something else than 0. */
+  /** Whether any non-zero value was stored. */
   get isUsed(): boolean {
     return this.#all.length > 0;
   }
@@ -50,7 +50,7 @@ export class Doubles {
     this.#all[row] = value;
   }
 
-  /** The first ones; not to be written to. */
+  /** Returns a read-only view of the first `count` values. */
   first(count: number): Float64Array {
     if (count > this.#all.length) {
       const grown = new Float64Array(count);
@@ -61,7 +61,7 @@ export class Doubles {
   }
 }
 
-/** Pages that are not written to take no memory: the capacity may be generous. */
+/** Untouched pages use no memory, so a generous capacity is free. */
 function capacityFor(row: number): number {
   return Math.max(1024, 2 * row);
 }

@@ -1,6 +1,6 @@
 import type { HistoryEvent } from './history.ts';
 
-/** Why a sequence of events is no history. */
+/** The reason why a sequence of events is not a well-formed history. */
 export type HistoryErrorCode =
   | 'index-mismatch'
   | 'completion-without-invoke'
@@ -10,24 +10,24 @@ export type HistoryErrorCode =
   | 'wrong-key'
   | 'nemesis-type';
 
-/** One malformed event: the first that was found. */
+/** The first event that makes a history malformed. */
 export interface HistoryError {
   readonly code: HistoryErrorCode;
-  /** Line of the event, from 1, when one line holds one event. */
+  /** The 1-based line of the event, assuming one event per line. */
   readonly line: number;
-  /** What was found and what was expected, one line. */
+  /** A one-line description of the problem. */
   readonly message: string;
 }
 
-/** What of an invocation that is pending the messages tell. */
+/** The details of a pending invocation that error messages need. */
 export interface PendingInvoke extends Pick<HistoryEvent, 'f' | 'key'> {
   readonly line: number;
 }
 
-/** The line of the event at a position, from 1. */
+/** Maps an event's position to its 1-based line. */
 export type LineOfEvent = (position: number) => number;
 
-/** For files with one event in each line. */
+/** The line mapping for files with one event per line. */
 export const lineByPosition: LineOfEvent = (position) => position + 1;
 
 export function indexMismatch(position: number, event: HistoryEvent): HistoryError {
@@ -36,7 +36,7 @@ export function indexMismatch(position: number, event: HistoryEvent): HistoryErr
 }
 
 export function nemesisType(position: number, event: HistoryEvent): HistoryError {
-  const message = `an event of the nemesis is ${event.type}, expected info`;
+  const message = `a nemesis event has type ${event.type}, expected info`;
   return { code: 'nemesis-type', line: position + 1, message };
 }
 
@@ -52,12 +52,12 @@ export function processBusy(
 }
 
 export function processRetired(position: number, event: HistoryEvent): HistoryError {
-  const message = `process ${event.process} invokes again after info`;
+  const message = `process ${event.process} is reused after an info completion`;
   return { code: 'process-retired', line: position + 1, message };
 }
 
 export function completionWithoutInvoke(position: number, event: HistoryEvent): HistoryError {
-  const message = `${event.type} of ${event.f} by process ${event.process}, which has nothing pending`;
+  const message = `${event.type} of ${event.f} by process ${event.process}, which has no pending operation`;
   return { code: 'completion-without-invoke', line: position + 1, message };
 }
 
@@ -66,7 +66,7 @@ export function wrongFunction(
   event: HistoryEvent,
   pending: PendingInvoke,
 ): HistoryError {
-  const message = `${event.f} completes the ${pending.f} of line ${pending.line}`;
+  const message = `a completion of ${event.f} does not match the ${pending.f} invoked in line ${pending.line}`;
   return { code: 'wrong-function', line: position + 1, message };
 }
 
@@ -75,6 +75,6 @@ export function wrongKey(
   event: HistoryEvent,
   pending: PendingInvoke,
 ): HistoryError {
-  const message = `key ${event.key} completes line ${pending.line}, whose key is ${pending.key ?? 'absent'}`;
+  const message = `a completion with key ${event.key} does not match the invocation in line ${pending.line}, whose key is ${pending.key ?? 'absent'}`;
   return { code: 'wrong-key', line: position + 1, message };
 }

@@ -2,31 +2,31 @@ import type { Json } from '../../history/history.ts';
 import { fieldsOf, listOf, textOf, type Fields } from '../../history/json.ts';
 import { shown } from '../entries.ts';
 
-/** What a client asked of etcd, in the words of the model `etcd`. */
+/** An etcd request, as an operation of the `etcd` model. */
 export interface EtcdRequest {
   readonly f: 'range' | 'txn' | 'grant' | 'revoke';
   readonly input: Json;
-  /** Nothing that others could see is changed by it. */
+  /** Whether the request has no effect that other clients can observe. */
   readonly isRead: boolean;
-  /** Of a read of the past: its revision; 0 for the newest state. */
+  /** The revision of a historical read; 0 for the current state. */
   readonly at: Json;
 }
 
-/** Values of so many bytes are kept as their hash. */
+/** Values of at least this many bytes are stored as a hash. */
 const HASHED_BYTES = 20;
-/** What a transaction may do, as each layout names it. */
+/** Matches the operation types within a transaction, in all file layouts. */
 const PART = /^(?:get|(?:range|put|delete)(?:-operation)?)$/;
 
 /**
- * Reads requests of every layout that etcd's robustness tests have had:
+ * Parses a request in any layout that etcd's robustness tests have used:
  *
- * - since 2023-07 each operation has `Range`, `Put` and `Delete`, and ranges have `Start` and `End`
- * - before, the fields of all kinds stood side by side, and ranges had `Key` and `WithPrefix`
- * - until 2023-03 transactions had `Conds` about values, `Ops`, and nothing to do otherwise
+ * - Since 2023-07, operations have `Range`, `Put` and `Delete`, and ranges `Start` and `End`.
+ * - Before that, all fields were on one level, and ranges had `Key` and `WithPrefix`.
+ * - Until 2023-03, transactions had `Conds` on values and `Ops`, but no else branch.
  *
- * Source: tests/robustness/model/types.go and deterministic.go, tests/linearizability/model/model.go
+ * Source: tests/robustness/model/{types,deterministic}.go, tests/linearizability/model/model.go
  *
- * @returns undefined for one that is not judged; a text for one that is none
+ * @returns undefined for a request that is skipped, or an error message
  */
 export function requestOf(input: Fields): EtcdRequest | string | undefined {
   const { Type: type, Range: range, Txn: txn, LeaseGrant: grant, LeaseRevoke: revoke } = input;
@@ -53,7 +53,7 @@ export function requestOf(input: Fields): EtcdRequest | string | undefined {
     }
     case 'leaseGrant': {
       const { LeaseID: lease = 0 } = fieldsOf(grant);
-      // Who was not told the name of a lease cannot use it.
+      // A lease whose id was not returned cannot be used.
       return { f: 'grant', input: lease, isRead: lease === 0, at: 0 };
     }
     case 'leaseRevoke':
@@ -98,7 +98,7 @@ function partOf(operation: Json): Fields {
 
 function rangeOf(range: Fields): Fields {
   const { Key: key = '', Start: start = key, End: end = '', Limit: limit = 0 } = range;
-  // Who asks for both is told the count alone (etcd, tests/integration/clientv3/kv_test.go).
+  // If both are set, etcd returns only the count (tests/integration/clientv3/kv_test.go).
   const only = range['CountOnly'] === true ? 'count' : range['KeysOnly'] === true ? 'keys' : '';
   const behind = range['WithPrefix'] === true ? behindPrefix(textOf(start)) : end;
   return {
@@ -109,18 +109,14 @@ function rangeOf(range: Fields): Fields {
   };
 }
 
-/** The first text that does not begin so; of none, what etcd has for no end. */
+/** Returns the exclusive end of a prefix range. `\0` is etcd's marker for an unbounded range. */
 function behindPrefix(prefix: string): string {
   if (prefix === '') return '\0';
   const last = prefix.charCodeAt(prefix.length - 1);
   return prefix.slice(0, -1) + String.fromCharCode(last + 1);
 }
 
-/**
- * What an answer tells of the state in which it was given. Members that a layout does not have are not told.
- *
- * @param output - of a client that got an answer
- */
+/** Converts a successful response to the model's output, omitting fields that the layout lacks. */
 export function answerOf(request: EtcdRequest, output: Fields): Fields {
   const { Range: range, Txn: txn } = output;
   const revision = toldRevision(output['Revision']);
@@ -139,12 +135,12 @@ export function answerOf(request: EtcdRequest, output: Fields): Fields {
   return { ...revision, failure, results };
 }
 
-/** True for an answer about a revision that was no longer the newest. */
+/** Whether a read was for a revision other than the current one. */
 export function isOfThePast({ at }: EtcdRequest, { Revision: revision }: Fields): boolean {
   return at !== 0 && at !== revision;
 }
 
-/** etcd begins with revision 1: 0 stands for none, and -1 for one that may be old. */
+/** etcd's revisions start at 1. A 0 means none, and -1 a possibly stale revision. */
 export function toldRevision(revision: Json | undefined): Fields {
   return typeof revision === 'number' && revision > 0 ? { revision } : {};
 }
@@ -162,7 +158,7 @@ function resultOf({ get, delete: gone }: Fields, result: Fields): Fields {
 function foundOf({ KVs: kvs, Count: count, Value: value }: Fields, asked: Fields): Fields {
   if (kvs === undefined) {
     if (value === undefined) return {};
-    // The oldest layout has the value of one key, and an empty one where there is none.
+    // The oldest layout returns one key's value, which is empty if the key is absent.
     const [key = '', its] = [asked['start'], valueOf(value)];
     return { kvs: its === '' ? [] : [{ key, value: its }] };
   }
@@ -180,7 +176,7 @@ function foundOf({ KVs: kvs, Count: count, Value: value }: Fields, asked: Fields
 }
 
 /**
- * Long values are kept as their hash, but not by those who write them in a transaction.
+ * Hashes long values, as etcd's recorder does everywhere except in transaction writes.
  *
  * Source: toEtcdOperation and ToValueOrHash, tests/robustness/model
  */
@@ -192,7 +188,7 @@ function valueOf(value: Json | undefined): Json {
   return bytes.length < HASHED_BYTES ? text : { hash: fnv1a(bytes) };
 }
 
-/** 32 bits. @see http://www.isthe.com/chongo/tech/comp/fnv/ */
+/** 32-bit FNV-1a. @see http://www.isthe.com/chongo/tech/comp/fnv/ */
 function fnv1a(bytes: Uint8Array): number {
   let hash = 0x811c9dc5;
   for (const byte of bytes) hash = Math.imul(hash ^ byte, 0x01000193);

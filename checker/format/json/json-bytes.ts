@@ -16,15 +16,15 @@ const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 const TILDE = 0x7e;
 
-/** What the fast path says of anything that it does not know: it is for the general parser. */
+/** The result with which the fast path defers to the general parser. */
 export const UNKNOWN = -1;
 
-/** 1 for bytes that stand for themselves in a string; all others are for the general parser. */
+/** 1 for each ASCII byte that needs no escape in a string. */
 export const IS_PLAIN: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) =>
   byte >= SPACE && byte <= TILDE && byte !== QUOTE && byte !== BACKSLASH ? 1 : 0,
 );
 
-/** 1 for what may follow a backslash, but for `u`. */
+/** 1 for each character that may follow a backslash, except `u`. */
 const IS_ESCAPE = Uint8Array.from({ length: 256 }, (_, byte) =>
   '"\\/bfnrt'.includes(String.fromCharCode(byte)) ? 1 : 0,
 );
@@ -33,39 +33,39 @@ const IS_HEX = Uint8Array.from({ length: 256 }, (_, byte) =>
   /[\da-f]/i.test(String.fromCharCode(byte)) ? 1 : 0,
 );
 
-/** Numbers of so many digits are exact whatever they are. */
+/** Numbers of up to this many digits are always exact. */
 const DIGITS_MAX = 15;
 
-/** Where the next byte is that is no space; other white space is left to the general parser. */
+/** Skips spaces. Other whitespace is left to the general parser. */
 export function afterSpaces(bytes: Uint8Array, start: number): number {
   let at = start;
   while (bytes[at] === SPACE) at++;
   return at;
 }
 
-/** Where `null`, `true` or `false` ends, which begins here; UNKNOWN when none does. */
+/** Returns the end of the `null`, `true` or `false` at this offset, or UNKNOWN. */
 export function literalEnd(bytes: Uint8Array, at: number): number {
   const first = word(bytes, at);
   if (first === 0x6c6c756e || first === 0x65757274) return at + 4; // null, true
   return first === 0x736c6166 && bytes[at + 4] === LETTER_E ? at + 5 : UNKNOWN; // fals|e
 }
 
-/** Four bytes, the first one lowest. */
+/** Reads four bytes as a little-endian integer. */
 export function word(bytes: Uint8Array, at: number): number {
   return half(bytes, at) | (half(bytes, at + 2) << 16);
 }
 
-/** Two bytes. */
+/** Reads two bytes as a little-endian integer. */
 export function half(bytes: Uint8Array, at: number): number {
   return (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
 }
 
 /**
- * Where a value ends that nobody asks for. All of it is looked at: the general parser refuses a line with
- * anything wrong in it.
+ * Skips an ignored value and returns its end. The value is fully validated, because the general
+ * parser rejects a line with any syntax error.
  *
- * @param depth - so many arrays and objects within one another; more are UNKNOWN
- * @param mustBeExact - whether a number that a double cannot hold is UNKNOWN
+ * @param depth - the maximum nesting; deeper values give UNKNOWN
+ * @param mustBeExact - whether a number that a double cannot represent gives UNKNOWN
  */
 export function valueEnd(
   bytes: Uint8Array,
@@ -100,7 +100,7 @@ export function valueEnd(
   }
 }
 
-/** Where a string ends that begins here; UNKNOWN for one that is not ASCII, or wrong. */
+/** Returns the end of the string at `start`, or UNKNOWN if it is invalid or not ASCII. */
 function textEnd(bytes: Uint8Array, start: number): number {
   let at = start + 1;
   for (;;) {
@@ -126,7 +126,7 @@ function numberEnd(bytes: Uint8Array, start: number, mustBeExact: boolean): numb
     at = digitsEnd(bytes, fraction);
     if (at === fraction) return UNKNOWN;
   }
-  // Nobody writes exponents often enough.
+  // Exponents are too rare to need a fast path.
   if (((bytes[at] as number) | 0x20) === LETTER_E) return UNKNOWN;
   if (!mustBeExact || at - first <= DIGITS_MAX) return at;
   const source = String.fromCharCode(...bytes.subarray(start, Math.min(at, start + 100)));

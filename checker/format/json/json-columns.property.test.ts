@@ -8,7 +8,7 @@ import { simulateEvents } from '../../testing/simulate.ts';
 import { openColumns } from '../column-reader.ts';
 import type { ReadOptions } from '../formats.ts';
 
-/** What a reader makes of bytes that come in pieces: the operations with their lines, or the error. */
+/** Reads the bytes in chunks and returns the operations with their lines, or the error. */
 function columnsOf(bytes: Uint8Array, options: ReadOptions, places: readonly number[]): unknown {
   const reader = openColumns('json', options);
   const ends = [...places.map((place) => place % (bytes.length + 1)), bytes.length];
@@ -24,12 +24,12 @@ function columnsOf(bytes: Uint8Array, options: ReadOptions, places: readonly num
   return { ...more, lines, functions, operations: new Table(columns).operations() };
 }
 
-/** By the general reader alone: a mapping that maps nothing is for it. */
+/** Reads without the fast path, which an empty mapping disables. */
 function generally(bytes: Uint8Array, options: ReadOptions): unknown {
   return columnsOf(bytes, { ...options, mapping: {} }, []);
 }
 
-/** What others call the fields that we have, and what they have beside them. */
+/** Aliases of Gong's fields, and unrelated field names. */
 const OTHER_NAMES = (
   'client thread op action kind result output input id end begin start ts timestamp Process VALUE ' +
   'object host latency msg x __proto__'
@@ -39,7 +39,7 @@ const OTHERS: readonly Json[] = JSON.parse(
     ' {"a": {"b": [null]}}, 1152921504606846976]',
 );
 
-/** How the lines of one file are written. */
+/** The formatting choices for one generated file. */
 interface Style {
   readonly seed: number;
   readonly time: 'none' | 'null' | 'ns' | 'seconds' | 'since 1970' | 'date' | 'any';
@@ -48,7 +48,7 @@ interface Style {
   readonly others: readonly string[];
   readonly hasIndex: boolean;
   readonly hasNulls: boolean;
-  /** Share of fields that are missing or hold something else, and of lines in an order of their own. */
+  /** The share of fields that are missing, have an unusual value or are out of order. */
   readonly oddity: number;
   readonly space: string;
   readonly isArray: boolean;
@@ -133,17 +133,17 @@ const styles: fc.Arbitrary<Style> = fc.record({
   isArray: fc.boolean(),
 });
 
-/** Bytes that mean something in JSON, or nothing anywhere. */
+/** Bytes that are either JSON syntax or invalid. */
 const DAMAGE = Array.from(new TextEncoder().encode('{}[]:"\\ \n,09-.ex\u0000')).concat(0xff);
 
-test('lines that are read at once give what the general reader gives, damaged or not', () => {
+test('the JSON fast path matches the general reader on valid and corrupted input', () => {
   let errors = 0;
   let histories = 0;
   fc.assert(
     fc.property(
       fc.record({
         style: styles,
-        // The general reader learns from the first lines, and reads them itself.
+        // The general reader always reads the first lines, so the fast path needs long histories.
         operations: fc.constantFrom(20, 300, 400),
         model: fc.constantFrom('register', 'cas-register', 'kv', 'queue', 'set'),
         nil: fc.constantFrom('absent' as const, 'unknown' as const, undefined),

@@ -18,7 +18,7 @@ const EVENTS = generateHistory({
 
 type Line = Readonly<Record<string, unknown>>;
 
-/** How many lines the general reader had to read. */
+/** Returns the number of lines that missed the fast path. */
 function readGenerally(
   lineOf: (event: Line, i: number) => string,
   options: ReadOptions = {},
@@ -58,20 +58,20 @@ test.each<[string, (event: Line, i: number) => string, ReadOptions?]>([
   ['times in seconds', (event, i) => write({ ...event, time: 1_700_000_000.123457 + i })],
   ['numbers for keys', (event) => write({ ...event, key: 7 })],
   [
-    'names of their own',
+    'aliased field names',
     ({ process: client, f: op, time: ts, ...event }) => write({ client, op, ts, ...event }),
   ],
-  ['null for what is missing', (event) => write({ node: null, error: null, ...event })],
+  ['null for missing fields', (event) => write({ node: null, error: null, ...event })],
   ['an initial value', write, { initial: 'a' }],
-  ['nils that say nothing', write, { nil: 'unknown' }],
+  ['nil meaning unknown', write, { nil: 'unknown' }],
 ])(
-  'of lines with %s the general reader gets only the first ones of each kind',
+  'most JSON lines with %s take the fast path',
   (_, lineOf, options) => {
     expect(readGenerally(lineOf, options)).toBeLessThan(EVENTS.length / 4);
   },
 );
 
-test('7 and "7" stay two keys, whoever reads their lines', () => {
+test('the number 7 and the string "7" stay different keys on the fast path', () => {
   const line = (process: number, type: string, key: string): string =>
     `{"process":${process},"type":"${type}","f":"write","value":1,"key":${key}}\n`;
   const text = ['7', '"7"'].map((key, i) => line(i, 'invoke', key) + line(i, 'ok', key)).join('');

@@ -37,9 +37,9 @@ import { OPERATION_BYTES, type ScanOptions } from './scan.ts';
 const REQUIRED = (TYPE | PROCESS | F) & 0xffff;
 
 /**
- * Reads lines of JSON that others wrote straight into columns, as `HistoryScanner` does with Gong's own. What a
- * line means is for the general reader to say. It reads the first line of each kind, and all that are not
- * plain; a line that differs from one of those in nothing but its values is taken at once.
+ * Reads JSON lines from other tools into columns, as `HistoryScanner` does for Gong's format. The
+ * general reader interprets the first line of each kind and every complex line. Later lines that
+ * differ only in their values take the fast path.
  */
 export class JsonColumns implements ColumnReader {
   readonly #completions: Completions | undefined;
@@ -51,24 +51,24 @@ export class JsonColumns implements ColumnReader {
   readonly #others = new OtherNames();
   readonly #line: LineScanner;
   readonly #isNilUnknown: boolean;
-  /** Whether what an object held at first must be said before its first operation. */
+  /** Whether an initial value must be written before the first operation on each key. */
   readonly #hasInitial: boolean;
-  /** Ids of the keys of objects that have been met. */
+  /** The ids of the keys seen so far. */
   readonly #met = new Set<number>();
   /** The ids of `true` and `false`. */
   readonly #booleans: readonly number[];
-  /** Names of fields that mean what they say, or nothing: `LineScanner.names`. */
+  /** The bits in `LineScanner.names` of fields that are canonical or ignored. */
   #plainNames = 0;
-  /** Functions that are called here as in the file, by the ids of their names: whether they read. */
+  /** Whether each function is a read, by name id. Holds only functions that need no translation. */
   readonly #functions = new Map<number, boolean>();
-  /** Numbers of processes by the ids of their names, and those by the numbers. */
+  /** Maps process name ids to process numbers, and back. */
   readonly #processes = new Map<number, number>();
   readonly #processNames = new Map<number, number>();
-  /** Of keys that may look like others: what they are called, by their ids. */
+  /** Maps the id of each ambiguous key to the id of its assigned name. */
   readonly #keys = new Map<number, number>();
-  /** A time of the file, and how many of its units after the origin that is. */
+  /** A reference timestamp from the file, and its distance from the origin. */
   #instant: { readonly high: number; readonly low: number; readonly whole: number } | undefined;
-  /** Whether the general reader was given the line that was scanned last; and what it made of it. */
+  /** Whether the last scanned line went to the general reader, and the event that it produced. */
   #isAsked = false;
   #answer: HistoryEvent | undefined;
 
@@ -119,7 +119,7 @@ export class JsonColumns implements ColumnReader {
     const line = this.#line;
     const next = line.scan(bytes, start);
     if (next === UNKNOWN) {
-      // It may have left in the middle of an array.
+      // The scan may have stopped inside an array.
       this.#pairing.values.abandonArrays();
       return UNKNOWN;
     }
@@ -134,7 +134,7 @@ export class JsonColumns implements ColumnReader {
     return this.#add(isRead, bytes) ? next : UNKNOWN;
   }
 
-  /** Finds what the process, the key and the time are called here. @returns false: the general reader knows */
+  /** Resolves the process, key and time. Returns false if that needs the general reader. */
   #isResolved(line: LineScanner): boolean {
     if (line.processName !== NULL) {
       const process = this.#processes.get(line.processName);
@@ -162,13 +162,13 @@ export class JsonColumns implements ColumnReader {
     const { high, low, whole } = this.#instant;
     const distance = (line.timeHigh - high) * 1e9 + (timeLowOf(line) - low);
     const units = distance + whole;
-    // Beyond that the sums may have been rounded.
+    // Larger sums may have been rounded.
     if (Math.abs(distance) > 2 ** 52 || Math.abs(units) > 2 ** 52) return false;
     line.time = (units + line.timeRest) * instants.nsPerUnit;
     return true;
   }
 
-  /** @returns false: nothing has changed */
+  /** Returns false if the line needs the general reader. */
   #add(isRead: boolean, bytes: Uint8Array): boolean {
     const line = this.#line;
     const { processes } = this.#operations;
@@ -181,15 +181,15 @@ export class JsonColumns implements ColumnReader {
     let isUnknown = false;
     if (type === INVOKE) {
       if (this.#hasInitial && !this.#met.has(line.key)) {
-        // From here on it is: the general reader says it now.
+        // The general reader now emits the initial write for this key.
         this.#met.add(line.key);
         return false;
       }
       if (isRead) line.value = NULL;
     } else if (type === OK) {
-      // Whether it had to be there is for the general reader.
+      // The general reader decides whether a missing value is an error.
       if (isRead && (seen & VALUE & 0xffff) === 0) return false;
-      // An answer may say that nothing was done.
+      // A boolean response may mean that the operation was not applied.
       if (this.#booleans.includes(line.value)) return false;
       isUnknown = isRead && line.value === NULL && this.#isNilUnknown;
       if (isUnknown) line.type = FAIL;
@@ -207,7 +207,7 @@ export class JsonColumns implements ColumnReader {
     return true;
   }
 
-  /** Should the process go on, it gets another number. */
+  /** Forgets the process's number, so that it gets a new one if it continues. */
   #retire(process: number): void {
     const name = this.#processNames.get(process);
     if (name === undefined) return;
@@ -215,7 +215,7 @@ export class JsonColumns implements ColumnReader {
     this.#processes.delete(name);
   }
 
-  /** The line that was scanned last went to the general reader: what it made of it holds for others, too. */
+  /** Caches how the general reader interpreted the last scanned line. */
   #learn(): void {
     this.#isAsked = false;
     const line = this.#line;
@@ -223,7 +223,7 @@ export class JsonColumns implements ColumnReader {
     if (event === undefined || event.process === 'nemesis') return;
     const { values } = this.#pairing;
     this.#learnNames(line.names);
-    // Functions that have another name here are its own affair.
+    // Functions that need translation always go to the general reader.
     if (event.f !== values.value(line.f) || (line.names & ~this.#plainNames) !== 0) return;
     this.#functions.set(line.f, READS.includes(event.f));
     if (line.processName !== NULL && event.type !== 'info') {
@@ -241,7 +241,7 @@ export class JsonColumns implements ColumnReader {
     }
   }
 
-  /** Asks what fields mean that the general reader has met by now. */
+  /** Looks up the meaning of the field names that the general reader has seen by now. */
   #learnNames(names: number): void {
     const operations = this.#operations;
     const unknown = names & ~this.#plainNames;
@@ -266,7 +266,7 @@ function hasTime({ seen, nulls }: LineScanner): boolean {
   return (seen & ~nulls & TIME & 0xffff) !== 0;
 }
 
-/** The last nine digits of a time that no double holds; else all of it, but for its fraction. */
+/** Returns the last nine digits of a time that exceeds a double, or else its integer part. */
 function timeLowOf({ time, timeHigh, timeLow }: LineScanner): number {
   return timeHigh === 0 ? Math.trunc(time) : timeLow;
 }

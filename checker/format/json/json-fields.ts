@@ -2,7 +2,10 @@ import { half, UNKNOWN, word } from './json-bytes.ts';
 
 const QUOTE = 0x22;
 
-/** Fields: a bit to tell whether it was seen, and above it the length of its name and both quotes. */
+/**
+ * A field constant has its presence bit in the low 16 bits, and above it the length of its quoted
+ * name.
+ */
 export const SEEN: number = 0xffff;
 export const NAME = 16;
 export const INDEX: number = 0x1 | (7 << NAME);
@@ -20,7 +23,7 @@ export const SERVED_BY: number = 0x800 | (10 << NAME);
 export const TERM: number = 0x1000 | (6 << NAME);
 const APPLIED_INDEX = 0x2000 | (14 << NAME);
 
-/** Our fields by their names. */
+/** The field constants, by name. */
 export const FIELDS: ReadonlyMap<string, number> = new Map([
   ['index', INDEX],
   ['time', TIME],
@@ -38,21 +41,21 @@ export const FIELDS: ReadonlyMap<string, number> = new Map([
   ['appliedIndex', APPLIED_INDEX],
 ]);
 
-/** The bits of all our fields. */
+/** The presence bits of all of Gong's fields. */
 export const OWN_NAMES: number = 0x3fff;
 
-/** Types of events. */
+/** Event type codes. */
 export const INVOKE = 0;
 export const OK = 1;
 export const FAIL = 2;
 export const INFO = 3;
 
-/** Whether columns have no place for a field: it may hold anything. */
+/** Whether a field is not stored in columns, so that its value is irrelevant. */
 export function isUnused(field: number): boolean {
   return (field & (INTENDED | ERROR | TERM | APPLIED_INDEX) & SEEN) !== 0;
 }
 
-/** The field whose name begins here, quotes included: all of its bytes are compared. */
+/** Returns the field whose quoted name starts at `at`, comparing all of its bytes. */
 export function fieldAt(bytes: Uint8Array, at: number): number {
   if (bytes[at] !== QUOTE) return UNKNOWN;
   if (half(bytes, at + 1) === 0x2266) return F; // f"
@@ -88,7 +91,7 @@ export function fieldAt(bytes: Uint8Array, at: number): number {
   }
 }
 
-/** The type of event whose name begins here, quotes included. */
+/** Returns the event type whose quoted name starts at `at`. */
 export function typeAt(bytes: Uint8Array, at: number): number {
   switch (word(bytes, at)) {
     case 0x226b6f22: // "ok"

@@ -42,15 +42,15 @@ const LETTER_T = 0x74;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
-/** Digits that an integer of 32 bits holds whatever they are, and what two of them give. */
+/** The number of digits that always fit in a 32-bit integer. */
 const HALF = 9;
-/** More digits are for the general parser, but those of times: these are exact. */
+/** Numbers up to this length are exact. Longer ones, except times, go to the general parser. */
 const DIGITS_MAX = 15;
 const POWERS_OF_10 = Float64Array.from({ length: DIGITS_MAX + 1 }, (_, i) => 10 ** i);
-/** Above its last nine digits an integer may have this at most: times 10⁹ it is still a double. */
+/** The limit for the digits above the last nine, so that their product with 10⁹ is exact. */
 const HIGH_MAX = 2 ** 53 / 5 ** 9;
 
-/** Arrays within arrays; deeper ones are for the general parser. */
+/** Arrays nested more deeply go to the general parser. */
 const DEPTH_MAX = 16;
 
 /** No array has this id. */
@@ -58,12 +58,12 @@ const NO_ARRAY = 0;
 /** No value has this id. */
 const NO_ELEMENT = 0x7fff_ffff;
 
-/** 1 for bytes that a value of JSON may begin with that is no text. */
+/** 1 for each byte that can start a JSON value other than a string. */
 const BEGINS_JSON = Uint8Array.from({ length: 256 }, (_, byte) =>
   /[-\d[{tfn]/.test(String.fromCharCode(byte)) ? 1 : 0,
 );
 
-/** JSON types, as far as fields tell them apart. */
+/** The JSON types that the field checks distinguish. */
 const NUMBER = 0;
 const TEXT = 1;
 const BOOLEAN = 2;
@@ -71,46 +71,49 @@ const NOTHING = 3;
 const ARRAY = 4;
 
 /**
- * Reads a line with one event, in bytes, without text or objects in between: fields in any order, others
- * beside them; integers, strings without escapes, `true`, `false`, `null` and arrays of them as values.
- * Whatever else there is, is for the general parser. What was found stands in the scanner until the next line.
+ * Scans one JSON event from bytes without allocating. It accepts fields in any order, unknown
+ * fields, and values that are integers, unescaped strings, booleans, null or arrays of those. The
+ * results stay in the scanner's fields until the next line.
  */
 export class LineScanner {
   readonly #values: Values;
   readonly #others: OtherNames;
   readonly #isOwn: boolean;
-  /** A bit for each field that is there: that of its constant. */
+  /** The presence bits of the fields in the line. */
   seen = 0;
-  /** Those of them that are `null`, though they need not be there. */
+  /** The presence bits of the optional fields that are `null`. */
   nulls = 0;
-  /** Names that are there: the bits of our fields that have ours, and `bitOf` each that stands for none. */
+  /** The bits of the names in the line: canonical names, and `unknownFieldBit` of unmapped ones. */
   names = 0;
-  /** NaN if the line has none. */
+  /** NaN if the line has no index. */
   index = 0;
   time = 0;
-  /** Of a time that no double holds: all but its last nine digits, and these; else both are 0. */
+  /** A time that exceeds a double, split before its last nine digits; otherwise both are 0. */
   timeHigh = 0;
   timeLow = 0;
-  /** The fraction of a time. */
+  /** The fractional part of the time. */
   timeRest = 0;
-  /** A time with a fraction that has too many digits for that, as it is written; else empty. */
+  /** The source text of a time with too many digits for `timeRest`; otherwise empty. */
   timeText = '';
   type = 0;
   process = 0;
-  /** The id of the name that stands where the number of the process was expected; NULL for none. */
+  /** The string id of the process if it is a name; otherwise NULL. */
   processName: number = NULL;
-  /** Ids; NULL for none. */
+  /** Value ids; NULL if the field is missing. */
   f: number = NULL;
   key: number = NULL;
-  /** Whether the key is a number, or a text that may look like one, or like another value. */
+  /** Whether the key is a number, or a string that could be mistaken for another JSON value. */
   isKeyAmbiguous = false;
   value: number = NULL;
   servedBy: number = NULL;
-  /** Where the name of the node stands; completions repeat it, so that it is looked up where it counts. */
+  /**
+   * The byte range of the node's name. It is interned only for invocations, since completions
+   * repeat it.
+   */
   node = 0;
   nodeEnd = 0;
   applied = 1;
-  /** Where the array or element that was read ends. */
+  /** The end offset of the last array or element read. */
   #end = 0;
 
   /**
@@ -125,10 +128,9 @@ export class LineScanner {
   }
 
   /**
-   * One line, if it is as expected. Nothing in here accepts a newline but as the end of the line, so
-   * nothing reads on beyond it.
+   * Scans one line. A newline always ends the scan, so it never reads past the line.
    *
-   * @returns where the next line begins; UNKNOWN: it is for the general parser
+   * @returns the start of the next line, or UNKNOWN if the line needs the general parser
    */
   scan(bytes: Uint8Array, start: number): number {
     const values = this.#values;
@@ -185,7 +187,7 @@ export class LineScanner {
         at = valueEnd(bytes, at, DEPTH_MAX, isOwn);
         if (at === UNKNOWN) return UNKNOWN;
       } else {
-        // The value, whatever its field: its type, and what it is.
+        // The value is parsed first and then checked against its field.
         const begin = at;
         const byte = bytes[at] as number;
         let kind = NOTHING;
@@ -213,8 +215,8 @@ export class LineScanner {
             }
             number = number * (POWERS_OF_10[at - first - HALF] as number) + low;
           }
-          // No digits, a needless zero, or -0, which is not 0 everywhere. One digit too many ends the line
-          // below, as anything does that is not expected.
+          // The fast path rejects missing digits, a leading zero, and -0, which does not always
+          // equal 0. Excess digits are rejected below, like any other unexpected byte.
           if (at === first) return UNKNOWN;
           if (bytes[first] === ZERO && (at > first + 1 || byte === MINUS)) return UNKNOWN;
           if (byte === MINUS) number = -number;
@@ -316,7 +318,7 @@ export class LineScanner {
     return at + 1;
   }
 
-  /** A time with a fraction, or with more digits than other numbers may have. @returns its end, or UNKNOWN */
+  /** Parses a time with a fraction or more than DIGITS_MAX digits. Returns its end, or UNKNOWN. */
   #longTime(bytes: Uint8Array, start: number): number {
     const point = digitsEnd(bytes, start);
     if (point === start) return UNKNOWN;
@@ -339,7 +341,7 @@ export class LineScanner {
     const part = integerAt(bytes, point + 1, end);
     if (end - start - 1 <= DIGITS_MAX) {
       this.timeRest = part / unit;
-      // One division of two numbers that are exact is rounded once, as a parser does it.
+      // Dividing two exact numbers rounds once, just as parsing does.
       this.time = (whole * unit + part) / unit;
       return end;
     }
@@ -348,7 +350,7 @@ export class LineScanner {
     return end;
   }
 
-  /** @returns the array's id, with its end in `#end`; NO_ARRAY when it is for the general parser */
+  /** Returns the array's id, or NO_ARRAY, and stores its end offset in `#end`. */
   #array(bytes: Uint8Array, start: number, depth: number): number {
     const values = this.#values;
     const array = values.beginArray();
@@ -362,7 +364,7 @@ export class LineScanner {
       let digit = (bytes[at] as number) - ZERO;
       let id = 0;
       if (digit >>> 0 <= 9) {
-        // Most arrays are sets of small integers, and long.
+        // Most arrays are long sets of small integers.
         do {
           id = (Math.imul(id, 10) + digit) | 0;
           digit = (bytes[++at] as number) - ZERO;
@@ -384,7 +386,7 @@ export class LineScanner {
     return values.endArray(array);
   }
 
-  /** No small integer. @returns its id, with its end in `#end`; NO_ELEMENT like NO_ARRAY */
+  /** Parses any element but a small integer. Returns its id, or NO_ELEMENT, and sets `#end`. */
   #element(bytes: Uint8Array, start: number, depth: number): number {
     const values = this.#values;
     const byte = bytes[start] as number;
@@ -405,10 +407,10 @@ export class LineScanner {
   }
 }
 
-/** The event that was scanned. @returns FOLLOWS; or why it cannot, then nothing has changed */
+/** Adds the scanned event to the pairing. Any result but ACCEPTED leaves the pairing unchanged. */
 export function addLine(pairing: ColumnPairing, line: LineScanner, bytes: Uint8Array): Step {
   const { type, process, value, time, node, servedBy } = line;
-  // Names are numbered here, where the line is known to be one of an operation.
+  // Names are numbered only now that the line is known to be an operation.
   const f = pairing.functionNumber(line.f);
   const key = line.key === NULL ? ABSENT : pairing.keyNumber(line.key);
   if (type === INVOKE) {
@@ -425,7 +427,7 @@ export function addLine(pairing: ColumnPairing, line: LineScanner, bytes: Uint8A
     : pairing.info(process, f, key, value);
 }
 
-/** At most 15 digits. */
+/** Parses an integer of at most 15 digits. */
 function integerAt(bytes: Uint8Array, start: number, end: number): number {
   let number = 0;
   for (let at = start; at < end; at++) number = 10 * number + (bytes[at] as number) - ZERO;

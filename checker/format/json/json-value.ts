@@ -2,18 +2,18 @@ import type { Json } from '../../history/history.ts';
 import { isArray } from '../../history/json.ts';
 import { EntryError } from '../entries.ts';
 
-/** Values are walked by recursion: one that is nested more deeply than this is an error. */
+/** The nesting limit for values, which are traversed recursively. */
 export const DEPTH_MAX = 256;
 
-/** Only a text that has this may hold a number that a double does not: the others need no second look. */
+/** Matches text that may contain a number that a double cannot represent. */
 export const MANY_DIGITS: RegExp = /[\d.]{16}|\d[eE][+-]?\d{3}/;
 
-/** More decimals of a double than this nobody prints, and `toPrecision` does not either. */
+/** The largest precision that `toPrecision` accepts. */
 const PRECISION_MAX = 100;
 
 /**
- * One value of JSON. Numbers that a double cannot hold stay apart from their neighbours: they become texts, as
- * they are written.
+ * Parses one JSON value. A number that a double cannot represent becomes a string of its source
+ * text, so that it stays distinct.
  *
  * @throws EntryError
  */
@@ -27,7 +27,7 @@ export function parseJson(text: string): Json {
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
     const [, at = '0'] = /at position (\d+)/.exec(cause.message) ?? [];
-    throw new EntryError(`that is no JSON: ${cause.message}`, Number(at));
+    throw new EntryError(`invalid JSON: ${cause.message}`, Number(at));
   }
 }
 
@@ -38,15 +38,14 @@ function inexactAsText(_: string, value: unknown, context?: { readonly source?: 
     : value;
 }
 
-/** Whether a program that has this double would write those digits: of others a time may not be told apart. */
+/** Whether the source has the digits of the double's shortest form. Other times could collide. */
 function isPrinted(value: number, source: string): boolean {
   return digitsOf(String(value)) === digitsOf(source);
 }
 
 /**
- * Whether the text is what a printer makes of the double that it is read as: that double, rounded to as
- * many digits. Of two texts with as many digits only one is that. Integers must be safe ones as well:
- * who writes them as such has others, too.
+ * Whether the source equals its double, rounded to the same number of digits. At most one source of
+ * each length does. Integers must also be safe, because their writer may use larger types.
  */
 export function isExact(value: number, source: string): boolean {
   if (/^-?\d+$/.test(source)) return Number.isSafeInteger(value);
@@ -55,13 +54,13 @@ export function isExact(value: number, source: string): boolean {
   return digitsOf(value.toPrecision(digits.length)) === digits;
 }
 
-/** The digits of a number without zeros before and after them: empty for 0. */
+/** Returns the significant digits of a number; empty for 0. */
 function digitsOf(source: string): string {
   const [mantissa = ''] = source.split(/[eE]/);
   return mantissa.replace(/[-.]/g, '').replace(/^0+/, '').replace(/0+$/, '');
 }
 
-/** Whether arrays and objects are nested more deeply than that. */
+/** Whether a value is nested more than `levels` deep. */
 export function isDeeper(value: Json, levels: number): boolean {
   if (value === null || typeof value !== 'object') return false;
   if (levels === 0) return true;

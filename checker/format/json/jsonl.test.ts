@@ -25,7 +25,7 @@ function bytes(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-/** The bytes in chunks that end at the given places. */
+/** Splits the bytes into chunks that end at the given offsets. */
 function cut(whole: Uint8Array, places: readonly number[]): readonly Uint8Array[] {
   const ends = [...places.map((place) => place % (whole.length + 1)), whole.length].toSorted(
     (a, b) => a - b,
@@ -33,12 +33,12 @@ function cut(whole: Uint8Array, places: readonly number[]): readonly Uint8Array[
   return ends.map((end, i) => whole.subarray(ends[i - 1] ?? 0, end));
 }
 
-test('an event is one line, with its keys in the order that people read', () => {
+test('an event is written as one line with a fixed field order', () => {
   expect(LINE).toMatch(/^\{"index":0,"time":1203345,"type":"ok","process":3,"f":"cas","key":"/);
   expect(LINE.indexOf('\n')).toBe(LINE.length - 1);
 });
 
-test('what was written is read back, wherever chunks end, within characters too', async () => {
+test('written events are read back for any chunking, even within a character', async () => {
   const history = [...generateHistory({ seed: 1, model: 'kv', operations: 5, processes: 2 })];
   const all = [...history, { ...EVENT, index: history.length }];
   const whole = bytes(all.map(writeJsonlLine).join(''));
@@ -54,7 +54,7 @@ test('what was written is read back, wherever chunks end, within characters too'
 test.each([
   ['a Uint8Array', new Uint8Array(40)],
   ['a Buffer, whose slices share its memory', Buffer.alloc(40)],
-])('chunks may come in one and the same place, %s', (_, place) => {
+])('the caller may reuse one chunk buffer that is %s', (_, place) => {
   const reader = new JsonlReader();
   const whole = bytes(LINE + LINE);
   const events: HistoryEvent[] = [];
@@ -66,19 +66,19 @@ test.each([
   expect(events).toEqual([EVENT, EVENT]);
 });
 
-test('a torn last line is not an error; it is used when it is whole', async () => {
+test('a torn last line is not an error, and is used if it is a complete event', async () => {
   const whole = bytes(LINE + LINE.trimEnd());
   expect(await readJsonl([whole])).toEqual({ ok: true, events: [EVENT, EVENT], torn: true });
   const torn = whole.subarray(0, whole.length - 5);
   expect(await readJsonl([torn])).toEqual({ ok: true, events: [EVENT], torn: true });
 });
 
-test('unknown fields are tolerated', async () => {
+test('the JSONL reader ignores unknown fields', async () => {
   const more = LINE.replace('{', '{"later":{"x":1},');
   expect(await readJsonl([bytes(more)])).toEqual({ ok: true, events: [EVENT], torn: false });
 });
 
-test('times beyond 2^53 and digits in strings are no trouble', async () => {
+test('the JSONL reader accepts times beyond 2^53 and long digit strings', async () => {
   const line = LINE.replace('1203345', '1700000000000000001').replace(
     'true',
     '"90071992547409930"',
@@ -98,15 +98,15 @@ test.each([
   '5e-324',
   '4.9E-324',
   '1.00000000000000000000',
-])('a fraction as some printer writes the double that it is: %s', async (text) => {
+])('the JSONL reader accepts %s, which is a printed form of a double', async (text) => {
   const read = await readJsonl([bytes(LINE.replace('null', text))]);
   const value = ['ä', { b: [Number(text), true] }];
   expect(read).toMatchObject({ ok: true, events: [{ value }] });
 });
 
-describe('a malformed line is an error with its number and what was expected', () => {
+describe('a malformed line is reported with its line number and the cause', () => {
   test.each([
-    ['{"index":0,', /no JSON value/],
+    ['{"index":0,', /not valid JSON/],
     ['[1]', /expected an object/],
     ['null', /expected an object/],
     [
@@ -119,7 +119,7 @@ describe('a malformed line is an error with its number and what was expected', (
     [LINE.replace('1203000', '"soon"').trimEnd(), /"intended" is "soon"/],
     [LINE.replace('"index":0', '"index":-1').trimEnd(), /"index" is -1/],
     [LINE.replace('null', '9007199254740993').trimEnd(), /number 9007199254740993 is too large/],
-    // Read as the same as its neighbour, too, though a member of the event by that name may be.
+    // A `time` member inside a value is compared, unlike the event's own time.
     [
       LINE.replace('null', '{"time":9007199254740993}').trimEnd(),
       /number 9007199254740993 is too large/,
@@ -128,36 +128,36 @@ describe('a malformed line is an error with its number and what was expected', (
       LINE.replace('null', '[{"intended":-9007199254740993}]').trimEnd(),
       /number -9007199254740993/,
     ],
-    // Walking it would exhaust the stack.
+    // Traversing this value would overflow the stack.
     [
       LINE.replace('null', `${'['.repeat(1e6)}9007199254740993${']'.repeat(1e6)}`).trimEnd(),
       /nested more than 256 levels deep/,
     ],
     [`{"x":${'{"y":'.repeat(300)}1${'}'.repeat(300)}}`, /nested more than 256 levels deep/],
-    // It would be compared as null: absent.
+    // This number would compare as null, which means absent.
     [LINE.replace('null', '1e400').trimEnd(), /number 1e400 is too large/],
     [LINE.replace('null', '[-1E+999]').trimEnd(), /number -1E\+999 is too large/],
-    // It would be compared as 0.
-    [LINE.replace('null', '1e-400').trimEnd(), /number 1e-400 is too large or too exact/],
-    [LINE.replace('null', '-2E-324').trimEnd(), /number -2E-324 is too large or too exact/],
-    // In whatever notation.
+    // This number would compare as 0.
+    [LINE.replace('null', '1e-400').trimEnd(), /number 1e-400 is too/],
+    [LINE.replace('null', '-2E-324').trimEnd(), /number -2E-324 is too/],
+    // The notation does not matter.
     [LINE.replace('null', '9007199254740993.0').trimEnd(), /number 9007199254740993.0 is too/],
     [LINE.replace('null', '9.007199254740993e15').trimEnd(), /number 9.007199254740993e15 is too/],
     [LINE.replace('null', '[900719925474.09921]').trimEnd(), /number 900719925474.09921 is too/],
     [LINE.replace('null', '0.12345678901234567891').trimEnd(), /number 0.12345678901234567891 is/],
-  ])('%.60s', async (line, message) => {
+  ])('the line %.60s is rejected', async (line, message) => {
     const read = await readJsonl([bytes(`${LINE}${line}\n${LINE}`)]);
     expect(read).toMatchObject({ ok: false, error: { line: 2 } });
     expect(read.ok ? '' : read.error.message).toMatch(message);
   });
 
-  test('bytes that are not UTF-8', async () => {
+  test('invalid UTF-8 is rejected', async () => {
     const read = await readJsonl([Uint8Array.of(0x22, 0xff, 0x22, 0x0a)]);
     expect(read).toEqual({ ok: false, error: { line: 1, message: 'the line is not UTF-8' } });
   });
 });
 
-test('a line over 8 MiB is an error before it ends, in one chunk or in many', () => {
+test('a line over 8 MiB is rejected before its end, in one chunk or in many', () => {
   const reader = new JsonlReader();
   expect(reader.push(bytes(LINE)).error).toBeUndefined();
   const chunk = new Uint8Array(1 << 20).fill(0x20);

@@ -2,38 +2,40 @@ import type { EventType, HistoryEvent, Json } from '../../history/history.ts';
 import { shown } from '../entries.ts';
 import { DEPTH_MAX, isDeeper, isExact, MANY_DIGITS } from './json-value.ts';
 
-/** A longer line is an error: no event is that large, and a reader must not buffer without bound. */
+/** The line length limit, which bounds a reader's buffer. No real event is this large. */
 export const LINE_BYTES_MAX: number = 8 * 1024 * 1024;
 
 const NEWLINE = 0x0a;
 
-/** Why a line is no event. */
+/** A line that is not a valid event. */
 export interface LineError {
-  /** From 1. */
+  /** 1-based. */
   readonly line: number;
-  /** What was found and what was expected, one line. */
+  /** A one-line description of the actual and the expected input. */
   readonly message: string;
 }
 
 export interface Lines {
-  /** Events of the lines that became complete with this call, in order; those before an error too. */
+  /**
+   * The events of the lines that this call completed, in order, including those before an error.
+   */
   readonly events: readonly HistoryEvent[];
-  /** The first malformed line; nothing may be fed after it. */
+  /** The first malformed line. No more input may be pushed after it. */
   readonly error?: LineError;
 }
 
 /**
- * Reads `history.jsonl` from chunks of bytes that may end anywhere. Each byte is looked at a bounded
- * number of times, and no more than one line is held back.
+ * A streaming parser for `history.jsonl`. Chunks may end anywhere. It runs in linear time and
+ * buffers at most one line.
  */
 export class JsonlReader {
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
-  /** Pieces of the line that has no newline yet. */
+  /** The chunks of the incomplete last line. */
   #partial: Uint8Array[] = [];
   #partialBytes = 0;
   #line = 1;
 
-  /** The chunk may be reused by its owner after the call. */
+  /** Parses a chunk, which the caller may then reuse. */
   push(chunk: Uint8Array): Lines {
     const events: HistoryEvent[] = [];
     let start = 0;
@@ -46,7 +48,7 @@ export class JsonlReader {
       }
       if (end < 0) {
         if (piece.length > 0) {
-          // Not slice(): a Buffer's shares its memory.
+          // `Buffer.slice` would share the memory instead of copying it.
           this.#partial.push(new Uint8Array(piece));
           this.#partialBytes += piece.length;
         }
@@ -62,8 +64,8 @@ export class JsonlReader {
   }
 
   /**
-   * Ends the input. A last line without its newline was torn by a crash of its writer: it is used
-   * when it is a whole event, and never an error.
+   * Ends the input. A last line without a newline is reported as `torn`, never as an error, and is
+   * used if it is a complete event.
    */
   end(): Lines & { readonly torn: boolean } {
     if (this.#partialBytes === 0) return { events: [], torn: false };
@@ -90,7 +92,7 @@ export type JsonlResult =
   | { readonly ok: true; readonly events: readonly HistoryEvent[]; readonly torn: boolean }
   | { readonly ok: false; readonly error: LineError };
 
-/** Reads a whole history into memory. */
+/** Reads a whole history in Gong's JSON lines format. Pass the events to `pair` next. */
 export async function readJsonl(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<JsonlResult> {
@@ -106,21 +108,21 @@ export async function readJsonl(
   return { ok: true, events, torn: last.torn };
 }
 
-/** One event as one line, its newline included; keys in the order that people read them. */
+/** Serializes an event as one line of Gong's JSON lines format, including the newline. */
 export function writeJsonlLine(event: HistoryEvent): string {
   const { index, time, type, process, f, key, value, node } = event;
   const { intended, applied, error, servedBy, term, appliedIndex } = event;
-  // JSON.stringify leaves out what is undefined.
+  // JSON.stringify omits undefined fields.
   const ordered = { index, time, type, process, f, key, value, node, intended };
   return `${JSON.stringify({ ...ordered, applied, error, servedBy, term, appliedIndex })}\n`;
 }
 
 /**
- * One line, without its newline.
+ * Parses one line without its newline.
  *
- * @param decoder - of UTF-8, `fatal`; it passes over a byte-order mark, which the first line may have
- * @param objection - a further check of a well-formed event
- * @returns what is wrong, when the line is no event; undefined for a blank line
+ * @param decoder - a fatal UTF-8 decoder, which also skips a byte-order mark
+ * @param objection - an additional check of a well-formed event
+ * @returns the event, an error message, or undefined for a blank line
  */
 export function parseLine(
   decoder: TextDecoder,
@@ -138,22 +140,21 @@ export function parseLine(
     value = JSON.parse(text);
   } catch (cause) {
     if (text.trim() === '') return undefined;
-    return `the line is no JSON value: ${cause instanceof Error ? cause.message : String(cause)}`;
+    return `the line is not valid JSON: ${cause instanceof Error ? cause.message : String(cause)}`;
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     return 'expected an object {"index":…,"time":…,"type":…,"process":…,"f":…,"value":…}';
   }
   const fields = value as Readonly<Record<string, Json | undefined>>;
-  // A line of nothing but brackets must not exhaust the stack of whatever walks the value.
+  // Deep nesting would overflow the stack of the functions that traverse the value.
   if (isDeeper(fields as Json, DEPTH_MAX + 1)) {
-    return `values are nested more than ${DEPTH_MAX} levels deep, expected fewer`;
+    return `values are nested more than ${DEPTH_MAX} levels deep`;
   }
   const inexact = MANY_DIGITS.test(text) ? findInexact(text) : undefined;
   if (inexact !== undefined) {
     const number = inexact.length > 40 ? `${inexact.slice(0, 39)}…` : inexact;
     return (
-      `the number ${number} is too large or too exact to be told from its neighbours, ` +
-      'expected a string'
+      `the number ${number} is too large or too precise for a double; write it as a string`
     );
   }
   const event = toEvent(fields);
@@ -161,9 +162,9 @@ export function parseLine(
 }
 
 /**
- * A number that a double cannot hold: two different values would read as the same, and a violation
- * might pass, or a set seem to hold an element twice. The event's own times are not compared and may be
- * such numbers; a member of a value is compared, whatever its name.
+ * Finds a number that a double cannot represent. Two such values could compare equal, which could
+ * hide a violation or duplicate a set element. The event's own times are exempt, because they are
+ * not compared, but a `time` member inside a value is not.
  */
 function findInexact(text: string): string | undefined {
   const found: { readonly holder: unknown; readonly key: string; readonly source: string }[] = [];
@@ -181,31 +182,33 @@ function findInexact(text: string): string | undefined {
   return found.find(({ holder, key }) => holder !== event || !isTime(key))?.source;
 }
 
-/** Unknown fields are tolerated and left out. */
+/**
+ * Validates the fields of an event, dropping unknown ones. Returns the event or an error message.
+ */
 export function toEvent(fields: Readonly<Record<string, Json | undefined>>): HistoryEvent | string {
   const { index, time, type, process, f, key, value, node } = fields as Fields;
   const { intended, applied, error, servedBy, term, appliedIndex } = fields as Fields;
   const wrong = (field: string, expected: string): string =>
     `"${field}" is ${shown(fields[field])}, expected ${expected}`;
-  if (!isInteger(index) || index < 0) return wrong('index', 'an integer from 0');
+  if (!isInteger(index) || index < 0) return wrong('index', 'a non-negative integer');
   if (typeof time !== 'number') return wrong('time', 'a number of nanoseconds');
   if (!isEventType(type)) return wrong('type', 'invoke, ok, fail or info');
   if (process !== 'nemesis' && !isInteger(process))
     return wrong('process', 'an integer or "nemesis"');
   if (typeof f !== 'string') return wrong('f', 'a string');
   if (value === undefined) return wrong('value', 'a JSON value (null for none)');
-  if (!isOptional(key, 'string')) return wrong('key', 'a string, or no such field');
-  if (!isOptional(node, 'string')) return wrong('node', 'a string, or no such field');
-  if (!isOptional(intended, 'number')) return wrong('intended', 'a number, or no such field');
-  if (!isOptional(applied, 'boolean')) return wrong('applied', 'true or false, or no such field');
-  if (!isOptional(error, 'string')) return wrong('error', 'a string, or no such field');
-  if (!isOptional(servedBy, 'string')) return wrong('servedBy', 'a string, or no such field');
-  if (!isOptional(term, 'number')) return wrong('term', 'a number, or no such field');
+  if (!isOptional(key, 'string')) return wrong('key', 'a string if present');
+  if (!isOptional(node, 'string')) return wrong('node', 'a string if present');
+  if (!isOptional(intended, 'number')) return wrong('intended', 'a number if present');
+  if (!isOptional(applied, 'boolean')) return wrong('applied', 'true or false if present');
+  if (!isOptional(error, 'string')) return wrong('error', 'a string if present');
+  if (!isOptional(servedBy, 'string')) return wrong('servedBy', 'a string if present');
+  if (!isOptional(term, 'number')) return wrong('term', 'a number if present');
   if (!isOptional(appliedIndex, 'number')) {
-    return wrong('appliedIndex', 'a number, or no such field');
+    return wrong('appliedIndex', 'a number if present');
   }
-  // Assigned one by one: objects spread into one another take several times as long to make, and a
-  // judge that follows a run makes tens of thousands of these each second.
+  // Assignment is several times faster than object spread, and live checking creates tens of
+  // thousands of events per second.
   const event: Writable<HistoryEvent> = { index, time, type, process, f, value };
   if (key !== undefined) event.key = key;
   if (node !== undefined) event.node = node;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { OtherNames } from './other-names.ts';
 
-test('every name has a number of its own, until there are too many', () => {
+test('each unknown field name gets a distinct number, up to 16 names', () => {
   const names = new OtherNames();
   const numbers = Array.from({ length: 18 }, (_, i) => {
     const bytes = new TextEncoder().encode(`"name${i}"`);

@@ -1,14 +1,14 @@
-/** More names than this no file is expected to have: with a bit for each of our fields they fit 30 bits. */
+/** The limit on unknown names. Together with Gong's fields, their bits fit in 30 bits. */
 const NAMES_MAX = 16;
 const OWN_BITS = 14;
 
-/** Names of fields that are none of ours, told apart by their bytes. */
+/** Numbers the unknown field names of a file by their bytes. */
 export class OtherNames {
   readonly #names: Uint8Array[] = [];
-  /** Fields of ours that they stand for, by their numbers; 0 for none. */
+  /** The field constant that each name is an alias of; 0 if there is none. */
   readonly fields: number[] = [];
 
-  /** @returns the number of the name with these bytes; -1 when there are too many */
+  /** Returns the number of the name in the byte range, or -1 if there are too many names. */
   number(bytes: Uint8Array, start: number, end: number): number {
     const length = end - start;
     const { length: known } = this.#names;
@@ -30,7 +30,7 @@ export class OtherNames {
   }
 }
 
-/** Beside those of our fields. */
+/** Returns the bit for an unknown name, above the bits of Gong's fields. */
 export function bitOf(number: number): number {
   return 1 << (OWN_BITS + number);
 }

@@ -49,14 +49,14 @@ function value(random: Random, depth: number): Json {
   return { [pick(random, TEXTS)]: value(random, depth - 1), x: 1, __proto__: null };
 }
 
-/** How one history is written. Shares of 0 give what recorders write. */
+/** The formatting choices for one history. Shares of 0 give the output of a typical recorder. */
 interface Style {
   readonly isShuffled: boolean;
-  /** Between tokens. */
+  /** The whitespace to put between tokens. */
   readonly space: readonly string[];
-  /** Share of characters that are escaped, and of numbers that are written another way. */
+  /** The share of characters that are escaped and of numbers in unusual notation. */
   readonly oddity: number;
-  /** Share of events with a field more, twice, or none. */
+  /** The share of events with an extra, duplicate or missing field. */
   readonly fault: number;
   readonly newline: string;
 }
@@ -111,7 +111,7 @@ function object(
   return `{${texts.join(',') || space()}}`;
 }
 
-/** Something that a field must not be, or must not be here. */
+/** Corrupts one field of an event. */
 function fault(random: Random, fields: Record<string, Json>, processes: readonly number[]): void {
   const others: Readonly<Record<string, readonly Json[]>> = {
     index: [0, (fields['index'] as number) + 1, -1, 0.5],
@@ -126,7 +126,7 @@ function fault(random: Random, fields: Record<string, Json>, processes: readonly
   else fields[name] = pick(random, random() < 0.3 ? any : (others[name] ?? any));
 }
 
-/** One event per line; now and then with something wrong. */
+/** Generates a JSONL history with occasional errors. */
 function historyText(random: Random): string {
   const writing = style(random);
   const pending = new Map<number, { readonly f: string; readonly key: Json }>();
@@ -190,7 +190,7 @@ function historyText(random: Random): string {
   return random() < 0.7 ? text : text.slice(0, below(random, text.length + 1));
 }
 
-/** Other bytes at random places. */
+/** Changes, inserts or deletes a few random bytes. */
 function mutated(random: Random, bytes: Uint8Array): Uint8Array {
   const pieces = [...bytes];
   for (let i = below(random, 3); i >= 0; i--) {
@@ -218,7 +218,7 @@ interface Outcome {
   readonly rest: Json;
 }
 
-/** By the general parser. */
+/** Reads the chunks with the general parser. */
 function general(pieces: readonly Uint8Array[]): Outcome {
   const reader = new JsonlReader();
   const pairing = new Pairing();
@@ -233,7 +233,7 @@ function general(pieces: readonly Uint8Array[]): Outcome {
     const { operations, ...rest } = pairing.finish();
     return { error: undefined, operations, rest: { ...rest, torn: lines.torn } as unknown as Json };
   }
-  throw new Error('there is an end');
+  throw new Error('unreachable: the loop returns at the end of the input');
 }
 
 function scanned(
@@ -241,7 +241,7 @@ function scanned(
   isShared: boolean,
 ): Outcome & { readonly columns?: Columns } {
   const scanner = new HistoryScanner({ isShared });
-  // One place for all chunks: nothing may be kept of it.
+  // All chunks share one buffer, so the scanner must not keep references to it.
   const place = new Uint8Array(Math.max(0, ...pieces.map((piece) => piece.length)));
   let error = undefined;
   for (const piece of pieces) {
@@ -272,7 +272,7 @@ function objects(columns: Columns): readonly Operation[] {
   });
 }
 
-/** Equal texts: equal operations (but for the sign of 0, which no value keeps). */
+/** Serializes an operation for comparison, ignoring the sign of 0. */
 function text(operation: Operation): string {
   const names = [operation.key ?? [], operation.node ?? [], operation.servedBy ?? []];
   const times = [operation.invoke, String(operation.return), operation.invokeTime];
@@ -281,7 +281,7 @@ function text(operation: Operation): string {
   return canonicalJson([...rest, ...names, ...times, String(operation.returnTime)]);
 }
 
-/** Compares the two ways. @returns what happened, for counting */
+/** Asserts that the scanner and the general parser agree, and returns the kind of outcome. */
 function compared(random: Random, bytes: Uint8Array): string {
   const pieces = chunks(random, bytes);
   const expected = general(pieces);
@@ -301,7 +301,7 @@ function compared(random: Random, bytes: Uint8Array): string {
   return 'code' in expected.error ? expected.error.code : 'line';
 }
 
-/** How often each outcome occurred. */
+/** Counts the outcomes over a range of seeds. */
 function outcomes(seeds: number, bytesOf: (random: Random) => Uint8Array): Record<string, number> {
   const counts: Record<string, number> = {};
   for (let seed = 0; seed < seeds; seed++) {
@@ -323,14 +323,14 @@ const ERRORS = [
   'nemesis-type',
 ];
 
-test('random histories in many styles: the same columns, or the same error, as by the general parser', () => {
+test('HistoryScanner matches the general parser on random histories in many styles', () => {
   const counts = outcomes(runs(5000), (random) => new TextEncoder().encode(historyText(random)));
   expect(Object.keys(counts).toSorted()).toEqual(['ok', ...ERRORS].toSorted());
   expect(Math.min(...Object.values(counts))).toBeGreaterThan(runs(5));
   expect(counts['ok']).toBeGreaterThan(runs(1000));
 });
 
-test('random bytes changed, lost or added: the same columns, or the same error', () => {
+test('HistoryScanner matches the general parser on randomly corrupted bytes', () => {
   const counts = outcomes(runs(6000), (random) =>
     mutated(random, new TextEncoder().encode(historyText(random))),
   );
@@ -339,7 +339,7 @@ test('random bytes changed, lost or added: the same columns, or the same error',
 });
 
 test.each(['register', 'cas-register', 'kv'] as const)(
-  'a longer history of a %s, with failed and crashed operations, comes as it is',
+  'HistoryScanner reads a long %s history with failed and crashed operations',
   (model) => {
     const random = mulberry32(7);
     const options = { seed: 7, model, operations: 6000, processes: 20, keys: 5, values: 9 };

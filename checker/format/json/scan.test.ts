@@ -3,7 +3,7 @@ import { generateHistory } from '../../testing/generate.ts';
 import { LINE_BYTES_MAX, parseLine, writeJsonlLine } from './jsonl.ts';
 import { HistoryScanner } from './scan.ts';
 
-// Test files share their modules: those with the mock are for this file alone.
+// Test files share a module cache, so the mock is confined to this file.
 vi.hoisted(() => vi.resetModules());
 afterAll(() => void vi.resetModules());
 vi.mock(import('./jsonl.ts'), async (original) => {
@@ -15,7 +15,7 @@ function bytes(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-/** How many lines needed the general parser. */
+/** Returns the number of lines that needed the general parser. */
 function parsed(lines: readonly string[]): number {
   vi.mocked(parseLine).mockClear();
   const scanner = new HistoryScanner();
@@ -27,7 +27,7 @@ function parsed(lines: readonly string[]): number {
 const INVOKE = '{"index":0,"time":1,"type":"invoke","process":0,"f":"read","value":null}\n';
 const OK = '{"index":1,"time":2,"type":"ok","process":0,"f":"read","value":null}\n';
 
-test('lines as recorders write them are scanned without the general parser', () => {
+test('typical recorder output takes the fast path', () => {
   for (const model of ['register', 'cas-register', 'kv'] as const) {
     const options = { seed: 1, model, operations: 500, processes: 5, keys: 3, crashRate: 0.02 };
     const events = generateHistory({ ...options, hasAppends: true });
@@ -53,8 +53,8 @@ test.each([
   ],
   ['times with a fraction', OK.replace('2', '1700000000.1234567')],
   ['times since 1970', OK.replace('2', '1700000000123456789')],
-  ['what was observed', OK.replace('{', '{"servedBy":"n2","applied":false,"intended":1,')],
-])('so are lines with %s', (_, line) => {
+  ['servedBy, applied and intended', OK.replace('{', '{"servedBy":"n2","applied":false,"intended":1,')],
+])('lines with %s take the fast path', (_, line) => {
   expect(parsed([INVOKE, line])).toBe(0);
 });
 
@@ -65,9 +65,9 @@ test.each([
   ['objects', OK.replace('null', '{"a":1}')],
   ['a field whose name has an escape', OK.replace('{', '{"l\\u0061ter":1,')],
   ['an unknown field that is not ASCII', OK.replace('{', '{"later":"ü",')],
-  ['one field twice', OK.replace('{', '{"f":"write",')],
+  ['a duplicate field', OK.replace('{', '{"f":"write",')],
   ['numbers of many digits', OK.replace('null', '9007199254740991')],
-  ['arrays in many arrays', OK.replace('null', `${'['.repeat(20)}${']'.repeat(20)}`)],
+  ['deeply nested arrays', OK.replace('null', `${'['.repeat(20)}${']'.repeat(20)}`)],
 ])('the general parser reads lines with %s', (_, line) => {
   expect(parsed([INVOKE, line])).toBe(1);
 });
@@ -87,14 +87,14 @@ test.each([
   '+1',
   'nul',
   'truex',
-])('%s is no value', (value) => {
+])('the scanner rejects the invalid JSON value %s', (value) => {
   const scanner = new HistoryScanner();
   const line = OK.replace('null', value);
-  const message = expect.stringContaining('no JSON value');
+  const message = expect.stringContaining('not valid JSON');
   expect(scanner.push(bytes(INVOKE + line))).toEqual({ type: 'line', line: 2, message });
 });
 
-test('a line over 8 MiB is an error before it ends, in one chunk or in many, and never at 8 MiB', () => {
+test('the scanner accepts a line of 8 MiB and rejects a longer one, in any chunk size', () => {
   const longest = OK.replace('null', `"${'x'.repeat(LINE_BYTES_MAX + 1 - OK.length + 2)}"`);
   expect(longest.length).toBe(LINE_BYTES_MAX + 1);
   const error = { type: 'line', line: 2, message: expect.stringContaining('longer than 8388608') };

@@ -8,25 +8,22 @@ import { LINE_BYTES_MAX, parseLine, type LineError } from './jsonl.ts';
 import { bitOf, OtherNames } from './other-names.ts';
 import { ignoredField, isOverriding } from '../strict-jsonl.ts';
 
-/** Why bytes are no history: a line is no event, or an event cannot follow those before it. */
+/** A malformed line, or an event that is inconsistent with the earlier events. */
 export type ScanError =
   ({ readonly type: 'line' } & LineError) | ({ readonly type: 'history' } & HistoryError);
 
 export interface ScanOptions {
-  /**
-   * Columns and values lie in shared memory, for worker threads (where there is `SharedArrayBuffer`).
-   * Default false.
-   */
+  /** Allocates the columns in shared memory, for worker threads. Defaults to false. */
   readonly isShared?: boolean;
-  /** Size of the input, about: what is known of it spares copies. Default 0. */
+  /** The approximate input size, used to preallocate the columns. Defaults to 0. */
   readonly bytesExpected?: number;
   /** Refuses an event with an unknown field that may change the operation. Default false. */
   readonly refusesAliases?: boolean;
 }
 
-/** A history as it was scanned. */
+/** The result of `HistoryScanner`: a history in columns. */
 export interface ScannedHistory extends ColumnHistory {
-  /** True when the last line had no newline: its writer was interrupted. */
+  /** Whether the last line lacked a newline, as after a crash of its writer. */
   readonly torn: boolean;
   /** The line of each event, from 1. Absent if no blank line precedes an event. */
   readonly lines?: Int32Array | undefined;
@@ -40,24 +37,23 @@ const NEWLINE = 0x0a;
 /** A shorter blank line counts as this long, which allows 32,768 of them in sequence. */
 const BLANK_LINE_BYTES_MIN = 256;
 
-/** Of two short lines. Memory for too many operations is not touched, and costs nothing. */
+/** The size of two short lines. Overestimating is free, because untouched pages use no memory. */
 export const OPERATION_BYTES = 128;
 
 const REQUIRED = (INDEX | TIME | TYPE | PROCESS | F | VALUE) & 0xffff;
 
 /**
- * Reads `history.jsonl` from chunks of bytes that may end anywhere, straight into columns: the bytes
- * become numbers without text, objects or events in between.
+ * A streaming parser from `history.jsonl` to columns, without an object per event. Use it for large
+ * histories. Chunks may end anywhere.
  *
- * Lines as recorders write them are scanned at once (`LineScanner`). Any other line, and any line with
- * something wrong, goes as a whole to the general parser, which decides what it means: results and
- * errors are those of `JsonlReader` and `Pairing`.
+ * Typical lines take a byte-level fast path. All others, including invalid ones, go to the general
+ * parser, so results and errors equal those of `JsonlReader` and `Pairing`.
  */
 export class HistoryScanner {
   readonly #pairing: ColumnPairing;
   readonly #scanner: LineScanner;
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
-  /** The line that has no newline yet. */
+  /** The incomplete last line of the previous chunk. */
   #partial = new Uint8Array(1024);
   #partialBytes = 0;
   readonly #others = new OtherNames();
@@ -78,11 +74,7 @@ export class HistoryScanner {
     this.#objection = refusesAliases ? (fields) => this.#objectionToAlias(fields) : undefined;
   }
 
-  /**
-   * The chunk may be reused by its owner after the call.
-   *
-   * @returns the first error, after which nothing more may be pushed
-   */
+  /** Parses a chunk, which the caller may then reuse. Returns the first error, which is final. */
   push(chunk: Uint8Array): ScanError | undefined {
     const last = chunk.lastIndexOf(NEWLINE);
     if (last < 0) return this.#hold(chunk);
@@ -97,8 +89,8 @@ export class HistoryScanner {
   }
 
   /**
-   * Ends the input. A last line without its newline was torn by a crash of its writer: it is used
-   * when it is a whole event, and is never a malformed line.
+   * Ends the input. A last line without a newline is reported as `torn`, never as malformed, and is
+   * used if it is a complete event.
    */
   finish(): ScanResult {
     const blanks = this.#blanks.length;
@@ -149,7 +141,7 @@ export class HistoryScanner {
     return this.#lines(this.#partial, 0, length + 1);
   }
 
-  /** Whole lines. @param end - after a newline: the scanner cannot run beyond it */
+  /** Parses complete lines. `end` must follow a newline, which stops the scanner. */
   #lines(bytes: Uint8Array, start: number, end: number): ScanError | undefined {
     let at = start;
     while (at < end) {
@@ -166,9 +158,9 @@ export class HistoryScanner {
     return undefined;
   }
 
-  /** The general path. */
+  /** Parses a line with the general parser. */
   #parse(line: Uint8Array): ScanError | undefined {
-    // The fast path may have left in the middle of an array.
+    // The fast path may have stopped inside an array.
     this.#pairing.values.abandonArrays();
     if (line.length > LINE_BYTES_MAX) return this.#tooLong();
     const { position } = this.#pairing;
@@ -180,14 +172,14 @@ export class HistoryScanner {
     return error && { type: 'history', ...error, line: this.#lineOf(position) };
   }
 
-  /** Blank lines are ordinary, but an endless sequence of them is no history. */
+  /** Skips a blank line, with a limit so that an endless stream of them fails. */
   #skipBlank(length: number): ScanError | undefined {
     const { position } = this.#pairing;
     const before = this.#blanks.at(-1) === position ? this.#blankBytes : 0;
     this.#blankBytes = before + Math.max(length, BLANK_LINE_BYTES_MIN);
     this.#blanks.push(position);
     if (this.#blankBytes <= LINE_BYTES_MAX) return undefined;
-    const message = 'too many blank lines follow each other, expected an event';
+    const message = 'too many consecutive blank lines, expected an event';
     return { type: 'line', line: this.#lineOf(position) - 1, message };
   }
 
@@ -196,7 +188,7 @@ export class HistoryScanner {
     return { type: 'line', line: this.#lineOf(this.#pairing.position), message };
   }
 
-  /** One line, if it is as expected. @returns where the next begins; UNKNOWN: nothing has changed */
+  /** The fast path. Returns the start of the next line, or UNKNOWN without side effects. */
   #line(bytes: Uint8Array, start: number): number {
     const pairing = this.#pairing;
     const line = this.#scanner;

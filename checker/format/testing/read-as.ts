@@ -10,7 +10,7 @@ export interface ReadAs {
   readonly remarks: readonly string[];
 }
 
-/** @param places - where the bytes are cut into pieces */
+/** @param offsets - the chunk boundaries */
 export function readAs(
   format: FormatName,
   text: string | Uint8Array,

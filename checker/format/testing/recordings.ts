@@ -3,7 +3,7 @@ import type { HistoryEvent, Json } from '../../history/history.ts';
 import { generateHistory, mulberry32 } from '../../testing/generate.ts';
 import { simulateEvents } from '../../testing/simulate.ts';
 
-/** Draws from a seed: the same one gives the same file. */
+/** A seeded random source: the same seed gives the same file. */
 export class Dice {
   readonly random: () => number;
 
@@ -11,7 +11,7 @@ export class Dice {
     this.random = mulberry32(seed);
   }
 
-  /** From 0 to less than `bound`. */
+  /** Returns an integer in [0, bound). */
   below(bound: number): number {
     return Math.floor(this.random() * bound);
   }
@@ -25,31 +25,31 @@ export class Dice {
   }
 }
 
-/** One call as its client remembers it. */
+/** One operation from the client's point of view. */
 export interface Call {
   readonly client: number;
   readonly f: string;
   readonly key: string | undefined;
   readonly input: Json;
-  /** Null where nothing came back. */
+  /** Null if there was no response. */
   readonly output: Json;
   readonly outcome: 'ok' | 'fail' | 'info';
-  /** False for a condition that was seen not to hold. */
+  /** False if the operation observed that its condition did not hold. */
   readonly applied: boolean;
-  /** Ticks since the beginning; no two instants of a history are the same. */
+  /** Ticks since the start. All timestamps in a history are distinct. */
   readonly start: number;
-  /** Undefined where the client never heard anything. */
+  /** Undefined if the client never got a response. */
   readonly end: number | undefined;
 }
 
-/** A history, and what its clients would say of it. */
+/** A history, both as events and as client calls. */
 export interface Recording {
   readonly model: string;
   readonly events: readonly HistoryEvent[];
   readonly calls: readonly Call[];
 }
 
-/** Values that people store, by a number. None is another's in any notation. */
+/** Maps numbers to realistic values that stay distinct in every notation. */
 const VALUES: readonly ((n: number) => Json)[] = [
   (n) => n,
   (n) => n,
@@ -67,7 +67,7 @@ const VALUES: readonly ((n: number) => Json)[] = [
   (n) => `two\nlines ${n}`,
   (n) => `2026-03-0${n}`,
 ];
-/** Models whose values are names: any others do as well. */
+/** The models that treat values as opaque, so that values can be substituted. */
 const NAMED = ['register', 'cas-register', 'queue', 'unordered-queue', 'stack', 'set'];
 const KEYED = ['register', 'cas-register', 'kv'];
 export const RECORDED_MODELS: readonly string[] = [...NAMED, 'kv', 'counter', 'mutex'];
@@ -76,11 +76,11 @@ export interface RecordOptions {
   readonly seed: number;
   readonly model: string;
   readonly operations: number;
-  /** How many answers are exchanged for others: most such histories are illegal. */
+  /** The number of responses to corrupt, which usually makes the history invalid. */
   readonly changes: number;
 }
 
-/** What a few clients of a store did, some of whom failed or never heard what became of it. */
+/** Generates the history of a few clients, including failed and indeterminate operations. */
 export function record({ seed, model, operations, changes }: RecordOptions): Recording {
   const dice = new Dice(seed);
   const common = { seed, operations, processes: 1 + dice.below(4), values: 4 } as const;
@@ -103,7 +103,7 @@ function renamed(value: Json, valueOf: (n: number) => Json): Json {
   return Array.isArray(value) ? value.map((each: Json) => renamed(each, valueOf)) : value;
 }
 
-/** Some reads and removals answer what others did. */
+/** Replaces the results of some reads and removals with those of others. */
 function exchanged(
   events: readonly HistoryEvent[],
   changes: number,
@@ -134,7 +134,7 @@ function callsOf(events: readonly HistoryEvent[], dice: Dice): readonly Call[] {
       );
       continue;
     }
-    const at = defined(pending.get(process), 'what the process began');
+    const at = defined(pending.get(process), 'the pending invocation');
     const output = type === 'ok' ? value : null;
     const call = defined(calls[at], 'a call');
     calls[at] = { ...call, outcome: type, output, applied: applied ?? true, end: tick };

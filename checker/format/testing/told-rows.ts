@@ -2,7 +2,7 @@ import type { Json } from '../../history/history.ts';
 import type { Call, Dice, Recording } from './recordings.ts';
 import type { WrittenTimes } from './written-times.ts';
 
-/** What a log may tell of an operation. */
+/** A column that a log may have. */
 export type Column =
   | 'client'
   | 'f'
@@ -16,7 +16,7 @@ export type Column =
   | 'end'
   | 'time';
 
-/** An instant as it is written. */
+/** A timestamp as it appears in the file. */
 export class Written {
   readonly text: string;
   readonly isNumber: boolean;
@@ -27,11 +27,11 @@ export class Written {
   }
 }
 
-/** What stands in a field; undefined where there is nothing. */
+/** The value of a field; undefined if it is empty. */
 export type Field = Json | Written | undefined;
 export type Row = Readonly<Partial<Record<Column, Field>>>;
 
-/** What people call the three outcomes, and the beginning. */
+/** Common spellings of the four event types. */
 const WORDS = [
   { invoke: 'invoke', ok: 'ok', fail: 'fail', info: 'info' },
   { invoke: 'INVOKE', ok: 'OK', fail: 'FAIL', info: 'INFO' },
@@ -72,12 +72,12 @@ const namesOf = (dice: Dice): Names => ({
 
 const answers = (f: string): boolean => ['read', 'get', 'dequeue', 'pop'].includes(f);
 
-/** One row for each operation, in the order in which they began, or ended, or by client. */
+/** Returns one row per operation, ordered by start, by end or by client. */
 export function wholeRows({ calls }: Recording, times: WrittenTimes, dice: Dice): readonly Row[] {
   const names = namesOf(dice);
   const at = (tick: number): Written => new Written(times.of(tick), times.isNumber);
   const hasAnswers = dice.chance(0.5);
-  // Who has no column for it leaves out what certainly did not happen, and an end where none came.
+  // Logs without an outcome column omit failed operations and the ends of indeterminate ones.
   const hasOutcome = dice.chance(0.8);
   const hasConditions = calls.some(({ applied }) => !applied);
   const never = dice.pick([undefined, undefined, 0, -1]);
@@ -110,7 +110,7 @@ export function wholeRows({ calls }: Recording, times: WrittenTimes, dice: Dice)
     });
 }
 
-/** One row for each beginning and each end, in their order. */
+/** Returns one row per event, in time order. */
 export function eventRows({ calls }: Recording, times: WrittenTimes, dice: Dice): readonly Row[] {
   const names = namesOf(dice);
   const hasTimes = dice.chance(0.8);

@@ -11,10 +11,10 @@ import {
   type WrittenTimes,
 } from './written-times.ts';
 
-/** A program or a person that writes what clients did. */
+/** Imitates how a particular tool or person writes a history file. */
 export interface Way {
   readonly name: string;
-  /** What the file does not say of itself. */
+  /** The options that are needed to read the file. */
   readonly options?: ReadOptions;
   readonly write: (recording: Recording, dice: Dice) => string;
 }
@@ -77,13 +77,13 @@ const HEADINGS: Names = {
   end: 'End',
 };
 
-/** How a table is written down. */
+/** The formatting of a CSV file. */
 interface Dialect {
   readonly separator: string;
   readonly end: string;
   readonly cell: (value: Json) => string;
   readonly isQuoted?: (text: string) => boolean;
-  /** Written between separators, behind a comma by hand. */
+  /** Padding after each separator, as in handwritten files. */
   readonly blank?: string;
   readonly isDecimalComma?: boolean;
 }
@@ -116,7 +116,7 @@ function withUnit(name: string, column: Column, { unit }: WrittenTimes): string 
       : `${name} (${unit})`;
 }
 
-/** @param one - writes an object whose fields are written already */
+/** @param one - formats an object from its serialized fields */
 function objects(
   rows: readonly Row[],
   names: Names,
@@ -143,11 +143,11 @@ const dense = (fields: readonly (readonly [string, string])[]): string =>
 const rowsOf = (recording: Recording, times: WrittenTimes, dice: Dice): readonly Row[] =>
   dice.chance(0.6) ? wholeRows(recording, times, dice) : eventRows(recording, times, dice);
 
-/** Texts as they are, all else as JSON. */
+/** Writes strings unquoted and all other values as JSON. */
 const plainCell = (value: Json): string =>
   value === null ? '' : typeof value === 'string' ? value : JSON.stringify(value);
 
-/** Ten digits, a capital E, and booleans in the language of the spreadsheet. */
+/** Formats like Excel: ten digits, a capital E and localized booleans. */
 function excelCell(value: Json, [yes, no]: readonly [string, string], sign: string): string {
   if (typeof value === 'boolean') return value ? yes : no;
   if (typeof value !== 'number') return plainCell(value);
@@ -157,12 +157,12 @@ function excelCell(value: Json, [yes, no]: readonly [string, string], sign: stri
   return text.replace('.', sign);
 }
 
-/** Python and spreadsheets write two digits of an exponent at least: 4e-05. */
+/** Python and spreadsheets write at least two exponent digits: 4e-05. */
 function scientific(value: number): string {
   return value.toExponential().replace(/e([+-])(\d)$/, 'e$10$2');
 }
 
-/** Python's `str`, and `repr` within lists. */
+/** Formats like Python's `str`, which uses `repr` inside lists. */
 function pythonCell(value: Json): string {
   return value === null ? '' : typeof value === 'string' ? value : repr(value);
 }
@@ -180,7 +180,9 @@ function repr(value: Json): string {
   return Array.isArray(value) ? `[${value.map(repr).join(', ')}]` : JSON.stringify(value);
 }
 
-/** Data frames count rows, and make fractions of integers where a column has gaps. */
+/**
+ * Formats like pandas, which adds an index column and writes integer columns with gaps as floats.
+ */
 function dataFrame(rows: readonly Row[], names: Names, times: WrittenTimes): string {
   const isGapped = (['value', 'input', 'output'] as const).filter((column) => {
     const all = rows.map((row) => row[column] ?? null);
@@ -199,7 +201,7 @@ function dataFrame(rows: readonly Row[], names: Names, times: WrittenTimes): str
   return text
     .split(/(?<=\n)/)
     .reduce<string[]>((lines, line) => {
-      // A line break within quotes begins no row.
+      // A line break inside quotes does not start a row.
       const last = lines.at(-1);
       if (last !== undefined && !isRow.test(last)) lines[lines.length - 1] = last + line;
       else lines.push(line);
@@ -216,7 +218,7 @@ const edn = (value: Json): string =>
       ? `[${value.map(edn).join(' ')}]`
       : JSON.stringify(value);
 
-/** As Jepsen records it: objects are told apart by pairs of their key and the value. */
+/** Formats events like Jepsen, with keys as [key value] pairs. */
 function jepsenRows({ events }: Recording): readonly (readonly [string, string])[][] {
   return events.map(({ process, type, f, key, value, applied, time }) => {
     const its = applied === false ? 'fail' : type;
@@ -231,7 +233,7 @@ function jepsenRows({ events }: Recording): readonly (readonly [string, string])
   });
 }
 
-/** At least a dozen, each as one sort of people does it. */
+/** One writer for each common way to produce a history file. */
 export const WAYS: readonly Way[] = [
   {
     name: 'by hand',

@@ -1,23 +1,23 @@
 import type { Dice } from './recordings.ts';
 
-/** How one file writes its instants; each tick is another text. */
+/** The timestamp format of one file. Different ticks give different strings. */
 export interface WrittenTimes {
   readonly of: (tick: number) => string;
-  /** Numbers stand in JSON as they are, all else as text. */
+  /** Whether the timestamps are JSON numbers rather than strings. */
   readonly isNumber: boolean;
-  /** What is added to the names of fields where that tells what numbers count. */
+  /** The unit suffix to add to time field names, if any. */
   readonly unit: '' | 'ns' | 'us' | 'ms' | 's';
 }
 
 const PER_SECOND = { ns: 1_000_000_000n, us: 1_000_000n, ms: 1000n, s: 1n } as const;
 type Unit = keyof typeof PER_SECOND;
 const UNITS: readonly Unit[] = ['ns', 'us', 'ms', 's'];
-/** 21 December 2026, in the morning; three seconds before a new year. */
+/** Start times: a morning on 21 December 2026, and three seconds before a new year. */
 const BEGINNINGS = [1_797_826_456n, 1_798_761_597n];
-/** Two minutes before the end of the fourth of March, which may as well be the third of April. */
+/** Two minutes before the end of 4 March, a date that could be read as 3 April. */
 const AMBIGUOUS = 1_772_668_680n;
 
-/** Numbers of any unit, with as many digits behind the point, since the beginning of a run or since 1970. */
+/** Numeric timestamps in a random unit and precision, relative to the run's start or to 1970. */
 export function numbers(dice: Dice, digitsMax: number = 9): WrittenTimes {
   const unit = dice.pick(UNITS);
   const digits = unit === 'ns' ? 0 : dice.pick([0, 1, 3, 6].filter((each) => each <= digitsMax));
@@ -31,16 +31,16 @@ export function numbers(dice: Dice, digitsMax: number = 9): WrittenTimes {
   };
 }
 
-/** As a spreadsheet counts: days since 1900, to the fifteenth digit. */
+/** Spreadsheet timestamps: days since 1900, with 15 digits. */
 export function days(): WrittenTimes {
   const first = 46_377n * 10n ** 10n + 1_765_740_741n;
   return { of: (tick) => decimal(first + BigInt(tick), 10), isNumber: true, unit: '' };
 }
 
-/** A date as one program writes it. */
+/** Formats a date as a particular program does. */
 export type DateStyle = (at: DateParts) => string;
 
-/** Dates that are one unit apart at least. */
+/** Date timestamps that are at least one unit apart. */
 export function dates(dice: Dice, unit: Unit, style: DateStyle): WrittenTimes {
   const begin = (dice.chance(0.1) ? AMBIGUOUS : dice.pick(BEGINNINGS)) * PER_SECOND.ns;
   const step = PER_SECOND.ns / PER_SECOND[unit];
@@ -84,13 +84,13 @@ type DateName =
 
 const clock = ({ hour, minute, second }: DateParts): string => `${hour}:${minute}:${second}`;
 const day = ({ year, month, day: its }: DateParts): string => `${year}-${month}-${its}`;
-/** Go leaves out zeros at the end, and the point where nothing follows it. */
+/** Go omits trailing zeros, and the decimal point if no digits remain. */
 const short = (fraction: string): string => `.${fraction}`.replace(/\.?0*$/, '');
 
 export const DATE_STYLES: Readonly<Record<DateName, DateStyle>> = {
   /** JavaScript's `toISOString`. */
   iso: (at) => `${day(at)}T${clock(at)}.${at.fraction.slice(0, 3)}Z`,
-  /** Python's `str(datetime)`: no fraction where there is none. */
+  /** Python's `str(datetime)`, which omits a zero fraction. */
   python: (at) => {
     const micros = at.fraction.slice(0, 6);
     return `${day(at)} ${clock(at)}${micros === '000000' ? '' : `.${micros}`}`;
@@ -102,7 +102,7 @@ export const DATE_STYLES: Readonly<Record<DateName, DateStyle>> = {
   },
   /** Go's `time.RFC3339Nano`. */
   rfc3339Nano: (at) => `${day(at)}T${clock(at)}${short(at.fraction)}+01:00`,
-  /** Go's `time.String()`, with the monotonic clock behind it. */
+  /** Go's `time.String()`, followed by the monotonic clock reading. */
   go: (at) => {
     const seconds = at.sinceBegin / PER_SECOND.ns;
     const fraction = String(at.sinceBegin % PER_SECOND.ns).padStart(9, '0');
@@ -136,7 +136,7 @@ function trimmed(value: bigint, digits: number): string {
   return decimal(value, digits).replace(/0+$/, '').replace(/\.$/, '');
 }
 
-/** The number with so many digits behind the point. */
+/** Formats a scaled integer with `digits` decimal places. */
 function decimal(value: bigint, digits: number): string {
   if (digits === 0) return String(value);
   const text = String(value).padStart(digits + 1, '0');
