@@ -21,7 +21,7 @@ function events(...shorts: readonly Short[]): readonly HistoryEvent[] {
   }));
 }
 
-test('operations come in order of invocation; what failed is counted, what hangs is info', () => {
+test('pair orders operations by invocation, counts failures and marks pending ones as info', () => {
   const paired = pair(
     events(
       ['invoke', 0, 'write', 1, { node: 'n1' }],
@@ -47,14 +47,14 @@ test('operations come in order of invocation; what failed is counted, what hangs
   ]);
 });
 
-test('an empty history is one without operations', () => {
+test('pairing no events gives a history without operations', () => {
   expect(pair([])).toEqual({
     ok: true,
     history: { operations: [], failed: 0, nemesis: [], events: 0 },
   });
 });
 
-describe('what is no history is an error with its line', () => {
+describe('a malformed history is rejected with an error code and a line', () => {
   const write: Short = ['invoke', 0, 'write', 1];
   test.each<[string, number, readonly Short[]]>([
     ['completion-without-invoke', 1, [['ok', 0, 'write', 1]]],

@@ -16,94 +16,96 @@ import { isKeptWhenRefused } from './failed.ts';
 import { ProcessSet } from './process-set.ts';
 import { requestedSteps } from '../steps.ts';
 
-/** Any JSON value: what operations carry. */
+/** Any JSON value. The inputs and outputs of operations are JSON values. */
 export type Json =
   null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
 export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 
 /**
- * One line of `history.jsonl`. The order of lines *is* the real-time order; `time` is for measuring
- * and the checker never sorts by it.
+ * An invocation or a completion: one line of `history.jsonl`. The order of events is the real-time
+ * order; `time` is only for measurements, and the checker never sorts by it.
  */
 export interface HistoryEvent {
-  /** Position in the history, from 0. */
+  /** The 0-based position in the history. */
   readonly index: number;
-  /** Nanoseconds since the run began, from a monotonic clock. Data only. */
+  /**
+   * Nanoseconds since the start of the run, from a monotonic clock. It does not affect the verdict.
+   */
   readonly time: number;
   /**
-   * `ok` happened, `fail` certainly did not, `info` may have happened or may happen later. Events of
-   * the nemesis are `info` always.
+   * `ok`: the operation took effect. `fail`: it did not. `info`: it may have, or may later. Nemesis
+   * events are always `info`.
    */
   readonly type: EventType;
-  /** A logical, single-threaded client; retired after `info`. `'nemesis'` is the fault injector. */
+  /** A single-threaded logical client, never reused after an `info`, or the fault injector. */
   readonly process: number | 'nemesis';
-  /** What was asked: `read`, `write`, `cas`, `get`, …; for the nemesis the kind of fault. */
+  /** The function, such as `read`, `write` or `cas`. For the nemesis, the kind of fault. */
   readonly f: string;
-  /** Which of several independent objects; absent when there is only one. */
+  /** The object that the operation accesses, if the history has several independent ones. */
   readonly key?: string;
   /**
-   * Argument at `invoke` (null for a read, `[from, to]` for a CAS), result at `ok`. A read of an
-   * absent key gives `null`, which means *absent*, never *unknown*.
+   * The argument of an `invoke` (null for a read, `[from, to]` for a CAS) or the result of an `ok`.
+   * A read result of `null` means that the key was absent, never that the result is unknown.
    */
   readonly value: Json;
   /** The node that the request was sent to. */
   readonly node?: string;
-  /**
-   * When an invocation was meant to start, where that is not `time`: an open loop that ran late.
-   * Data only.
-   */
+  /** The scheduled start time, if an open-loop client ran late. It does not affect the verdict. */
   readonly intended?: number;
-  /** `false` at the `ok` of a CAS that found another value: an observation. */
+  /** False on the `ok` of a CAS that observed a different value. */
   readonly applied?: boolean;
-  /** Why it ended `fail` or `info`. */
+  /** The cause of a `fail` or an `info`. */
   readonly error?: string;
-  /** The node that served the answer, where the target tells: not always the one asked. */
+  /** The node that served the response, if known. It may differ from `node`. */
   readonly servedBy?: string;
   readonly term?: number;
   readonly appliedIndex?: number;
 }
 
 /**
- * An invocation paired with its completion. `fail`ed operations certainly did not happen and are not
- * operations; an invocation without a completion is one with outcome `info`.
+ * An invocation paired with its completion. Failed operations had no effect and are left out. An
+ * invocation without a completion has the outcome `info`.
  */
 export interface Operation {
-  /** The event index of its invocation: the operation's name in every report. */
+  /** The event index of the invocation, which identifies the operation in reports. */
   readonly id: number;
   readonly process: number;
   readonly f: string;
   readonly key: string | undefined;
-  /** The value at invocation. */
+  /** The value of the invocation. */
   readonly input: Json;
-  /** The value at completion; null when `outcome` is `info`. */
+  /** The value of the completion; null if `outcome` is `info`. */
   readonly output: Json;
   readonly outcome: 'ok' | 'info';
-  /** False only for an `ok` CAS that found another value. */
+  /** False only for an `ok` CAS that observed a different value. */
   readonly applied: boolean;
-  /** Position of the invocation in the order of events. */
+  /** The position of the invocation in the event order. */
   readonly invoke: number;
-  /** Position of the completion in the order of events; Infinity when `outcome` is `info`. */
+  /** The position of the completion in the event order; Infinity if `outcome` is `info`. */
   readonly return: number;
-  /** Nanoseconds since the run began. */
+  /** Nanoseconds since the start of the run. */
   readonly invokeTime: number;
-  /** Nanoseconds since the run began; Infinity when `outcome` is `info`. */
+  /** Nanoseconds since the start of the run; Infinity if `outcome` is `info`. */
   readonly returnTime: number;
   readonly node: string | undefined;
   readonly servedBy: string | undefined;
 }
 
-/** Events, paired. */
+/** A history whose events have been paired into operations. */
 export interface PairedHistory {
-  /** Ordered by invocation. An empty list is a history that proves nothing: the caller decides. */
+  /** Ordered by invocation. May be empty; such a history is valid but proves nothing. */
   readonly operations: readonly Operation[];
-  /** Operations that certainly did not happen. */
+  /** The number of failed operations. */
   readonly failed: number;
-  /** Those among them that were to change something, for who explains a violation; absent where there are none. */
+  /**
+   * The failed operations other than reads, if any. Pass them to `checkHistory` for its
+   * explanations.
+   */
   readonly refused?: readonly Operation[];
-  /** Events of the fault injector, in order. */
+  /** The nemesis events, in order. */
   readonly nemesis: readonly HistoryEvent[];
-  /** How many events were read, those of the nemesis included. */
+  /** The number of events read, including nemesis events. */
   readonly events: number;
 }
 
@@ -111,7 +113,10 @@ export type PairResult =
   | { readonly ok: true; readonly history: PairedHistory }
   | { readonly ok: false; readonly error: HistoryError };
 
-/** Pairs a whole sequence of events; stops at the first error. */
+/**
+ * Pairs invocations with their completions, producing the operations that `checkHistory` takes.
+ * Returns the first error if the events are not a well-formed history.
+ */
 export function pair(events: Iterable<HistoryEvent>): PairResult {
   const pairing = new Pairing();
   for (const event of events) {
@@ -121,23 +126,23 @@ export function pair(events: Iterable<HistoryEvent>): PairResult {
   return { ok: true, history: pairing.finish() };
 }
 
-/** Takes operations as they begin and end. `Handle` is its own name for one that is under way. */
+/** Receives operations as they start and end. `Handle` identifies a pending operation. */
 export interface OperationSink<Handle> {
-  /** An invocation was recorded. */
+  /** Called for each invocation. */
   began(invoke: HistoryEvent): Handle;
   /**
-   * Its completion was recorded.
+   * Called for each completion.
    *
-   * @param operation - undefined: it certainly did not happen
-   * @param refused - what that was then, as if nobody knew its outcome; absent where it was a read
+   * @param operation - undefined if the operation failed
+   * @param refused - the failed operation, with the outcome `info`; undefined for a read
    */
   ended(handle: Handle, operation: Operation | undefined, refused?: Operation): void;
   nemesis(event: HistoryEvent): void;
 }
 
 /**
- * Matches completions with invocations, event by event. Holds what is under way, and one bit for each
- * process that has retired; the operations are its sink's.
+ * Matches completions with invocations and passes the operations to a sink. It stores only the
+ * pending invocations and one bit per retired process.
  */
 export class Matching<Handle> {
   readonly #sink: OperationSink<Handle>;
@@ -149,12 +154,12 @@ export class Matching<Handle> {
     this.#sink = sink;
   }
 
-  /** How many events were added. */
+  /** The number of events added. */
   get events(): number {
     return this.#position;
   }
 
-  /** What has no completion yet, as it stands: it may have happened. In order of invocation. */
+  /** Yields the pending operations in invocation order, with the outcome `info`. */
   *pending(): Generator<{ readonly handle: Handle; readonly operation: Operation }> {
     for (const [process, { handle, event }] of this.#pending) {
       yield { handle, operation: operation(process, event, undefined) };
@@ -162,8 +167,9 @@ export class Matching<Handle> {
   }
 
   /**
-   * @param lineOf - for messages that refer to an earlier event
-   * @returns the error, after which nothing more may be added; undefined when all is well
+   * Adds the next event. After an error, nothing more may be added.
+   *
+   * @param lineOf - locates earlier events for error messages
    */
   add(event: HistoryEvent, lineOf: LineOfEvent = lineByPosition): HistoryError | undefined {
     const position = this.#position++;
@@ -178,8 +184,8 @@ export class Matching<Handle> {
     if (event.type === 'invoke') {
       if (pending !== undefined)
         return processBusy(position, event, located(pending.event, lineOf));
-      // A process whose operation ended `info` may still be at work on it: the same id again would
-      // say that the old operation is over.
+      // An operation that ended with `info` may still be running. Reusing its process would imply
+      // that it had finished.
       if (this.#retired.has(process)) return processRetired(position, event);
       this.#pending.set(process, { handle: this.#sink.began(event), event });
       return undefined;
@@ -221,9 +227,9 @@ export class Matching<Handle> {
   }
 }
 
-/** Pairs invocations with completions as events arrive, so that a stream needs no second copy. */
+/** The streaming form of `pair`: it pairs events as they arrive. */
 export class Pairing {
-  /** Operations in order of invocation; undefined where one is pending, or failed. */
+  /** The operations in invocation order; undefined for a pending or failed one. */
   readonly #slots: (Operation | undefined)[] = [];
   readonly #nemesis: HistoryEvent[] = [];
   readonly #refused: Operation[] = [];
@@ -238,12 +244,12 @@ export class Pairing {
     nemesis: (event) => void this.#nemesis.push(event),
   });
 
-  /** @returns the error, after which nothing more may be added; undefined when all is well */
+  /** Adds the next event. After an error, nothing more may be added. */
   add(event: HistoryEvent): HistoryError | undefined {
     return this.#matching.add(event);
   }
 
-  /** What has no completion yet becomes `info`: it may have happened. */
+  /** Ends the history. Pending operations become `info`, because they may have taken effect. */
   finish(): PairedHistory {
     for (const { handle, operation } of this.#matching.pending()) this.#slots[handle] = operation;
     return {

@@ -2,20 +2,20 @@ import { ANONYMOUS, processNameOf } from './process-names.ts';
 import { ABSENT, Names, NEVER, type Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
-/** A log that is joined with others. */
+/** One of several logs to merge into a history. */
 export interface JoinedLog {
   readonly columns: Columns;
-  /** How many events it has. */
+  /** The number of events in the log. */
   readonly events: number;
-  /** By how much its clock began later than the first one. */
+  /** The offset of this log's clock origin from that of the first log. */
   readonly offsetNs: number;
-  /** Tells its processes from those of others: `client-1.jsonl`. */
+  /** Distinguishes this log's processes from those of other logs, e.g. `client-1.jsonl`. */
   readonly name: string;
 }
 
 /**
- * Operations of several logs as those of one history. Each process stays one of its own, also where two logs number
- * them alike. Positions are those of the logs one after the other: `orderByTime` makes them anew.
+ * Concatenates several logs into one history. Processes of different logs stay distinct even if
+ * their numbers are equal. Call `orderByTime` afterwards to interleave the events.
  */
 export function joinColumns(logs: readonly JoinedLog[]): Columns {
   const isShared = !(logs[0]?.columns.invoke.buffer instanceof ArrayBuffer);
@@ -58,7 +58,10 @@ function eventsBefore(logs: readonly JoinedLog[], log: JoinedLog): number {
   return events;
 }
 
-/** @param logs - `from`: the position of the first event; by default behind those of the log before */
+/**
+ * @param logs - `from` is the position of a log's first event; by default it follows the previous
+ *   log
+ */
 function join(logs: readonly (JoinedLog & { readonly from?: number })[], common: Common): Columns {
   const size = logs.reduce((sum, { columns }) => sum + columns.size, 0);
   const memory = (bytes: number): ArrayBufferLike =>
@@ -118,11 +121,11 @@ function join(logs: readonly (JoinedLog & { readonly from?: number })[], common:
   return joined;
 }
 
-/** What ids of some values are among others. */
+/** Returns a function that translates value ids from one store to another. */
 function idsIn(values: Values, theirs: Values): (id: number) => number {
   const known = new Map<number, number>();
   return (id) => {
-    // Small integers and null are their own.
+    // Small integers and null have the same id in every store.
     if (id >= NULL) return id;
     const its = known.get(id) ?? values.id(theirs.value(id));
     known.set(id, its);

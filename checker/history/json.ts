@@ -1,8 +1,8 @@
 import type { Json } from './history.ts';
 
 /**
- * A text that is equal for two JSON values exactly when they are structurally equal: object keys are
- * sorted, `1.0` is `1`, `-0` is `0`. Values are compared by this text, never by reference.
+ * Serializes a value so that structurally equal values, and only those, give the same string.
+ * Object keys are sorted, `1.0` equals `1`, and `-0` equals `0`.
  */
 export function canonicalJson(value: Json): string {
   if (value === null || typeof value !== 'object') return JSON.stringify(value);
@@ -13,7 +13,7 @@ export function canonicalJson(value: Json): string {
   return `{${members.join(',')}}`;
 }
 
-/** Structural equality, as `canonicalJson` has it. */
+/** Structural equality, consistent with `canonicalJson`. */
 export function sameJson(a: Json, b: Json): boolean {
   if (a === b) return true;
   if (a === null || b === null || typeof a !== 'object' || typeof b !== 'object') return false;
@@ -35,21 +35,21 @@ export function isArray(value: Json): value is readonly Json[] {
   return Array.isArray(value);
 }
 
-/** The members of an object. */
+/** A JSON object. */
 export type Fields = { readonly [name: string]: Json };
 
-/** The value's members; none where it is no object. */
+/** Returns the value if it is an object, and otherwise an empty object. */
 export function fieldsOf(value: Json | undefined): Fields {
   const isObject = value !== undefined && value !== null && typeof value === 'object';
   return isObject && !isArray(value) ? value : {};
 }
 
-/** The value's elements; none where it is no array. */
+/** Returns the value if it is an array, and otherwise an empty array. */
 export function listOf(value: Json | undefined): readonly Json[] {
   return value !== undefined && isArray(value) ? value : [];
 }
 
-/** The value where it is a text; an empty one elsewhere. */
+/** Returns the value if it is a string, and otherwise an empty string. */
 export function textOf(value: Json | undefined): string {
   return typeof value === 'string' ? value : '';
 }

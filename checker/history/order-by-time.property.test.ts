@@ -9,12 +9,12 @@ import { runs } from '../testing/runs.ts';
 interface Draft {
   readonly process: number;
   readonly invokeTime: number;
-  /** Infinity: it never ended. */
+  /** Infinity if the operation never completed. */
   readonly returnTime: number;
   readonly isRefused: boolean;
 }
 
-/** Few instants, so that several things happen at one; many, so that the order is far from that of the lines. */
+/** A small time range causes ties; a large one makes the time order differ from the line order. */
 const drafts = fc.integer({ min: 1, max: 300 }).chain((latest) => {
   const time = fc.integer({ min: 0, max: latest });
   return fc.array(
@@ -31,7 +31,7 @@ const drafts = fc.integer({ min: 1, max: 300 }).chain((latest) => {
   );
 });
 
-/** Lines in any order in which each operation ends after it began. */
+/** Histories with an arbitrary line order in which each completion follows its invocation. */
 const histories = fc.tuple(drafts, fc.infiniteStream(fc.nat(20))).map(([all, numbers]) => {
   const places = all.map((draft, row) => {
     const invoke = 3 * row;
@@ -61,7 +61,7 @@ const histories = fc.tuple(drafts, fc.infiniteStream(fc.nat(20))).map(([all, num
   }));
 });
 
-/** What the order is, an object for each event. */
+/** A naive reference implementation of the time order. */
 function naive(
   operations: readonly (Operation & Draft)[],
   nemesis: readonly HistoryEvent[],
@@ -84,7 +84,7 @@ function copy(operation: Operation): Operation {
   return { id, process, f, key, input, output, outcome, applied, node, servedBy, ...times };
 }
 
-test('operations go by their times: what begins at an instant comes before what ends at it, and each event keeps its line', () => {
+test('orderByTime sorts events by timestamp, invocations first on a tie, and preserves their lines', () => {
   const faults = fc.array(fc.integer({ min: 0, max: 100 }), { maxLength: 4 });
   fc.assert(
     fc.property(
@@ -95,7 +95,7 @@ test('operations go by their times: what begins at an instant comes before what 
       (all, times, slackNs, hasLines) => {
         const kept = all.filter(({ isRefused }) => !isRefused);
         const refused = all.filter(({ isRefused }) => isRefused);
-        // Odd positions are those of the nemesis.
+        // Nemesis events have the odd positions.
         const nemesis = times.map((time, i): HistoryEvent => ({
           index: 2 * i + 1,
           time,
@@ -117,7 +117,7 @@ test('operations go by their times: what begins at an instant comes before what 
         } = orderByTime(history, { slackNs });
         const expected = naive(all, nemesis, slackNs);
 
-        const failed = defined(columns.refused, 'the refused');
+        const failed = defined(columns.refused, 'the failed operations');
         const cursor = new Cursor(failed);
         const its = [
           ...new Table(columns).operations(),
@@ -134,7 +134,7 @@ test('operations go by their times: what begins at an instant comes before what 
         for (const operation of its) {
           const { isRefused: _, ...was } = defined(
             byId.get(former(operation.invoke)),
-            'where it was',
+            'the original operation',
           );
           const { id, invoke, return: returned } = operation;
           expect(operation).toEqual({ ...was, id, invoke, return: returned });
@@ -165,7 +165,7 @@ test('operations go by their times: what begins at an instant comes before what 
   );
 });
 
-/** What `joinedLogs` says, from its definition. */
+/** A naive reference implementation of `joinedLogs`. */
 function naiveJoined(operations: readonly (Operation & Draft)[]): ReturnType<typeof joinedLogs> {
   const events = operations
     .flatMap(({ process, invoke, return: returned, invokeTime, returnTime }) => [
@@ -189,11 +189,11 @@ function naiveJoined(operations: readonly (Operation & Draft)[]): ReturnType<typ
     : { type: 'mixed', times: logs.length - 1, position };
 }
 
-test('logs that were joined one after the other are told from lines that contradict their times', () => {
+test('joinedLogs distinguishes concatenated logs from other backward timestamps', () => {
   const seen = new Set<string | undefined>();
   fc.assert(
     fc.property(histories, fc.integer({ min: 1, max: 4 }), fc.nat(3), (all, logs, disorder) => {
-      // Each log is in order but for some operations, and begins anew.
+      // Each log restarts its clock and is ordered, unless `disorder` says otherwise.
       const size = Math.ceil(all.length / logs);
       const its = all.slice(0, 30).map((operation, row) => {
         const log = Math.floor(row / size);
@@ -218,7 +218,7 @@ test('logs that were joined one after the other are told from lines that contrad
   expect(seen).toEqual(new Set([undefined, 'joined', 'mixed']));
 });
 
-test('an operation that lasts for very many events is no sign of joined logs, nor does it hide them', () => {
+test('a very long operation neither suggests nor hides concatenated logs', () => {
   const operation = (row: number): Operation => ({
     id: row,
     process: row,

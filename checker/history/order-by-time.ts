@@ -3,26 +3,25 @@ import type { HistoryEvent } from './history.ts';
 import { ABSENT, NEVER, type Columns } from './table.ts';
 import { eventsByTime } from './time-order.ts';
 
-/** What of a history has to do with the order of its events. */
+/** The parts of a history that depend on the event order. */
 export interface OrderedHistory {
   readonly columns: Columns;
-  /** The line of each event, by its position; undefined where that is the position, from 1. */
+  /** The 1-based line of each event; undefined if every event's line equals its position. */
   readonly lines: Int32Array | undefined;
   readonly nemesis?: readonly HistoryEvent[];
 }
 
 export interface TimeOptions {
-  /** Each operation began so much earlier, and ended so much later: how far clocks may be apart. */
+  /** The maximum clock skew. Each operation is widened by this much at both ends. */
   readonly slackNs: number;
 }
 
 /**
- * The same operations in the order of their times, whatever the order of lines was: all positions are made anew.
- * At one instant all that begins comes before all that ends. Where the clock went back during an operation, it
- * took place between the earlier of its two times and the later. Times stay as they were recorded.
+ * Reorders a history by timestamp and renumbers all positions. At equal timestamps, invocations
+ * come before completions. An operation whose end precedes its start spans the interval between the
+ * two. The recorded times are not changed.
  *
- * Events that are no beginning or end of an operation here have no position any more, but for those of the
- * nemesis.
+ * Only nemesis events and the invocations and `ok` completions of the columns keep a position.
  */
 export function orderByTime<History extends OrderedHistory>(
   history: History,
@@ -51,20 +50,20 @@ export function orderByTime<History extends OrderedHistory>(
   };
 }
 
-/** Operations whose rows are numbered after those before them, and where they go. */
+/** A set of columns that is being reordered. Its rows are numbered from `firstRow`. */
 interface Moved {
   readonly columns: Columns;
   readonly firstRow: number;
   readonly places: Int32Array;
   readonly invoke: Int32Array;
   readonly return: Int32Array;
-  /** Of each group, where the next operation goes that begins. */
+  /** The next free row of each group. */
   readonly next: Int32Array;
-  /** The group of a row: refused operations are in order of their keys first. */
+  /** Returns the group of a row. Failed operations are grouped by key. */
   readonly groupOf: (row: number) => number;
 }
 
-/** @returns the operations with new positions; the former position of each; those of the nemesis's events */
+/** Returns the reordered columns, each event's old position, and the new nemesis positions. */
 function ordering(
   all: readonly Columns[],
   slackNs: number,
@@ -99,7 +98,7 @@ function ordering(
   );
   let position = 0;
   let at = 0;
-  /** Faults come between what begins and what ends at their instant: they were there for both. */
+  /** On a tie, a fault goes between invocations and completions, so that it overlaps both. */
   const addNemesis = (until: number, isEnd: boolean): void => {
     for (; at < nemesisOrder.length; at++) {
       const event = nemesisOrder[at] as number;
@@ -139,7 +138,7 @@ function ordering(
   return { ordered, positions, nemesisPositions };
 }
 
-/** Where the operations of each key begin, by its number; first of all those without one. */
+/** Returns the first row of each key, starting with the operations that have no key. */
 function startsOfKeys({ size, key, keys }: Columns): Int32Array {
   const starts = new Int32Array(keys.length + 2);
   for (let row = 0; row < size; row++) {
@@ -177,11 +176,11 @@ function picked(lines: Int32Array | undefined, positions: Int32Array): Int32Arra
   return its;
 }
 
-/** How the order of lines contradicts the times. */
+/** The way in which timestamps contradict the line order. */
 export type TimesRunBack =
-  /** Several logs, one after the other: each is in order, and no process is in two of them. */
+  /** The file concatenates several ordered logs that share no process. */
   | { readonly type: 'joined'; readonly logs: number; readonly position: number }
-  /** Anything else. */
+  /** Timestamps go backwards for any other reason. */
   | { readonly type: 'mixed'; readonly times: number; readonly position: number };
 
 /** What a reader knows about a log beyond its columns. */
@@ -193,11 +192,10 @@ export interface LogEvidence {
 }
 
 /**
- * Whether a history of single events was joined out of several logs: in the order of its lines it has parts
- * within which time never runs back, and no process is in two of them.
+ * Detects whether timestamps go backwards, and whether concatenated logs explain that: each segment
+ * must be ordered, and no process may appear in two segments.
  *
- * @returns how many logs, or how often time runs back otherwise, and the first position at which it does;
- *   undefined where it never does
+ * @returns the number of logs or backward jumps, and the first jump; undefined if there is none
  */
 export function joinedLogs(
   columns: Columns,
@@ -214,16 +212,16 @@ export function joinedLogs(
     : { type: 'mixed', times: count, position };
 }
 
-/** Events that an operation may last where a few pages of memory are enough; a power of two. */
+/** The longest operation, in events, that the quick check supports. A power of two. */
 const WINDOW = 1 << 15;
 
 /**
- * Whether time never runs back, for nearly every history where it does not: an operation that lasts longer than
- * the window leaves it open.
+ * A quick check with little memory that timestamps never go backwards. It also returns false if an
+ * operation is longer than the window.
  */
 function isSurelyInOrder(columns: Columns): boolean {
   const { size, invoke, return: returns, invokeTime, returnTime } = columns;
-  /** Times of the next completions, by their positions. */
+  /** A ring buffer of the times of upcoming completions, indexed by position. */
   const ends = new Float64Array(WINDOW).fill(Number.NaN);
   let last = -Infinity;
   let position = 0;
@@ -245,7 +243,7 @@ function isSurelyInOrder(columns: Columns): boolean {
   return true;
 }
 
-/** NaN where no operation begins or ends. */
+/** Returns each event's time, or NaN at positions without an invocation or an `ok`. */
 function timesByPosition(columns: Columns): Float64Array {
   const { size, invoke, return: returns, invokeTime, returnTime } = columns;
   let events = size;
@@ -266,7 +264,7 @@ function timesByPosition(columns: Columns): Float64Array {
   return times;
 }
 
-/** The first position after this one at which time runs back; the length when there is none. */
+/** Returns the next position at which time goes backwards, or the length if there is none. */
 function nextRunBack(times: Float64Array, from: number): number {
   let last = -Infinity;
   for (let position = from; position < times.length; position++) {
@@ -277,7 +275,7 @@ function nextRunBack(times: Float64Array, from: number): number {
   return times.length;
 }
 
-/** @param first - at which time runs back */
+/** @param first - the first position at which time goes backwards */
 function isJoined(
   columns: Columns,
   times: Float64Array,

@@ -3,7 +3,7 @@ import { isArray } from './json.ts';
 import type { Columns } from './table.ts';
 import { NULL } from './values.ts';
 
-/** The value with every number and truth value in it as the text that it prints as: `7` is `"7"`. */
+/** Converts every number and boolean in a value to a string: `7` becomes `"7"`. */
 export function plainTexts(value: Json): Json {
   if (value === null || typeof value === 'string') return value;
   if (typeof value !== 'object') return String(value);
@@ -11,7 +11,7 @@ export function plainTexts(value: Json): Json {
   return Object.fromEntries(Object.entries(value).map(([name, its]) => [name, plainTexts(its)]));
 }
 
-/** A history whose values are all texts, for sources that write a number and give back a text. */
+/** Converts all values to strings, for stores that accept a number but return a string. */
 export function withPlainTexts(columns: Columns): Columns {
   const { values } = columns;
   const known = new Map<number, number>();

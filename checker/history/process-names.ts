@@ -1,20 +1,20 @@
 import type { Columns } from './table.ts';
 
-/** The name of the process of events that name none. */
+/** The process name of events that do not name a process. */
 export const ANONYMOUS = '';
 
 /**
- * Where operations of one process overlap, each at a time is by a process of its own. Such a one has another's
- * name. A history may have as many of them as operations, so no text is kept for each.
+ * The extra processes created for a client's overlapping operations. Each refers to the process
+ * whose name it shares, because storing a string each could cost one per operation.
  */
 export interface FurtherProcesses {
-  /** They are numbered from here without gaps. */
+  /** The first extra process number. The others follow without gaps. */
   readonly from: number;
-  /** Whose name each has; its own number where it has none. */
+  /** For each extra process, the process whose name it shares, or its own number. */
   readonly of: Float64Array;
 }
 
-/** What the source calls a process; undefined where it goes by its number. */
+/** Returns the original name of a process, or undefined if that is just its number. */
 export function processNameOf(
   { processNames, furtherProcesses }: Pick<Columns, 'processNames' | 'furtherProcesses'>,
   process: number,

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ProcessSet } from './process-set.ts';
 
-test('holds the ids that were added and no other, near or far, negative or beyond 32 bits', () => {
+test('ProcessSet contains exactly the added ids, including negative and very large ones', () => {
   const id = fc.oneof(
     fc.integer({ min: -70, max: 5_000 }),
     fc.maxSafeInteger(),

@@ -1,15 +1,14 @@
-/** Ids of one page; its bits are 32 words. */
+/** The number of ids per page, which takes 32 words. */
 const PAGE = 1024;
 
 /**
- * A set of process ids that only grows. Clients draw new ids in a row, so one bit each: a run in which
- * a million operations ended `info` remembers a million retired processes in some hundred kilobytes.
- * Ids that are far apart cost a page each.
+ * A grow-only set of process ids, stored as a paged bitmap. Clients use consecutive ids, so a
+ * million retired processes take a few hundred kilobytes. Distant ids cost a page each.
  */
 export class ProcessSet {
   readonly #pages = new Map<number, Int32Array>();
 
-  /** @param id - a safe integer, negative ones included */
+  /** @param id - a safe integer, which may be negative */
   add(id: number): void {
     const page = Math.floor(id / PAGE);
     let bits = this.#pages.get(page);

@@ -13,7 +13,7 @@ function operationsOf(count: number): readonly Operation[] {
   return result.history.operations;
 }
 
-test('ranks number the events in order, whether positions lie close together or far apart', () => {
+test('Table ranks events in order, for dense and for sparse positions', () => {
   const expected = operations
     .flatMap(({ invoke, return: returned }, row) => [
       { at: invoke, event: 2 * row },
@@ -42,7 +42,7 @@ test('ranks number the events in order, whether positions lie close together or 
   expect(Table.of([]).events).toHaveLength(0);
 });
 
-test('operations in another order than that of their invocations, or that end before they began, are no table', () => {
+test('Table rejects unordered operations and completions that precede their invocation', () => {
   const first = defined(operations[0], 'an operation');
   for (const scale of [1, 1_000]) {
     const spread = operations.map((each) => ({
@@ -57,7 +57,7 @@ test('operations in another order than that of their invocations, or that end be
   }
 });
 
-test('a row is found by its id from wherever the search begins, and nothing else is', () => {
+test('Table.rowOf finds exactly the existing ids, from any starting row', () => {
   const all = Table.of(operations);
   const sparse = Array.from({ length: 60 }, (_, row) => row).filter((row) => row % 7 < 3);
   for (const table of [all, all.select(sparse), all.select([]), all.select([5])]) {
@@ -71,7 +71,7 @@ test('a row is found by its id from wherever the search begins, and nothing else
   expect(all.rowOf(all.id(59))).toBe(59);
 });
 
-test('what is selected keeps its ids, and what is weakened is an operation of unknown outcome', () => {
+test('Table.select preserves ids and gives weakened operations the outcome info', () => {
   const answered = operations.map((each) =>
     each.outcome === 'ok' ? { ...each, servedBy: `n${each.id % 3}` } : each,
   );
@@ -99,11 +99,11 @@ test('what is selected keeps its ids, and what is weakened is an operation of un
       expect(selected.isCompleted(row)).toBe(outcome === 'ok');
     }
   }
-  // The original is as it was.
+  // The original table is unchanged.
   expect(all.operations()).toEqual(answered);
 });
 
-test('operations of the own making may come first, at negative positions, near or far', () => {
+test('Table accepts synthetic operations at negative positions, dense or sparse', () => {
   const first = defined(operations[0], 'an operation');
   for (const scale of [1, 1_000]) {
     const at = (operation: Operation, invoke: number, end: number): Operation => {
@@ -120,7 +120,7 @@ test('operations of the own making may come first, at negative positions, near o
   }
 });
 
-test('columns posted to another thread are the same history there', () => {
+test('a snapshot of columns restores the same history in another thread', () => {
   const { columns } = Table.of(operations);
   const there = columnsFrom(structuredClone(snapshotOf(columns)));
   expect(new Table(there).operations()).toEqual(operations);

@@ -3,59 +3,61 @@ import { assert } from '../assert.ts';
 import type { Operation } from './history.ts';
 import { NULL, Values, type ValuesSnapshot } from './values.ts';
 
-/** Position of a completion that never came. Real positions are far below. */
+/** The position of a missing completion. It is larger than any real position. */
 export const NEVER = 0x7fff_ffff;
-/** No key, no node: the number of a name that is absent. */
+/** The number of a missing key or node. */
 export const ABSENT = -1;
 
-/** Operations as columns: one row each, ordered by invocation. */
+/**
+ * Operations in a columnar layout, one row each, ordered by invocation. Large histories use it to
+ * avoid an object per operation; `new Table(columns).operations()` converts it to objects.
+ */
 export interface Columns {
-  /** Number of rows. */
+  /** The number of rows. */
   readonly size: number;
-  /** What `f` numbers. */
+  /** The function names that `f` indexes. */
   readonly functions: readonly string[];
   readonly f: Uint16Array;
-  /** Ids of `values`. */
+  /** Value ids in `values`. */
   readonly input: Int32Array;
-  /** Ids of `values`; NULL when the outcome is `info`. */
+  /** Value ids in `values`; NULL if the outcome is `info`. */
   readonly output: Int32Array;
-  /** 0 only for an `ok` CAS that found another value. */
+  /** 0 only for an `ok` CAS that observed a different value. */
   readonly applied: Uint8Array;
-  /** Position of the invocation in the order of events, which is the operation's id. */
+  /** The position of the invocation in the event order, which is also the operation's id. */
   readonly invoke: Int32Array;
-  /** Position of the completion; NEVER when the outcome is `info`. */
+  /** The position of the completion; NEVER if the outcome is `info`. */
   readonly return: Int32Array;
   readonly process: Float64Array;
-  /** Nanoseconds since the run began. */
+  /** Nanoseconds since the start of the run. */
   readonly invokeTime: Float64Array;
-  /** Infinity when the outcome is `info`. */
+  /** Infinity if the outcome is `info`. */
   readonly returnTime: Float64Array;
-  /** What `key` numbers; ABSENT for operations without one. */
+  /** The key names that `key` indexes. An operation without a key has ABSENT. */
   readonly keys: readonly string[];
   readonly key: Int32Array;
-  /** What `node` and `servedBy` number. */
+  /** The node names that `node` and `servedBy` index. */
   readonly nodes: readonly string[];
   readonly node: Int32Array;
   readonly servedBy: Int32Array;
   readonly values: Values;
-  /** What the source calls processes whose numbers are not their names; absent where there are none. */
+  /** The original names of processes that had to be renumbered. */
   readonly processNames?: ReadonlyMap<number, string>;
   readonly furtherProcesses?: FurtherProcesses;
-  /** Present where the source has no times: the line of each event, by its position, to be told instead. */
+  /** The line of each event, which reports show instead of times if the file has no timestamps. */
   readonly linesForTimes?: Int32Array;
   /**
-   * Operations that certainly did not happen, reads left out: no engine looks at them, only who explains a
-   * violation. Of all keys always, those of one by invocation; as if nobody knew their outcome; with the same `keys` and
-   * `values`. `refusedOn` finds those on one key.
+   * The failed operations other than reads, used only for explanations. They cover all keys, are
+   * ordered by invocation within a key, have the outcome `info`, and share `keys` and `values`.
    */
   readonly refused?: Columns;
 }
 
 /**
- * Operations given as objects, as columns.
+ * Converts operation objects to columns.
  *
  * @param operations - ordered by invocation
- * @param refused - those that certainly did not happen, in any order
+ * @param refused - the failed operations, in any order
  */
 export function columnsOf(
   operations: readonly Operation[],
@@ -97,13 +99,13 @@ function columnsWith(
   };
 }
 
-/** Columns that can be posted to another thread; what lies in shared memory is not copied. */
+/** Columns in a form that can be posted to another thread. Shared memory is not copied. */
 export interface ColumnsSnapshot extends Omit<Columns, 'values' | 'refused'> {
   readonly values: ValuesSnapshot;
   readonly refused?: Omit<Columns, 'values' | 'refused'>;
 }
 
-/** What a thread posts. Ids of values stay; values that a thread adds later are its own. */
+/** Prepares columns for another thread. Value ids are preserved; later additions are not shared. */
 export function snapshotOf(columns: Columns): ColumnsSnapshot {
   const { refused, values, ...own } = columns;
   const snapshot = { ...own, values: values.snapshot() };
@@ -112,14 +114,14 @@ export function snapshotOf(columns: Columns): ColumnsSnapshot {
   return { ...snapshot, refused: its };
 }
 
-/** What another thread makes of it. */
+/** Restores columns from a snapshot in the receiving thread. */
 export function columnsFrom(snapshot: ColumnsSnapshot): Columns {
   const { refused, ...own } = snapshot;
   const values = Values.from(snapshot.values);
   return { ...own, values, ...(refused === undefined ? {} : { refused: { ...refused, values } }) };
 }
 
-/** Texts, numbered from 0 in the order in which they came. */
+/** Numbers strings from 0 in insertion order. */
 export class Names {
   readonly #numbers = new Map<string, number>();
   readonly texts: string[] = [];
@@ -133,23 +135,22 @@ export class Names {
 }
 
 /**
- * The operations on one object as columns, with their events in order: what engines work on. Events are
- * numbered from 0 without gaps (*ranks*), so that a rank can be an index: invocations of all operations,
- * completions of those that are `ok`.
+ * The operations of one key, as columns plus their event order: the input of the engines. Events
+ * (all invocations and the `ok` completions) have *ranks*, which count from 0 without gaps.
  */
 export class Table {
   readonly columns: Columns;
   readonly size: number;
-  /** How many are `ok`. */
+  /** The number of `ok` operations. */
   readonly completed: number;
-  /** In order: 2·row for an invocation, 2·row+1 for a completion. */
+  /** The events by rank: 2·row for an invocation, 2·row+1 for a completion. */
   readonly events: Int32Array;
-  /** Rank of the invocation, per row. */
+  /** The rank of each row's invocation. */
   readonly invoke: Int32Array;
-  /** Rank of the completion, per row; NEVER when the outcome is `info`. */
+  /** The rank of each row's completion; NEVER if the outcome is `info`. */
   readonly return: Int32Array;
 
-  /** @param columns - of one object (one key), or of objects that count as one */
+  /** @param columns - the operations of one key, or of keys that count as one object */
   constructor(columns: Columns) {
     this.columns = columns;
     this.size = columns.size;
@@ -172,7 +173,7 @@ export class Table {
     }
   }
 
-  /** @param refused - those that certainly did not happen */
+  /** Builds a table from operation objects and, optionally, the failed operations. */
   static of(operations: readonly Operation[], refused?: readonly Operation[]): Table {
     return new Table(columnsOf(operations, refused));
   }
@@ -187,20 +188,19 @@ export class Table {
     return this.return[row] !== NEVER;
   }
 
-  /** The operation's name in every report: the index of its invocation in the history. */
+  /** Returns the operation's id, which is the event index of its invocation. */
   id(row: number): number {
     return this.columns.invoke[row] as number;
   }
 
   /**
-   * The row of an operation by its id; undefined when there is none.
+   * Returns the row of the operation with this id, if any.
    *
-   * @param near - a row to begin the search at: the closer, the faster. Operations next to one another
-   *   in an order mostly are so in the history
+   * @param near - a hint where to start; neighbours in a linearization are usually close by
    */
   rowOf(id: number, near: number = 0): number | undefined {
     const { invoke } = this.columns;
-    // The first row whose id is not less lies within low and high: steps double, then halve.
+    // An exponential search brackets the row, and a binary search then finds it.
     let low = 0;
     let high = this.size;
     let at = Math.min(near, high - 1);
@@ -226,22 +226,21 @@ export class Table {
     return low < this.size && invoke[low] === id ? low : undefined;
   }
 
-  /** A new object for the row's operation. */
+  /** Returns the row as a new Operation object. */
   operation(row: number): Operation {
     return new Cursor(this.columns).at(row).copy();
   }
 
-  /** New objects for all rows. */
+  /** Returns all rows as new Operation objects. */
   operations(): Operation[] {
     return Array.from({ length: this.size }, (_, row) => this.operation(row));
   }
 
   /**
-   * Some of the rows, as a table of its own; ids stay.
+   * Returns a new table with some of the rows. Ids are preserved.
    *
    * @param rows - ascending
-   * @param isWeak - operations that become crashed ones: they may take effect once, at any time after
-   *   their invocation, or never
+   * @param isWeak - selects the rows to weaken, that is, to give the outcome `info`
    */
   select(rows: ArrayLike<number>, isWeak?: (row: number) => boolean): Table {
     const picked = pickColumns(this.columns, rows);
@@ -259,9 +258,9 @@ export class Table {
   }
 }
 
-/** Some rows of the columns. @param rows - ascending */
+/** Copies the given rows, which must be ascending, into new columns. */
 export function pickColumns(columns: Columns, rows: ArrayLike<number>): Columns {
-  // Loops that see one type of array each: a key's columns are picked faster than they were read.
+  // There is one function per array type, so that each loop stays monomorphic.
   const its = rows instanceof Int32Array ? rows : Int32Array.from(rows);
   return {
     ...columns,
@@ -305,10 +304,7 @@ function pickBytes(from: Uint8Array, rows: Int32Array): Uint8Array {
   return picked;
 }
 
-/**
- * Looks at one row after the other without an object for each: the same cursor is another operation
- * after `at`, so it must not be kept.
- */
+/** A reusable view of one row as an Operation. `at` repositions it, so it must not be retained. */
 export class Cursor implements Operation {
   readonly #columns: Columns;
   #row = 0;
@@ -322,7 +318,7 @@ export class Cursor implements Operation {
     return this;
   }
 
-  /** A new object, which may be kept. */
+  /** Returns an independent copy of the current row. */
   copy(): Operation {
     const { id, process, f, key, input, output, outcome, applied, invoke } = this;
     const { return: returned, invokeTime, returnTime, node, servedBy } = this;
@@ -379,7 +375,7 @@ function nameOf(names: readonly string[], number: number | undefined): string | 
   return number === undefined || number === ABSENT ? undefined : names[number];
 }
 
-/** 2·row for an invocation, 2·row+1 for a completion, in the order of their positions. */
+/** Returns the events sorted by position: 2·row for an invocation, 2·row+1 for a completion. */
 function eventsInOrder({ size, invoke, return: returns }: Columns): Int32Array {
   let completed = 0;
   let greatest = size === 0 ? 0 : (invoke[size - 1] as number);
@@ -404,7 +400,7 @@ function eventsInOrder({ size, invoke, return: returns }: Columns): Int32Array {
     }
     return events;
   }
-  // Positions are nearly dense: each has its place. 0 is a free one.
+  // The positions are nearly dense, so each gets a slot. 0 marks an empty slot.
   const places = new Int32Array(span);
   for (let row = 0; row < size; row++) {
     places[(invoke[row] as number) - least] = 2 * row + 1;
@@ -415,14 +411,14 @@ function eventsInOrder({ size, invoke, return: returns }: Columns): Int32Array {
     const place = places[i] as number;
     if (place !== 0) events[next++] = place - 1;
   }
-  assert(next === events.length, 'no two events have one position');
+  assert(next === events.length, 'events have distinct positions');
   return events;
 }
 
-/** Rows of completed operations in the order of their completions. */
+/** Returns the rows of completed operations, sorted by completion. */
 function rowsByReturn(returns: Int32Array, completed: number, least: number): Int32Array {
-  // A position and its row in one exact double: sorting numbers needs no comparator. Both from 0, or the
-  // remainder would not be the row: the checker's own operations lie at negative positions.
+  // Position and row are packed into one exact double, so the sort needs no comparator. Positions
+  // are shifted to start at 0, because synthetic operations have negative ones.
   const rows = new Int32Array(completed);
   const packed = new Float64Array(completed);
   const scale = returns.length;

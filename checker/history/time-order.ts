@@ -1,18 +1,17 @@
-/** Events that lie at most so far from their place are moved there one by one. */
+/** Events within this distance of their sorted position are moved by insertion sort. */
 const NEAR = 32;
 
 /**
- * The events of operations, in order of time. At one instant all that begins comes before all that ends: clocks
- * that show the same for two moments do not tell which was first, and taking them for concurrent accuses
- * nobody. Operations without duration begin first, because one client may have run such an operation and then
- * started the next. What else is at one instant stays in the order of its operations.
+ * Sorts the events of operations by time. At equal timestamps, invocations come before completions:
+ * the true order is unknown, and assuming concurrency causes no false violation. Operations without
+ * duration start first, because a client may have run one and then started the next. Other ties
+ * keep the order of the operations.
  *
- * Most histories are nearly in order, or consist of parts that are: a merge sort of such parts takes little more
- * time than reading them.
+ * This is a natural merge sort, because most histories consist of nearly sorted runs.
  *
- * @param times - of the beginning of the operation i at 2·i, of its end at 2·i+1; Infinity: it has none
- * @param fractions - what decides between equal times, likewise; all are equal when absent
- * @returns 2·i for a beginning, 2·i+1 for an end
+ * @param times - operation i starts at index 2·i and ends at 2·i+1; a missing end is Infinity
+ * @param fractions - tie breakers, in the same layout
+ * @returns 2·i for a start and 2·i+1 for an end
  */
 export function eventsByTime(times: Float64Array, fractions?: Float64Array): Int32Array {
   const isInstant = (begin: number): boolean =>
@@ -50,7 +49,7 @@ function beginningsThenEnds(times: Float64Array): Int32Array {
   return events;
 }
 
-/** Sorts what is near its place. @returns where each part begins that is in order, and the length */
+/** Insertion-sorts nearby events. Returns the start of each sorted run, and the total length. */
 function sortedParts(events: Int32Array, isAfter: IsAfter): readonly number[] {
   const starts = [0];
   let start = 0;
@@ -70,7 +69,7 @@ function sortedParts(events: Int32Array, isAfter: IsAfter): readonly number[] {
   return events.length === 0 ? starts : [...starts, events.length];
 }
 
-/** Merges each part with its neighbour. @returns where those begin that come of it, and the length */
+/** Merges adjacent runs. Returns the start of each merged run, and the total length. */
 function mergePairs(
   from: Int32Array,
   to: Int32Array,

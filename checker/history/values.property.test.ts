@@ -5,7 +5,7 @@ import { canonicalJson, isArray } from './json.ts';
 import { runs } from '../testing/runs.ts';
 import { NULL, Values } from './values.ts';
 
-/** Small ones, so that equal ones meet; and any. */
+/** Generates JSON values, often from a small pool so that equal values occur. */
 const { json } = fc.letrec<{ json: Json }>((tie) => ({
   json: fc.oneof(
     { depthSize: 'small', withCrossShrink: true },
@@ -31,7 +31,7 @@ const { json } = fc.letrec<{ json: Json }>((tie) => ({
   ),
 }));
 
-/** The same value by the ways in that readers of bytes use, where there is one. */
+/** Interns a value through the incremental methods that the byte-level readers use. */
 function byParts(values: Values, value: Json): number {
   if (typeof value === 'boolean') return values.boolean(value);
   if (typeof value === 'number') return values.number(value);
@@ -45,7 +45,7 @@ function byParts(values: Values, value: Json): number {
   return values.endArray(begin);
 }
 
-/** Members in the opposite order. */
+/** Reverses the order of object members. */
 function reversed(value: Json): Json {
   if (value === null || typeof value !== 'object') return value;
   if (isArray(value)) return value.map(reversed);
@@ -54,7 +54,7 @@ function reversed(value: Json): Json {
 }
 
 test.each([false, true])(
-  'two values have one id exactly when they are structurally equal, by every way in (shared: %s)',
+  'values have the same id if and only if they are structurally equal (shared: %s)',
   (isShared) => {
     let equal = 0;
     let different = 0;
@@ -64,7 +64,7 @@ test.each([false, true])(
         const known = cut % all.length;
         const early = all.slice(0, known).map((each) => first.id(each));
         const later = Values.from(structuredClone(first.snapshot()));
-        // What the one adds is not seen by the other.
+        // Additions to the first store must not affect the second.
         for (const each of all.slice(known)) first.id([each, 'elsewhere']);
         const ids = all.map((each) => later.id(each));
         expect(ids.slice(0, known)).toEqual(early);
@@ -87,7 +87,7 @@ test.each([false, true])(
   },
 );
 
-test('small integers are their own ids, and null is -1', () => {
+test('small integers are their own value ids, and null has the id -1', () => {
   const values = new Values();
   expect([0, 1, 2 ** 30 - 1, -0].map((each) => values.id(each))).toEqual([0, 1, 2 ** 30 - 1, 0]);
   expect(values.id(null)).toBe(NULL);
@@ -96,7 +96,7 @@ test('small integers are their own ids, and null is -1', () => {
   }
 });
 
-test('the elements of an array are ids of its values, without its JSON', () => {
+test('Values.elements returns the element ids of an array and undefined for other values', () => {
   const values = new Values();
   const id = values.id([3, null, 'a', [1, 2]]);
   expect(values.elements(id)).toEqual(Int32Array.of(3, NULL, values.id('a'), values.id([1, 2])));
@@ -106,7 +106,7 @@ test('the elements of an array are ids of its values, without its JSON', () => {
   }
 });
 
-test('many values, long ones among them, keep their ids and contents while the arena grows', () => {
+test('values keep their ids and contents while the arena grows', () => {
   const values = new Values();
   const all: Json[] = Array.from({ length: 3000 }, (_, i) =>
     i % 3 === 0 ? `value ${i}` : i % 3 === 1 ? -i : Array.from({ length: i }, (__, j) => i + j),
@@ -117,7 +117,7 @@ test('many values, long ones among them, keep their ids and contents while the a
   expect(ids.map((id) => values.value(id))).toEqual(all);
 });
 
-test('the members of an object come back in the order in which their names were first seen', () => {
+test('a decoded object lists its members in the order in which their names were interned', () => {
   const values = new Values();
   expect(Object.keys(values.value(values.id({ b: 1, a: 2 })) as object)).toEqual(['b', 'a']);
 });

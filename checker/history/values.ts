@@ -6,45 +6,45 @@ import { isArray } from './json.ts';
 /** The id of `null`. */
 export const NULL = -1;
 
-/** Integers from 0 to this are their own ids. */
+/** Integers from 0 to this limit are their own ids. */
 const INTEGER_MAX = 0x3fff_ffff;
 
 /**
- * Kinds of entries, with what they hold. An entry is the same as another exactly when its kind and its
- * words are, so that by induction two values have one entry exactly when they are structurally equal.
+ * The kinds of arena entries. Entries are equal if their kind and words are, so by induction two
+ * values share an entry if and only if they are structurally equal.
  */
 const FALSE = 0;
 const TRUE = 1;
 /** The two halves of a double. */
 const NUMBER = 2;
-/** UTF-8, four bytes to a word. */
+/** A string in UTF-8, four bytes per word. */
 const TEXT = 3;
-/** UTF-16: a string with half a surrogate pair, which UTF-8 cannot hold. No other string is one. */
+/** A string in UTF-16, used only if it has a lone surrogate, which UTF-8 cannot encode. */
 const ILL_FORMED_TEXT = 4;
 /** The ids of the elements. */
 const ARRAY = 5;
-/** Id of a member's name and of its value, by turns; names in the order in which they were interned. */
+/** Alternating ids of member names and values, in the order in which the names were interned. */
 const OBJECT = 6;
 
-/** Words of payload that decoded values may stand for together before no more are kept. */
+/** The size limit of the cache of decoded values, in arena words. */
 const DECODED_WORDS_MAX = 1 << 22;
 
-/** Values as they were at one moment, for another thread. */
+/** A snapshot of a value store, for another thread. */
 export type ValuesSnapshot = ArenaSnapshot;
 
 /**
- * JSON values as 32-bit integers: two values have one id exactly when they are structurally equal.
- * Integers from 0 to 2³⁰-1 are their own ids, so that most histories never look anything up; `null` is
- * -1; all else is interned, from -2 downwards, as words in one arena: a set of 100 000 integers that
- * was read takes 400 KB, and neither text nor objects. JSON values are made when they are asked for.
+ * Interns JSON values as 32-bit ids, which are equal if and only if the values are structurally
+ * equal. Integers from 0 to 2³⁰-1 are their own ids, so most histories need no lookups. `null` is
+ * -1, and other values count down from -2 and are packed into an arena: a set of 100,000 integers
+ * takes 400 KB. Values are decoded on demand.
  */
 export class Values {
   readonly #arena: Arena;
-  /** Decoded before: engines ask for the same ones again and again. */
+  /** Caches decoded values, because engines request the same ones repeatedly. */
   readonly #decoded: (Json | undefined)[] = [];
   readonly #textIds = new Map<string, number>();
   #decodedWords = 0;
-  /** Ids of elements of arrays that are not complete, innermost last. */
+  /** The element ids of the arrays under construction, innermost last. */
   #stack = new Int32Array(64);
   #top = 0;
   #bytes = new Uint8Array(256);
@@ -55,14 +55,12 @@ export class Values {
   }
 
   /**
-   * The same values with the same ids, in another thread perhaps; what either adds later is its own.
-   * Memory of a shared one is not copied.
+   * Restores a store with the same ids, without copying shared memory. Later additions are private.
    */
   static from(snapshot: ValuesSnapshot): Values {
     return new Values(false, Arena.from(snapshot));
   }
 
-  /** Can be posted to another thread. */
   snapshot(): ValuesSnapshot {
     return this.#arena.snapshot();
   }
@@ -89,7 +87,9 @@ export class Values {
     return value;
   }
 
-  /** The ids of an array's elements; undefined when the value is no array. Not to be written to. */
+  /**
+   * Returns a read-only view of an array's element ids, or undefined if the value is not an array.
+   */
   elements(id: number): Int32Array | undefined {
     if (id >= NULL) return undefined;
     const index = -2 - id;
@@ -107,16 +107,14 @@ export class Values {
     return -2 - this.#arena.entry(NUMBER, halves, 0, 2);
   }
 
-  /** The id of the string with these bytes. @param end - exclusive; all are ASCII */
+  /** Returns the id of the ASCII string in the byte range; `end` is exclusive. */
   ascii(bytes: Uint8Array, start: number, end: number): number {
     return -2 - this.#arena.byteEntry(TEXT, bytes, start, end);
   }
 
   /**
-   * Begins an array: `element` for each of its elements, then `endArray`. Arrays may begin within one
-   * another.
-   *
-   * @returns what `endArray` must be given
+   * Starts an array. Call `element` for each element, then `endArray` with the returned marker.
+   * Arrays may be nested.
    */
   beginArray(): number {
     return this.#top;
@@ -131,14 +129,14 @@ export class Values {
     this.#stack[this.#top++] = id;
   }
 
-  /** @returns the array's id */
+  /** Completes an array and returns its id. */
   endArray(begin: number): number {
     const index = this.#arena.entry(ARRAY, this.#stack, begin, this.#top);
     this.#top = begin;
     return -2 - index;
   }
 
-  /** Forgets the arrays that were begun and will not be ended. */
+  /** Discards all arrays under construction. */
   abandonArrays(): void {
     this.#top = 0;
   }
@@ -196,7 +194,7 @@ export class Values {
       case OBJECT:
         return this.#decodeObject(this.#arena.words(index));
       default:
-        throw new CheckerBug(`no such kind of value: ${kind}`);
+        throw new CheckerBug(`unknown value kind: ${kind}`);
     }
   }
 
@@ -206,7 +204,7 @@ export class Values {
       const name = this.value(words[i] as number) as string;
       members.push([name, this.value(words[i + 1] as number)]);
     }
-    // Not by assignment: a member may be called __proto__.
+    // Assignment would mishandle a member named __proto__.
     return Object.fromEntries(members);
   }
 }

@@ -4,10 +4,10 @@ import { ABSENT, type Columns } from '../history/table.ts';
 import type { Beginning } from './beginning.ts';
 
 /**
- * The operations of a beginning, at negative positions: they stand in no history. Those of one step overlap; each has
- * a process of its own there, from -1 downwards.
+ * Converts an initial state's setup to synthetic operations at negative positions. The operations
+ * of one step overlap, and by default get processes from -1 downwards.
  *
- * @param first - the first operation of the object
+ * @param first - the object's first real operation
  */
 export function operationsOf(
   beginning: Beginning,
@@ -37,16 +37,16 @@ export function operationsOf(
   });
 }
 
-/** One object of a history, and what happened to it before. */
+/** A partition of a history and the setup operations to put before it. */
 export interface BegunPart {
-  /** Its number in the history that was grouped. */
+  /** The index of the partition in the grouped history. */
   readonly part: number;
   readonly first: readonly Operation[];
 }
 
 /**
- * Parts of a history, each behind operations of its own. The same may come several times, with other beginnings. In
- * shared memory when the history is.
+ * Prepends setup operations to partitions. A partition may be listed several times with different
+ * setups. The result is in shared memory if the history is.
  */
 export function beginParts(
   { columns, starts }: GroupedColumns,
@@ -64,7 +64,7 @@ export function beginParts(
   }
   const size = begunStarts[parts.length] as number;
   const { values } = columns;
-  /** Copies what there is, and fills in what stands before it. */
+  /** Copies one column and fills in the values of the setup operations. */
   const placed = <T extends Int32Array | Float64Array | Uint16Array | Uint8Array>(
     from: T,
     to: T,

@@ -1,56 +1,55 @@
 import type { Json, Operation } from '../history/history.ts';
 
-/** An operation that stands before a history. It completed. */
+/** A completed synthetic operation that sets up an initial state. */
 export interface FirstOperation {
   readonly f: string;
   readonly input: Json;
   readonly output: Json;
-  /** Where it matters who it was. */
+  /** Set if the model depends on the process. */
   readonly process?: number;
 }
 
 /**
- * What happened before a history: steps, one after the other. Operations of one step overlap, so that they
- * took effect in any order.
+ * The setup that produces an initial state: a sequence of steps. The operations within a step
+ * overlap, so they may take effect in any order.
  */
 export type Beginning = readonly (readonly FirstOperation[])[];
 
-/** How objects of a model may have begun, other than as `Model.initial` says. */
+/** Describes the initial states that a model supports in addition to `Model.initial`. */
 export interface Beginnings {
   /**
-   * What leads a new object to a state.
+   * Returns the setup that produces a state, or an error message if the state is invalid.
    *
-   * @param operations - of the object, for what a short form of the state leaves to them
-   * @returns what is wrong with the state, one line with what was expected, where it is none
+   * @param operations - the object's operations, needed to expand a shorthand state
    */
   at(state: Json, operations: () => readonly Operation[]): Beginning | string;
   /**
-   * Beginnings of an object that may have held anything: its history is legal from some state exactly when it is
-   * legal after one of these.
+   * Returns candidate setups for an unknown initial state. The history is linearizable from some
+   * state if and only if it is linearizable after one of them.
    *
-   * @param operations - all of the object, ordered by invocation
-   * @returns at least one; undefined where there are too many to try
+   * @param operations - all operations of the object, ordered by invocation
+   * @returns at least one setup, or undefined if there are too many to try
    */
   any(operations: readonly Operation[]): readonly Beginning[] | undefined;
   /**
-   * For an object with several cells: the beginning in which each cell has its own state.
+   * Returns the setup for a multi-register whose cells have individual initial values.
    *
-   * @param stateOf - the value of a cell, null if it is absent, undefined if it may hold anything
+   * @param stateOf - a cell's value; null if it is absent, undefined if it is unknown
    */
   ofCells?(stateOf: (cell: Json) => Json | undefined, operations: readonly Operation[]): Beginning;
-  /** Those of `any` that something in the history speaks for, where that is not all of them. */
+  /** Returns the subset of `any` for which the history has positive evidence. */
   likely?(operations: readonly Operation[]): readonly Beginning[];
 }
 
-/** More beginnings of one object are not tried. */
+/** The maximum number of candidate initial states per object. */
 export const BEGINNINGS_MAX = 64;
 
-/** One step after the other. */
+/** Returns a setup that runs the operations sequentially. */
 export function inOrder(operations: readonly FirstOperation[]): Beginning {
   return operations.map((operation) => [operation]);
 }
 
-/** All in one step. */
+/** Returns a setup that runs the operations concurrently. */
 export function sideBySide(operations: readonly FirstOperation[]): Beginning {
   return operations.length === 0 ? [] : [operations];
 }

@@ -5,7 +5,7 @@ import { BEGUN_KINDS, begunHistory, placed, startOf } from '../testing/begun-his
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { runs } from '../testing/runs.ts';
 
-/** Of these no more than four elements are in the states that are tried. */
+/** The models whose brute-force initial states hold at most four elements. */
 const LINES = ['queue', 'unordered-queue', 'stack'];
 
 const budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 2 ** 28 };
@@ -13,7 +13,7 @@ const budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 2 ** 28 };
 describe.each(BEGUN_KINDS)('$model', (kind) => {
   const model = MODELS.get(kind.model) as Model;
 
-  test('is legal from some state exactly when it is after one of the beginnings', () => {
+  test('a history is valid from some initial state if and only if it is valid after a candidate setup', () => {
     let legal = 0;
     let fromNew = 0;
     const seeds = fc.integer({ min: 0, max: 2 ** 31 });

@@ -3,12 +3,12 @@ import { canonicalJson, isArray } from '../history/json.ts';
 import type { Beginnings, FirstOperation } from './beginning.ts';
 import { heldAtFirst, type Demand } from './held-values.ts';
 
-/** What a transaction did to one of several cells. */
+/** A transaction's access to one cell. */
 export interface CellDemand extends Demand {
   readonly cell: Json;
 }
 
-/** Of several cells that transactions read and write: `{"x": 0}`, `[["x", 0]]`, or one value for all. */
+/** The initial states of a multi-register: `{"x": 0}`, `[["x", 0]]`, or one value for all cells. */
 export function cellBeginnings(
   demandsOf: (operation: Operation) => readonly CellDemand[],
   hasDelete: boolean,
@@ -31,7 +31,7 @@ export function cellBeginnings(
     for (const [cell, demands] of byCell(operations)) {
       const state = stateOf(cell);
       const values = state === undefined ? heldAtFirst(demands) : [state];
-      // Where nothing can be written, something else does as well: what found nothing alone is known.
+      // Without `delete`, an absent cell cannot be set up by a write, so null is dropped here.
       const able = values.filter((value) => hasDelete || value !== null);
       if (able.length > 1) for (const value of able) open.push(txn([[cell, value]]));
       else if (able[0] !== undefined && able[0] !== null) known.push([cell, able[0]]);
@@ -51,7 +51,7 @@ export function cellBeginnings(
   };
 }
 
-/** Undefined where the state is no list of cells: a value for each. */
+/** Parses a state as [cell, value] pairs. Returns undefined if it is one value for all cells. */
 function cellsIn(state: Json): readonly (readonly [Json, Json])[] | undefined {
   if (state === null) return [];
   if (!isArray(state)) return typeof state === 'object' ? Object.entries(state) : undefined;

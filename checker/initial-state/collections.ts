@@ -12,8 +12,8 @@ import {
 
 function listOf(state: Json): readonly Json[] | string {
   if (state === null) return [];
-  if (!isArray(state)) return `expected an array of what was inside, such as [1,2]`;
-  return state.includes(null) ? 'null is no element' : state;
+  if (!isArray(state)) return 'expected an array of the initial elements, such as [1,2]';
+  return state.includes(null) ? 'null is not a valid element' : state;
 }
 
 function at(state: Json, put: (element: Json) => FirstOperation): Beginning | string {
@@ -25,7 +25,7 @@ function putter(f: string): (element: Json) => FirstOperation {
   return (element) => ({ f, input: element, output: element });
 }
 
-/** What each completed read has seen. */
+/** Returns the completed reads with their elements. */
 function readsOf(operations: readonly Operation[]): readonly (Operation & {
   readonly seen: readonly Json[];
 })[] {
@@ -37,16 +37,16 @@ function readsOf(operations: readonly Operation[]): readonly (Operation & {
 }
 
 /**
- * Of a set that grows. What was inside at first is in every read; and what is in every read may as well have been
- * inside, since adding it again changes nothing. So that is one beginning for all; what somebody had added before
- * anybody read need not be part of it.
+ * The initial states of a grow-only set. Every initial element is in every read, and any element in
+ * every read can be assumed initial, because adding it again changes nothing. One candidate
+ * therefore suffices. It omits elements that were added before the first read.
  */
 export const setBeginnings: Beginnings = {
   at: (state) => at(state, putter('add')),
   any(operations) {
     const [first, ...others] = readsOf(operations);
     if (first === undefined) return [[]];
-    /** For each candidate: how many reads in a row have returned it. */
+    /** Counts the consecutive reads that returned each candidate element. */
     const streaks = new Tally();
     for (const element of first.seen) streaks.set(element, 1);
     for (const { f, input, return: end } of operations) {
@@ -70,8 +70,8 @@ export const setBeginnings: Beginnings = {
 };
 
 /**
- * Of a list that grows: the beginning of every read, as long as what was appended by then leaves room for. All
- * that was acknowledged before a read is part of what it saw, and nothing that began after it.
+ * The initial states of an append-only list: the prefixes of the shortest read that have a feasible
+ * length. A read includes all appends acknowledged before it and none invoked after it.
  */
 export const listBeginnings: Beginnings = {
   at: (state) => at(state, putter('append')),
@@ -93,7 +93,7 @@ export const listBeginnings: Beginnings = {
   },
 };
 
-/** How many are less. @param sorted - ascending */
+/** Counts the elements of an ascending array that are less than `bound`. */
 function countBelow(sorted: readonly number[], bound: number): number {
   let low = 0;
   let high = sorted.length;
@@ -105,7 +105,7 @@ function countBelow(sorted: readonly number[], bound: number): number {
   return low;
 }
 
-/** Puts and takes of one element. */
+/** The insertions and removals of one element. */
 interface Traffic {
   readonly element: Json;
   readonly puts: Operation[];
@@ -113,17 +113,17 @@ interface Traffic {
 }
 
 /**
- * Of queues and stacks: elements that were taken out, in whatever order.
+ * The initial states of queues and stacks: removed elements, in any order.
  *
- * What is never taken out stands in the way at most; and what a crashed take got, both can be left out. So only
- * elements count that somebody is known to have taken, and how many of each is what bounds leave open:
+ * An element that is never removed can only block others, and one taken by a crashed removal can be
+ * omitted together with it. So only observed elements count, and each count is bounded:
  *
- * - At least as many as had been taken before as many had begun to be put in.
- * - Where somebody found it empty, all of the first had been taken: no more than were taken by then, less what
- *   had been put in by then and is gone as well.
+ * - The lower bound is the largest excess of completed removals over invoked insertions.
+ * - When a removal finds the collection empty, all initial elements are gone. The upper bound is
+ *   the number of removals by then, minus the insertions that must also have been removed.
  *
- * Where nobody found it empty, all that was taken may have been inside from the beginning. A queue that was so
- * is always legal; a stack gives back first what was put in last.
+ * If no removal found it empty, every removed element may be initial. That makes a queue always
+ * valid, but a stack still has to return the newest element first.
  */
 export function takingBeginnings(put: string, take: string): Beginnings {
   const putFirst = putter(put);
@@ -192,7 +192,7 @@ function trafficOf(
   return { traffic: [...byElement.values()], empties, crashed };
 }
 
-/** How many must have been inside: taken before as many had begun to be put in. */
+/** Returns the minimum initial count: the largest excess of removals over invoked insertions. */
 function missing({ puts, takes }: Traffic): number {
   const begun = puts.map(({ invoke }) => invoke);
   const ends = takes.map((each) => each.return).toSorted((a, b) => a - b);
@@ -200,9 +200,9 @@ function missing({ puts, takes }: Traffic): number {
 }
 
 /**
- * How many may have been inside, where somebody found it empty.
+ * Returns the maximum initial count, given removals that found the collection empty.
  *
- * @param lost - invocations of crashed takes, ascending
+ * @param lost - the invocations of crashed removals, ascending
  */
 function room(
   { puts, takes }: Traffic,
@@ -215,7 +215,7 @@ function room(
   for (const { invoke, return: end } of empties) {
     const taken = countBelow(begun, end);
     most = Math.min(most, taken, taken + countBelow(lost, end) - countBelow(done, invoke));
-    // Less room than this makes no difference.
+    // A lower bound than this makes no difference.
     if (most <= 0) break;
   }
   return most;

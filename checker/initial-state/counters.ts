@@ -5,8 +5,8 @@ import { BEGINNINGS_MAX, type Beginning, type Beginnings } from './beginning.ts'
 const ADDS_EXAMINED_MAX = 2_000_000;
 
 /**
- * Of counters: a sum. Whoever was told one knows the first, but for what was being added at that time: any part of
- * it may have been counted.
+ * The initial states of a counter. Any observed sum determines the initial value, except that any
+ * subset of the concurrent additions may have been included.
  */
 export function counterBeginnings(isGrowing: boolean): Beginnings {
   const from = (sum: number): Beginning =>
@@ -31,16 +31,19 @@ export function counterBeginnings(isGrowing: boolean): Beginnings {
   return {
     at(state) {
       if (!Number.isSafeInteger(state)) return 'expected an integer, such as 40';
-      if (isGrowing && Number(state) < 0) return 'expected 0 or more: it never falls';
+      if (isGrowing && Number(state) < 0) return 'expected 0 or more, because the counter never decreases';
       return from(Number(state));
     },
     any: (operations) => any(operations)?.map(from),
-    // What was lost looks like a beginning below 0.
+    // A lost addition would look like a negative initial value.
     likely: (operations) => (any(operations) ?? []).filter((sum) => sum > 0).map(from),
   };
 }
 
-/** What it may have begun with, by one answer; undefined where these are more than are known already. */
+/**
+ * Returns the initial values consistent with one result, or undefined if there are more than
+ * `most`.
+ */
 function firstSums(
   told: Operation,
   adds: readonly Operation[],

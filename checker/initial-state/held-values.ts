@@ -1,22 +1,22 @@
 import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
 
-/** What an operation says of one value that is read and overwritten. */
+/** An operation's constraints and effect on a register. */
 export interface Demand {
   readonly invoke: number;
-  /** Infinity when its outcome is unknown. */
+  /** Infinity if the outcome is unknown. */
   readonly return: number;
-  /** It happened only where the value was one of these; absent: whatever it was. */
+  /** The values that the operation requires, if it has such a precondition. */
   readonly wants?: readonly Json[];
-  /** It saw that the value was another than one that it named. */
+  /** Whether the operation observed that the value differed from a given one. */
   readonly isOther?: boolean;
-  /** What it overwrote the value with; absent: with nothing. */
+  /** The value that the operation writes, if any. */
   readonly produces?: Json;
-  /** It changed the value without overwriting it: what is wanted may have come about by it. */
+  /** Whether the operation modifies the value without overwriting it, as an append does. */
   readonly isPartial?: boolean;
 }
 
-/** A value that nobody names. */
+/** Returns a value that no operation requires. */
 export function unheardOf(demands: readonly Demand[]): string {
   const named = JSON.stringify(demands.map(({ wants }) => wants ?? []));
   let name = 'something else';
@@ -25,14 +25,15 @@ export function unheardOf(demands: readonly Demand[]): string {
 }
 
 /**
- * Values of which one must have been there at first, if any value makes the history legal.
+ * Returns candidate initial values. If any value makes the history valid, one of these does.
  *
- * In a legal order the first value is seen only by what stands before the first overwriting operation. All that
- * was invoked before some overwriting operation had completed, since whichever completed first stands no
- * earlier. So if the value matters it is one that these wanted; if it does not, one that nobody names will do.
- * What completed before anybody began to overwrite, or wanted what nobody produces, has certainly seen the first value.
+ * In a linearization, only operations before the first write observe the initial value, and all of
+ * them were invoked before the earliest write completed. So the value is either required by one of
+ * those operations or irrelevant, in which case an unused value suffices. An operation certainly
+ * observed the initial value if it completed before any write was invoked, or if it requires a
+ * value that no operation writes.
  *
- * @returns at least one; null is nothing
+ * @returns at least one value; null means absent
  */
 export function heldAtFirst(demands: readonly Demand[]): readonly Json[] {
   let overwritten = Infinity;
@@ -57,7 +58,7 @@ export function heldAtFirst(demands: readonly Demand[]): readonly Json[] {
       (end < begun || (!isPartial && !its.keys().some((text) => produced.has(text))));
     if (!isFirst) continue;
     const both = new Map([...(certain ?? its)].filter(([text]) => its.has(text)));
-    // Two that cannot both have seen it: no value will do.
+    // Two operations require different initial values, so no candidate can succeed.
     if (both.size === 0) return wants.slice(0, 1);
     certain = both;
   }

@@ -11,28 +11,28 @@ function isFree(state: Json): boolean {
   return state === null || state === false || state === 'free';
 }
 
-/** Of a lock without owners: `true` or `"held"`, `false` or `"free"`. */
+/** The initial states of a lock without owners: `true` or `"held"`, `false` or `"free"`. */
 export const mutexBeginnings: Beginnings = {
   at(state) {
     if (isFree(state)) return [];
     return state === true || state === 'held'
       ? [[acquire()]]
-      : 'expected true where it was held, or false';
+      : 'expected true (held) or false (free)';
   },
   any: () => [[], [[acquire()]]],
 };
 
 /**
- * Of a lock of processes, which may acquire again: the process that holds it, or `[process, how often]`. Held at first
- * it was by the process that releases more than it acquires, as often as that; more often, or by another
- * process, only keeps the others out.
+ * The initial states of a reentrant lock: the owner, or `[owner, depth]`. The only useful candidate
+ * is the process that releases more often than it acquires, with that excess as the depth. A
+ * greater depth or another owner would only block other processes.
  */
 export const reentrantBeginnings: Beginnings = {
   at(state) {
     if (isFree(state)) return [];
     const [process, depth = 1] = isArray(state) ? state : [state];
     if (!Number.isSafeInteger(process) || !Number.isSafeInteger(depth) || Number(depth) < 1) {
-      return 'expected the number of the process that held it, or [process, how often]';
+      return 'expected the process number of the owner, or [owner, depth]';
     }
     return Array.from({ length: Number(depth) }, () => [acquire(Number(process))]);
   },
@@ -53,9 +53,9 @@ export const reentrantBeginnings: Beginnings = {
 };
 
 /**
- * Of a lock with tokens: the last token that was given, `[process that holds it, its token]` or `[null, last token]`.
- * The less the last token was, the more may follow. Held at first it was by the process whose first operation is
- * a release.
+ * The initial states of a fenced lock: the last token, `[owner, token]` or `[null, last token]`.
+ * The lowest token allows the most histories. The only candidate owner is a process whose first
+ * operation is a release.
  */
 export const fencedBeginnings: Beginnings = {
   at(state) {
@@ -63,10 +63,10 @@ export const fencedBeginnings: Beginnings = {
     const [owner = null, token = null] = isArray(state) ? state : [null, state];
     const isKnown = owner === null || Number.isSafeInteger(owner);
     if (!isKnown || !Number.isSafeInteger(token) || Number(token) < -1) {
-      return 'expected the last token, or [process that held it, its token]';
+      return 'expected the last token, or [owner, token]';
     }
     if (owner !== null)
-      return Number(token) < 0 ? 'expected a token from 0' : [[acquire(Number(owner), token)]];
+      return Number(token) < 0 ? 'expected a non-negative token' : [[acquire(Number(owner), token)]];
     if (Number(token) < 0) return [];
     return [[acquire(undefined, token)], [{ f: 'release', input: null, output: null }]];
   },

@@ -6,7 +6,7 @@ import { heldAtFirst, type Demand } from './held-values.ts';
 
 type OverwriteOf = (operation: Operation) => Overwrite | undefined;
 
-/** Of registers: any value, which is written. */
+/** The initial states of a register: any value, set up by a write. */
 export function registerBeginnings(overwriteOf: OverwriteOf): Beginnings {
   const write = (value: Json): FirstOperation => ({ f: 'write', input: value, output: value });
   return {
@@ -14,14 +14,14 @@ export function registerBeginnings(overwriteOf: OverwriteOf): Beginnings {
     any(operations) {
       const values = heldAtFirst(operations.map((each) => demandOf(each, overwriteOf(each))));
       const written = values.filter((value) => value !== null).map(write);
-      // Nobody can write nothing: that is a beginning by itself.
+      // Null cannot be written, so an absent value needs a separate, empty setup.
       const nothing: readonly Beginning[] = values.includes(null) ? [[]] : [];
       return written.length === 0 ? nothing : [...nothing, sideBySide(written)];
     },
   };
 }
 
-/** Of one key of a key-value store, which may be appended to. */
+/** The initial states of one key of a key-value store, which supports appends. */
 export function kvBeginnings(overwriteOf: OverwriteOf): Beginnings {
   const put = (value: Json): FirstOperation =>
     value === null
@@ -34,7 +34,7 @@ export function kvBeginnings(overwriteOf: OverwriteOf): Beginnings {
       const telling = appends.length === 0 ? operations : tellingOf(operations, overwriteOf);
       const demands = telling.map((operation): Demand => {
         const { f, output, outcome } = operation;
-        // It may have found nothing, or an empty text.
+        // An empty result may mean an absent key or an empty string.
         const isEmpty = f === 'get' && outcome === 'ok' && output === '';
         const demand = demandOf(operation, isEmpty ? { requires: '' } : overwriteOf(operation));
         const wants = demand.wants?.flatMap((value) => begunWith(value, operation, appends));
@@ -50,7 +50,7 @@ export function kvBeginnings(overwriteOf: OverwriteOf): Beginnings {
   };
 }
 
-/** So many reads that certainly saw the initial value are enough to narrow it down. */
+/** This many reads that certainly saw the initial value are enough to narrow it down. */
 const FIRST_READS_MAX = 16;
 
 /**
@@ -74,7 +74,7 @@ function tellingOf(
 function demandOf(operation: Operation, effect: Overwrite | undefined): Demand {
   const { f, invoke, return: end, outcome } = operation;
   const { requires, forbids, produces } = effect ?? {};
-  // Nobody knows what a crashed read has seen.
+  // The result of a crashed read is unknown.
   const isKnown = outcome === 'ok' || (f !== 'read' && f !== 'get');
   return {
     invoke,
@@ -86,8 +86,8 @@ function demandOf(operation: Operation, effect: Overwrite | undefined): Demand {
 }
 
 /**
- * What a key may have held at first, where an operation found this: what had been appended by then is its end. All
- * that was acknowledged is part of it, and nothing that began later.
+ * Returns the initial values that could lead to `found` through appends. The value includes all
+ * appends acknowledged before the operation and none invoked after it.
  */
 function begunWith(found: Json, by: Operation, appends: readonly Operation[]): readonly Json[] {
   if (typeof found !== 'string' || appends.length === 0) return [found];
@@ -108,6 +108,6 @@ function begunWith(found: Json, by: Operation, appends: readonly Operation[]): r
     fits.add(at);
     if (found.length - at >= least) begun.push(found.slice(0, at));
   }
-  // To what is not there can be appended as well.
+  // Appending to an absent key is also allowed.
   return begun.includes('') && before.length > 0 ? [...begun, null] : begun;
 }

@@ -10,40 +10,38 @@ import { word } from './words.ts';
 const MOVED = { from: 'a', to: 'b', amount: 5 };
 const FUNCTIONS = ['transfer', 'read'] as const;
 
-/** Money that is moved: an account, and another. */
 interface Transfer {
   readonly from: string;
   readonly to: string;
   readonly amount: number;
 }
 
-/** How a bank may have begun: with balances, or with what they are together. */
+/** The initial state of a bank is given as its balances or as their total. */
 const begins: Beginnings = {
   at: (state) =>
     toldBy(state) === undefined
       ? 'expected the balance of each account, such as {"a":40,"b":60}, or their sum'
       : inOrder([{ f: 'read', input: null, output: state }]),
-  // It may have held anything in any case.
+  // The model already allows any initial balances.
   any: () => [[]],
   likely: () => [],
 };
 
 /**
- * Accounts between which money is moved: `transfer` {from, to, amount}; `read` → all balances at once, as an
- * object or as a list of [account, balance], or only their sum. No account comes or goes, and none is ever
- * overdrawn: a transfer that would do that does not happen. A crashed transfer may have happened where it could.
- * Names of accounts may be texts or numbers: 0 and "0" are one.
+ * Bank accounts: `transfer` {from, to, amount}; `read` → all balances, as an object or a list of
+ * [account, balance], or only their total. The set of accounts is fixed, and a transfer that would
+ * overdraw an account does not take effect. The account names 0 and "0" are equal.
  *
- * What the accounts held at first nobody says: the first read of all does, whichever that is in an order. Until
- * then states are {total, moved}, with [account, [change, least change so far]] in `moved`; afterwards {holds},
- * with [account, balance].
+ * The first full read in a linearization determines the initial balances. Until then the state is
+ * {total, moved}, where `moved` lists [account, [net change, lowest change so far]]. Afterwards it
+ * is {holds}, a list of [account, balance].
  */
 export const bank: Model = bankModel('bank', 0);
 
-/** The same where balances may be negative. */
+/** Like `bank`, but balances may be negative. */
 export const overdraftBank: Model = bankModel('overdraft-bank', -Infinity);
 
-/** @param least - what an account may hold */
+/** @param least - the minimum balance */
 function bankModel(name: string, least: number): Model {
   const step = (state: Json, operation: Operation): Json | typeof REJECTED => {
     if (operation.f === 'read') {
@@ -54,7 +52,7 @@ function bankModel(name: string, least: number): Model {
   };
   return {
     name,
-    about: `accounts between which money is moved${least === 0 ? '' : ', and that may be overdrawn'}`,
+    about: `bank accounts with transfers${least === 0 ? '' : ' and overdrafts'}`,
     functions: FUNCTIONS,
     words: [
       word('transfer', MOVED, MOVED, ''),
@@ -70,7 +68,7 @@ function bankModel(name: string, least: number): Model {
     begins,
     malformed: (operation) => malformed(operation, name),
     step,
-    // The first read says what was there: where it stands makes a difference.
+    // A completed read is not read-only, because the first one fixes the balances.
     isReadOnly: ({ f, outcome }) => f === 'read' && outcome === 'info',
     effectKey({ f, input, output, outcome }) {
       if (f === 'transfer') return `transfer ${canonicalJson({ ...transferOf(input) })}`;
@@ -79,20 +77,20 @@ function bankModel(name: string, least: number): Model {
     commutes(a, b) {
       if (a.f !== b.f) return false;
       const [one, other] = [transferOf(a.input), transferOf(b.input)];
-      // Reads agree or not, whichever is first. What one account gets another transfer may need.
+      // Reads always commute. Transfers commute unless one funds the other's source account.
       return one?.to === undefined || (one.to !== other?.from && other?.to !== one.from);
     },
     describe,
     describeState(state) {
       const { holds, total: sum = null } = fieldsOf(state);
       if (holds !== undefined) return describeCells(holds);
-      return sum === null ? 'balances that nobody had read' : `${show(sum)} in all accounts`;
+      return sum === null ? 'unknown balances' : `a total of ${show(sum)}`;
     },
     explainRejection: (state, operation) => explain(state, operation, least),
   };
 }
 
-/** `transfer of k1 5 from a to b`. */
+/** Formats an operation, as in `transfer of k1 5 from a to b`. */
 function describe(operation: Operation): string {
   if (operation.f === 'read') return describeCall(operation, show(operation.output));
   const transfer = transferOf(operation.input);
@@ -106,7 +104,7 @@ function malformed(operation: Operation, name: string): string | undefined {
   const { f, input, output, outcome } = operation;
   if (f === 'transfer') {
     return transferOf(input) === undefined
-      ? `transfer has value ${show(input)}, expected {from, to, amount} with an integer from 0`
+      ? `transfer has value ${show(input)}, expected {from, to, amount} with a non-negative integer amount`
       : malformedObservation(operation);
   }
   if (f !== 'read') return unknownFunction(name, FUNCTIONS, operation);
@@ -126,11 +124,7 @@ function accountOf(name: Json): string {
   return typeof name === 'string' ? name : canonicalJson(name);
 }
 
-/**
- * What a read told, sorted by account.
- *
- * @returns undefined when these are no integers by account
- */
+/** Parses a read result as balances sorted by account; undefined if it has another form. */
 export function balancesOf(told: Json): readonly Json[] | undefined {
   if (told === null || typeof told !== 'object') return undefined;
   const pairs: readonly Json[] = isArray(told) ? told : Object.entries(told);
@@ -143,12 +137,11 @@ export function balancesOf(told: Json): readonly Json[] | undefined {
   return cells.length === pairs.length ? cells : undefined;
 }
 
-/** What a read told: balances, or only their sum. Undefined: neither. */
+/** Parses a read result as balances or as their total; undefined if it is neither. */
 export function toldBy(output: Json): readonly Json[] | number | undefined {
   return Number.isSafeInteger(output) ? Number(output) : balancesOf(output);
 }
 
-/** What all of them hold together. */
 export function totalOf(balances: readonly Json[]): number {
   return balances.reduce<number>((sum, each) => sum + Number(listOf(each)[1]), 0);
 }
@@ -198,19 +191,19 @@ function explain(state: Json, { f, input, output, outcome }: Operation, least: n
     const { from = '', to = '' } = transferOf(input) ?? {};
     const held = readCell(cellsOf(holds ?? []), from);
     const isThere = held !== null && readCell(cellsOf(holds ?? []), to) !== null;
-    return isThere ? `${show(from)} held ${show(held)} only` : 'there is no such account';
+    return isThere ? `account ${show(from)} held only ${show(held)}` : 'the account does not exist';
   }
   if (outcome === 'info') return 'its result is unknown';
   const told = toldBy(output) ?? [];
   const sum = typeof told === 'number' ? told : totalOf(told);
   const expected = holds === undefined ? total : totalOf(cellsOf(holds));
   if (expected !== null && expected !== sum) {
-    return `it found ${sum} in all accounts, but they hold ${show(expected)} together`;
+    return `it read a total of ${sum}, but the accounts hold ${show(expected)}`;
   }
   const isNegative =
     typeof told !== 'number' && told.some((each) => Number(listOf(each)[1]) < least);
-  if (isNegative) return 'it found an account overdrawn';
+  if (isNegative) return 'it read a negative balance';
   return holds === undefined
-    ? 'an account would have been overdrawn before, or is missing'
+    ? 'these balances imply an earlier overdraft, or an account is missing'
     : `it returned ${show(output)}, but the accounts held ${describeCells(holds)}`;
 }

@@ -4,11 +4,10 @@ import { placeOf } from './elements.ts';
 import { show } from './register.ts';
 
 /*
- * Several cells as one state: a list of [key, value] for those that hold something, sorted by the keys'
- * canonical text, so that equal contents are equal states. What is not in the list is absent (null).
+ * The state of a multi-register is a list of [key, value] cells, sorted by the keys' canonical JSON
+ * so that equal contents give equal states. A key that is not listed is absent (null).
  */
 
-/** The cells of a state. */
 export function cellsOf(state: Json): readonly Json[] {
   return isArray(state) ? state : [];
 }
@@ -18,7 +17,7 @@ export function readCell(cells: readonly Json[], key: Json): Json {
   return found === undefined ? null : valueOf(found);
 }
 
-/** The cells with one changed. @param value - null empties it */
+/** Returns a copy with one cell changed. A null value deletes the cell. */
 export function writeCell(cells: readonly Json[], key: Json, value: Json): readonly Json[] {
   const at = placeOf(cells.map(keyOf), key);
   const found = cells[at];
@@ -27,7 +26,7 @@ export function writeCell(cells: readonly Json[], key: Json, value: Json): reado
   return cells.toSpliced(at, isThere ? 1 : 0, [key, value]);
 }
 
-/** `"a" = 1, "b" = 2`, for people. */
+/** Formats cells for display, as in `"a" = 1, "b" = 2`. */
 export function describeCells(state: Json): string {
   const texts = cellsOf(state).map((each) => `${show(keyOf(each))} = ${show(valueOf(each))}`);
   return texts.length === 0 ? 'all absent' : texts.join(', ');

@@ -7,14 +7,14 @@ import type { OwnModel } from './own-model.ts';
 
 const MONEY = [{ f: 'deposit', input: 5 }, { f: 'withdraw', input: 3 }, { f: 'balance' }];
 
-test('the examples keep what a model promises', () => {
+test('the example models obey all model laws', () => {
   expect(checkModel(bankAccount, MONEY)).toEqual([]);
   const queueCalls = [{ f: 'put', input: 1 }, { f: 'put', input: 'a' }, { f: 'take' }];
   expect(checkModel(boundedQueue, queueCalls)).toEqual([]);
   expect(checkModel(rateLimiter, [{ f: 'allow' }])).toEqual([]);
 });
 
-/** An account whose state is an object, so that more can go wrong. */
+/** An account with an object as its state, which allows more kinds of mistakes. */
 const wallet: OwnModel<{ readonly cents: number }> = {
   name: 'wallet',
   functions: ['deposit', 'withdraw', 'balance'],
@@ -34,7 +34,7 @@ let asked = 0;
 const WRONG: readonly (readonly [ModelLaw, string, Partial<typeof wallet>])[] = [
   [
     'pure',
-    'changes that state in place',
+    'mutates the state',
     {
       step(state, call) {
         if (call.f === 'deposit') (state as { cents: number }).cents += 1;
@@ -43,19 +43,19 @@ const WRONG: readonly (readonly [ModelLaw, string, Partial<typeof wallet>])[] = 
     },
   ],
   ['hash', 'equal, but hash gives', { equal, hash: () => asked++ }],
-  ['hash', 'one of them is missing', { equal }],
-  ['equal', 'are called equal', { equal: () => true, hash: () => 0 }],
+  ['hash', 'must be defined together', { equal }],
+  ['equal', 'are equal, but', { equal: () => true, hash: () => 0 }],
   ['equal', 'is not equal to itself', { equal: (a, b) => a !== b && equal(a, b), hash: () => 0 }],
   [
     'equal',
-    'only one is equal to the other',
+    'not symmetric',
     { equal: (a, b) => a.cents <= b.cents, hash: () => 0 },
   ],
-  ['read-only', 'though isReadOnly says that it reads', { isReadOnly: () => true }],
-  ['commutes', 'not the same as the other way round', { commutes: () => true }],
+  ['read-only', 'isReadOnly', { isReadOnly: () => true }],
+  ['commutes', 'do not commute', { commutes: () => true }],
   [
     'commutes',
-    'not the other way round',
+    'not symmetric',
     { commutes: (a, b) => a.f === 'deposit' && b.f === 'balance' },
   ],
   ['repeatable', 'and then', { step: ({ cents }) => [{ state: { cents }, output: asked++ }] }],
@@ -63,13 +63,13 @@ const WRONG: readonly (readonly [ModelLaw, string, Partial<typeof wallet>])[] = 
   ['step', 'returns undefined, expected an array', { step: (() => undefined) as never }],
   ['step', 'returns 5 as an outcome', { step: (() => [5]) as never }],
   ['step', 'returns 2 outcomes', { step: (state) => [{ state }, { state: { cents: 9 } }] }],
-  ['functions', 'is not among the functions', { functions: ['deposit', 'withdraw'] }],
-  ['functions', 'nobody calls close', { functions: [...wallet.functions, 'close'] }],
-  ['texts', 'describe returns 5, expected a text', { describe: (() => 5) as never }],
+  ['functions', 'balance is not listed', { functions: ['deposit', 'withdraw'] }],
+  ['functions', 'the function close', { functions: [...wallet.functions, 'close'] }],
+  ['texts', 'describe returns 5', { describe: (() => 5) as never }],
   ['texts', 'keyOf returns undefined', { keyOf: (() => undefined) as never }],
 ];
 
-test.each(WRONG)('a model that breaks the law of %s is told so: %s', (law, message, wrong) => {
+test.each(WRONG)('checkModel reports a violation of the %s law: %s', (law, message, wrong) => {
   const problems = checkModel({ ...wallet, ...wrong }, MONEY);
   const told = problems.filter((problem) => problem.law === law).map((problem) => problem.message);
   expect(told.join('\n')).toContain(message);

@@ -3,48 +3,48 @@ import { canonicalJson } from '../history/json.ts';
 import { wrongOutcomes, type Call, type Outcome, type OwnModel } from './own-model.ts';
 import { valueText } from './value-text.ts';
 
-/** What a model promises, and did not keep. */
+/** A rule that a custom model must obey. Each member below describes a violation. */
 export type ModelLaw =
-  /** It throws, or returns no outcomes. */
+  /** `step` throws or returns invalid outcomes. */
   | 'step'
-  /** The same call in the same state has other outcomes the second time. */
+  /** `step` returns different outcomes for the same call and state. */
   | 'repeatable'
-  /** `step` changes the state or the input that it was given. */
+  /** `step` mutates its state or input. */
   | 'pure'
-  /** `equal` is none, or says so of states that can be told apart. */
+  /** `equal` is not reflexive or symmetric, or it equates states that behave differently. */
   | 'equal'
-  /** States that are equal have other hashes. */
+  /** Equal states have different hashes. */
   | 'hash'
-  /** A call that `isReadOnly` changes the state. */
+  /** A call declared by `isReadOnly` changes the state. */
   | 'read-only'
-  /** The order of two calls matters, though `commutes` says that it does not. */
+  /** Two calls declared by `commutes` do not commute. */
   | 'commutes'
-  /** `functions` names what `step` does not know, or the other way round. */
+  /** `functions` and the sample calls name different functions. */
   | 'functions'
-  /** `describe` or `keyOf` return no text. */
+  /** `describe` or `keyOf` does not return a string. */
   | 'texts';
 
 export interface ModelProblem {
   readonly law: ModelLaw;
-  /** What was done in which state, what came of it, and what was expected: one line. */
+  /** A one-line description of the call, the state and the unexpected result. */
   readonly message: string;
 }
 
 export interface CheckModelOptions {
-  /** How many states are looked at, from the initial one on. Default 200. */
+  /** The maximum number of states to explore from the initial state. Defaults to 200. */
   readonly states?: number;
 }
 
 const STATES = 200;
-/** Of each law: more would say the same. */
+/** The number of problems reported per law. Further ones would be repetitive. */
 const PROBLEMS_MAX = 1;
 
 /**
- * Tries a model of one's own: walks from state to state by calls like those that a history holds, and holds
- * it to what engines rely on. What it finds would have led to wrong verdicts, silently.
+ * Tests a custom model for mistakes that would silently cause wrong verdicts. It explores the
+ * states that the sample calls reach and checks the laws that the engines rely on.
  *
- * @param calls - some that occur, of every function: `{ f: 'deposit', input: 5 }`
- * @returns nothing where nothing is wrong, as far as these calls lead
+ * @param calls - typical calls of every function, such as `{ f: 'deposit', input: 5 }`
+ * @returns the problems found, at most one per law
  */
 export function checkModel<State>(
   model: OwnModel<State>,
@@ -67,7 +67,7 @@ class Trial<State> {
   readonly #calls: readonly Call[];
   readonly #statesMax: number;
   readonly #problems: ModelProblem[] = [];
-  /** By what they hold, not by what the model calls equal. */
+  /** The reached states, keyed by content instead of by the model's `equal`. */
   readonly #states = new Map<string, State>();
 
   constructor(model: OwnModel<State>, calls: readonly Call[], statesMax: number) {
@@ -82,17 +82,17 @@ class Trial<State> {
       if (this.#calls.some((call) => call.f === f)) continue;
       this.#tell(
         'functions',
-        `nobody calls ${f}, which the model knows: add such a call to try it`,
+        `no sample call uses the function ${f}: add one to test it`,
       );
     }
     for (const { f } of this.#calls) {
-      if (!functions.includes(f)) this.#tell('functions', `${f} is not among the functions`);
+      if (!functions.includes(f)) this.#tell('functions', `${f} is not listed in the model's functions`);
     }
     if ((this.#model.equal === undefined) !== (this.#model.hash === undefined)) {
-      this.#tell('hash', 'equal and hash go together, and one of them is missing');
+      this.#tell('hash', 'equal and hash must be defined together');
     }
     this.#states.set(valueText(initial), initial);
-    // A map goes on over what is added meanwhile.
+    // Map iteration also visits the entries that are added during the loop.
     for (const state of this.#states.values()) {
       this.#texts(state);
       for (const call of this.#calls) this.#try(state, call);
@@ -102,7 +102,7 @@ class Trial<State> {
     return this.#problems;
   }
 
-  /** One call in one state, with all that can be said of it alone. */
+  /** Checks the laws that concern a single call in a single state. */
   #try(state: State, call: Call): void {
     const before = valueText(state);
     const input = canonicalJson(call.input);
@@ -110,21 +110,21 @@ class Trial<State> {
     if (outcomes === undefined) return;
     const where = `${textOf(call)} in state ${before}`;
     if (valueText(state) !== before) {
-      this.#tell('pure', `${where} changes that state in place, to ${valueText(state)}`);
+      this.#tell('pure', `${where} mutates the state to ${valueText(state)}`);
       return;
     }
     if (canonicalJson(call.input) !== input) {
-      this.#tell('pure', `${where} changes its input`);
+      this.#tell('pure', `${where} mutates its input`);
       return;
     }
     const again = this.#outcomes(state, call);
     if (again !== undefined && resultOf(again) !== resultOf(outcomes)) {
-      this.#tell('repeatable', `${where} gives ${resultOf(outcomes)}, and then ${resultOf(again)}`);
+      this.#tell('repeatable', `${where} first returns ${resultOf(outcomes)}, and then ${resultOf(again)}`);
     }
     for (const { state: next } of outcomes) {
       const text = valueText(next);
       if (this.#model.isReadOnly?.(call) === true && text !== before) {
-        this.#tell('read-only', `${where} leads to ${text}, though isReadOnly says that it reads`);
+        this.#tell('read-only', `${where} changes the state to ${text}, although isReadOnly returns true`);
       }
       if (this.#states.size < this.#statesMax && !this.#states.has(text)) {
         this.#states.set(text, next);
@@ -149,16 +149,16 @@ class Trial<State> {
     const model = this.#model;
     const described: unknown = model.describe === undefined ? '' : model.describe(state);
     if (typeof described !== 'string') {
-      this.#tell('texts', `describe returns ${valueText(described)}, expected a text`);
+      this.#tell('texts', `describe returns ${valueText(described)}, expected a string`);
     }
     for (const call of this.#calls) {
       const key: unknown = model.keyOf === undefined ? '' : model.keyOf(call);
       if (typeof key === 'string') continue;
-      this.#tell('texts', `keyOf returns ${valueText(key)} for ${textOf(call)}, expected a text`);
+      this.#tell('texts', `keyOf returns ${valueText(key)} for ${textOf(call)}, expected a string`);
     }
   }
 
-  /** Whether states that are called equal are, and have one hash. */
+  /** Checks `equal` and `hash` on all pairs of reached states. */
   #compareStates(): void {
     const model = this.#model;
     if (model.equal === undefined || model.hash === undefined) return;
@@ -170,7 +170,7 @@ class Trial<State> {
       for (const [otherText, other] of states) {
         const isEqual = model.equal(state, other);
         if (isEqual !== model.equal(other, state)) {
-          this.#tell('equal', `of ${text} and ${otherText} only one is equal to the other`);
+          this.#tell('equal', `equal is not symmetric for ${text} and ${otherText}`);
         }
         if (!isEqual) continue;
         const hashes = [model.hash(state), model.hash(other)];
@@ -185,7 +185,7 @@ class Trial<State> {
     }
   }
 
-  /** States that are equal answer alike. */
+  /** Checks that two equal states return the same results. */
   #tellApart(
     [text, state]: readonly [string, State],
     [otherText, other]: readonly [string, State],
@@ -196,8 +196,7 @@ class Trial<State> {
       if (answersOf(a) === answersOf(b)) continue;
       this.#tell(
         'equal',
-        `${text} and ${otherText} are called equal, but ${textOf(call)} answers ` +
-          `${answersOf(a)} in the one and ${answersOf(b)} in the other`,
+        `${text} and ${otherText} are equal, but ${textOf(call)} returns ${answersOf(a)} in ` + `the first and ${answersOf(b)} in the second`,
       );
     }
   }
@@ -211,7 +210,7 @@ class Trial<State> {
         if (!model.commutes(b, a)) {
           this.#tell(
             'commutes',
-            `it is said of ${textOf(a)} and ${textOf(b)}, not the other way round`,
+            `commutes is not symmetric for ${textOf(a)} and ${textOf(b)}`,
           );
         }
         for (const [text, state] of this.#states) {
@@ -219,14 +218,14 @@ class Trial<State> {
           if (one === other) continue;
           this.#tell(
             'commutes',
-            `in state ${text} ${textOf(a)}, then ${textOf(b)} is not the same as the other way round`,
+            `${textOf(a)} and ${textOf(b)} do not commute in state ${text}`,
           );
         }
       }
     }
   }
 
-  /** All that may come of two calls: their answers, in a fixed order, and the state. */
+  /** Serializes all possible results and final states of two calls, independent of their order. */
   #after(state: State, first: Call, second: Call, isSwapped: boolean): string {
     const all = (this.#outcomes(state, first) ?? []).flatMap((one) =>
       (this.#outcomes(one.state, second) ?? []).map((two) => {
@@ -248,7 +247,7 @@ function textOf({ f, input }: Call): string {
 }
 
 function answerOf({ output, applied = true }: Outcome<unknown>): string {
-  // Functions are compared by what they say of a few values, which is all that can be done.
+  // Predicates can only be compared by their results on sample values.
   const said =
     typeof output === 'function'
       ? PROBES.map((probe) => (output(probe) ? 'y' : 'n')).join('')

@@ -8,16 +8,16 @@ import { word } from './words.ts';
 const FUNCTIONS = ['add', 'incr', 'read'] as const;
 
 /**
- * A counter: `add` n (an integer of either sign), `incr` n → the sum with it, `read` → the sum. It begins
- * at 0. A crashed add is an add, as is a crashed incr. Adding 0 is read-only. Sums are exact up to 2⁵³.
+ * A counter that starts at 0: `add` n (any integer), `incr` n → the new value, `read` → the value.
+ * A crashed `incr` acts as an `add`. Adding 0 is read-only. Values are exact up to 2⁵³.
  */
 export const counter: Model = counterModel(
   'counter',
-  'a counter: integers are added, the sum is read',
+  'a counter: add integers, read the sum',
 );
 
-/** A counter that never falls: `add` and `incr` of n ≥ 0. Otherwise as `counter`. */
-export const growCounter: Model = counterModel('grow-counter', 'a counter that never falls');
+/** Like `counter`, but `add` and `incr` require n ≥ 0. */
+export const growCounter: Model = counterModel('grow-counter', 'a counter that never decreases');
 
 function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
   const isGrowing = name === 'grow-counter';
@@ -27,7 +27,7 @@ function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
     functions: FUNCTIONS,
     words: [
       word('add', 5, 5, 'integers'),
-      word('incr', 5, 12, 'adds, and answers the sum'),
+      word('incr', 5, 12, 'adds and returns the new sum'),
       word('read', null, 12, 'the sum'),
     ],
     structure: name,
@@ -43,7 +43,7 @@ function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
           return `${f} has value ${show(input)}, expected an integer`;
         }
         if (isGrowing && Number(input) < 0) {
-          return `${f} of ${show(input)}, but ${name} never falls`;
+          return `${f} of ${show(input)}, but ${name} never decreases`;
         }
       }
       if (f !== 'add' && outcome === 'ok' && !Number.isSafeInteger(output)) {
@@ -59,7 +59,7 @@ function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
     isReadOnly: ({ f, input }) => f === 'read' || input === 0,
     effectKey({ f, input, output, outcome }) {
       if (f === 'read') return `read ${outcome} ${Number(output)}`;
-      // Without a result it is an addition like any other.
+      // An `incr` without a result is equivalent to an `add`.
       const result = f === 'incr' && outcome === 'ok' ? ` to ${Number(output)}` : '';
       return `add ${Number(input)}${result}`;
     },

@@ -2,40 +2,30 @@ import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray } from '../history/json.ts';
 import { malformedObservation, show } from './register.ts';
 
-/**
- * Of an operation that puts its argument into a collection: null, which means nothing, cannot be
- * one.
- */
+/** Validates an insertion. Null means "empty" and is therefore not a valid element. */
 export function malformedElement(operation: Operation): string | undefined {
-  if (operation.input === null) return `${operation.f} of null, which is no element`;
+  if (operation.input === null) return `${operation.f} of null, which is not a valid element`;
   return malformedObservation(operation);
 }
 
-/**
- * Of an operation that answers with all elements: null is what an object says that does not exist
- * yet.
- */
+/** Validates a read of all elements. Null is allowed for an object that does not exist yet. */
 export function malformedElements(operation: Operation): string | undefined {
   const { f, outcome, output } = operation;
   if (outcome === 'info' || output === null || isArray(output)) return undefined;
   return `${f} returned ${show(output)}, expected an array`;
 }
 
-/** What such an operation returned; null counts as nothing inside. */
+/** Returns the elements that a read returned; null counts as empty. */
 export function elementsOf(operation: Operation): readonly Json[] {
   return isArray(operation.output) ? operation.output : [];
 }
 
-/** The state of a collection, which is an array always. */
+/** Returns the elements in a collection's state. */
 export function inside(state: Json): readonly Json[] {
   return isArray(state) ? state : [];
 }
 
-/**
- * Where an element stands in an array sorted by canonical text, or would have to.
- *
- * @returns the first place whose element is not less
- */
+/** Returns the lower bound of an element in an array that is sorted by canonical JSON. */
 export function placeOf(sorted: readonly Json[], element: Json): number {
   const text = canonicalJson(element);
   let low = 0;
@@ -48,7 +38,7 @@ export function placeOf(sorted: readonly Json[], element: Json): number {
   return low;
 }
 
-/** By canonical text: the same elements give the same array, whatever their order. */
+/** Sorts elements by canonical JSON, so that equal multisets give equal arrays. */
 export function sortElements(elements: readonly Json[]): readonly Json[] {
   return elements
     .map((element) => ({ element, text: canonicalJson(element) }))
@@ -56,7 +46,7 @@ export function sortElements(elements: readonly Json[]): readonly Json[] {
     .map(({ element }) => element);
 }
 
-/** Counts by value: numbers and strings are looked up as they are, all else by its text. */
+/** A multiset of JSON values. Primitives are keyed directly, other values by canonical JSON. */
 export class Tally {
   readonly #plain = new Map<Json, number>();
   readonly #composite = new Map<string, number>();
@@ -66,13 +56,13 @@ export class Tally {
     return this.#composite.get(canonicalJson(element)) ?? 0;
   }
 
-  /** 0 forgets it. */
+  /** A count of 0 removes the element. */
   set(element: Json, count: number): void {
     if (typeof element === 'object') change(this.#composite, canonicalJson(element), count);
     else change(this.#plain, element, count);
   }
 
-  /** Each element with its count, in no particular order. */
+  /** Yields each element with its count, in no particular order. */
   *entries(): Generator<readonly [Json, number]> {
     yield* this.#plain;
     for (const [text, count] of this.#composite) yield [JSON.parse(text) as Json, count];

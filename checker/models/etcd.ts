@@ -13,7 +13,7 @@ import { modelOf, type Call, type Outcome, type OwnModel } from './own-model.ts'
 import { show, unknownFunction } from './register.ts';
 import { word } from './words.ts';
 
-/** Of a key: what it holds, when it was written last, how often since it was made, and which lease ends it. */
+/** A key's value, modification revision, version and lease. */
 type Entry = readonly [value: Json, modified: number, version: number, lease: Json];
 
 interface Store {
@@ -23,21 +23,20 @@ interface Store {
 }
 
 /**
- * All of etcd's key-value store, with revisions: what its own robustness tests ask of it. Every answer tells the
- * revision at which it was given, which orders most operations.
+ * etcd's key-value store, as far as its robustness tests use it. Every response carries a revision,
+ * which orders most operations.
  *
- * - `range` {start, end, limit, only} → {revision, count, kvs}: one key where end is null, all from start on
- *   where it is "\0"; the first `limit`. With `only` "keys" they have no values, with "count" there are none.
- * - `txn` {if, do, else} → {revision, failure, results}: each of `if` says of a key at which revision it was
- *   modified (`mod`, 0: absent), its `version` or its `value`; `do` and `else` hold {get}, {put} and {delete},
- *   the last of a key, or of {start, end}.
- * - `grant` and `revoke` of a lease → {revision}. A key ends with the lease that it was put with.
+ * - `range` {start, end, limit, only} → {revision, count, kvs}. A null `end` selects one key, and
+ *   "\0" all keys from `start`. `only` is "keys" to omit values, or "count" to omit `kvs`.
+ * - `txn` {if, do, else} → {revision, failure, results}. Each condition compares a key's `mod`
+ *   revision (0 if absent), `version` or `value`. The branches hold {get}, {put} and {delete}.
+ * - `grant` and `revoke` a lease → {revision}. Revoking deletes the lease's keys.
  *
- * An answer may leave out what it was not asked for; what it tells must be right.
+ * A response may omit fields, but the fields that it has must be correct.
  */
 const own: OwnModel<Store> = {
   name: 'etcd',
-  about: "all of etcd's key-value store: revisions, transactions and leases",
+  about: "etcd's whole key-value store, with revisions, transactions and leases",
   functions: ['range', 'txn', 'grant', 'revoke'],
   initial: { revision: 1, keys: {}, leases: [] },
   step: (store, call) => [outcomeOf(store, call)],
@@ -51,7 +50,7 @@ const WORDS = [
     'range',
     { start: 'x', end: null, limit: 0 },
     { revision: 5, count: 1, kvs: [{ key: 'x', value: '3', mod: 4 }] },
-    'one key, or all from start to before end',
+    'one key, or the keys from start up to but excluding end',
   ),
   word(
     'txn',
@@ -59,8 +58,8 @@ const WORDS = [
     { revision: 6, failure: false, results: [{}] },
     'mod 0: the key is absent; do and else hold {get}, {put} and {delete}',
   ),
-  word('grant', 7, { revision: 6 }, 'a lease, which {put} may name'),
-  word('revoke', 7, { revision: 6 }, 'ends it and its keys'),
+  word('grant', 7, { revision: 6 }, 'creates a lease, which {put} may reference'),
+  word('revoke', 7, { revision: 6 }, 'deletes the lease and its keys'),
 ];
 
 export const etcd: Model = { ...modelOf(own), malformed, words: WORDS };
@@ -124,7 +123,7 @@ function transaction(store: Store, input: Fields): Outcome<Store> {
       return { deleted: names.length };
     }
     const { key: name, value = null, lease = null } = fieldsOf(put);
-    // Whoever names a lease that is not there changes nothing.
+    // A put with an unknown lease has no effect.
     const isLeased = lease === null || store.leases.some((known) => sameJson(known, lease));
     if (typeof name !== 'string' || !isLeased) return {};
     revision = store.revision + 1;
@@ -141,7 +140,7 @@ function holds({ keys }: Store, { key, mod, version, value }: Fields): boolean {
   return version === undefined ? modified === mod : written === version;
 }
 
-/** Sorted. */
+/** Returns the keys in a range, sorted. */
 function namesIn(keys: Store['keys'], { start, end = null }: Fields): readonly string[] {
   const [from, to] = [textOf(start), textOf(end)];
   if (end === null) return Object.hasOwn(keys, from) ? [from] : [];
@@ -161,7 +160,7 @@ function found({ keys }: Store, range: Fields): Fields {
   return { count: names.length, kvs: only === 'count' ? [] : kvs };
 }
 
-/** Accepts answers that tell this, or a part of it. */
+/** Returns a predicate that accepts the expected response or any subset of its fields. */
 function tells(expected: Json): (told: Json) => boolean {
   return (told) => agrees(expected, told);
 }

@@ -16,7 +16,7 @@ import { set } from './set.ts';
 import { txnKv } from './txn-kv.ts';
 import { uniqueIds } from './unique-ids.ts';
 
-/** Every model, by name. Of models with the same functions, the most common first. */
+/** The built-in models, by name. Among models with the same functions, the most common is first. */
 export const MODELS: ReadonlyMap<string, Model> = new Map(
   [
     register,
@@ -45,16 +45,14 @@ export const MODELS: ReadonlyMap<string, Model> = new Map(
 );
 
 /**
- * The model that the functions of a history suggest: a convenience for histories of unknown origin.
- * Functions alone do not tell sets from counters (`add`, `read`), nor one kind of lock from
- * another; the operations, where they are given, rule out the models that cannot read them. What
- * remains may be several: a queue is taken for FIFO, a lock for one without owners, unless every
- * acquire has a token.
+ * Guesses the built-in model for a history of unknown origin. Function names cannot distinguish
+ * sets from counters, or the kinds of locks, so the operations are used to rule out models. Ties go
+ * to the FIFO queue and the ownerless lock, unless every acquire returns a token.
  *
- * @param functions - every `f` that occurs
- * @param operations - those of the history, or some
- * @param isPossible - rules out models for reasons of the caller's
- * @returns the first model that knows them all; undefined when none does, or none occurs
+ * @param functions - every `f` in the history
+ * @param operations - some or all operations of the history
+ * @param isPossible - lets the caller exclude models
+ * @returns the first model that supports all functions, if any
  */
 export function inferModel(
   functions: Iterable<string>,
@@ -70,7 +68,7 @@ export function inferModel(
   let hasTokens = false;
   for (const operation of operations) {
     const rest = able.filter((model) => model.malformed(operation) === undefined);
-    // None can read it: the first is as good as any, and its complaint will be told.
+    // No model accepts the operation, so the first candidate will report it as malformed.
     if (rest.length === 0) return able[0];
     able = rest;
     hasTokens ||= operation.f === 'acquire' && operation.outcome === 'ok';

@@ -23,13 +23,13 @@ import { refused, word } from './words.ts';
 const FUNCTIONS = ['get', 'put', 'delete', 'cas', 'append'] as const;
 
 /**
- * One key of a key-value store: `get`, `put`, `delete`, `cas [from, to]`, `append`. It begins absent
- * (`null`). Strings can be appended to; absent counts as empty then, and a `get` of an absent key may
- * say `null` or `""`. A `delete` with `applied: false` found the key absent.
+ * One key of a key-value store: `get`, `put`, `delete`, `cas [from, to]` and `append`. The key
+ * starts absent (`null`), which `append` treats as an empty string and `get` may return as `null`
+ * or `""`. A `delete` with `applied: false` observed that the key was absent.
  */
 export const kv: Model = {
   name: 'kv',
-  about: 'one key of a key-value store: values, deletion, compare-and-set, strings appended to',
+  about: 'one key of a key-value store: get, put, delete, compare-and-set and string append',
   functions: FUNCTIONS,
   words: [
     word('get', null, 3, 'null: the key is absent'),
@@ -37,7 +37,7 @@ export const kv: Model = {
     word('delete', null, null, ''),
     refused('delete', null, 'the key was absent'),
     ...CAS,
-    word('append', 'a', 'a', 'to a text; absent counts as empty'),
+    word('append', 'a', 'a', 'appends to a string; absent counts as empty'),
   ],
   initial: null,
   begins: kvBeginnings(overwrite),
@@ -80,14 +80,14 @@ export const kv: Model = {
     if (effect !== undefined) return explainOverwrite(state, operation, effect);
     return operation.f === 'get'
       ? `it returned ${show(operation.output)}, but the state is ${showState(state)}`
-      : `nothing can be appended to ${showState(state)}`;
+      : `cannot append to ${showState(state)}`;
   },
 };
 
 function overwrite(operation: Operation): Overwrite | undefined {
   switch (operation.f) {
     case 'get':
-      // An empty string may stand for absent: two states allow it, so it requires neither.
+      // An empty result matches two states, absent and "", so it requires neither.
       return operation.output === '' ? undefined : { requires: operation.output };
     case 'put':
       return { produces: operation.input };
@@ -101,9 +101,8 @@ function overwrite(operation: Operation): Overwrite | undefined {
 }
 
 /**
- * Texts that begin nothing that any of the operations returned or expects become one. What is appended to
- * such a text is such a text again, no `get` fits it, and no CAS from it: until it is overwritten nobody
- * can tell it from another.
+ * Merges all strings that are not a prefix of any value read or expected by a CAS. Appending keeps
+ * such a string a non-prefix, and no `get` or CAS matches it, so they are indistinguishable.
  */
 function folding(operations: readonly Operation[]): ((state: Json) => Json) | undefined {
   const expected: string[] = [];
@@ -114,7 +113,7 @@ function folding(operations: readonly Operation[]): ((state: Json) => Json) | un
   }
   expected.sort();
   const beginsAny = (text: string): boolean => {
-    // Those that begin with a text stand together, from the first that is not less.
+    // Strings with this prefix are adjacent in sorted order, starting at its lower bound.
     let low = 0;
     let high = expected.length;
     while (low < high) {

@@ -18,21 +18,19 @@ import { refused, word } from './words.ts';
 const FUNCTIONS = ['read', 'cas'] as const;
 
 /**
- * A register that is counted up and whose reads may be old: `cas [n, n + 1]`, the first from absent (null) to
- * 1; `read` → any number that it holds or held, or absent. For stores that promise no more of reads: what is
- * left is that nothing acknowledged is lost to those who change it, and that no read is from the future.
- *
- * It counts by one, so that it held every number up to its state.
+ * An incrementing register that allows stale reads: `cas [n, n + 1]`, starting from null to 1;
+ * `read` → any current or earlier value. It still checks that no acknowledged update is lost and
+ * that no read returns a future value. Every number up to the state is an earlier value.
  */
 export const laggingRegister: Model = {
   name: 'lagging-register',
-  about: 'a register that is counted up, and whose reads may return what it held before',
+  about: 'an incrementing register that allows stale reads',
   allows: 'old reads',
   functions: FUNCTIONS,
   words: [
-    word('read', null, 3, 'any number that it holds or held'),
-    word('cas', [3, 4], [3, 4], 'counts by one, the first from null to 1'),
-    refused('cas', [3, 4], 'it was seen that the number is not 3'),
+    word('read', null, 3, 'the current or any earlier value'),
+    word('cas', [3, 4], [3, 4], 'increments by one, starting from null to 1'),
+    refused('cas', [3, 4], 'observed that the value is not 3'),
   ],
   initial: null,
   malformed(operation) {
@@ -49,7 +47,7 @@ export const laggingRegister: Model = {
     const [from, to] = casPair(input) ?? [null, null];
     return Number.isSafeInteger(to) && to === Number(from) + 1
       ? undefined
-      : `cas has value ${show(input)}, expected [n, n + 1]: it is counted up`;
+      : `cas has value ${show(input)}, expected an increment [n, n + 1]`;
   },
   step(state, operation) {
     if (operation.f === 'cas') return stepOverwrite(state, casOverwrite(operation));
@@ -64,7 +62,7 @@ export const laggingRegister: Model = {
   describeState: showState,
   explainRejection(state, operation) {
     if (operation.f === 'cas') return explainOverwrite(state, operation, casOverwrite(operation));
-    return `it returned ${show(operation.output)}, but the state was ${showState(state)} at most`;
+    return `it returned ${show(operation.output)}, but the value was at most ${showState(state)}`;
   },
 };
 

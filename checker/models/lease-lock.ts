@@ -8,42 +8,37 @@ import { refused, word } from './words.ts';
 const FUNCTIONS = ['acquire', 'renew', 'release'] as const;
 
 /**
- * A lock with fencing tokens that its holder may lose by time. `acquire` → token, an integer from 0 greater
- * than all before; its argument says for how long it is held at most, and null that this is longer than the
- * history. `release` names the token, `renew` the token and such a time, from then on: [token, time]. Each
- * of them may be refused: `applied: false`, an observation that the lock was held (`acquire`), or was not
- * held with this token (the others).
+ * A lock with fencing tokens and leases. `acquire` takes a lease duration (null if it outlasts the
+ * history) and returns a non-negative token greater than all earlier ones. `release` takes the
+ * token, and `renew` [token, duration]. With `applied: false`, an `acquire` observed that the lock
+ * was held, and the others that it was not held with this token.
  *
- * *Time.* When a lock expires is the object's own business (its clock is none of the history's). So one that
- * may expire can be granted to another at any time, and who holds a token may be told at any time that it
- * is not good any more; but from then on, and once a greater one was given, it never is again. One that
- * does not expire is given to nobody else before it is released. Whether an expired lock is free is
- * hidden until somebody is told, so the object is deterministic: it stays held until then, and nobody
- * but its holder could tell.
+ * The history does not show the lock's clock. A lease may therefore expire at any time: the lock
+ * may be granted again, or the token rejected, after which that token is never valid again. A lock
+ * without a lease is held until it is released. Expiry takes effect only when it is observed, which
+ * keeps the model deterministic.
  *
- * The token of a crashed acquire is unknown, and taken for one between the last and the next that somebody
- * saw, as if tokens were dense. A renewal or release that takes effect while such a one holds the lock tells
- * which it is.
+ * The token of a crashed acquire is unknown and assumed to lie between the neighbouring observed
+ * tokens, as if tokens were dense. A later renewal or release reveals it.
  *
- * States: [holder, last token or -1], the holder null where free, else [token, or null where unknown;
- * whether it may expire].
+ * The state is [holder, last token or -1]. The holder is null or [token or null, may expire].
  */
 export const leaseLock: Model = {
   name: 'lease-lock',
-  about: 'a lock with growing tokens, renewed and released by token, which may expire',
+  about: 'an expiring lock with fencing tokens, renewed and released by token',
   functions: FUNCTIONS,
   words: [
     word(
       'acquire',
       5,
       7,
-      'held for 5 at most (null: for good); answers a token, greater than all before',
+      'a lease of 5 (null: no expiry); returns a token greater than all earlier ones',
     ),
-    refused('acquire', 5, 'it was held'),
-    word('renew', [7, 5], [7, 5], 'by its token, for 5 from now on'),
-    refused('renew', [7, 5], 'it was not held by that token any more'),
-    word('release', 7, 7, 'by its token'),
-    refused('release', 7, 'it was not held by that token any more'),
+    refused('acquire', 5, 'the lock was held'),
+    word('renew', [7, 5], [7, 5], 'extends the lease of token 7 by 5 from now'),
+    refused('renew', [7, 5], 'the token no longer held the lock'),
+    word('release', 7, 7, 'takes the token'),
+    refused('release', 7, 'the token no longer held the lock'),
   ],
   initial: [null, -1],
   malformed(operation) {
@@ -51,7 +46,7 @@ export const leaseLock: Model = {
     if (f === 'acquire') {
       return outcome === 'info' || !applied || isToken(output)
         ? undefined
-        : `acquire returned ${show(output)}, expected a token: an integer from 0`;
+        : `acquire returned ${show(output)}, expected a non-negative integer token`;
     }
     if (f !== 'renew' && f !== 'release')
       return unknownFunction('lease-lock', FUNCTIONS, operation);
@@ -60,7 +55,7 @@ export const leaseLock: Model = {
     }
     return isToken(tokenOf(input))
       ? undefined
-      : `${f} has value ${show(input)}, expected a token: an integer from 0`;
+      : `${f} has value ${show(input)}, expected a non-negative integer token`;
   },
   step(state, operation) {
     const { holder, last } = lockOf(state);
@@ -73,9 +68,9 @@ export const leaseLock: Model = {
     }
     const named = Number(tokenOf(input));
     if (!applied) {
-      // An unknown token may be another.
+      // An unknown token may differ from the named one.
       if (holder?.token !== named) return state;
-      // It had expired: the token is void from now on.
+      // The lease has expired, so the token is invalid from now on.
       return holder.mayExpire ? [null, last] : REJECTED;
     }
     if (holder === undefined) return REJECTED;
@@ -83,7 +78,7 @@ export const leaseLock: Model = {
     if (!isHolder) return REJECTED;
     return f === 'release' ? [null, named] : [[named, timeOf(input) !== null], named];
   },
-  // A renewal may tell a token that nobody knew; whoever was refused may tell that it had expired.
+  // A renewal may reveal an unknown token, and a rejected renewal or release an expiry.
   isReadOnly: ({ f, applied }) => f === 'acquire' && !applied,
   effectKey({ f, input, output, outcome, applied }) {
     if (f === 'acquire') {
@@ -102,20 +97,20 @@ export const leaseLock: Model = {
   },
   describeState(state) {
     const { holder, last } = lockOf(state);
-    const tokens = last < 0 ? 'no token given' : `last token ${last}`;
+    const tokens = last < 0 ? 'no token issued' : `last token ${last}`;
     return `the lock ${describeHolder(holder)}, ${tokens}`;
   },
   explainRejection(state, { f, input, output, applied }) {
     const { holder, last } = lockOf(state);
     const isHeld = `the lock is ${describeHolder(holder)}`;
     if (!applied) return `it was refused, but ${isHeld}`;
-    if (f !== 'acquire') return `it named token ${show(tokenOf(input))}, but ${isHeld}`;
+    if (f !== 'acquire') return `it used token ${show(tokenOf(input))}, but ${isHeld}`;
     if (holder?.mayExpire === false) return isHeld;
-    return `it got token ${show(output)}, but ${last} had been given`;
+    return `it returned token ${show(output)}, but token ${last} had already been issued`;
   },
 };
 
-/** What a release names, and a renewal before its time. */
+/** Returns the token argument of a release or a renewal. */
 function tokenOf(input: Json): Json {
   return isArray(input) ? (input[0] ?? null) : input;
 }
@@ -125,7 +120,7 @@ function timeOf(input: Json): Json {
 }
 
 interface Holder {
-  /** Undefined where nobody knows it. */
+  /** Undefined after a crashed acquire. */
   readonly token: number | undefined;
   readonly mayExpire: boolean;
 }
@@ -149,5 +144,5 @@ function holderOf(held: Json): Holder | undefined {
 function describeHolder(holder: Holder | undefined): string {
   if (holder === undefined) return 'free';
   const token = holder.token === undefined ? 'an unknown token' : `token ${holder.token}`;
-  return `held with ${token}${holder.mayExpire ? ' for a time' : ''}`;
+  return `held with ${token}${holder.mayExpire ? ' on a lease' : ''}`;
 }

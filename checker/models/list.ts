@@ -10,18 +10,17 @@ import { word } from './words.ts';
 const FUNCTIONS = ['append', 'read', 'watch'] as const;
 
 /**
- * A list that only grows: `append` v, `read` → array of all that was appended, in order (null:
- * nothing yet). `watch` → the same, as somebody knows it who was told of each append and never looked. It
- * begins empty. A crashed append is an append.
+ * An append-only list that starts empty: `append` v; `read` → all elements in order (null if
+ * empty). `watch` is a read that the client assembled from change notifications.
  */
 export const appendList: Model = {
   name: 'append-list',
-  about: 'a list that grows at its end; a read returns all of it, in order',
+  about: 'an append-only list; a read returns all elements in order',
   functions: FUNCTIONS,
   words: [
     word('append', 'a', 'a', ''),
     word('read', null, ['a', 'b'], 'in order'),
-    word('watch', null, ['a', 'b'], 'as somebody knows it who was told of each append'),
+    word('watch', null, ['a', 'b'], 'the list as assembled from change notifications'),
   ],
   structure: 'list',
   initial: [],
@@ -54,7 +53,7 @@ export const appendList: Model = {
     );
     if (at < 0) {
       const missing = counted(elements.length - seen.length, 'element');
-      return `it did not return the last ${missing}, ${show(elements[seen.length] ?? null)} first`;
+      return `it did not return the last ${missing}, starting with ${show(elements[seen.length] ?? null)}`;
     }
     const instead = elements[at];
     return (
@@ -66,7 +65,7 @@ export const appendList: Model = {
 
 function areSame(a: readonly Json[], b: readonly Json[]): boolean {
   if (a.length !== b.length) return false;
-  // The newest first: that is where reads differ.
+  // The comparison starts at the end, where reads usually differ.
   for (let i = a.length - 1; i >= 0; i--) if (!sameJson(a[i] ?? null, b[i] ?? null)) return false;
   return true;
 }

@@ -10,13 +10,12 @@ const WORDS = [word('acquire', null, null, ''), word('release', null, null, '')]
 const FUNCTIONS = ['acquire', 'release'] as const;
 
 /**
- * A lock without owners: `acquire` where it is free, `release`, by anybody, where it is held. It
- * begins free. A try that failed certainly did not happen (`fail`). Crashed ones do what completed
- * ones do. States: `true` held, `false` free.
+ * A lock without owners that starts free: any process may `release` it while it is held. A failed
+ * attempt is recorded as `fail`. The state is `true` if the lock is held.
  */
 export const mutex: Model = {
   name: 'mutex',
-  about: 'a lock that anybody may release',
+  about: 'a lock that any process may release',
   functions: FUNCTIONS,
   words: WORDS,
   structure: 'mutex',
@@ -32,14 +31,13 @@ export const mutex: Model = {
 };
 
 /**
- * A lock of processes: `acquire` where it is free or held by the same process, `release` by the
- * process that holds it, which is free of it after as many releases as acquires. It begins free.
- * Crashed ones do what completed ones do: a crashed acquire that took effect holds it for its
- * process, which is retired then. States: null where free, else [process, how often].
+ * A reentrant lock that starts free. The owner may `acquire` it again and must `release` it as
+ * often. If a crashed acquire took effect, its retired process holds the lock. The state is null or
+ * [owner, depth].
  */
 export const reentrantMutex: Model = {
   name: 'reentrant-mutex',
-  about: 'a lock of processes, which its owner may acquire again',
+  about: 'a lock that its owning process may acquire again',
   functions: FUNCTIONS,
   words: WORDS,
   structure: 'reentrant-mutex',
@@ -66,19 +64,18 @@ export const reentrantMutex: Model = {
 };
 
 /**
- * A lock with fencing tokens: `acquire` → token, an integer from 0 greater than all before, where
- * it is free; `release` by the process that holds it. It begins free; its owner cannot acquire it
- * again. The token of a crashed acquire is unknown, and taken for one between the last and the next
- * that somebody saw, as if tokens were dense: the last token stays what it was. States: [process or
- * null where free, last token or -1].
+ * A non-reentrant lock with fencing tokens that starts free. `acquire` returns a non-negative token
+ * greater than all earlier ones, and only the owner may `release`. The unknown token of a crashed
+ * acquire is assumed to lie between its neighbours, as if tokens were dense, so the last token is
+ * unchanged. The state is [owner or null, last token or -1].
  */
 export const fencedLock: Model = {
   name: 'fenced-lock',
-  about: 'a lock of processes, each acquire of which gets a greater token',
+  about: 'a lock whose acquire returns an increasing fencing token',
   functions: FUNCTIONS,
   words: [
-    word('acquire', null, 7, 'a token, greater than all before'),
-    word('release', null, null, 'by its owner'),
+    word('acquire', null, 7, 'a token greater than all earlier ones'),
+    word('release', null, null, 'only by the owner'),
   ],
   structure: 'fenced-lock',
   initial: [null, -1],
@@ -87,7 +84,7 @@ export const fencedLock: Model = {
     const { f, outcome, output } = operation;
     const isToken = Number.isSafeInteger(output) && Number(output) >= 0;
     if (f === 'acquire' && outcome === 'ok' && !isToken) {
-      return `acquire returned ${show(output)}, expected a token: an integer from 0`;
+      return `acquire returned ${show(output)}, expected a non-negative integer token`;
     }
     return malformedLock('fenced-lock', operation);
   },
@@ -110,13 +107,13 @@ export const fencedLock: Model = {
     ),
   describeState(state) {
     const { owner, value: last } = holdOf(state, -1);
-    const tokens = last < 0 ? 'no token given' : `last token ${last}`;
+    const tokens = last < 0 ? 'no token issued' : `last token ${last}`;
     return `${owner === null ? 'free' : `held by process ${owner}`}, ${tokens}`;
   },
   explainRejection(state, { f, output }) {
     const { owner, value: last } = holdOf(state, -1);
     if (f === 'release' || owner !== null) return explainOwner(owner);
-    return `it got token ${show(output)}, but ${last} had been given`;
+    return `it returned token ${show(output)}, but token ${last} had already been issued`;
   },
 };
 
@@ -126,7 +123,7 @@ function malformedLock(name: string, operation: Operation): string | undefined {
     : unknownFunction(name, FUNCTIONS, operation);
 }
 
-/** Reads [owner, number]. @param otherwise - the number where the state is null */
+/** Parses a state [owner, number]. `otherwise` is the number for a null state. */
 function holdOf(
   state: Json,
   otherwise: number,

@@ -2,13 +2,13 @@ import type { Beginnings } from '../initial-state/beginning.ts';
 import type { Json, Operation } from '../history/history.ts';
 import type { Word } from './words.ts';
 
-/** What `step` answers when the object could not have given this result in this state. */
+/** The result of `Model.step` if the operation is impossible in the given state. */
 export const REJECTED: unique symbol = Symbol('rejected');
 
 /**
- * What an operation demands of the state and does to it, when that can be said without knowing the
- * state: it can happen in exactly one state (`requires`), in every state but one (`forbids`), or in
- * every state; afterwards the state is `produces` whatever it was before, or unchanged (absent).
+ * An operation's precondition and effect, if both are independent of the state. The operation is
+ * possible in one state (`requires`), in all but one (`forbids`), or in all. It sets the state to
+ * `produces`, or leaves it unchanged.
  */
 export interface Overwrite {
   readonly requires?: Json;
@@ -17,21 +17,21 @@ export interface Overwrite {
 }
 
 /**
- * Kinds of objects that have engines of their own. A model that names one says that it behaves exactly
- * so, with these functions; registers need none, since `overwrite` says all.
+ * The data structures that have specialized engines. A model that declares one must behave exactly
+ * as listed. Registers need no entry, because `overwrite` describes them.
  *
- * - `set`: `add` v; `read` → array of all that was added, in any order. Nothing is taken out.
- * - `queue`: `enqueue` v; `dequeue` → the oldest, or null where it was empty. `null` is never enqueued.
- * - `bag`: the same functions; `dequeue` → any that is inside.
- * - `stack`: `push` v; `pop` → the newest, or null where it was empty.
- * - `mutex`: `acquire`, `release`, by anybody; begins free.
- * - `reentrant-mutex`: `acquire`, `release` by processes; the owner may acquire again.
- * - `fenced-lock`: `acquire` → token, greater than any before; `release` by its owner.
- * - `counter`: `add` n (an integer, of either sign); `incr` n → the sum with it; `read` → the sum.
- * - `grow-counter`: the same with n ≥ 0.
- * - `bank`: `transfer` {from, to, amount}; `read` → the balances of all accounts, whose sum stays.
- * - `ids`: `generate` → an id that nobody got before.
- * - `list`: `append` v; `read` → array of all that was appended, in order.
+ * - `set`: `add` v; `read` → all added elements, in any order. There is no removal.
+ * - `queue`: `enqueue` v (never null); `dequeue` → the oldest element, or null if empty.
+ * - `bag`: like `queue`, but `dequeue` returns any element.
+ * - `stack`: `push` v; `pop` → the newest element, or null if empty.
+ * - `mutex`: `acquire` and `release` by any process; starts free.
+ * - `reentrant-mutex`: `acquire` and `release` by the owner, which may acquire again.
+ * - `fenced-lock`: `acquire` → an increasing token; `release` by the owner.
+ * - `counter`: `add` n (any integer); `incr` n → the new sum; `read` → the sum.
+ * - `grow-counter`: like `counter`, with n ≥ 0.
+ * - `bank`: `transfer` {from, to, amount}; `read` → all balances, whose total is constant.
+ * - `ids`: `generate` → a unique id.
+ * - `list`: `append` v; `read` → all elements, in order.
  */
 export type Structure =
   | 'set'
@@ -48,86 +48,90 @@ export type Structure =
   | 'list';
 
 /**
- * What a correct object does, as data. States are JSON values, equal when structurally equal; the
- * object is deterministic, and each key is an object of its own.
+ * The sequential specification of an object, as the engines use it. Take one from `MODELS`, or
+ * build one with `modelOf`. States are JSON values with structural equality, `step` is
+ * deterministic, and each key is an independent object.
  */
 export interface Model {
   readonly name: string;
-  /** What it is, one line for people. */
+  /** A one-line description for help output. */
   readonly about?: string;
-  /** What it lets pass though no single copy would do it: `old reads`. Absent: nothing. */
+  /** The anomaly that the model tolerates, if any, such as `old reads`. */
   readonly allows?: string;
-  /** Every `f` it knows. */
+  /** The supported values of `f`. */
   readonly functions: readonly string[];
-  /** All that it understands, by examples: histories may spell these functions in other ways. */
+  /** An example of each supported operation, for help output and name matching. */
   readonly words?: readonly Word[];
   readonly initial: Json;
   /**
-   * What is malformed about an operation, one line with what was expected; undefined when it is well
-   * formed. The other methods are asked of well-formed operations only. Looks at `f`, the values, the
-   * outcome and `applied`; integers from 0 to 2³⁰-1 are all alike to it.
+   * Returns a one-line error if the operation is malformed. The other methods receive only
+   * well-formed operations. The result may depend only on `f`, the values, the outcome and
+   * `applied`, and must be the same for all integers from 0 to 2³⁰-1.
    */
   malformed(operation: Operation): string | undefined;
   /**
-   * The state after the operation, or REJECTED when it cannot have had this result in `state`. The
-   * result of an operation whose outcome is `info` is unknown: all that counts is its effect, and it
-   * is rejected where it could have none (a crashed dequeue of an empty queue).
+   * Returns the state after the operation, or REJECTED if its result is impossible in `state`. For
+   * an `info` operation only the effect counts, and it is rejected if it could have none, such as a
+   * crashed dequeue on an empty queue.
    */
   step(state: Json, operation: Operation): Json | typeof REJECTED;
-  /** True when the operation changes no state. A read whose outcome is `info` can be left out. */
+  /**
+   * Whether the operation never changes the state. A crashed read-only operation can be dropped.
+   */
   isReadOnly(operation: Operation): boolean;
   /**
-   * Operations with the same text go from every state to the same state, or are rejected alike: they
-   * are interchangeable. A completed mutation and a crashed one may share a text.
+   * Returns a string that is equal only for interchangeable operations, which `step` treats alike
+   * in every state. A completed and a crashed write may share a key.
    */
   effectKey(operation: Operation): string;
   /**
-   * Absent or undefined when the effect depends on the state. Optional: engines prune with it when
-   * every operation on a key has an answer.
+   * Describes the operation's effect, or returns undefined if that depends on the state. Engines
+   * prune their search if it is defined for every operation on a key.
    */
   overwrite?(operation: Operation): Overwrite | undefined;
   /**
-   * Folds states that no sequence of these operations can tell apart into one of them, for searches: a
-   * state and what it is folded to reject the same sequences. The result is asked of states that follow
-   * from the initial one by these operations and by folding.
-   *
-   * @returns undefined when there is nothing to fold
+   * Returns a function that maps states to a representative that rejects the same sequences of
+   * these operations, or undefined if no states can be merged. The search applies it only to states
+   * reachable from `initial` by these operations and by folding.
    */
   folding?(operations: readonly Operation[]): ((state: Json) => Json) | undefined;
   /**
-   * Whether it makes no difference which of two operations comes first, in any state: both orders are
-   * rejected, or both lead to one state. Optional: it spares orders that need not be tried.
+   * Whether both orders of two operations are rejected or lead to the same state, from every state.
+   * The search uses it to skip equivalent orders.
    */
   commutes?(a: Operation, b: Operation): boolean;
-  /** Which object an operation is on, where the keys of the history do not say it. */
+  /** Returns the object that an operation accesses, overriding the keys of the history. */
   keyOf?(operation: Operation): string;
-  /** How an object may have begun other than as `initial`. Absent: it always begins so. */
+  /** The supported initial states other than `initial`, if any. */
   readonly begins?: Beginnings;
-  /** Chooses engines made for it. */
+  /** Selects the specialized engines. */
   readonly structure?: Structure;
   /**
-   * An operation that leaves this state whatever was before (`write` of it), for evidence that begins in
-   * the middle of a history; undefined when there is none.
+   * Returns an operation that sets this state unconditionally, if there is one. It lets a
+   * counterexample start in the middle of a history.
    */
   assign?(state: Json): { readonly f: string; readonly input: Json } | undefined;
   /**
-   * The same as `step` from `initial` on, in place. Optional: copying a state that grows costs the square
-   * of its size over a history, this its size.
+   * Returns a mutable equivalent of `step` that starts from `initial`. It makes replay linear
+   * instead of quadratic for states that grow.
    */
   replay?(): Replay;
-  /** A state as reports hold it, where the state itself says nothing to them. */
+  /** Converts an opaque state to the form that reports show. */
   reportState?(state: Json): Json;
-  /** `read of k17 → 3`. */
+  /** Formats an operation for reports, as in `read of k17 → 3`. */
   describe(operation: Operation): string;
   describeState(state: Json): string;
-  /** Why `step` rejects this operation in this state, from the history's point of view. */
+  /** Explains why `step` rejects the operation in this state. */
   explainRejection(state: Json, operation: Operation): string;
 }
 
-/** One object that changes as operations are applied to it. */
+/** A mutable object to which operations are applied in sequence. */
 export interface Replay {
-  /** False, and nothing has changed, where `step` would reject it. Keeps no reference to the operation. */
+  /**
+   * Applies the operation without retaining it. Returns false, with no effect, if `step` rejects
+   * it.
+   */
   apply(operation: Operation): boolean;
-  /** What `step` would have led to: a copy. */
+  /** Returns a copy of the current state. */
   state(): Json;
 }
