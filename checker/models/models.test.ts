@@ -39,7 +39,7 @@ function call(
 const crashed = (f: string, input: Json = null, process = 1): Operation =>
   call(f, input, null, { outcome: 'info', return: Infinity, returnTime: Infinity, process });
 
-/** The state after all of them; the place of the first that is rejected. */
+/** Returns the final state, or the index of the first rejected operation. */
 function run(
   model: string,
   operations: readonly Operation[],
@@ -54,8 +54,8 @@ function run(
   return state;
 }
 
-describe('what objects do', () => {
-  test('a set takes an element twice, and reads come in any order but without repetition', () => {
+describe('the built-in models', () => {
+  test('a set allows duplicate adds, and reads in any order but without duplicates', () => {
     const added = [call('add', 3), call('add', 1), call('add', 3)];
     expect(run('set', [...added, call('read', null, [3, 1])])).toEqual([1, 3]);
     expect(run('set', [...added, call('read', null, [3, 1, 3])])).toEqual({ rejected: 3 });
@@ -63,7 +63,7 @@ describe('what objects do', () => {
     expect(run('set', [call('read', null)])).toEqual([]);
   });
 
-  test('a queue gives the oldest, a stack the newest, an unordered queue any', () => {
+  test('a queue returns the oldest element, a stack the newest, and an unordered queue any', () => {
     const lines = [
       ['queue', 'enqueue', 'dequeue', { rejected: 2 }, [2]],
       ['stack', 'push', 'pop', [1], { rejected: 2 }],
@@ -80,19 +80,19 @@ describe('what objects do', () => {
     }
   });
 
-  test('a crashed dequeue of an unordered queue takes the least by text', () => {
+  test('a crashed dequeue on an unordered queue removes the smallest element by canonical JSON', () => {
     const both = [call('enqueue', 'b'), call('enqueue', 'a')];
     expect(run('unordered-queue', [...both, crashed('dequeue')])).toEqual(['b']);
   });
 
-  test('a mutex is released by anybody, and never twice', () => {
+  test('any process may release a mutex, but only while it is held', () => {
     const release = call('release', null, null, { process: 2 });
     expect(run('mutex', [call('acquire', null), release])).toBe(false);
     expect(run('mutex', [call('acquire', null), call('acquire', null)])).toEqual({ rejected: 1 });
     expect(run('mutex', [release])).toEqual({ rejected: 0 });
   });
 
-  test('a reentrant mutex counts what its owner acquires, and is nobody else’s', () => {
+  test("a reentrant mutex counts its owner's acquires and excludes other processes", () => {
     const twice = [call('acquire', null), call('acquire', null), call('release', null)];
     expect(run('reentrant-mutex', twice)).toEqual([1, 1]);
     const other = call('release', null, null, { process: 2 });
@@ -101,7 +101,7 @@ describe('what objects do', () => {
     expect(run('reentrant-mutex', [...twice, call('release', null), acquire])).toEqual([2, 1]);
   });
 
-  test('a fenced lock never gives a token that is not greater; a crashed acquire leaves it as it was', () => {
+  test('a fenced lock requires increasing tokens, and a crashed acquire keeps the last token', () => {
     const first = [call('acquire', null, 7), call('release', null)];
     expect(run('fenced-lock', [...first, call('acquire', null, 7)])).toEqual({ rejected: 2 });
     expect(run('fenced-lock', [...first, call('acquire', null, 8)])).toEqual([1, 8]);
@@ -111,14 +111,14 @@ describe('what objects do', () => {
     expect(run('fenced-lock', [call('acquire', null, 7), other])).toEqual({ rejected: 1 });
   });
 
-  test('an incr tells the sum with it; a crashed one only adds', () => {
+  test('an incr returns the new sum, and a crashed incr only adds', () => {
     const twice = [call('incr', 2, 2), call('add', 1), call('incr', 2, 5)];
     expect(run('counter', twice)).toBe(5);
     expect(run('counter', [...twice, call('incr', 2, 5)])).toEqual({ rejected: 3 });
     expect(run('counter', [crashed('incr', 4), call('incr', 0, 4)])).toBe(4);
   });
 
-  test('a lease lock that does not expire is held until its token is released', () => {
+  test('a lease lock without expiry is held until its token is released', () => {
     const held = call('acquire', null, 3);
     const refused = { applied: false };
     expect(run('lease-lock', [held, call('acquire', null, 4)])).toEqual({ rejected: 1 });
@@ -132,14 +132,14 @@ describe('what objects do', () => {
     expect(run('lease-lock', [call('acquire', 9, null, refused)])).toEqual({ rejected: 0 });
   });
 
-  test('one that may expire is granted again, with a greater token; then the old one is void', () => {
+  test('an expiring lease lock can be granted again with a greater token, invalidating the old one', () => {
     const held = call('acquire', 5, 3);
     expect(run('lease-lock', [held, call('acquire', null, 3)])).toEqual({ rejected: 1 });
     const again = [held, call('acquire', null, 4)];
     expect(run('lease-lock', again)).toEqual([[4, false], 4]);
     expect(run('lease-lock', [...again, call('renew', [3, 5])])).toEqual({ rejected: 2 });
     expect(run('lease-lock', [...again, crashed('release', 3)])).toEqual({ rejected: 2 });
-    // Whoever is told that it expired learnt it for all: it is free now.
+    // Once any client observes the expiry, the lock is free.
     const told = [held, call('renew', [3, 5], 3, { applied: false })];
     expect(run('lease-lock', [...told, call('release', 3)])).toEqual({ rejected: 2 });
     const unknown = [held, crashed('acquire', 5), call('release', 3, 3, { applied: false })];
@@ -148,7 +148,7 @@ describe('what objects do', () => {
     expect(run('lease-lock', [...unknown, call('renew', [5, 9])])).toEqual([[5, true], 5]);
   });
 
-  test('a conditional transaction does all where its comparisons hold, and else nothing', () => {
+  test('a conditional transaction applies all of its steps if its comparisons hold, otherwise none', () => {
     const asked = [
       ['if', 'x', null],
       ['write', 'x', 1],
@@ -167,7 +167,7 @@ describe('what objects do', () => {
     expect(run('txn-kv', [write, crashed('txn', [['delete', 'y', null]])])).toEqual([]);
   });
 
-  test('a transaction reads what it wrote, and a crashed one only writes', () => {
+  test('a transaction reads its own writes, and a crashed transaction only writes', () => {
     const asked = [
       ['read', 'x', null],
       ['write', 'x', 1],
@@ -202,32 +202,32 @@ describe('what objects do', () => {
 
 test.each<[string, Operation, RegExp | undefined]>([
   ['register', call('write', 1, 1, { applied: false }), /applied: false/],
-  ['register', call('cas', [1, 2]), /model register knows read, write/],
+  ['register', call('cas', [1, 2]), /model register supports read, write/],
   ['kv', call('append', 'x', 'x', { applied: false }), /applied: false/],
   ['kv', call('delete', null, null, { applied: false }), undefined],
-  ['set', call('add', null), /no element/],
+  ['set', call('add', null), /not a valid element/],
   ['set', call('read', null, 3), /expected an array/],
   ['set', call('read', null, null), undefined],
   ['set', crashed('read'), undefined],
   ['append-list', call('read', null, 'ab'), /expected an array/],
   ['counter', call('add', 1.5), /expected an integer/],
   ['counter', call('add', -1), undefined],
-  ['grow-counter', call('add', -1), /never falls/],
+  ['grow-counter', call('add', -1), /never decreases/],
   ['counter', call('read', null, null), /expected an integer/],
-  ['queue', call('enqueue', null), /no element/],
-  ['queue', call('push', 1), /model queue knows enqueue, dequeue/],
+  ['queue', call('enqueue', null), /not a valid element/],
+  ['queue', call('push', 1), /model queue supports enqueue, dequeue/],
   ['stack', call('pop', null, null, { applied: false }), /applied: false/],
-  ['mutex', call('lock', null), /knows acquire, release/],
-  ['fenced-lock', call('acquire', null), /expected a token/],
+  ['mutex', call('lock', null), /supports acquire, release/],
+  ['fenced-lock', call('acquire', null), /integer token/],
   ['fenced-lock', crashed('acquire'), undefined],
   ['counter', call('incr', 1, null), /expected an integer/],
   ['counter', call('incr', 1, 1, { applied: false }), /applied: false/],
-  ['grow-counter', call('incr', -1, 1), /never falls/],
-  ['lease-lock', call('acquire', null), /expected a token/],
+  ['grow-counter', call('incr', -1, 1), /never decreases/],
+  ['lease-lock', call('acquire', null), /integer token/],
   ['lease-lock', call('acquire', null, null, { applied: false }), undefined],
-  ['lease-lock', call('release', null), /expected a token/],
+  ['lease-lock', call('release', null), /integer token/],
   ['lease-lock', call('renew', 3), /expected \[token, time\]/],
-  ['lease-lock', call('lock', null), /knows acquire, renew, release/],
+  ['lease-lock', call('lock', null), /supports acquire, renew, release/],
   ['txn-kv', call('txn', 1), /expected a list/],
   ['txn-kv', crashed('txn', [['r', 'x', null]]), /expected a list/],
   ['txn-kv', crashed('txn', [['write', 'x', null]]), /null/],
@@ -237,15 +237,15 @@ test.each<[string, Operation, RegExp | undefined]>([
       ['read', 'x', null],
       ['if', 'x', 1],
     ]),
-    /comparisons come first/,
+    /comparisons must come first/,
   ],
-  ['txn-kv', call('txn', [['write', 'x', 1]], [], { applied: false }), /nothing to compare/],
-  ['txn-kv', call('txn', [['write', 'x', 1]], [['write', 'x', 2]]), /another transaction/],
+  ['txn-kv', call('txn', [['write', 'x', 1]], [], { applied: false }), /no comparison/],
+  ['txn-kv', call('txn', [['write', 'x', 1]], [['write', 'x', 2]]), /different steps/],
   ['multi-register', call('txn', 1), /expected a list/],
   ['multi-register', crashed('txn', [['swap', 'x', 1]]), /expected a list/],
   ['multi-register', crashed('txn', [['write', 'x', null]]), /null/],
-  ['multi-register', call('txn', [['write', 'x', 1]], [['write', 'x', 2]]), /another transaction/],
-])('%s: what is malformed is told (%#)', (model, operation, message) => {
+  ['multi-register', call('txn', [['write', 'x', 1]], [['write', 'x', 2]]), /different steps/],
+])('the %s model validates an operation (case %#)', (model, operation, message) => {
   const found = named(model).malformed(operation);
   expect(found ?? 'nothing').toMatch(message ?? /^nothing$/);
 });
@@ -254,11 +254,11 @@ test.each<[string, readonly Operation[], Operation, RegExp]>([
   ['set', [call('add', 1)], call('read', null, [2]), /returned 2, .* did not return 1/],
   ['set', [call('add', 1)], call('read', null, [1, 1]), /1 more than once/],
   ['queue', [call('enqueue', 1)], call('dequeue', null, 2), /the oldest was 1/],
-  ['queue', [call('enqueue', 1)], call('dequeue', null), /found it empty, but 1 element inside/],
-  ['stack', [], call('pop', null, 2), /but it was empty/],
-  ['unordered-queue', [], call('dequeue', null, 2), /2, which was not inside/],
+  ['queue', [call('enqueue', 1)], call('dequeue', null), /returned empty, but .* 1 element/],
+  ['stack', [], call('pop', null, 2), /was empty/],
+  ['unordered-queue', [], call('dequeue', null, 2), /2, which was not in the queue/],
   ['counter', [call('add', 2)], call('read', null, 3), /returned 3, but the sum is 2/],
-  ['append-list', [call('append', 1)], call('read', null, []), /last 1 element, 1 first/],
+  ['append-list', [call('append', 1)], call('read', null, []), /last 1 element, starting with 1/],
   ['append-list', [call('append', 1)], call('read', null, [1, 2]), /2 at position 1/],
   ['mutex', [call('acquire', null)], call('acquire', null), /is held/],
   ['reentrant-mutex', [], call('release', null), /is free/],
@@ -269,14 +269,14 @@ test.each<[string, readonly Operation[], Operation, RegExp]>([
     'lease-lock',
     [call('acquire', 1, 2)],
     call('acquire', null, 2),
-    /token 2, but 2 had been given/,
+    /token 2, but token 2 had already/,
   ],
-  ['lease-lock', [], call('renew', [4, null]), /named token 4, but the lock is free/],
+  ['lease-lock', [], call('renew', [4, null]), /used token 4, but the lock is free/],
   ['lease-lock', [], call('acquire', 1, null, { applied: false }), /refused, but the lock is free/],
-  ['txn-kv', [], call('txn', [['if', 'x', 1]], [['if', 'x', 1]]), /expects 1 of "x"/],
-  ['txn-kv', [], call('txn', [['if', 'x', null]], null, { applied: false }), /all do in this/],
-  ['multi-register', [], call('txn', [['read', 'x', null]], [['read', 'x', 1]]), /read 1 of "x"/],
-])('%s: why it is rejected is told (%#)', (model, before, operation, message) => {
+  ['txn-kv', [], call('txn', [['if', 'x', 1]], [['if', 'x', 1]]), /expects 1 for "x"/],
+  ['txn-kv', [], call('txn', [['if', 'x', null]], null, { applied: false }), /all of them hold/],
+  ['multi-register', [], call('txn', [['read', 'x', null]], [['read', 'x', 1]]), /read 1 for "x"/],
+])('the %s model explains why it rejects an operation (case %#)', (model, before, operation, message) => {
   const state = run(model, before);
   expect(named(model).step(state, operation)).toBe(REJECTED);
   expect(named(model).explainRejection(state, operation)).toMatch(message);
@@ -289,7 +289,7 @@ describe.each([...MODELS.values()])('$name', (model) => {
     seed: options.seed,
   }));
 
-  test('replays in place as it steps, also where it rejects', () => {
+  test("the model's in-place replay agrees with step, including on rejections", () => {
     const met = { rejected: 0, applied: 0 };
     fc.assert(
       fc.property(history, ({ operations }) => {
@@ -308,7 +308,7 @@ describe.each([...MODELS.values()])('$name', (model) => {
     expect(Math.min(met.rejected, met.applied)).toBeGreaterThan(RUNS / 10);
   });
 
-  test('says of itself what is so: read-only, interchangeable, assigned, well formed', () => {
+  test("the model's isReadOnly, effectKey, assign and malformed agree with its step function", () => {
     let pairs = 0;
     fc.assert(
       fc.property(history, ({ operations }) => {
@@ -335,7 +335,7 @@ describe.each([...MODELS.values()])('$name', (model) => {
   });
 });
 
-/** @param same - others whose `effectKey` is the same */
+/** @param same - other operations with the same `effectKey` */
 function wrongClaim(
   model: Model,
   operation: Operation,
@@ -344,15 +344,15 @@ function wrongClaim(
 ): string | undefined {
   for (const state of states) {
     const text = textAfter(model, state, operation);
-    if (text === undefined && model.explainRejection(state, operation) === '') return 'no reason';
+    if (text === undefined && model.explainRejection(state, operation) === '') return 'a rejection has no explanation';
     const isKept = text === undefined || text === canonicalJson(state);
-    if (model.isReadOnly(operation) && !isKept) return 'read-only, but the state changes';
-    if (same.some((other) => textAfter(model, state, other) !== text)) return 'not interchangeable';
+    if (model.isReadOnly(operation) && !isKept) return 'a read-only operation changes the state';
+    if (same.some((other) => textAfter(model, state, other) !== text)) return 'operations with the same effect key are not interchangeable';
   }
   return undefined;
 }
 
-/** Undefined when it is rejected. */
+/** Returns the next state as canonical JSON, or undefined if the operation is rejected. */
 function textAfter(model: Model, state: Json, operation: Operation): string | undefined {
   const next = model.step(state, operation);
   return next === REJECTED ? undefined : canonicalJson(next);
@@ -365,7 +365,7 @@ function isAssigned(model: Model, from: Json, to: Json): boolean {
   return textAfter(model, from, operation) === canonicalJson(to);
 }
 
-/** States that the history leads through, in the order of its invocations. */
+/** Returns the states that result from applying the operations in invocation order. */
 function statesOf(model: Model, operations: readonly Operation[]): readonly Json[] {
   const states = [model.initial];
   for (const operation of operations) {
@@ -375,7 +375,7 @@ function statesOf(model: Model, operations: readonly Operation[]): readonly Json
   return states;
 }
 
-test('functions suggest a model; where they leave a choice, the operations rule out', () => {
+test('inferModel selects a model by function names and breaks ties by the operations', () => {
   expect(inferModel([])).toBeUndefined();
   expect(inferModel(['read', 'pop'])).toBeUndefined();
   expect(inferModel(['read', 'write'])?.name).toBe('register');
@@ -397,10 +397,10 @@ test('functions suggest a model; where they leave a choice, the operations rule 
   expect(inferModel(['read', 'append'], [call('append', 1)])?.name).toBe('append-list');
 });
 
-test('a long key is cut where an operation is described', () => {
+test('a long key is truncated in the description of an operation', () => {
   const key = 'k'.repeat(5_000);
   for (const model of MODELS.values()) {
-    const f = defined(model.functions[0], 'it has one');
+    const f = defined(model.functions[0], 'a function');
     expect(model.describe(call(f, [], [], { key })).length).toBeLessThan(400);
   }
 });

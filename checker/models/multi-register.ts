@@ -7,7 +7,7 @@ import { malformedObservation, ofKey, show, showState, unknownFunction } from '.
 import { describeCall } from './wording.ts';
 import { word } from './words.ts';
 
-/** One read or write of a transaction. */
+/** One read or write within a transaction. */
 export interface Micro {
   readonly isWrite: boolean;
   readonly key: Json;
@@ -15,13 +15,12 @@ export interface Micro {
 }
 
 /**
- * Several registers, of which one transaction reads and writes some at once: `txn` with a list of
- * `["read", key, null]` and `["write", key, value]` (also `"r"`, `"w"`), done in that order; at
- * completion the reads have their values. All begin absent; null is never written, and a read of an
- * absent register may say null or 0: recorders begin with either. Of a
- * crashed transaction only the writes count; one without writes is read-only.
+ * Several registers that are accessed by atomic transactions: `txn` takes a list of
+ * `["read", key, null]` and `["write", key, value]` (or `"r"`, `"w"`), and its completion fills in
+ * the reads. Registers start absent, which a read may return as null or 0, since recorders use
+ * both. Null is never written. Only the writes of a crashed transaction count.
  *
- * States are lists of [key, value] for the registers that were written, sorted by key.
+ * The state is a list of [key, value], sorted by key.
  */
 export const multiRegister: Model = multiRegisterWith(true);
 
@@ -29,7 +28,7 @@ export const multiRegister: Model = multiRegisterWith(true);
 export const strictMultiRegister: Model = multiRegisterWith(false);
 
 function multiRegisterWith(isZeroAbsent: boolean): Model {
-  /** Whether a read may return the value where the register holds what was `found`; null: absent. */
+  /** Whether a read may return `value` if the register holds `found` (null if absent). */
   const fits = (found: Json, value: Json): boolean =>
     sameJson(found, value) || (isZeroAbsent && found === null && value === 0);
   return {
@@ -47,7 +46,7 @@ function multiRegisterWith(isZeroAbsent: boolean): Model {
           ['write', 'x', 3],
           ['read', 'y', 4],
         ],
-        'done at once, in this order; keys stand inside',
+        'runs atomically, in order; the steps hold the keys',
       ),
     ],
     initial: [],
@@ -80,10 +79,10 @@ function multiRegisterWith(isZeroAbsent: boolean): Model {
         const found = readCell(registers, key);
         if (isWrite) registers = writeCell(registers, key, value);
         else if (!fits(found, value)) {
-          return `it read ${show(value)} of ${show(key)}, but the state is ${showState(found)}`;
+          return `it read ${show(value)} for ${show(key)}, but the state is ${showState(found)}`;
         }
       }
-      return 'it fits';
+      return 'the model accepts it';
     },
   };
 }
@@ -106,13 +105,13 @@ function malformed(operation: Operation): string | undefined {
       return sameJson(other.key, key) && (!isWrite || sameJson(other.value, value));
     };
     if (done?.length !== asked.length || !asked.every(isSame)) {
-      return `txn ${show(input)} completed as ${show(output)}, which is another transaction`;
+      return `txn ${show(input)} completed as ${show(output)}, which has different steps`;
     }
   }
   return malformedObservation(operation);
 }
 
-/** What a transaction did; of a crashed one its reads have no values. */
+/** Returns a transaction's micro-operations. If it crashed, its reads have no values. */
 export function microsOf({ input, output, outcome }: Operation): readonly Micro[] {
   return parse(outcome === 'ok' ? output : input) ?? [];
 }

@@ -11,7 +11,7 @@ import { modelOf, type OwnModel } from './own-model.ts';
 
 const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
-// Objects that Gong knows, written as somebody else would write them.
+// Built-in models, rewritten as custom models.
 
 const register: OwnModel<Json> = {
   name: 'cas-register',
@@ -41,7 +41,7 @@ const counter: OwnModel<number> = {
 
 type Bag = ReadonlyMap<string, number>;
 
-/** Which element comes is nobody's promise. */
+/** A dequeue may return any element. */
 const bag: OwnModel<Bag> = {
   name: 'unordered-queue',
   functions: ['enqueue', 'dequeue'],
@@ -67,10 +67,10 @@ function changed(state: Bag, element: string, by: number): Bag {
   return next;
 }
 
-/** That of etcd is written in the same way. */
+/** The etcd model is also written as a custom model. */
 const OWN: readonly Model[] = [modelOf(register), modelOf(counter), modelOf(bag), etcd];
 
-test.each(OWN)('$name of one’s own agrees with trying every order', (own) => {
+test.each(OWN)('the custom $name model agrees with brute force', (own) => {
   let valid = 0;
   let invalid = 0;
   fc.assert(

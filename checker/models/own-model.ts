@@ -5,69 +5,70 @@ import { ofKey, show, unknownFunction } from './register.ts';
 import { valueText } from './value-text.ts';
 import { describeCall } from './wording.ts';
 
-/** What is asked of an object. */
+/** A request to the object that a custom model describes. */
 export interface Call {
   readonly f: string;
-  /** What the client gave; null for nothing. */
+  /** The argument; null if there is none. */
   readonly input: Json;
-  /** Who asks, for models with `seesProcess`; else undefined. */
+  /** The calling process if the model sets `seesProcess`; otherwise undefined. */
   readonly process: number | undefined;
 }
 
-/** What may come of a call. */
+/** One possible result of a call: the next state and the response. */
 export interface Outcome<State> {
   readonly state: State;
-  /**
-   * What the client is told: a value, or a test for it where many will do. Absent: whatever it was told says
-   * nothing.
-   */
+  /** The expected response, or a predicate for it. If omitted, any response is accepted. */
   readonly output?: Json | ((output: Json) => boolean);
-  /** False: a condition did not hold, and the client was told so (`"applied": false`). Default true. */
+  /** False if the call's condition does not hold (`"applied": false`). Defaults to true. */
   readonly applied?: boolean;
 }
 
 /**
- * A correct object of one's own, as the program that it is: the states that it can be in, and what each call
- * does. States may be values of any kind that are never changed in place; they are equal when they are
- * structurally equal, unless the model says what is.
+ * A custom model: the sequential specification of your own object. Pass it to `modelOf`, or export
+ * it from the file given to `gong check --model`, and test it with `checkModel`.
+ *
+ * States may be any values but must never be mutated. They are compared as JSON unless the model
+ * defines `equal` and `hash`.
  */
 export interface OwnModel<State> {
   readonly name: string;
-  /** What it is, one line for people. */
+  /** A one-line description for reports. */
   readonly about?: string;
-  /** Every `f` that it knows. */
+  /** The supported values of `f`. */
   readonly functions: readonly string[];
   readonly initial: State;
   /**
-   * All that may come of a call in a state. One outcome: the object is deterministic. None: the call waits, and
-   * cannot happen in this state (a lock that somebody else holds).
+   * Returns all possible outcomes of a call; a deterministic model returns at most one. An empty
+   * list means that the call blocks in this state, like an acquire of a held lock.
    */
   step(state: State, call: Call): readonly Outcome<State>[];
-  /** True where `step` may have several outcomes for one call in one state. */
+  /** Must be true if `step` can return several outcomes. */
   readonly isNondeterministic?: boolean;
-  /** With `hash`: when two states are the same. */
+  /** Compares states that are not JSON values. Requires `hash`. */
   equal?(a: State, b: State): boolean;
-  /** The same for states that are equal; the rarer it is for others, the better. */
+  /** Must be the same for equal states, and should rarely be the same for others. */
   hash?(state: State): string | number;
-  /** A state for people. */
+  /** Formats a state for reports. */
   describe?(state: State): string;
-  /** Which of several objects a call is for; they are judged by themselves. Absent: the history's own keys tell. */
+  /**
+   * Returns the key of the independent object that a call accesses. Defaults to the history's keys.
+   */
   keyOf?(call: Call): string;
-  /** True for calls that change no state. */
+  /** Whether a call never changes the state. This speeds up the search. */
   isReadOnly?(call: Call): boolean;
   /**
-   * True where it makes no difference which of two calls comes first, whatever the state: not for what
-   * they answer, and not for what is left. It spares orders that need not be tried.
+   * Whether the order of two calls affects neither their responses nor the resulting state, in any
+   * state. The search uses it to skip equivalent orders.
    */
   commutes?(a: Call, b: Call): boolean;
-  /** True where it matters who asks: a lock with an owner. */
+  /** Set this if `step` needs `Call.process`, as a lock with an owner does. */
   readonly seesProcess?: boolean;
 }
 
-/** A model has done what no model may. */
+/** Thrown when a custom model throws or breaks its contract. */
 export class ModelFault extends Error {
   override readonly name = 'ModelFault';
-  /** The id of the operation that it was asked about; undefined where that was none. */
+  /** The id of the operation that the model was evaluating, if any. */
   readonly operation: number | undefined;
 
   constructor(message: string, operation: Operation | undefined, cause?: unknown) {
@@ -81,16 +82,19 @@ function described({ f, input }: Operation): string {
   return input === null ? f : `${f} ${show(input)}`;
 }
 
-/** Told when code that is not ours is entered, and when it is left: it may never return. */
+/** Notified around each call into a custom model, so that a watchdog can detect a hang. */
 export interface ModelWatch {
-  /** @param operation - its id */
+  /** @param operation - the operation's id */
   enter(operation: number): void;
   leave(): void;
 }
 
 const UNWATCHED: ModelWatch = { enter: () => undefined, leave: () => undefined };
 
-/** The model that engines ask: it rejects answers that `step` does not give. Throws ModelFault. */
+/**
+ * Converts a custom model to the `Model` that `checkHistory` takes. The result throws `ModelFault`
+ * if the custom model misbehaves.
+ */
 export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = UNWATCHED): Model {
   const states = statesOf(own);
   const isDeterministic = own.isNondeterministic !== true;
@@ -123,7 +127,7 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = UNWATCH
         const after = states.json(outcome.state);
         if (isReadOnly(operation) && !sameJson(after, state)) {
           throw new ModelFault(
-            'step changes the state, though isReadOnly says it does not',
+            'step changes the state, although isReadOnly returns true',
             operation,
           );
         }
@@ -146,7 +150,7 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = UNWATCH
         ? undefined
         : unknownFunction(own.name, own.functions, operation),
     step,
-    // What a read of several possible states has seen rules out some of them: that is a change.
+    // In a nondeterministic model, a completed read narrows the set of possible states.
     isReadOnly: (operation) =>
       (isDeterministic || operation.outcome === 'info') && isReadOnly(operation),
     effectKey({ f, input, output, outcome, applied, process }) {
@@ -165,7 +169,7 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = UNWATCH
           keyOf: (operation) => {
             const key: unknown = guarded(operation, 'keyOf', (call) => own.keyOf?.(call));
             if (typeof key === 'string') return key;
-            throw new ModelFault(`keyOf returns ${valueText(key)}, expected a text`, operation);
+            throw new ModelFault(`keyOf returns ${valueText(key)}, expected a string`, operation);
           },
         }),
     describe: (operation) => describeCall(operation, show(operation.output)),
@@ -179,16 +183,16 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = UNWATCH
         outcomes(states.value(each), operation),
       );
       const answered = told.map(({ output }) =>
-        typeof output === 'function' ? 'something else' : show(output ?? null),
+        typeof output === 'function' ? 'a different value' : show(output ?? null),
       );
       return told.length === 0
-        ? `it cannot happen in this state${ofKey(operation)}`
+        ? `the model does not allow it in this state${ofKey(operation)}`
         : `it returned ${show(operation.output)}, expected ${[...new Set(answered)].join(' or ')}`;
     },
   };
 }
 
-/** Possible states in a fixed order, each once. */
+/** Sorts and deduplicates a set of possible states. */
 function distinct(states: readonly Json[]): readonly Json[] {
   const byText = new Map(states.map((state) => [canonicalJson(state), state]));
   return [...byText].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, state]) => state);
@@ -201,7 +205,7 @@ export function callOf(
   return { f, input, process: seesProcess === true ? process : undefined };
 }
 
-/** Whether the client may have been told what it was. */
+/** Whether an outcome is consistent with the operation's recorded response. */
 function answers(
   { output, applied = true }: Outcome<unknown>,
   operation: Pick<Operation, 'outcome' | 'applied' | 'output'>,
@@ -214,7 +218,7 @@ function answers(
     : sameJson(output, operation.output);
 }
 
-/** What is wrong with what `step` returned; undefined when nothing is. */
+/** Validates the result of `step` and returns an error message, if any. */
 export function wrongOutcomes(told: unknown, isDeterministic: boolean): string | undefined {
   if (!Array.isArray(told)) {
     return `returns ${valueText(told)}, expected an array of outcomes`;
@@ -226,15 +230,15 @@ export function wrongOutcomes(told: unknown, isDeterministic: boolean): string |
     if (outcome.state === undefined) return 'returns an outcome whose state is undefined';
   }
   return told.length > 1 && isDeterministic
-    ? `returns ${told.length} outcomes, but isNondeterministic does not say that it may`
+    ? `returns ${told.length} outcomes, but isNondeterministic is not set`
     : undefined;
 }
 
-/** States as engines hold them: as they are, or as numbers where the model says which are equal. */
+/** Encodes states for the engines: unchanged, or as numbers if the model defines equality. */
 interface StatesOf<State> {
   json(state: State): Json;
   value(state: Json): State;
-  /** What reports show of one. */
+  /** Returns the form of a state that reports show. */
   shown(state: Json): Json;
 }
 
@@ -244,7 +248,7 @@ function statesOf<State>(own: OwnModel<State>): StatesOf<State> {
     return { json: same, value: same, shown: same };
   }
   if (own.equal === undefined || own.hash === undefined) {
-    throw new ModelFault('equal and hash go together, and one of them is missing', undefined);
+    throw new ModelFault('equal and hash must be defined together', undefined);
   }
   const hashOf = (state: State): string | number => own.hash?.(state) ?? '';
   const all: State[] = [];

@@ -8,17 +8,14 @@ import { counted, describeCall, showElements } from './wording.ts';
 import { word } from './words.ts';
 
 const DRAIN = {
-  ...word('drain', null, ['a', 'b'], 'one dequeue after the other, until it was empty'),
+  ...word('drain', null, ['a', 'b'], 'dequeues until the queue is empty'),
   isSeries: true,
 } as const;
 
 /**
- * A FIFO queue: `enqueue` v, `dequeue` → the oldest element, or null where it was empty; null is
- * never enqueued. It begins empty. A crashed enqueue is an enqueue; a crashed dequeue takes the
- * oldest element, whatever it is, and is rejected where there is none. A dequeue that found it
- * empty is read-only.
- *
- * States are arrays, the oldest first.
+ * A FIFO queue that starts empty: `enqueue` v (never null); `dequeue` → the oldest element, or null
+ * if empty. A crashed dequeue removes the oldest element and is rejected if there is none. The
+ * state is an array, oldest first.
  */
 export const queue: Model = {
   ...takingModel('queue', 'enqueue', 'dequeue'),
@@ -31,11 +28,9 @@ export const queue: Model = {
 };
 
 /**
- * A stack: `push` v, `pop` → the newest element, or null where it was empty; null is never pushed.
- * It begins empty. A crashed push is a push; a crashed pop takes the newest element, whatever it
- * is, and is rejected where there is none. A pop that found it empty is read-only.
- *
- * States are arrays, the oldest first.
+ * A stack that starts empty: `push` v (never null); `pop` → the newest element, or null if empty. A
+ * crashed pop removes the newest element and is rejected if there is none. The state is an array,
+ * oldest first.
  */
 export const stack: Model = {
   ...takingModel('stack', 'push', 'pop'),
@@ -48,24 +43,20 @@ export const stack: Model = {
 };
 
 /**
- * An unordered queue: as the FIFO queue, but a `dequeue` may take any element that is inside. It
- * begins empty. A crashed dequeue, of which nobody knows what it took, takes *the least* element by
- * canonical text, and is rejected where there is none. That makes the object deterministic, and
- * decides every history as the choice among all elements would:
+ * Like `queue`, but `dequeue` may return any element. The state is sorted by canonical JSON.
  *
- * - An order that is legal with the least is legal with any: it is one of the choices.
- * - Take an order that is legal with some choice. A crashed dequeue that took `x` can be moved to
- *   just before the next dequeue that found the queue empty, or be left out where none follows:
- *   nothing bounds it from above, nobody else takes that `x`, and only a dequeue that found the
- *   queue empty minds that it is still inside. Then the crashed dequeues stand in runs, each
- *   directly before a dequeue that found the queue empty, so each run takes all there is. Taking
- *   the least each time, it does the same.
+ * A crashed dequeue removes the *smallest* element and is rejected if there is none. This keeps the
+ * model deterministic and gives the same verdicts as a free choice:
  *
- * States are arrays sorted by canonical text.
+ * - A linearization that removes the smallest element is one of the choices.
+ * - In any other linearization, move each crashed dequeue of `x` to just before the next empty
+ *   dequeue, or drop it if there is none. It has no deadline, no other dequeue takes that `x`, and
+ *   only an empty dequeue notices it. Each run of crashed dequeues then empties the queue, which
+ *   removing the smallest element each time does too.
  */
 export const unorderedQueue: Model = {
   ...takingModel('unordered-queue', 'enqueue', 'dequeue'),
-  about: 'a queue that gives its elements back in any order',
+  about: 'a queue that returns its elements in any order',
   structure: 'bag',
   step(state, operation) {
     const elements = inside(state);
@@ -82,14 +73,14 @@ export const unorderedQueue: Model = {
   replay: () => new Bag(),
   explainRejection(state, operation) {
     const elements = inside(state);
-    if (operation.outcome === 'info') return 'it is empty';
+    if (operation.outcome === 'info') return 'the queue is empty';
     return operation.output === null
-      ? `it found it empty, but ${counted(elements.length, 'element')} were inside`
-      : `it returned ${show(operation.output)}, which was not inside (${showElements(state)})`;
+      ? `it returned empty, but the queue held ${counted(elements.length, 'element')}`
+      : `it returned ${show(operation.output)}, which was not in the queue (${showElements(state)})`;
   },
 };
 
-/** What queues and stacks have in common. */
+/** The members that the queue and stack models share. */
 function takingModel(name: string, put: string, take: string) {
   const functions = [put, take];
   return {
@@ -97,7 +88,7 @@ function takingModel(name: string, put: string, take: string) {
     functions,
     words: [
       word(put, 'a', 'a', 'never null'),
-      word(take, null, 'a', 'null: it was empty'),
+      word(take, null, 'a', 'null: the collection was empty'),
       ...(take === 'dequeue' ? [DRAIN] : []),
     ],
     initial: [],
@@ -121,7 +112,7 @@ function takingModel(name: string, put: string, take: string) {
   } satisfies Partial<Model>;
 }
 
-/** A dequeue or pop: of the element at 0, the oldest, or at -1, the newest. */
+/** Applies a removal of the element at index 0 (the oldest) or -1 (the newest). */
 function taken(state: Json, operation: Operation, at: 0 | -1): Json | typeof REJECTED {
   const elements = inside(state);
   const { outcome, output } = operation;
@@ -136,18 +127,18 @@ function explainOrdered(
   { outcome, output }: Operation,
   which: 'oldest' | 'newest',
 ): string {
-  if (outcome === 'info') return 'it is empty';
+  if (outcome === 'info') return 'the collection is empty';
   if (output === null)
-    return `it found it empty, but ${counted(elements.length, 'element')} inside`;
+    return `it returned empty, but the collection held ${counted(elements.length, 'element')}`;
   const next = elements.at(which === 'oldest' ? 0 : -1);
-  const instead = next === undefined ? 'it was empty' : `the ${which} was ${show(next)}`;
+  const instead = next === undefined ? 'the collection was empty' : `the ${which} was ${show(next)}`;
   return `it returned ${show(output)}, but ${instead}`;
 }
 
-/** A queue or a stack in place. */
+/** A mutable queue or stack. */
 class Line implements Replay {
   readonly #next: 'oldest' | 'newest';
-  /** Those before `#begin` are gone. */
+  /** The elements before `#begin` have been removed. */
   #elements: Json[] = [];
   #begin = 0;
 
@@ -177,11 +168,11 @@ class Line implements Replay {
   }
 }
 
-/** An unordered queue in place. */
+/** A mutable unordered queue. */
 class Bag implements Replay {
   readonly #counts = new Tally();
   #size = 0;
-  /** The elements, greatest first. Crashed dequeues come in runs, and each run sorts them once. */
+  /** The elements in descending order, sorted once per run of crashed dequeues. */
   #descending: Json[] | undefined;
 
   apply({ f, input, output, outcome }: Operation): boolean {

@@ -4,24 +4,23 @@ import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model, type Overwrite } from './model.ts';
 import { refused, word } from './words.ts';
 
-/** A register: `read`, `write`. It begins absent (`null`); `null` is never written. */
 const WRITE = word('write', 3, 3, 'never null');
-const READ = word('read', null, 3, 'null: nothing was written');
+const READ = word('read', null, 3, 'null: never written');
 export const CAS: NonNullable<Model['words']> = [
   word('cas', [3, 4], [3, 4], 'from 3 to 4'),
-  refused('cas', [3, 4], 'it was seen that the value is not 3'),
+  refused('cas', [3, 4], 'observed that the value is not 3'),
 ];
 
+/** A register with `read` and `write`. It starts absent (`null`), and `null` is never written. */
 export const register: Model = registerModel(
   'register',
   ['read', 'write'],
-  'a value that is read and written',
+  'a single value with read and write',
 );
 
 /**
- * A register with compare-and-set: `read`, `write`, `cas [from, to]`. A CAS that found another value
- * is `ok` with `applied: false`: an observation that the state was not `from`. From `null`: the
- * register was absent.
+ * A register with `read`, `write` and `cas [from, to]`; a `from` of `null` means absent. A CAS that
+ * observed a value other than `from` is `ok` with `applied: false`.
  */
 export const casRegister: Model = registerModel(
   'cas-register',
@@ -60,12 +59,12 @@ function overwrite(operation: Operation): Overwrite {
   return casOverwrite(operation);
 }
 
-/** An `ok` CAS that found another value. */
+/** Whether the operation completed and observed that its condition did not hold. */
 export function isObservation(operation: Operation): boolean {
   return operation.outcome === 'ok' && !operation.applied;
 }
 
-/** Of a well-formed `cas`. */
+/** Returns the effect of a well-formed `cas`. */
 export function casOverwrite(operation: Operation): Overwrite {
   const [from, to] = casPair(operation.input) ?? [null, null];
   return isObservation(operation) ? { forbids: from } : { requires: from, produces: to };
@@ -82,7 +81,7 @@ export function unknownFunction(
   functions: readonly string[],
   operation: Pick<Operation, 'f'>,
 ): string {
-  return `f is "${operation.f}", model ${name} knows ${functions.join(', ')}`;
+  return `f is "${operation.f}", but model ${name} supports ${functions.join(', ')}`;
 }
 
 export function malformedWrite(operation: Operation): string | undefined {
@@ -90,9 +89,9 @@ export function malformedWrite(operation: Operation): string | undefined {
   return malformedObservation(operation);
 }
 
-/** Of a function that has no observed failure. */
+/** Rejects `applied: false` on an unconditional function. */
 export function malformedObservation({ f, applied }: Operation): string | undefined {
-  return applied ? undefined : `${f} has applied: false, which is for operations on a condition`;
+  return applied ? undefined : `${f} has applied: false, which only conditional operations may have`;
 }
 
 export function malformedCas(operation: Operation): string | undefined {
@@ -101,7 +100,7 @@ export function malformedCas(operation: Operation): string | undefined {
   return pair[1] === null ? 'cas to null, which means absent' : undefined;
 }
 
-/** What `Model.step` is for an operation whose effect does not depend on the state. */
+/** Implements `Model.step` for an operation whose effect does not depend on the state. */
 export function stepOverwrite(state: Json, effect: Overwrite): Json | typeof REJECTED {
   if (effect.requires !== undefined && !sameJson(state, effect.requires)) return REJECTED;
   if (effect.forbids !== undefined && sameJson(state, effect.forbids)) return REJECTED;
@@ -120,7 +119,7 @@ export function describe(operation: Operation): string {
   if (f === 'cas') {
     const [from, to] = casPair(input) ?? [null, null];
     const end =
-      outcome === 'info' ? ' (outcome unknown)' : operation.applied ? '' : ' (found another)';
+      outcome === 'info' ? ' (outcome unknown)' : operation.applied ? '' : ' (value differed)';
     return `cas${of} ${show(from)} → ${show(to)}${end}`;
   }
   const unknown = outcome === 'info' ? ' (outcome unknown)' : '';
@@ -131,23 +130,23 @@ export function describe(operation: Operation): string {
 
 export function explainOverwrite(state: Json, operation: Operation, effect: Overwrite): string {
   if (effect.forbids !== undefined && sameJson(state, effect.forbids)) {
-    return `its cas found another value than ${show(effect.forbids)}, but the state is that value`;
+    return `its cas observed a value other than ${show(effect.forbids)}, but the state is that value`;
   }
   const did = operation.f === 'cas' ? 'expects' : 'returned';
   return `it ${did} ${show(effect.requires ?? null)}, but the state is ${showState(state)}`;
 }
 
-/** ` of k17`, for people: short; nothing where there are no keys. */
+/** Formats the key as a suffix such as ` of k17`; empty if the operation has no key. */
 export function ofKey({ key }: Operation): string {
   return key === undefined ? '' : ` of ${shortKey(key)}`;
 }
 
-/** A key for people. */
+/** Truncates a key for display. */
 export function shortKey(key: string): string {
   return key.length > 80 ? `${key.slice(0, 79)}…` : key;
 }
 
-/** A value for people: short, and `null` by its name. */
+/** Formats a value for display, truncated to 80 characters. */
 export function show(value: Json): string {
   if (value === null) return 'null (absent)';
   const text = JSON.stringify(value);

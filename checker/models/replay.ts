@@ -1,6 +1,6 @@
 import { REJECTED, type Model, type Replay } from './model.ts';
 
-/** An object of the model, to apply operations to: the model's own way, or step by step. */
+/** Returns the model's own `Replay`, or one that is based on `step`. */
 export function replayOf(model: Model): Replay {
   const own = model.replay?.();
   if (own !== undefined) return own;

@@ -18,15 +18,13 @@ import { word } from './words.ts';
 const FUNCTIONS = ['add', 'read'] as const;
 
 /**
- * A set that only grows: `add` v, `read` → array of all that was added, in any order, each once
- * (null: nothing yet). It begins empty. Adding again changes nothing, and is allowed. A crashed add
- * is an add. An element that a read returns twice is no malformed input but a wrong answer.
- *
- * States are arrays sorted by canonical text.
+ * A grow-only set that starts empty: `add` v, which may be repeated; `read` → all elements in any
+ * order (null if empty). A duplicate in a read is a violation, not malformed input. The state is an
+ * array sorted by canonical JSON.
  */
 export const set: Model = {
   name: 'set',
-  about: 'a set that grows; a read returns all of it, in any order',
+  about: 'a grow-only set; a read returns all elements in any order',
   functions: FUNCTIONS,
   words: [word('add', 'a', 'a', ''), word('read', null, ['a', 'b'], 'in any order')],
   structure: 'set',
@@ -46,7 +44,7 @@ export const set: Model = {
       return elements.toSpliced(at, 0, operation.input);
     }
     const seen = elementsOf(operation);
-    // Lengths first: most reads that do not fit differ there, and sorting costs.
+    // Lengths are compared first, because most mismatches show there and sorting is expensive.
     if (operation.outcome === 'info' || seen.length !== elements.length) return REJECTED;
     return sameJson(sortElements(seen), elements) ? state : REJECTED;
   },
@@ -85,7 +83,7 @@ function list(elements: readonly Json[]): string {
 }
 
 class GrowingSet implements Replay {
-  /** Per element: 1 when no read has returned it, else 1 + the number of the last that did. */
+  /** For each element, 1 plus the number of the last read that returned it (0 if none did). */
   readonly #elements = new Tally();
   #size = 0;
   #reads = 0;

@@ -10,7 +10,7 @@ import { refused, word } from './words.ts';
 const KINDS = ['if', 'read', 'write', 'delete'] as const;
 type Kind = (typeof KINDS)[number];
 
-/** One part of a transaction. */
+/** One step of a transaction. */
 export interface Part {
   readonly kind: Kind;
   readonly key: Json;
@@ -18,18 +18,17 @@ export interface Part {
 }
 
 /**
- * Several keys of a key-value store, which transactions compare, read and change at once: `txn` with a list
- * of `["if", key, value]`, `["read", key, null]`, `["write", key, value]` and `["delete", key, null]`,
- * comparisons first. All begin absent (null), which a comparison may ask for and nobody writes. The
- * comparisons are made of one state. Where all hold, the others are done, in their order, and at completion
- * the reads have their values. Where one does not hold, nothing is done: `applied: false`, an observation
- * that they did not all hold. A crashed transaction may have happened where its comparisons hold.
+ * A key-value store with conditional transactions. `txn` takes `["if", key, value]` comparisons,
+ * followed by `["read", key, null]`, `["write", key, value]` and `["delete", key, null]`. Keys
+ * start absent (null), which can be compared but not written. If all comparisons hold, the other
+ * steps run in order and the completion fills in the reads. Otherwise nothing happens and the
+ * completion has `applied: false`.
  *
- * States are lists of [key, value] for the keys that are there, sorted by key.
+ * The state is a list of [key, value], sorted by key.
  */
 export const txnKv: Model = {
   name: 'txn-kv',
-  about: 'several keys of a store, compared, read and changed by transactions',
+  about: 'a key-value store with conditional multi-key transactions',
   functions: ['txn'],
   words: [
     word(
@@ -46,9 +45,9 @@ export const txnKv: Model = {
         ['write', 'x', 4],
         ['delete', 'z', null],
       ],
-      'comparisons first; the others are done where all hold',
+      'comparisons first; the other steps run if all of them hold',
     ),
-    refused('txn', [['if', 'x', 3]], 'one of them did not hold, and nothing was done'),
+    refused('txn', [['if', 'x', 3]], 'a comparison failed, so nothing was changed'),
   ],
   initial: [],
   begins: cellBeginnings(demandsOf, true),
@@ -77,7 +76,7 @@ export const txnKv: Model = {
   },
   describe(operation) {
     if (operation.outcome === 'info') return describeCall(operation);
-    const found = isObservation(operation) ? ' (found another state)' : '';
+    const found = isObservation(operation) ? ' (comparison failed)' : '';
     const value = isObservation(operation) ? operation.input : operation.output;
     return `txn${ofKey(operation)} ${show(value)}${found}`;
   },
@@ -87,16 +86,16 @@ export const txnKv: Model = {
     for (const part of partsOf(operation)) {
       if (part.kind === 'if' || part.kind === 'read') {
         if (fits(cells, part)) continue;
-        if (isObservation(operation)) return 'it fits';
+        if (isObservation(operation)) return 'the model accepts it';
         const did = part.kind === 'if' ? 'expects' : 'read';
         const found = showState(readCell(cells, part.key));
-        return `it ${did} ${show(part.value)} of ${show(part.key)}, but the state is ${found}`;
+        return `it ${did} ${show(part.value)} for ${show(part.key)}, but the state is ${found}`;
       }
       cells = after(cells, part);
     }
     return isObservation(operation)
-      ? 'one of its comparisons did not hold, but all do in this state'
-      : 'it fits';
+      ? 'it reported a failed comparison, but all of them hold in this state'
+      : 'the model accepts it';
   },
 };
 
@@ -109,7 +108,7 @@ function malformed(operation: Operation): string | undefined {
   }
   const firstChange = asked.findIndex(({ kind }) => kind !== 'if');
   if (firstChange >= 0 && asked.slice(firstChange).some(({ kind }) => kind === 'if')) {
-    return 'txn compares after something else; comparisons come first';
+    return 'txn has a comparison after another step; comparisons must come first';
   }
   if (asked.some(({ kind, value }) => kind === 'write' && value === null)) {
     return 'txn writes null, which means absent';
@@ -117,7 +116,7 @@ function malformed(operation: Operation): string | undefined {
   if (outcome === 'info') return undefined;
   if (isObservation(operation)) {
     return firstChange === 0 || asked.length === 0
-      ? 'txn has applied: false, but nothing to compare'
+      ? 'txn has applied: false, but no comparison'
       : undefined;
   }
   const done = parse(output);
@@ -128,15 +127,15 @@ function malformed(operation: Operation): string | undefined {
   };
   return done?.length === asked.length && asked.every(isSame)
     ? undefined
-    : `txn ${show(input)} completed as ${show(output)}, which is another transaction`;
+    : `txn ${show(input)} completed as ${show(output)}, which has different steps`;
 }
 
-/** The transaction was told that its comparisons did not all hold. */
+/** Whether the transaction completed with a failed comparison. */
 function isObservation({ outcome, applied }: Operation): boolean {
   return outcome === 'ok' && !applied;
 }
 
-/** Of one that was done its reads have their values. */
+/** Returns a transaction's steps. Its reads have values only if it was applied. */
 export function partsOf({ input, output, outcome, applied }: Operation): readonly Part[] {
   return parse(outcome === 'ok' && applied ? output : input) ?? [];
 }

@@ -9,16 +9,14 @@ import { word } from './words.ts';
 const FUNCTIONS = ['generate'] as const;
 
 /**
- * Gives out ids: `generate` → one that nobody got before, of any kind and in any order; never null. What a
- * crashed one would have got nobody knows, so that it gives nothing.
- *
- * States are arrays of all that were given out, sorted by canonical text.
+ * An id generator: `generate` → a non-null value that was never returned before. A crashed call has
+ * no effect, because its id is unknown. The state lists the issued ids by canonical JSON.
  */
 export const uniqueIds: Model = {
   name: 'unique-ids',
-  about: 'ids, of which none is given out twice',
+  about: 'a generator of unique ids',
   functions: FUNCTIONS,
-  words: [word('generate', null, 7, 'a number or a text that nobody got before')],
+  words: [word('generate', null, 7, 'a number or string that was never returned before')],
   structure: 'ids',
   initial: [],
   malformed(operation) {
@@ -38,13 +36,13 @@ export const uniqueIds: Model = {
   isReadOnly: ({ outcome }) => outcome === 'info',
   effectKey: ({ output, outcome }) =>
     outcome === 'info' ? 'generate' : `generate ${canonicalJson(output)}`,
-  // Whoever comes first, both get their ids, or they got the same one.
+  // In either order, two calls are both accepted unless they return the same id.
   commutes: () => true,
   replay: () => new GivenOut(),
   describe: (operation) => describeCall(operation, show(operation.output)),
-  describeState: (state) => `${counted(inside(state).length, 'id')} given out`,
+  describeState: (state) => `${counted(inside(state).length, 'id')} issued`,
   explainRejection: (_: Json, { output }: Operation) =>
-    `it returned ${show(output)}, which had been given out`,
+    `it returned ${show(output)}, which had already been issued`,
 };
 
 class GivenOut implements Replay {

@@ -1,6 +1,6 @@
 /**
- * A text that tells two values apart exactly when they hold something else: values of any kind, for states
- * of a model that may be anything. Members of objects, maps and sets stand in the order of their names.
+ * Serializes any JavaScript value so that values differ if and only if their strings do. Members of
+ * objects, maps and sets are sorted.
  */
 export function valueText(value: unknown): string {
   return textOf(value, []);

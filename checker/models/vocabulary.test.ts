@@ -4,7 +4,7 @@ import type { Operation } from '../history/history.ts';
 import { MODELS } from './index.ts';
 import { VOCABULARY } from './vocabulary.ts';
 
-test.each([...MODELS.values()])('every word of $name is there, and the model reads it', (model) => {
+test.each([...MODELS.values()])('the $name model has a well-formed example for each of its functions', (model) => {
   const words = defined(VOCABULARY.get(model.name), 'a vocabulary').filter(
     ({ isSeries }) => isSeries !== true,
   );

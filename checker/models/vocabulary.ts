@@ -3,7 +3,7 @@ import type { Word } from './words.ts';
 
 export type { Word } from './words.ts';
 
-/** By the name of a model all that it understands, by examples. */
+/** The example operations of each built-in model, by model name. */
 export const VOCABULARY: ReadonlyMap<string, readonly Word[]> = new Map(
   [...MODELS].map(([name, { words = [] }]) => [name, words]),
 );

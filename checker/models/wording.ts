@@ -1,11 +1,7 @@
 import type { Json, Operation } from '../history/history.ts';
 import { ofKey, show } from './register.ts';
 
-/**
- * `dequeue of k1 → 3`.
- *
- * @param result - what follows the arrow; absent: the operation says nothing
- */
+/** Formats an operation, as in `dequeue of k1 → 3`. Without `result` there is no arrow. */
 export function describeCall(operation: Operation, result?: string): string {
   const { f, input, outcome } = operation;
   const of = ofKey(operation);
@@ -14,12 +10,12 @@ export function describeCall(operation: Operation, result?: string): string {
   return `${f}${of}${argument}${result === undefined ? '' : ` → ${result}`}`;
 }
 
-/** A collection for people: `empty`, or its elements, shortened. */
+/** Formats a collection for display: `empty`, or its truncated elements. */
 export function showElements(state: Json): string {
   return Array.isArray(state) && state.length === 0 ? 'empty' : show(state);
 }
 
-/** `1 element`, `3 elements`. */
+/** Formats a count with its noun, as in `1 element` or `3 elements`. */
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

@@ -1,22 +1,20 @@
 import type { Json } from '../history/history.ts';
 
-/** One operation as a history holds it: a function, what is given at `invoke`, what stands at `ok`. */
+/** An example operation of a model: the function, the invocation value and the `ok` value. */
 export interface Word {
   readonly f: string;
   readonly input: Json;
   readonly output: Json;
-  /** What it says, for people. */
+  /** An explanation for help output. */
   readonly says: string;
-  /** `"applied": false`: a condition that did not hold, and was seen. */
+  /** Set if the example has `"applied": false`: it observed that its condition did not hold. */
   readonly isObservation?: true;
-  /** Several operations told at once, which are taken apart before a model sees them. */
+  /** Set if the example is a batch that is split into operations before it reaches the model. */
   readonly isSeries?: true;
 }
 
-export function word(f: string, input: Json, output: Json, says: string): Word {
-  return { f, input, output, says };
+export function word(f: string, input: Json, output: Json, description: string): Word { return { f, input, output, says: description };
 }
 
-export function refused(f: string, input: Json, says: string): Word {
-  return { ...word(f, input, input, says), isObservation: true };
+export function refused(f: string, input: Json, description: string): Word { return { ...word(f, input, input, description), isObservation: true };
 }

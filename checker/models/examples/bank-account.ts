@@ -1,6 +1,6 @@
 import type { OwnModel } from '../../index.ts';
 
-/** An account that is never overdrawn: who withdraws is told whether there was enough. */
+/** An account that cannot be overdrawn: `withdraw` returns whether the balance was sufficient. */
 export const model: OwnModel<number> = {
   name: 'bank-account',
   about: 'deposit, withdraw (true or false), balance',

@@ -1,16 +1,16 @@
 import type { Json, OwnModel } from '../../index.ts';
 
-const ROOM = 3;
+const CAPACITY = 3;
 
-/** A queue with room for three: `put` says whether there was room, `take` gives the oldest, or null. */
+/** A queue of capacity 3: `put` returns whether it succeeded, `take` the oldest element or null. */
 export const model: OwnModel<readonly Json[]> = {
   name: 'bounded-queue',
-  about: 'put (true or false) and take, first in, first out, three at most',
+  about: 'a FIFO queue of capacity 3: put (true or false) and take',
   functions: ['put', 'take'],
   initial: [],
   step(queue, { f, input }) {
     if (f === 'put') {
-      return queue.length < ROOM
+      return queue.length < CAPACITY
         ? [{ state: [...queue, input], output: true }]
         : [{ state: queue, output: false }];
     }

@@ -3,12 +3,12 @@ import type { OwnModel } from '../../index.ts';
 const TOKENS = 5;
 
 /**
- * A bucket of tokens that fills up by itself, when nobody sees it: `allow` takes one and answers true, or
- * finds none and answers false. What it finds is anything from what was left to a full bucket.
+ * A token bucket that may refill at any time: `allow` takes a token and returns true, or returns
+ * false if there is none. The bucket may hold anything from its last count to `TOKENS`.
  */
 export const model: OwnModel<number> = {
   name: 'rate-limiter',
-  about: 'allow (true or false): nobody is refused while tokens are left',
+  about: 'allow (true or false): no request is denied while tokens are left',
   functions: ['allow'],
   initial: TOKENS,
   isNondeterministic: true,

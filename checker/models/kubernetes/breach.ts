@@ -1,27 +1,27 @@
 import { show } from '../register.ts';
 import type { Facts, Span } from './facts.ts';
 
-/** What an informer may rely on. Every explanation ends with one of these. */
+/** The guarantees that a Kubernetes informer relies on. Every explanation ends with one of them. */
 export const RULES = {
-  fresh: 'an answer must not be older than one that was given before',
-  snapshot: 'all answers must agree on the state at a revision',
-  ordered: 'a watch must deliver events in order, each once',
+  fresh: 'a response must not be older than an earlier response',
+  snapshot: 'all responses must agree on the state at a revision',
+  ordered: 'a watch must deliver events in order and exactly once',
   complete: 'a watch must not skip an event',
   written: 'every version must come from a write',
-  guarded: 'a write must succeed exactly when its guard holds',
-  unique: 'every write must get a revision of its own',
-  kept: 'an object must stay until it is deleted or its lease ends',
-  revoked: 'an object must end with its lease',
+  guarded: 'a write must succeed if and only if its precondition holds',
+  unique: 'every write must get a unique revision',
+  kept: 'an object must exist until it is deleted or its lease ends',
+  revoked: 'an object must be deleted when its lease ends',
 } as const;
 
-/** An operation, and the words that follow its name in a sentence. */
-export type Statement = readonly [who: Facts, says: string];
+/** An operation and the text that follows its name in an explanation. */
+export type Statement = readonly [subject: Facts, text: string];
 
-/** One or two operations that break a rule. */
+/** A violation of a rule by one or two operations. */
 export interface Breach {
   readonly rule: keyof typeof RULES;
   readonly statements: readonly Statement[];
-  /** Present when the breach is that no other operation explains a change of this object. */
+  /** Set if the violation is a change to this object that no operation explains. */
   readonly unexplained?: { readonly name: string; readonly because: string };
 }
 
@@ -39,7 +39,7 @@ export function explain(
   return `${what}: ${RULES[rule]}`;
 }
 
-/** What an operation says by one of its spans. */
+/** Describes the observation that one span of an operation represents. */
 export function stating(who: Facts, span: Span): Statement {
   const { name, from, to, mod, value, lease, previous, isReplaced = false } = span;
   const object = show(name);
@@ -47,7 +47,7 @@ export function stating(who: Facts, span: Span): Statement {
   const holding = `${object} = ${show(value ?? null)}${leased}`;
   const did = (what: string): Statement => [
     who,
-    who.watch === undefined ? what : `reported that somebody ${what}`,
+    who.watch === undefined ? what : `reported that a client ${what}`,
   ];
   if (isReplaced) {
     const what = mod === 0 ? `created ${object}` : `replaced ${object} of revision ${mod}`;

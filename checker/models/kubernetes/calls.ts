@@ -3,21 +3,21 @@ import { fieldsOf, isArray } from '../../history/json.ts';
 import { show, unknownFunction } from '../register.ts';
 import { word, type Word } from '../words.ts';
 
-/** The parts of an operation that the model looks at. */
+/** The fields of an operation that the model uses. */
 export type Call = Pick<Operation, 'f' | 'input' | 'output' | 'outcome' | 'applied'>;
 
 /** The input of `create`, `update` and `delete`. */
 export type Write = {
   readonly name: string;
-  /** The guard: the revision of the object's last change. A create has none. */
+  /** The precondition: the revision of the object's last change. A create has none. */
   readonly mod?: number;
   readonly value?: Json;
   readonly lease?: string;
-  /** True when the lease may run out during the history. */
+  /** Whether the lease may expire during the history. */
   readonly expires?: boolean;
 };
 
-/** An object as a list shows it. */
+/** An object in a list response. */
 export type Stored = {
   readonly name: string;
   readonly mod: number;
@@ -25,19 +25,19 @@ export type Stored = {
   readonly lease?: string;
 };
 
-/** A change as a watch tells it. A deletion has the value null; a creation has `previous` 0. */
+/** A watch event. A deletion has the value null, and a creation has `previous` 0. */
 export type WatchEvent = Stored & { readonly previous: number };
 
 const A = { name: 'a', mod: 7, value: 1 };
 const UPDATE = { ...A, value: 2 };
 
 export const WORDS: readonly Word[] = [
-  word('list', null, { revision: 8, objects: [A] }, 'all objects; mod is their last change'),
-  word('watch', { after: 5 }, [{ ...A, previous: 0 }], 'the next events; value null: deleted'),
-  word('create', { name: 'a', value: 1 }, { revision: 7 }, 'if it is absent'),
-  word('update', UPDATE, { revision: 9 }, 'if it was last changed in revision mod'),
-  { ...word('update', UPDATE, { revision: 9, objects: [] }, 'what it found'), isObservation: true },
-  word('delete', { name: 'a', mod: 9 }, { revision: 10 }, 'with the same guard'),
+  word('list', null, { revision: 8, objects: [A] }, 'all objects; mod is the revision of the last change'),
+  word('watch', { after: 5 }, [{ ...A, previous: 0 }], 'the next events; a null value is a deletion'),
+  word('create', { name: 'a', value: 1 }, { revision: 7 }, 'succeeds if the object is absent'),
+  word('update', UPDATE, { revision: 9 }, 'succeeds if the last change was in revision mod'),
+  { ...word('update', UPDATE, { revision: 9, objects: [] }, 'the precondition failed; returns the current object'), isObservation: true },
+  word('delete', { name: 'a', mod: 9 }, { revision: 10 }, 'has the same precondition as update'),
   word('grant', 2, '71', 'a lease of 2 s, for writes with "lease" and "expires"'),
   word('revoke', '71', { revision: 11 }, 'deletes the objects of this lease'),
 ];
@@ -83,7 +83,7 @@ export function isWrite(f: string): boolean {
   return f === 'create' || f === 'update' || f === 'delete';
 }
 
-/** See `Model.malformed`. The values of a call that passes have the types above. */
+/** Implements `Model.malformed`. A call that passes has values of the types above. */
 export function malformedCall({ f, input, output, outcome, applied }: Call): string | undefined {
   const shape = SHAPES.get(f);
   const example = WORDS.find((one) => one.f === f);
@@ -92,11 +92,11 @@ export function malformedCall({ f, input, output, outcome, applied }: Call): str
   }
   const [isInput, isOutput] = shape;
   if (!isInput(input)) {
-    return `${f} has value ${show(input)}, expected one like ${JSON.stringify(example.input)}`;
+    return `${f} has value ${show(input)}, expected a value like ${JSON.stringify(example.input)}`;
   }
   if (outcome === 'info') return undefined;
-  if (!applied && !isWrite(f)) return `${f} has "applied": false, but only writes have a guard`;
+  if (!applied && !isWrite(f)) return `${f} has "applied": false, but only writes have a precondition`;
   if ((applied ? isOutput : LISTED)(output)) return undefined;
-  const expected = applied ? `one like ${JSON.stringify(example.output)}` : '{revision, objects}';
+  const expected = applied ? `a value like ${JSON.stringify(example.output)}` : '{revision, objects}';
   return `${f} returned the value ${show(output)}, expected ${expected}`;
 }

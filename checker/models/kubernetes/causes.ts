@@ -2,11 +2,11 @@ import { sameJson } from '../../history/json.ts';
 import type { Facts, Span } from './facts.ts';
 
 /**
- * The operations that may have changed objects. One with an unknown outcome may explain a change in
- * any revision, so losing an answer never makes a history illegal.
+ * The operations that may have changed objects. An indeterminate operation can explain a change at
+ * any revision, so a lost response never causes a violation.
  */
 export class Causes {
-  /** Those that have explained a change. */
+  /** The operations that have explained a change. */
   readonly used: Set<Facts> = new Set();
   readonly #writes = new Map<string, Facts[]>();
   readonly #revokes: Facts[] = [];
@@ -21,12 +21,12 @@ export class Causes {
     this.#writes.set(facts.write.name, writes);
   }
 
-  /** Whether some write may have made this version. */
+  /** Whether some write may have created this version. */
   explainsVersion(span: Span): boolean {
     return this.#use(this.#writes.get(span.name)?.find((one) => mayHaveMade(one, span)));
   }
 
-  /** Whether a delete or the end of a lease may have removed an object by a later revision. */
+  /** Whether a delete or a lease expiry may have removed an object by revision `goneAt`. */
   explainsRemoval(present: Span, goneAt: number): boolean {
     if ((this.#removedBy.get(present) ?? Infinity) <= goneAt) return true;
     const isExplained = this.#use(this.#removerOf(present, goneAt));
@@ -37,14 +37,14 @@ export class Causes {
   #removerOf(present: Span, goneAt: number): Facts | undefined {
     const isBetween = ({ revision }: Facts): boolean =>
       revision === undefined || (revision > present.to && revision <= goneAt);
-    // The version that was removed is this one, or one that was written in between.
+    // The removed version is this one or a later one.
     const isLater = (mod: number): boolean => mod > present.to && mod < goneAt;
     const removes = (one: Facts): boolean => {
       const { mod = 0, lease, expires } = one.write ?? {};
       if (one.call.f === 'delete') return (mod === present.mod || isLater(mod)) && isBetween(one);
       if (lease === undefined) return false;
       if (!isLater(one.revision ?? goneAt - 1) && !mayHaveMade(one, present)) return false;
-      // Only the store's clock decides when a lease runs out.
+      // A lease may expire at any time, since only the store's clock decides that.
       if (expires === true) return true;
       return this.#use(this.#revokes.find((end) => end.call.input === lease && isBetween(end)));
     };

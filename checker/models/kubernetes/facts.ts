@@ -2,28 +2,28 @@ import type { Json } from '../../history/history.ts';
 import { fieldsOf, listOf } from '../../history/json.ts';
 import { type Call, isWrite, type Stored, type WatchEvent, type Write } from './calls.ts';
 
-/** An object did not change from one revision to another, both included. */
+/** An inclusive range of revisions in which an object did not change. */
 export interface Span {
   readonly name: string;
   readonly from: number;
   readonly to: number;
-  /** The revision of its last change; 0 while it is absent. */
+  /** The revision of the object's last change; 0 if it is absent. */
   readonly mod: number;
-  /** Undefined when the operation does not tell. Then it does not tell the lease either. */
+  /** Undefined if the operation does not reveal the value, in which case `lease` is unknown too. */
   readonly value?: Json | undefined;
   readonly lease?: string | undefined;
-  /** Present when the operation tells of the change in `from`: the `mod` that it replaced. */
+  /** The `mod` that the change at `from` replaced, if the operation reports that change. */
   readonly previous?: number | undefined;
-  /** True when the span follows from a write or an event in the revision after it. */
+  /** Whether the span is implied by a write or an event at the next revision. */
   readonly isReplaced?: boolean | undefined;
 }
 
-/** What one operation says about its namespace. */
+/** The observations that one operation makes about its namespace. */
 export interface Facts<C extends Call = Call> {
   readonly call: C;
-  /** The revision of its answer, or of a watch's last event. Undefined when it tells none. */
+  /** The revision of the response, or of a watch's last event, if there is one. */
   readonly revision?: number | undefined;
-  /** The first revision that it says anything about. */
+  /** The oldest revision that the operation observes. */
   readonly oldest: number;
   readonly spans: readonly Span[];
   /** A write that took effect, or may have. */
@@ -31,7 +31,7 @@ export interface Facts<C extends Call = Call> {
   readonly watch?: { readonly after: number; readonly events: readonly WatchEvent[] } | undefined;
 }
 
-/** @param call - well formed */
+/** Extracts the observations of a well-formed call. */
 export function factsOf<C extends Call>(call: C): Facts<C> {
   const { revision, spans, write, watch } = toldBy(call);
   const oldest = spans.reduce(
@@ -74,7 +74,7 @@ export function absent(name: string, revision: number): Span {
   return uniform({ name, mod: 0, from: revision, to: revision });
 }
 
-/** A watch says that nothing happened between its events. It says nothing about later revisions. */
+/** A watch proves that nothing changed between its events, but nothing about later revisions. */
 function watched(call: Call): Told {
   const after = Number(fieldsOf(call.input)['after']);
   const events = call.output as readonly WatchEvent[];
@@ -89,7 +89,7 @@ function watched(call: Call): Told {
   return { revision, spans, watch: { after, events } };
 }
 
-/** The spans before and after an event, which is the object's only change in these revisions. */
+/** Returns the spans before and after an event, which is the object's only change in the range. */
 function around(event: WatchEvent, { from, to }: Pick<Span, 'from' | 'to'>): readonly Span[] {
   const { name, mod, value, lease, previous } = event;
   return [

@@ -9,20 +9,19 @@ import { factsOf } from './facts.ts';
 import { Ledger } from './ledger.ts';
 
 /**
- * A namespace of objects, as Kubernetes keeps them in etcd. `WORDS` has the operations, and `RULES`
- * what they must keep.
+ * A namespace of objects, as Kubernetes stores them in etcd. `EXAMPLES` lists the operations, and
+ * `RULES` the guarantees.
  *
- * Clients cannot know the store's state: other namespaces use up revisions, leases run out, and a
- * write without an answer has an unknown revision. So the model's state is what has been said so far.
- * An operation is rejected when it contradicts an earlier one, or shows a change that none explains.
- * Every rejection is a real violation. One that only three answers together show may pass, unless a
- * watch covers their revisions. So may a create without an answer that took effect twice.
- *
- * States: the calls so far, as sorted texts.
+ * Clients cannot know the store's state: other namespaces consume revisions, leases expire, and an
+ * indeterminate write has an unknown revision. The model's state is therefore the sorted list of
+ * calls so far. An operation is rejected if it contradicts an earlier one or shows an unexplained
+ * change. Every rejection is a real violation, but two kinds may be missed: one that takes three
+ * responses to show, unless a watch covers their revisions, and an indeterminate create that took
+ * effect twice.
  */
 export const kubernetes: Model = {
   name: 'kubernetes',
-  about: 'objects with revisions: lists, watches, guarded writes and leases',
+  about: 'objects with revisions: lists, watches, conditional writes and leases',
   functions: FUNCTIONS,
   words: WORDS,
   initial: [],
@@ -54,12 +53,12 @@ export const kubernetes: Model = {
   explainRejection(state, operation) {
     const facts = factsOf(operation);
     const breach = ledgerOf(state).check(facts);
-    if (breach === undefined) return 'it breaks no rule';
+    if (breach === undefined) return 'it violates no rule';
     return explain(breach, (who) => (who === facts ? 'it' : `an earlier ${who.call.f}`));
   },
 };
 
-/** A list or a watch with an answer does change the state, since later answers must agree with it. */
+/** A completed list or watch is not a no-op, because later responses must agree with it. */
 function saysNothing({ f, outcome }: Call): boolean {
   return f === 'grant' || (outcome === 'info' && !isWrite(f) && f !== 'revoke');
 }

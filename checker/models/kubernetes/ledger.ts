@@ -4,12 +4,12 @@ import { Causes } from './causes.ts';
 import type { Facts } from './facts.ts';
 import { breachOf } from './rules.ts';
 
-/** The operations on a namespace, in the order in which they took effect. */
+/** The operations on a namespace, in linearization order. */
 export class Ledger {
   readonly entries: Facts[] = [];
   readonly causes: Causes = new Causes();
 
-  /** Why this operation cannot come next; undefined when it can. */
+  /** Returns the violation that appending this operation would cause, if any. */
   check(facts: Facts): Breach | undefined {
     const { entries, causes } = this;
     return breachOf(facts, { others: entries, earlier: entries, causes });
@@ -21,14 +21,14 @@ export class Ledger {
   }
 }
 
-/** The facts of an operation that has a place in a history. */
+/** The facts of an operation from a history, which include its real-time interval. */
 export type Recorded = Facts<Operation>;
 
 /**
- * Checks operations in the order of their completions, and yields the result for each. It assumes no
- * order but real time, so a breach refutes every order.
+ * Checks operations in completion order and yields the result for each. It assumes only the
+ * real-time order, so a violation rules out every linearization.
  *
- * @param all - the whole history, by invocation: any of these may explain a change
+ * @param all - the whole history in invocation order; any operation may explain a change
  */
 export function* breachesOf(
   checked: readonly Recorded[],

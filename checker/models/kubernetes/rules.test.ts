@@ -21,7 +21,7 @@ const refused = (call: Call, revision: number, ...objects: Json[]): Call => ({
   applied: false,
 });
 
-/** The object "a". Its value is ten times the revision that wrote it. */
+/** Builds the object "a", whose value is ten times the revision that wrote it. */
 const a = (mod: number, more = {}) => ({ name: 'a', mod, value: 10 * mod, ...more });
 const put = (previous: number, mod: number) => a(mod, { previous });
 const gone = (previous: number, mod: number) => a(mod, { previous, value: null });
@@ -36,7 +36,7 @@ const LEASED = { lease: 'L' };
 const EXPIRING = { ...LEASED, expires: true };
 const TWO = [create(2), update(2, 4)];
 
-/** The calls happen one after the other. */
+/** Builds a sequential history. */
 function historyOf(calls: readonly Call[]): readonly Operation[] {
   return calls.map((call, process) => {
     const invoke = 2 * process;
@@ -54,7 +54,7 @@ function historyOf(calls: readonly Call[]): readonly Operation[] {
   });
 }
 
-/** `accepted`, or the sentence without processes and times. */
+/** Returns `accepted`, or the explanation without processes and times. */
 function judge(...calls: readonly Call[]): string {
   const history = historyOf(calls);
   expect(findMalformed(history, kubernetes)).toBeUndefined();
@@ -66,11 +66,11 @@ function judge(...calls: readonly Call[]): string {
 test('a list must not be stale, but a watch may lag', () => {
   expect(judge(...TWO, list(4, a(4)), watch(1, put(0, 2)))).toBe('accepted');
   expect(judge(...TWO, list(3, a(2)))).toBe(
-    `list was answered at revision 3, but update had already changed "a" in revision 4: ${RULES.fresh}`,
+    `list returned revision 3, but update had already changed "a" in revision 4: ${RULES.fresh}`,
   );
 });
 
-test('a list is the state at its revision', () => {
+test('a list must return the state at its revision', () => {
   expect(judge(...TWO, list(9, a(4)))).toBe('accepted');
   expect(judge(...TWO, list(9, a(2)))).toBe(
     `list found "a" = 20 (written in revision 2) at revision 9, but update wrote "a" = 40 in revision 4: ${RULES.snapshot}`,
@@ -80,7 +80,7 @@ test('a list is the state at its revision', () => {
   expect(judge(lost(create(5)), list(4, a(5)))).toContain(RULES.snapshot);
 });
 
-test('a watch delivers events in order and once, also when it resumes', () => {
+test('a watch must deliver events in order and exactly once, also after it resumes', () => {
   expect(judge(...TWO, watch(1, put(0, 2)), watch(2, put(2, 4)))).toBe('accepted');
   expect(judge(...TWO, watch(1, put(2, 4), put(0, 2)))).toBe(
     `watch delivered the change of "a" in revision 2 after one in revision 4: ${RULES.ordered}`,
@@ -89,7 +89,7 @@ test('a watch delivers events in order and once, also when it resumes', () => {
   expect(judge(...TWO, watch(2, put(0, 2)))).toContain('although it began after revision 2');
 });
 
-test('a watch skips no event, even of a lease that ran out', () => {
+test('a watch must not skip an event, including a lease expiry', () => {
   const b = create(3, { name: 'b' });
   expect(judge(create(2), b, update(2, 4), watch(3, put(2, 4)))).toBe('accepted');
   expect(judge(create(2), b, update(2, 4), watch(2, put(2, 4)))).toBe(
@@ -100,16 +100,16 @@ test('a watch skips no event, even of a lease that ran out', () => {
   expect(judge(...again, watch(2, put(0, 5)))).toContain('as its first change after revision 2');
 });
 
-test('every version comes from a write, which may have got no answer', () => {
+test('every version must come from a write, which may be indeterminate', () => {
   expect(judge(lost(create(2)), list(1), watch(1, put(0, 2)))).toBe('accepted');
   expect(judge(watch(1, put(0, 2)), lost(create(2)))).toBe(
-    `watch reported that somebody wrote "a" = 20 in revision 2, but no write that had begun by then can have made that version: ${RULES.written}`,
+    'watch reported that a client wrote "a" = 20 in revision 2, but no write invoked by then ' + `could have created that version: ${RULES.written}`,
   );
   expect(judge(lost(create(2)), list(3, a(3)))).toContain(RULES.written);
   expect(judge(...TWO, refused(update(2, 5), 4, a(4)), list(5, a(5)))).toContain(RULES.written);
 });
 
-test('a write succeeds exactly when its guard holds', () => {
+test('a write succeeds if and only if its precondition holds', () => {
   expect(judge(...TWO, refused(update(2, 5), 4, a(4)), remove(4, 6), create(7))).toBe('accepted');
   expect(judge(...TWO, update(2, 5))).toBe(
     `update replaced "a" of revision 2 in revision 5, but update wrote "a" = 40 in revision 4: ${RULES.guarded}`,
@@ -117,7 +117,7 @@ test('a write succeeds exactly when its guard holds', () => {
   expect(judge(...TWO, remove(2, 5))).toContain(RULES.guarded);
   expect(judge(create(2), create(3))).toContain(RULES.guarded);
   expect(judge(refused(create(2), 1))).toBe(
-    `create was refused, but it found no "a" at revision 1, as its guard demands: ${RULES.guarded}`,
+    'create was rejected, but it found no "a" at revision 1, which satisfies its ' + `precondition: ${RULES.guarded}`,
   );
   expect(judge(...TWO, lost(update(2, 5)), watch(4, put(4, 5)))).toContain(RULES.written);
 });
@@ -127,18 +127,18 @@ test('every write gets a new revision', () => {
   expect(judge(create(2), create(2, { name: 'b' }))).toContain(RULES.unique);
 });
 
-test('an object stays until it is deleted or its lease ends', () => {
+test('an object exists until it is deleted or its lease ends', () => {
   expect(judge(create(2), lost(remove(2, 3)), list(5))).toBe('accepted');
   expect(judge(create(2, EXPIRING), list(5))).toBe('accepted');
   expect(judge(create(2, LEASED), lost(revoke(3)), list(5))).toBe('accepted');
   expect(judge(create(2, LEASED), list(5))).toBe(
-    `create wrote "a" = 20 with lease "L" in revision 2, and list found no "a" at revision 5, but no delete and no lease can have removed it then: ${RULES.kept}`,
+    'create wrote "a" = 20 with lease "L" in revision 2, and list found no "a" at revision 5, ' + `but no delete or lease expiry could have removed it: ${RULES.kept}`,
   );
-  // The update took the object off its lease.
+  // The update detached the object from its lease.
   expect(judge(create(2, EXPIRING), update(2, 4), watch(4, gone(4, 5)))).toContain(RULES.kept);
 });
 
-test('an object ends with its lease', () => {
+test('an object is deleted when its lease is revoked', () => {
   expect(judge(create(2, LEASED), revoke(3), list(3), watch(2, gone(2, 3)))).toBe('accepted');
   expect(judge(create(2, LEASED), revoke(3), list(3, a(2, LEASED)))).toBe(
     `list found "a" = 20 with lease "L" (written in revision 2) at revision 3, but revoke ended that lease by revision 3: ${RULES.revoked}`,
@@ -147,8 +147,8 @@ test('an object ends with its lease', () => {
 });
 
 test.each([ok('list', null, []), watch(1, a(2)), update(0, 2), create(2, { value: null })])(
-  'a $f of the wrong shape is malformed',
+  'a Kubernetes $f with a value of the wrong shape is malformed',
   (call) => {
-    expect(findMalformed(historyOf([call]), kubernetes)?.message).toContain('expected one like');
+    expect(findMalformed(historyOf([call]), kubernetes)?.message).toContain('expected a value like');
   },
 );

@@ -5,20 +5,20 @@ import type { Write } from './calls.ts';
 import type { Causes } from './causes.ts';
 import { absent, type Facts, type Span } from './facts.ts';
 
-/** What an operation is checked against. */
+/** The operations that an operation is checked against. */
 export interface Context {
   readonly others: readonly Facts[];
-  /** Those of the others that certainly took effect before it. */
+  /** The subset of `others` that certainly took effect earlier. */
   readonly earlier: readonly Facts[];
   readonly causes: Causes;
 }
 
-/** The first rule that an operation breaks, alone or together with one other. */
+/** Returns the first rule that an operation violates, alone or together with one other. */
 export function breachOf(one: Facts, { others, earlier, causes }: Context): Breach | undefined {
   const { revision, oldest } = one;
   if (revision === undefined) return undefined;
   const all = [one, ...others];
-  // Only operations that speak of the same revisions can contradict each other.
+  // Only operations whose revision ranges overlap can contradict each other.
   const near = all.filter((other) => other.oldest <= revision && (other.revision ?? 0) >= oldest);
   return (
     outOfOrder(one) ??
@@ -60,7 +60,7 @@ function outOfOrder(one: Facts): Breach | undefined {
       breaking('ordered', [one, `delivered the change of ${show(name)} in revision ${mod} ${how}`]);
     if (mod <= after) return wrong(`although it began after revision ${after}`);
     if (lastOf.get(name) === mod) return wrong('twice');
-    // Events may share a revision: the end of a lease deletes all its objects at once.
+    // Events may share a revision, because a lease deletes all of its objects at once.
     if (mod < last) return wrong(`after one in revision ${last}`);
     lastOf.set(name, mod);
     last = mod;
@@ -68,7 +68,7 @@ function outOfOrder(one: Facts): Breach | undefined {
   return undefined;
 }
 
-/** A version that is newer than the revision at which it was seen, or an object that is listed twice. */
+/** Finds a version that is newer than the revision of its response, or a duplicate in a list. */
 function impossible(one: Facts): Breach | undefined {
   const { spans, call } = one;
   const early = spans.find(({ from, to }) => from > to);
@@ -84,22 +84,22 @@ function wronglyRefused(one: Facts): Breach | undefined {
   const expected = one.spans.find((span) => span.name === name && span.mod === mod);
   if (expected === undefined) return undefined;
   const [, found] = stating(one, expected);
-  return breaking('guarded', [one, 'was refused'], [one, `${found}, as its guard demands`]);
+  return breaking('guarded', [one, 'was rejected'], [one, `${found}, which satisfies its precondition`]);
 }
 
-/** Revisions follow real time. Only a watch may lag. */
+/** Revisions must follow real time. Only a watch may lag. */
 function stale(one: Facts, earlier: readonly Facts[]): Breach | undefined {
   const { revision = 0, watch, write } = one;
   if (watch !== undefined) return undefined;
   const found = write === undefined ? revision : revision - 1;
   const newer = earlier.filter((other) => (other.revision ?? 0) > found);
-  // A write shows best what the answer missed.
+  // A write is the clearest evidence of what the response missed.
   const other = newer.find((each) => each.write !== undefined) ?? newer[0];
   if (other === undefined) return undefined;
   const did = other.write === undefined ? 'seen' : `changed ${show(other.write.name)} in`;
   return breaking(
     other.revision === revision ? 'unique' : 'fresh',
-    [one, `was answered at revision ${revision}`],
+    [one, `returned revision ${revision}`],
     [other, `had already ${did} revision ${other.revision}`],
   );
 }
@@ -123,7 +123,7 @@ function skipped(one: Facts, other: Facts): Breach | undefined {
 function sharedRevision(one: Facts, other: Facts): Breach | undefined {
   if (one === other || one.write === undefined || other.write === undefined) return undefined;
   if (one.revision !== other.revision) return undefined;
-  return breaking('unique', [one, `got revision ${one.revision}`], [other, 'got the same']);
+  return breaking('unique', [one, `got revision ${one.revision}`], [other, 'got the same revision']);
 }
 
 function outlived(one: Facts, revoke: Facts): Breach | undefined {
@@ -137,7 +137,7 @@ function outlived(one: Facts, revoke: Facts): Breach | undefined {
   ]);
 }
 
-/** The spans of an operation. A list also says that these objects are absent, unless it shows them. */
+/** Returns an operation's spans. A list also implies that the objects it omits are absent. */
 function spansWith({ call, spans, revision }: Facts, objects: readonly Span[]): readonly Span[] {
   if (call.f !== 'list' || revision === undefined) return spans;
   const all = [...spans];
@@ -175,7 +175,7 @@ function invented(one: Facts, causes: Causes): Breach | undefined {
     (each) => each.mod > 0 && !isOwnChange(one, each) && !causes.explainsVersion(each),
   );
   if (span === undefined) return undefined;
-  const because = 'no write that had begun by then can have made that version';
+  const because = 'no write invoked by then could have created that version';
   return { ...breaking('written', stating(one, span)), unexplained: { name: span.name, because } };
 }
 
@@ -185,7 +185,7 @@ function vanished(one: Facts, other: Facts, causes: Causes): Breach | undefined 
     for (const present of one.spans) {
       if (present.mod === 0 || present.to >= gone.from || present.name !== gone.name) continue;
       if (causes.explainsRemoval(present, gone.from)) continue;
-      const because = 'no delete and no lease can have removed it then';
+      const because = 'no delete or lease expiry could have removed it';
       const isOneEvent = one === other && gone.previous !== undefined;
       const before = isOneEvent ? [] : [stating(one, present)];
       const breach = breaking('kept', ...before, stating(other, gone));

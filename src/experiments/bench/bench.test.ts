@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { type PlantedFaults, startSmallStore } from '../../targets/testing/small-store.ts';
 import { runProgram } from '../../cli/program.ts';
 
-// Generous: a busy machine is no bug.
+// The timeout is generous, so that a busy machine does not fail the tests.
 vi.setConfig({ testTimeout: 300_000 });
 
 const TARGET = path.resolve(import.meta.dirname, '../../targets/testdata/my-target.ts');
@@ -36,7 +36,7 @@ async function bench(planted: PlantedFaults, ...flags: readonly string[]) {
   return { ...(await gong('bench', ...system, ...load, ...flags)), results };
 }
 
-test('a store is measured by its own clients, and what is left can be listed and reported', async () => {
+test('gong bench measures a custom target, and ls, report and check accept its results', async () => {
   const { exit, stdout, results } = await bench({}, '--operations', 'write,cas');
   expect(stdout).toMatch(/^operation .*\nwrite +2 .*\ncas +2 /);
   expect(stdout).toContain('answers  linearizable');
@@ -56,7 +56,7 @@ test('a store is measured by its own clients, and what is left can be listed and
   expect(await gong('check', latest)).toMatchObject({ exit: 0 });
 });
 
-test('a store that refuses many operations proves nothing, in every report', async () => {
+test('a high error rate fails the bench-error-rate gate in every report', async () => {
   const results = mkdtempSync(path.join(tmpdir(), 'gong-bench-'));
   onTestFinished(() => rmSync(results, { recursive: true, force: true }));
   const system = ['--target', FLAWED_TARGET, '--nodes', '1', '--set', 'refuseTenths=5'];
@@ -78,7 +78,7 @@ test('a store that refuses many operations proves nothing, in every report', asy
   }
 });
 
-test('a store that forgets writes has no result, however fast it is', async () => {
+test('gong bench reports NO RESULT for a store that loses writes', async () => {
   const { exit, stdout } = await bench({ loseEvery: 5 }, '--operations', 'read');
   expect(stdout).toMatch(/^NO RESULT .*\noperation /);
   expect(stdout).toContain('NOT LINEARIZABLE');

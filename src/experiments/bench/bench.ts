@@ -19,7 +19,7 @@ const SUITE = 'bench';
 
 const say = (text: string): void => void process.stderr.write(text);
 
-/** The clients that are judged run beside the load: their progress is of no interest. */
+/** The progress of the checked clients is not shown, since they only accompany the load. */
 const VIEW: RunView = {
   say,
   progress: () => {},
@@ -29,7 +29,9 @@ const VIEW: RunView = {
   close: () => {},
 };
 
-/** `gong bench`: throughput and latency without faults, and whether the answers were right. */
+/**
+ * Runs `gong bench`: measures throughput and latency without faults, and checks linearizability.
+ */
 export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Promise<ExitCode> {
   const config = await readBenchConfig(flags);
   const { run, runFlags } = config;
@@ -39,7 +41,7 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
     if (flags.json === true) process.stdout.write(`${JSON.stringify(settingsOf(config))}\n`);
     return EXIT.pass;
   }
-  using signals = onSignals('stopping and saving (once more to end at once)', say);
+  using signals = onSignals('stopping and saving results (interrupt again to exit immediately)', say);
   const paths = await openRunDir(run, {
     flags: runFlags,
     argv,
@@ -84,7 +86,7 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
   return await report({ ...parts, flags, bench: config, outcome, measured });
 }
 
-/** What the manifest says beside the flags of `gong run`. */
+/** Returns the benchmark settings that the manifest records in addition to the run flags. */
 function settingsOf(config: BenchConfig): Manifest['config'] {
   const { operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   return {

@@ -2,26 +2,26 @@ import type { Tally } from '../../analysis/statistics/operation-counts.ts';
 import type { Generator, Workload } from '../../contracts/workload.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
-/** How many clients are judged. */
+/** The number of canary clients, whose operations are checked for linearizability. */
 export const CANARY_CLIENTS = 5;
-/** All of them do one operation at a time, so often: a second and a half of warming up is enough for a verdict. */
+/** The interval between canary bursts. At this rate, 1.5 s of warm-up suffice for a verdict. */
 const BURST_NS = 25 * MILLISECOND;
 /**
- * While a measurement counts, one burst of so many takes place. A write of theirs is synced apart from those of
- * the load, which wait for it.
+ * During a measurement only one burst in this many runs, because each canary write causes a
+ * separate fsync that delays the load.
  */
 const ONE_OF = 40;
 
 /**
- * The same operations, asked for rarely: they run beside a load that is measured. All clients begin at the same
- * moments, for operations that do not overlap prove little.
+ * Throttles a workload so that it can run beside the measured load. All clients start their
+ * operations together, because operations that do not overlap prove little.
  *
  * @param tally - counts the outcomes of the operations
  */
 export function canariesOf(workload: Workload, isCounting: () => boolean, tally: Tally): Workload {
   return {
     ...workload,
-    // Reports and lists must not take them for a run of that workload.
+    // A separate name keeps reports from presenting this as a run of the original workload.
     name: 'bench-canaries',
     generator: (options, random) =>
       inBursts(withTally(workload.generator(options, random), tally), isCounting),
@@ -29,7 +29,7 @@ export function canariesOf(workload: Workload, isCounting: () => boolean, tally:
 }
 
 function withTally(generator: Generator, tally: Tally): Generator {
-  /** By process: when its operation in flight started. */
+  /** The start time of each process's pending operation. */
   const startedMs = new Map<number, number>();
   return {
     ...generator,
@@ -49,7 +49,7 @@ function withTally(generator: Generator, tally: Tally): Generator {
 }
 
 function inBursts(generator: Generator, isCounting: () => boolean): Generator {
-  /** By client: the burst that it took part in last. */
+  /** The last burst in which each client took part. */
   const last = new Map<number, number>();
   return {
     ...generator,

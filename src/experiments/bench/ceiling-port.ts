@@ -25,7 +25,7 @@ export async function claimCeilingPort(
     kind: 'infrastructure',
     code: 'GONG-E541',
     what: `port ${port} for the bare HTTP server is in use`,
-    why: holder === undefined ? cause.message : `port ${port} is held by ${holder}`,
+    why: holder === undefined ? cause.message : `port ${port} is used by ${holder}`,
     fix: 'stop that process, or pass another --base-port, or pass --no-ceiling',
     cause,
   });

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
 import { type BenchFlags, readBenchConfig } from './config.ts';
 
-// Generous: the first of them loads all of the verb.
+// The timeout is generous, because the first test loads all modules of the command.
 vi.setConfig({ testTimeout: 120_000 });
 
 const FLAGS: BenchFlags = {
@@ -27,13 +27,13 @@ async function operations(text: string, target = 'raft'): Promise<readonly unkno
   ]);
 }
 
-test('by default three nodes without link proxies get a ladder of connections, and so does a bare server', async () => {
+test('gong bench defaults to three directly linked nodes, 1, 16 and 64 connections, and a baseline', async () => {
   const config = await readBenchConfig(FLAGS);
   expect(config).toMatchObject({ connections: [1, 16, 64], hasCeiling: true });
   expect(config.run).toMatchObject({ nodes: 3, hasDirectLinks: true, plan: [] });
 });
 
-test('operations are read from words, each once', async () => {
+test('--operations is parsed, expanded and deduplicated', async () => {
   expect(await operations('read, mixed:75/25,read')).toEqual([
     ['read', 'read', 'linearizable', 1],
     ['mixed:75/25', 'mixed', 'linearizable', 0.75],
@@ -44,7 +44,7 @@ test('operations are read from words, each once', async () => {
   ]);
 });
 
-test('an open loop has no ladder and no ceiling', async () => {
+test('an open loop uses one connection count and no bare-server baseline', async () => {
   for (const change of [{ rate: '500/s' }, { knee: 'p99 < 20ms' }]) {
     const config = await readBenchConfig({ ...FLAGS, ...change });
     expect(config).toMatchObject({ connections: [64], hasCeiling: false });
@@ -64,14 +64,14 @@ test.each<[Partial<BenchFlags>, string]>([
   [{ valueSize: '1MiB', connections: '500' }, 'GONG-E315'],
   [{ connections: '1,,2' }, 'GONG-E062'],
   [{ distribution: 'normal' }, 'GONG-E063'],
-])('%j is refused with %s', async (change, code) => {
+])('the bench flags %j are rejected with %s', async (change, code) => {
   await expect(readBenchConfig({ ...FLAGS, ...change })).rejects.toMatchObject({
     kind: 'usage',
     code,
   });
 });
 
-test('clients that are judged begin their operations together, and seldom while a measurement counts', async () => {
+test('canary clients start operations together, and rarely during a measurement', async () => {
   const { run, onCounting } = await readBenchConfig(FLAGS);
   const options = { keyOps: 200, concurrency: 2, values: undefined };
   const generator = run.workload.generator(options, makeRandom(1));

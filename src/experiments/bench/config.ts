@@ -15,7 +15,7 @@ import { CANARY_CLIENTS, canariesOf } from './canaries.ts';
 import { maxErrorRateFlag } from './error-rate.ts';
 import { operationsFlag } from './operations-flag.ts';
 
-/** The options of `gong bench` as the parser gives them. */
+/** The parsed command-line flags of `gong bench`. */
 export interface BenchFlags {
   readonly target: string;
   readonly defect?: string;
@@ -42,13 +42,13 @@ export interface BenchFlags {
 }
 
 export interface BenchConfig {
-  /** Of the clients that are judged, and of the cluster. */
+  /** The configuration of the cluster and the canary clients. */
   readonly run: RunConfig;
-  /** `gong run` with these would make the same cluster. */
+  /** The `gong run` flags that would start the same cluster. */
   readonly runFlags: RunFlags;
-  /** To be told when a measurement counts and when it does not: the clients that are judged hold back then. */
+  /** Called when a measured interval starts or ends, so that the canary clients can back off. */
   readonly onCounting: (isCounting: boolean) => void;
-  /** The operations that the judged clients have completed so far, without their final reads. */
+  /** Counts the operations that the canary clients have completed, excluding their final reads. */
   readonly canaryCounts: () => OperationCounts;
   readonly operations: readonly Operation[];
   readonly connections: readonly number[];
@@ -56,16 +56,19 @@ export interface BenchConfig {
   readonly measuredMs: number;
   readonly ratePerSecond: number | undefined;
   readonly knee: Bound | undefined;
-  /** From 0 to 1: see `checkErrorRate`. */
+  /** A fraction from 0 to 1; see `checkErrorRate`. */
   readonly maxErrorRate: number;
-  /** A bare HTTP server gets the same load: for targets that speak HTTP, in a closed loop. */
+  /**
+   * Whether to run the same load against a bare HTTP server. Needs an HTTP target and a closed
+   * loop.
+   */
   readonly hasCeiling: boolean;
 }
 
 const NODES_DEFAULT = '3';
 const LINES_WAIT_MS = 5000;
 const LADDER = '1,16,64';
-/** An open loop needs enough clients, and no ladder: the rate is what is asked for. */
+/** An open loop varies the rate, so it needs only one sufficiently large connection count. */
 const OPEN_LOOP_CONNECTIONS = '64';
 const MAX_ERROR_RATE = '5%';
 /** The knee is the highest rate that the store serves without errors. */
@@ -76,10 +79,10 @@ const VALUE_BYTES_MAX = 2 ** 20;
 const UNDER_WAY_BYTES_MAX = 128 * 2 ** 20;
 
 /**
- * Checks every word of the command line before anything starts.
+ * Validates all flags before anything starts.
  *
- * @throws UserError (`usage`): those of `gong run`; GONG-E310 and GONG-E311 for operations, GONG-E312 for the
- *   size of values, GONG-E313 for a knee, GONG-E315 for more than fits into memory, GONG-E540 for the error rate
+ * @throws UserError (`usage`): the errors of `gong run`, GONG-E310 and GONG-E311 (operations),
+ *   GONG-E312 (value size), GONG-E313 (knee), GONG-E315 (memory), GONG-E540 (error rate)
  */
 export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   const runFlags = runFlagsOf(flags);
@@ -124,7 +127,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 
 function runFlagsOf(flags: BenchFlags): RunFlags {
   const { target, endpoints, nodes, defect, readMode, basePort, seed, set, resultsDir } = flags;
-  // A store that runs alone by default is measured alone: its standbys would give stale answers.
+  // A store that defaults to one node is measured with one, because its standbys serve stale reads.
   const isAlone = TARGETS.get(target)?.().nodesDefault?.({}) === 1;
   const isCounted =
     nodes !== undefined || endpoints !== undefined || !TARGETS.has(target) || isAlone;
@@ -151,19 +154,19 @@ function valueSizeFlag(text: string): number {
   if (bytes !== undefined && bytes >= 1 && bytes <= VALUE_BYTES_MAX) return bytes;
   throw usageError({
     code: 'GONG-E312',
-    what: `--value-size ${text} is no size of a value`,
-    why: 'it takes a size from 1B to 1MiB, with its unit',
+    what: `invalid --value-size ${text}`,
+    why: 'the flag takes a size with a unit, from 1B to 1MiB',
     fix: 'for example --value-size 100B, or 4KiB',
   });
 }
 
-/** Every connection has a value under way, and the load generator copies of it. */
+/** Limits memory use: each connection has one value in flight, which the load generator copies. */
 function requireMemory(valueBytes: number, connections: number): void {
   if (valueBytes * connections <= UNDER_WAY_BYTES_MAX) return;
   throw usageError({
     code: 'GONG-E315',
-    what: `${connections} connections with values of ${formatSize(valueBytes)} each are too much`,
-    why: `more than ${formatSize(UNDER_WAY_BYTES_MAX)} would be under way at a time`,
+    what: `${connections} connections with values of ${formatSize(valueBytes)} need too much memory`,
+    why: `more than ${formatSize(UNDER_WAY_BYTES_MAX)} would be in flight at once`,
     fix: 'use fewer --connections, or a smaller --value-size',
   });
 }
@@ -175,8 +178,8 @@ function kneeFlag(text: string): Omit<Bound, 'maxErrorRate'> {
   if (quantile !== undefined && limitNs > 0) return { text: text.trim(), quantile, limitNs };
   throw usageError({
     code: 'GONG-E313',
-    what: `--knee '${text}' is no bound for latency`,
-    why: `it takes one of ${QUANTILES.join(', ')}, <, and a duration`,
+    what: `invalid latency bound in --knee '${text}'`,
+    why: `the flag takes QUANTILE < DURATION, where QUANTILE is one of ${QUANTILES.join(', ')}`,
     fix: "for example --knee 'p99 < 20ms'",
   });
 }

@@ -25,7 +25,7 @@ const JSON_OF_TWO: BenchJson = {
   figures: [figuresWith(), figuresWith({ operation: '=1+1', ceilingPerSecond: null })],
 };
 
-test('bench.csv has a row for each measurement, and text that a spreadsheet would compute stays text', () => {
+test('bench.csv has one row per measurement and escapes spreadsheet formulas', () => {
   const [header = '', first = '', second = ''] = csvOf(JSON_OF_TWO).split('\n');
   expect(header).toMatch(/^operation,connections,.*n1_cores,n1_memory,generator_cores/);
   expect(first).toMatch(/^write,16,,1000\.00,2000\.00,1\.000,/);
@@ -33,7 +33,7 @@ test('bench.csv has a row for each measurement, and text that a spreadsheet woul
   expect(second.split(',')).toHaveLength(header.split(',').length);
 });
 
-test('the table shows the share of the ceiling, and says who was the limit', () => {
+test('the bench summary shows the share of the baseline and names the bottleneck', () => {
   const text = describeMeasured({
     ...NOTHING,
     figures: [
@@ -42,10 +42,10 @@ test('the table shows the share of the ceiling, and says who was the limit', () 
     ],
   });
   expect(text).toMatch(/^operation .* of it .*\nwrite +16 +1000 +2000 +50 %/);
-  expect(text).toContain('limit    write: the server is saturated: a thread of n2 never rests');
-  expect(text).toContain('limit    read: nobody is saturated');
+  expect(text).toContain('limit    write: the server is saturated: a thread of n2');
+  expect(text).toContain('limit    read: no process is saturated');
   expect(text).toContain('3 operations failed');
-  expect(text).toContain('other programs used up to 1.2 cores');
+  expect(text).toContain('1.2 cores');
 });
 
 test('the table, the progress line and bench.csv show the error rate beside the latency', () => {
@@ -59,27 +59,27 @@ test('the table, the progress line and bench.csv show the error rate beside the 
   );
 });
 
-test('the maximum latency is not below the wait of an operation that timed out', () => {
+test('the reported maximum latency includes operations that timed out', () => {
   const timeouts = withErrors(2, { outcome: 'unanswered', kind: 'timeout', maxNs: 10e9 });
   expect(describeMeasured({ ...NOTHING, figures: [figuresWith(timeouts)] })).toMatch(
     / >10000 +1000 /,
   );
 });
 
-test('a knee that errors broke does not blame the latency', () => {
+test('a knee search that failed on errors reports errors, not latency', () => {
   const figures = [figuresWith({ ...withErrors(20), askedPerSecond: 100 })];
   const found = { keptPerSecond: null, brokenPerSecond: 100, brokenBy: ['errors'] } as const;
   const knees = [{ operation: 'write', connections: 16, bound: 'p99 < 200ms', ...found }];
   const text = describeMeasured({ ...NOTHING, figures, knees });
   expect(text).toContain('100/s has errors (20 of 1000 operations)');
-  expect(text).not.toContain('breaks');
+  expect(text).not.toContain('violates');
 });
 
-test('an open loop that fell behind is not limited by its rate', () => {
+test('an open loop that fell behind is reported as a backlog', () => {
   const figures = [figuresWith({ askedPerSecond: 200, perSecond: 80 })];
-  expect(describeMeasured({ ...NOTHING, figures })).toMatch(/^limit .*operations piled up/m);
+  expect(describeMeasured({ ...NOTHING, figures })).toMatch(/^limit .*backlog/m);
 });
 
-test('without a measurement the text says so', () => {
+test('the bench summary states that nothing was measured if there are no results', () => {
   expect(describeMeasured(NOTHING)).toBe('nothing was measured\n');
 });

@@ -14,17 +14,20 @@ import type { BenchConfig } from './config.ts';
 
 export const BENCH_SCHEMA = 1;
 
-/** What was measured so far. */
+/** The results collected so far. */
 export interface Measured {
   readonly figures: readonly Figures[];
   readonly knees: readonly Knee[];
-  /** Operations that belong to no measurement: the first write of each key, samples and the warm-up. */
+  /** The operations outside any measurement: initial writes, response samples and the warm-up. */
   readonly unmeasured: OperationCounts;
-  /** Operations of the clients that are judged, without their final reads. */
+  /** The operations of the canary clients, excluding their final reads. */
   readonly canaries: OperationCounts;
 }
 
-/** `bench.json`, and what `--json` prints. Durations are nanoseconds; absent is `null`. */
+/**
+ * The content of `bench.json` and of `--json`. Durations are in nanoseconds; missing values are
+ * null.
+ */
 export interface BenchJson extends Measured {
   readonly schema: typeof BENCH_SCHEMA;
   readonly exit: ExitCode;
@@ -40,11 +43,11 @@ export interface BenchJson extends Measured {
   readonly keys: number;
   readonly distribution: string;
   readonly valueBytes: number;
-  /** From 0 to 1. */
+  /** A fraction from 0 to 1. */
   readonly maxErrorRate: number;
   /** The reasons for exit code 5. */
   readonly gateFailures: readonly GateFailure[];
-  /** Of the clients that ran beside the load; null when nothing was judged. */
+  /** The verdict on the canary clients' history; null if it was not checked. */
   readonly verdict: Pick<JudgeVerdict, 'valid' | 'completed'> | null;
 }
 

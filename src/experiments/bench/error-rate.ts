@@ -6,7 +6,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { Measured } from './document.ts';
 import { describeMeasurement } from './error-text.ts';
 
-/** `5%`. @returns a share from 0 to 1. @throws UserError (`usage`, GONG-E540) */
+/** Parses a percentage such as `5%` into a fraction. @throws UserError (`usage`, GONG-E540) */
 export function maxErrorRateFlag(text: string): number {
   const share = Number(/^(\d+(?:\.\d+)?)\s*%$/.exec(text)?.[1]) / 100;
   if (share <= 1) return share;
@@ -19,10 +19,11 @@ export function maxErrorRateFlag(text: string): number {
 }
 
 /**
- * The gate `bench-error-rate`: throughput and latency prove nothing if they leave out too many operations.
- * A knee search overloads the store on purpose, so it fails only if errors broke its first rate.
+ * Evaluates the `bench-error-rate` gate: throughput and latency are meaningless if too many
+ * operations failed. A knee search overloads the store on purpose, so it fails the gate only if its
+ * first rate has too many errors.
  *
- * @param maxErrorRate - from 0 to 1
+ * @param maxErrorRate - a fraction from 0 to 1
  */
 export function checkErrorRate(
   { figures, knees }: Measured,

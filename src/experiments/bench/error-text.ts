@@ -6,7 +6,7 @@ import type { Figures } from './load/figures.ts';
 import { SLOW_ERROR_NS } from './load/ledger.ts';
 import { formatDuration } from '../../lib/duration.ts';
 
-/** `write, connections 64, 200/s`. */
+/** Formats a measurement's label, as in `write, connections 64, 200/s`. */
 export function describeMeasurement({ operation, connections, askedPerSecond }: Figures): string {
   const rate = askedPerSecond === null ? '' : `, ${askedPerSecond}/s`;
   return `${operation}, connections ${connections}${rate}`;

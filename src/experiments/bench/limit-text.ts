@@ -1,10 +1,10 @@
 import { fellBehind, type Figures } from './load/figures.ts';
 import { assertNever } from '../../lib/assert.ts';
 
-/** More than that of a core in use by others, and figures are theirs, too. */
+/** Above this CPU use by other programs, the results get a warning. */
 const OTHERS_CORES_MAX = 0.35;
 
-/** Who kept each operation from being faster, where it was fastest. Operations with the same answer share a line. */
+/** Names the bottleneck of each operation's fastest measurement, grouping equal ones in a line. */
 export function describeLimits(figures: readonly Figures[]): readonly string[] {
   const fastest = new Map<string, Figures>();
   for (const one of figures) {
@@ -23,30 +23,30 @@ function sentenceOn(figures: Figures): string {
   const { limit, askedPerSecond } = figures;
   switch (limit.type) {
     case 'generator':
-      return 'the load generator is saturated. The store may do more, and latencies are too high';
+      return 'the load generator is saturated: throughput is understated and latency overstated';
     case 'server':
-      return `the server is saturated: a thread of ${limit.node} never rests`;
+      return `the server is saturated: a thread of ${limit.node} is always busy`;
     case 'machine':
-      return 'the machine is saturated: all of its cores are in use';
+      return 'the machine is saturated: all cores are in use';
     case 'waiting':
       if (fellBehind(figures)) {
-        return 'nobody is saturated, but operations piled up: the store stalled, or the rate needs more --connections';
+        return 'no process is saturated, but a backlog built up: the store stalled, or the rate ' + 'needs more --connections';
       }
       return askedPerSecond !== null
-        ? 'nobody is saturated: more was not asked for'
-        : 'nobody is saturated: operations wait for disk, network and other nodes';
+        ? 'no process is saturated: the requested rate was reached'
+        : 'no process is saturated: operations wait for disk, network or other nodes';
     case 'unknown':
-      return 'not known, as this system does not tell what processes use';
+      return 'unknown: this system does not report CPU use per process';
     default:
       return assertNever(limit);
   }
 }
 
-/** Says so when other programs kept the machine busy; empty otherwise. */
+/** Returns a warning if other programs used a significant share of the CPU. */
 export function describeOthers(figures: readonly Figures[]): readonly string[] {
   const most = Math.max(0, ...figures.map(({ othersCores }) => othersCores ?? 0));
   if (most <= OTHERS_CORES_MAX) return [];
   return [
-    `note     other programs used up to ${most.toFixed(1)} cores: on a quiet machine the store is faster`,
+    `note     other programs used up to ${most.toFixed(1)} cores: the store is faster on an idle machine`,
   ];
 }

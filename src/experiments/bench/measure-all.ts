@@ -14,17 +14,17 @@ import type { RunPaths } from '../../results/paths.ts';
 import { claimCeilingPort } from './ceiling-port.ts';
 import type { BenchConfig } from './config.ts';
 
-/** Connections are open and buffers full after so long; programs were warmed up before. */
+/** The time to open connections and fill buffers before each measurement. */
 export const LEAD_IN_MS = 300;
 
-/** The clients that are judged need some time to prove anything, however short the load is. */
+/** The minimum run time of the canary clients, so that their verdict is meaningful. */
 const JUDGED_NS_MIN = 6 * SECOND;
 
 export interface BenchLoad {
   readonly config: BenchConfig;
   readonly paths: RunPaths;
   readonly clock: Clock;
-  /** What happens before there are figures, each a line. */
+  /** Prints a progress line. */
   readonly say: (text: string) => void;
   /** Counts the operations that belong to no measurement. */
   readonly unmeasured: Tally;
@@ -32,7 +32,7 @@ export interface BenchLoad {
   readonly onKnee: (knee: Knee) => void;
 }
 
-/** All that is measured, on a cluster that serves. Ends early when the signal aborts. */
+/** Runs all measurements on a running cluster. It ends early if the signal aborts. */
 export async function measureAll(
   { config, paths, clock, say, unmeasured, onFigures, onKnee }: BenchLoad,
   cluster: Cluster,
@@ -77,6 +77,6 @@ async function ceilingFor(
   const answers = await answersOf(prepared);
   if (answers === undefined) return undefined;
   const { ports } = owned.use(await claimCeilingPort(run.basePort, run.nodes));
-  const port = defined(ports[0], 'one was asked for');
+  const port = defined(ports[0], 'the claimed port');
   return owned.use(await startCeiling({ directory: logsDir, port, answers }));
 }

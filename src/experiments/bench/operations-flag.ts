@@ -3,12 +3,12 @@ import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { System } from '../run/system.ts';
 
-/** Of the checker's models, those whose operations are measured; the first that fits. */
+/** The models under which operations can be measured, in order of preference. */
 const REGISTERS = ['cas-register', 'register'];
 const TRANSACTIONS = ['multi-register'];
 
 type Kind = Pick<Operation, 'type' | 'readShare'> & {
-  /** Every `f` that it needs of the target's clients. */
+  /** The functions that the target's clients must support. */
   readonly functions: readonly string[];
   readonly models: readonly string[];
 };
@@ -21,10 +21,10 @@ const KINDS: ReadonlyMap<string, Kind> = new Map<string, Kind>([
 ]);
 
 /**
- * `write,read,read:stale,mixed:90/10,cas,txn`: what is measured, one after the other. `reads` stands for a read
- * in each mode of the target.
+ * Parses `--operations`, such as `write,read:stale,mixed:90/10`. `reads` expands to one read per
+ * read mode of the target.
  *
- * @throws UserError (`usage`): GONG-E310 no such operation, GONG-E311 one that the target cannot do
+ * @throws UserError (`usage`): GONG-E310 if an operation is unknown, GONG-E311 if unsupported
  */
 export function operationsFlag(
   text: string,
@@ -66,8 +66,8 @@ function parse(
   const modes = target.readModes.map((mode) => `read:${mode}`).join(', ');
   throw usageError({
     code: 'GONG-E310',
-    what: `--operations has ${JSON.stringify(name)}, which is no operation`,
-    why: `there are write, read, ${modes}, reads for all of these, mixed:90/10 (reads/writes, 100 together), cas, txn`,
+    what: `unknown operation ${JSON.stringify(name)} in --operations`,
+    why: `the operations are write, read, ${modes}, reads (all read modes), mixed:90/10 ` + '(reads/writes, adding up to 100), cas and txn',
     fix: 'for example --operations write,read,mixed:90/10',
   });
 }
@@ -75,11 +75,11 @@ function parse(
 function cannot(name: string, target: Target, missing: readonly string[]): Error {
   return usageError({
     code: 'GONG-E311',
-    what: `${target.name} cannot do ${name} of --operations`,
+    what: `${target.name} does not support ${name} in --operations`,
     why:
       missing.length > 0
-        ? `its clients do not know ${missing.join(', ')}, they know ${target.functions.join(', ')}`
-        : 'its promise is for objects of another kind',
-    fix: 'name others: --operations write,read',
+        ? `its clients support ${target.functions.join(', ')}, but not ${missing.join(', ')}`
+        : 'its consistency guarantee applies to a different model',
+    fix: 'choose other operations, for example --operations write,read',
   });
 }

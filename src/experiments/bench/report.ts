@@ -22,7 +22,7 @@ export interface BenchEnd extends Parts {
   readonly measured: Measured;
 }
 
-/** Prints and saves what was measured, also when only a part of it was. */
+/** Prints and saves the results, even if they are incomplete. */
 export async function report(end: BenchEnd): Promise<ExitCode> {
   const { flags, bench, measured, paths, signals, clock } = end;
   const outcome = applyErrorGate(end);
@@ -69,7 +69,7 @@ export async function report(end: BenchEnd): Promise<ExitCode> {
       time: clock.now(),
       isJson,
       isDiskBounded: false,
-      // Of the clients that were judged: worth its time where they saw something.
+      // The HTML report on the canary clients is only worth its cost if they found a violation.
       html: verdict?.valid === false,
     })),
   ];
@@ -114,12 +114,12 @@ function applyErrorGate({ bench, outcome, measured, paths, clock }: BenchEnd): O
 }
 
 const WRONG_ANSWERS =
-  'NO RESULT  the store gave wrong answers under this load: how fast they came says nothing\n';
+  'NO RESULT  the store violated linearizability under this load, so its performance is meaningless\n';
 
-/** A pass takes a line; everything else is explained. */
+/** Formats a valid verdict as one line, and any other with its full explanation. */
 function describeVerdict(verdict: JudgeVerdict | undefined): string {
   if (verdict === undefined) return 'answers  not checked\n';
   if (verdict.valid !== true || verdict.completed === 0) return explain(verdict);
   const { completed, keys } = verdict;
-  return `answers  linearizable: ${completed} operations on ${keys.total} keys of their own, done and checked beside the load\n`;
+  return `answers  linearizable: ${completed} operations on ${keys.total} separate keys, checked ` + 'alongside the load\n';
 }

@@ -11,14 +11,14 @@ import { describeLimits, describeOthers } from './limit-text.ts';
 
 const LATENCIES = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 
-/** What will be measured, before it is. */
+/** Formats the plan that is printed before the benchmark starts. */
 export function describeBench(config: BenchConfig): string {
   const { run, operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   const { nodes, target, endpoints, seed } = run;
   const where = endpoints === undefined ? 'on this machine' : `at ${endpoints.join(', ')}`;
   const pace =
     knee !== undefined
-      ? `open loop, the rate rises until it breaks ${knee.text}`
+      ? `open loop, raising the rate until it violates ${knee.text}`
       : ratePerSecond === undefined
         ? 'closed loop'
         : `open loop at ${ratePerSecond}/s`;
@@ -32,7 +32,7 @@ export function describeBench(config: BenchConfig): string {
   ].join('\n');
 }
 
-/** One line while others are still to come. */
+/** Formats the progress line for one finished measurement. */
 export function describeStep({ operation, connections, ...figures }: Figures): string {
   const { perSecond, latency, askedPerSecond, errorRate } = figures;
   const asked = askedPerSecond === null ? '' : ` of ${askedPerSecond}/s`;
@@ -40,7 +40,7 @@ export function describeStep({ operation, connections, ...figures }: Figures): s
   return `${operation}, connections ${connections}: ${Math.round(perSecond)}/s${asked}, p99 ${p99}, error rate ${formatPercent(errorRate)}\n`;
 }
 
-/** Two tables and what follows from them. */
+/** Formats the performance table, the resource table and the notes below them. */
 export function describeMeasured({ figures, knees, unmeasured, canaries }: Measured): string {
   if (figures.length === 0) return 'nothing was measured\n';
   const lines = [
@@ -60,7 +60,7 @@ export function describeMeasured({ figures, knees, unmeasured, canaries }: Measu
       'before the measurements',
       sumCounts([unmeasured, ...figures.map(({ leadIn }) => leadIn)]),
     ),
-    ...describeErrors('judged clients', canaries),
+    ...describeErrors('checked clients', canaries),
     ...describeDoubts(figures),
   ];
   return `${lines.join('\n')}\n`;
@@ -128,18 +128,18 @@ function table(rows: readonly Row[]): readonly string[] {
 function describeKnee(knee: Knee, figures: readonly Figures[]): string {
   const { operation, connections, bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
   const subject = `knee     ${operation}, connections ${connections}:`;
-  const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s keeps ${bound}`;
+  const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}`;
   const broken = figures.findLast(
     (one) =>
       one.operation === operation &&
       one.connections === connections &&
       one.askedPerSecond === brokenPerSecond,
   );
-  if (broken === undefined) return `${subject} ${kept}, no rate broke it`;
+  if (broken === undefined) return `${subject} ${kept}, and no rate violated the bound`;
   const reasons: Record<KneeReason, string> = {
     errors: `has errors (${broken.errors} of ${broken.started} operations)`,
-    latency: `breaks ${bound}`,
-    backlog: `is not reached (${whole(broken.perSecond)}/s done)`,
+    latency: `violates ${bound}`,
+    backlog: `is not reached (${whole(broken.perSecond)}/s completed)`,
   };
   const why = brokenBy.map((reason) => reasons[reason]).join(' and ');
   return `${subject} ${kept}; ${brokenPerSecond}/s ${why}`;
@@ -149,10 +149,10 @@ function describeDoubts(figures: readonly Figures[]): readonly string[] {
   const errors = figures.reduce((sum, one) => sum + one.errors, 0);
   return [
     ...(errors > 0
-      ? [`note     ${errors} operations failed or were unanswered: the percentiles leave them out`]
+      ? [`note     ${errors} operations failed or timed out and are excluded from the percentiles`]
       : []),
     ...(figures.some(({ leaderChanged }) => leaderChanged)
-      ? ['note     the leader changed during a measurement: part of that time nobody served']
+      ? ['note     the leader changed during a measurement, so the store was briefly unavailable']
       : []),
     ...describeOthers(figures),
   ];

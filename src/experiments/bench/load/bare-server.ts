@@ -1,8 +1,9 @@
 /**
- * Does nothing but HTTP: reads a request to its end, and gives the answer that it was told. What a store reaches
- * under the same load, as a share of what this reaches, says what the store itself costs.
+ * A baseline server that reads each request and returns a canned response. Comparing a store's
+ * throughput with this server's shows the cost of the store itself.
  *
- * `--port N`; the first line of its standard input is an `Answers` as JSON. It ends when that input does.
+ * It takes `--port N`, reads `CannedResponses` as JSON from the first line of its standard input,
+ * and exits when that input closes.
  */
 import http from 'node:http';
 import { createInterface } from 'node:readline';
@@ -37,6 +38,6 @@ function listen(answers: Answers): void {
 }
 
 const lines = createInterface({ input: process.stdin });
-// Whoever started it wrote the line.
+// The parent process wrote this line, so it needs no validation.
 lines.once('line', (line) => listen(JSON.parse(line) as Answers));
 lines.on('close', () => process.exit(0));

@@ -8,21 +8,23 @@ import { startProcess } from './server-process.ts';
 const PROGRAM = fileURLToPath(new URL('./bare-server.ts', import.meta.url));
 const START_LIMIT_MS = 20_000;
 
-/** What the bare server says: by method and path (`POST /txn`), or else by method (`GET`). */
+/** The bare server's response bodies, by method and path (`POST /txn`) or by method (`GET`). */
 export type Answers = Readonly<Record<string, string>>;
 
-/** A server in a process of its own that only speaks HTTP: what machine and load generator allow at most. */
+/**
+ * A bare HTTP server process, which shows the maximum that the machine and load generator allow.
+ */
 export interface Ceiling extends AsyncDisposable {
   readonly url: string;
   readonly pid: number;
 }
 
-/** @throws Error when it does not answer in time */
+/** @throws Error if the server does not respond in time */
 export async function startCeiling(options: {
-  /** Gets its log. Created when absent. */
+  /** The directory for the server's log. It is created if necessary. */
   readonly directory: string;
   readonly port: number;
-  /** Those of the store that it is compared with. */
+  /** The responses of the store under test. */
   readonly answers: Answers;
 }): Promise<Ceiling> {
   const { directory, port, answers } = options;
@@ -53,7 +55,7 @@ async function answering(url: string): Promise<void> {
       return;
     } catch (cause) {
       if (performance.now() > deadline)
-        throw new Error('the bare server does not answer', { cause });
+        throw new Error('the bare server does not respond', { cause });
     }
     await new Promise((resolve) => setTimeout(resolve, 50));
   }

@@ -72,12 +72,12 @@ test.each(STALLS)('an open loop times a stall at %s from the due times', async (
   expect(latency.quantileNs(0.95) / MILLISECOND).toBeGreaterThan(400);
 });
 
-test('operations that complete after the end do not add to the throughput', async () => {
+test('operations that complete after the measured interval do not add to the throughput', async () => {
   const seen = await simulate({ ratePerSecond: 100, stallMs: [600, 3000] });
   expect(seen).toMatchObject({ seconds: 1, completed: 50, counts: { succeeded: 100 } });
 });
 
-test('operations that time out or are never sent are unanswered', async () => {
+test('operations that time out or are never sent count as unanswered', async () => {
   const { counts, leadIn, received } = await simulate({
     ratePerSecond: 100,
     stallMs: [600, 60_000],
@@ -88,7 +88,7 @@ test('operations that time out or are never sent are unanswered', async () => {
 });
 
 test.each(['fail', 'info'] as const)(
-  'a completion of type %s before the timeout is failed, and does not slow an open loop',
+  'a completion of type %s before the timeout counts as failed and does not slow an open loop',
   async (type) => {
     const seen = await simulate({ ratePerSecond: 200, completion: { type, error: 'overloaded' } });
     expect(seen.counts).toMatchObject({
@@ -101,7 +101,7 @@ test.each(['fail', 'info'] as const)(
 );
 
 test.each([undefined, 0.01])(
-  'an error of a client ends the load at once (rate %s)',
+  'a client exception ends the load immediately (rate %s)',
   async (ratePerSecond) => {
     const load = loadByClients({
       clock: systemClock(),
@@ -116,7 +116,7 @@ test.each([undefined, 0.01])(
   },
 );
 
-test('each of a list is performed once, and counted', async () => {
+test('performAll runs and counts each invocation once', async () => {
   let count = 0;
   const tally = new Tally(TIMEOUT_NS);
   await performAll(

@@ -11,30 +11,29 @@ import type { Tally } from '../../../analysis/statistics/operation-counts.ts';
 import { Ledger, type LoadSeen, TIMEOUT_NS } from './ledger.ts';
 import { Schedule } from './schedule.ts';
 
-/** Keeps a closed loop from flooding a store that refuses. In an open loop the rate does that. */
+/** Keeps a closed loop from flooding a store that rejects requests. An open loop has its rate. */
 const PAUSE_AFTER_FAIL_NS = 20 * MILLISECOND;
-/** Where everything goes: clients are told no other node. */
+/** A placeholder node id. The clients connect to one fixed URL. */
 const NODE = nodeId('n1');
 
 interface Clients {
   readonly clock: Clock;
   readonly connect: () => Client;
-  /** Each has one operation under way at most. */
+  /** The number of clients, each with at most one operation in flight. */
   readonly connections: number;
 }
 
 export interface ClientLoad extends Clients, CountedTime {
   readonly draw: () => Invocation;
   /**
-   * Operations per second of an open loop, in which latency counts from the intended start. Undefined for a
-   * closed one.
+   * The rate of an open loop, whose latency counts from the scheduled start; undefined if closed.
    */
   readonly ratePerSecond: number | undefined;
 }
 
 /**
- * Load by the clients of a target. After the measured interval, operations that are due are still sent
- * for the length of one timeout, and operations in flight are waited for, up to their timeout.
+ * Generates load with the target's own clients. After the measured interval, overdue operations are
+ * still sent for one timeout period, and operations in flight are awaited.
  */
 export async function loadByClients(options: ClientLoad): Promise<LoadSeen> {
   const { clock, draw, ratePerSecond, connections, timeoutNs = TIMEOUT_NS } = options;
@@ -54,7 +53,7 @@ export async function loadByClients(options: ClientLoad): Promise<LoadSeen> {
       else ledger.recordError(completion.error, clock.now() - invokedNs);
     },
   });
-  // An error of a client ends the load at once; it is thrown below.
+  // A client exception ends the load immediately and is rethrown below.
   const failed = new AbortController();
   clients.catch(() => failed.abort());
   const signal = AbortSignal.any([
@@ -127,7 +126,7 @@ async function perform(
     finalReads: () => [],
     takeFinishedKeys: () => [],
   };
-  // These operations are measured, not judged: nothing is written.
+  // These operations are only measured, so no history is recorded.
   const recorder: OperationRecorder = {
     invoke(operation) {
       what.onSent?.();

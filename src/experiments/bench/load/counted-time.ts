@@ -1,22 +1,23 @@
-/** When a load counts: not while connections are opened and compilers see the code for the first time. */
+/**
+ * The timing of a load: an unmeasured lead-in for connections and JIT, then the measured interval.
+ */
 export interface CountedTime {
-  /** Under load before it counts. */
+  /** The duration of the unmeasured lead-in. */
   readonly leadInMs: number;
   readonly measuredMs: number;
-  /** Called right before the time that counts, and right after it: to read clocks and counters. */
+  /** Called just before and after the measured interval, to read clocks and counters. */
   readonly begin?: () => void | Promise<void>;
   readonly end?: () => void | Promise<void>;
   /** How long one operation may take. The default is `TIMEOUT_NS`. */
   readonly timeoutNs?: number;
-  /** Ends the load early; what was counted until then stays. */
+  /** Ends the load early. The results so far remain valid. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * Waits through lead-in and measurement while a load runs.
+ * Waits through the lead-in and the measured interval while a load runs.
  *
- * @param interval - notified when the measured interval begins and when it ends
- * @returns how long it counted, in seconds
+ * @returns the length of the measured interval in seconds
  */
 export async function passTime(
   { leadInMs, measuredMs, begin, end, signal }: CountedTime,

@@ -10,18 +10,18 @@ const calm = { nodes: { n1: used(0.3) }, generator: used(0.3), machineCores: 1, 
 
 test.each([
   [
-    'the load generator before all others',
+    'the load generator if it is saturated, even if a server is too',
     { generator: used(0.95), nodes: { n1: used(1) } },
     'generator',
   ],
   [
-    'a server with a thread that never rests',
+    'a server with an always-busy thread',
     { nodes: { n1: used(0.1), n2: used(0.95) } },
     'server',
   ],
-  ['the machine when all cores are in use', { machineCores: 3.9 }, 'machine'],
-  ['nobody when all of them rest', {}, 'waiting'],
-  ['nobody knows who, where the machine does not tell', { machineCores: undefined }, 'unknown'],
-])('the limit is %s', (_, change, type) => {
+  ['the machine if all cores are in use', { machineCores: 3.9 }, 'machine'],
+  ['waiting if no process is saturated', {}, 'waiting'],
+  ['unknown if the machine does not report CPU use', { machineCores: undefined }, 'unknown'],
+])('the bottleneck is %s', (_, change, type) => {
   expect(limitOf({ ...calm, ...change })).toMatchObject({ type });
 });

@@ -1,42 +1,42 @@
 import type { LatencySummary } from '../../../analysis/statistics/latency.ts';
 import type { OperationCounts } from '../../../analysis/statistics/operation-counts.ts';
 
-/** What a process used while the load was measured. */
+/** The resource use of a process during a measurement. */
 export interface Used {
-  /** CPU seconds per second: 1 is a whole core. */
+  /** CPU seconds per second, so 1 is one full core. */
   readonly cores: number;
-  /** The same of its busiest thread. */
+  /** The CPU use of the busiest thread, in cores. */
   readonly busiestThread: number;
   readonly memoryBytes: number;
 }
 
-/** Who kept the throughput from being higher. */
+/** The bottleneck that limited the throughput. */
 export type Limit =
-  /** Its threads never rest. */
+  /** A thread of the load generator was always busy. */
   | { readonly type: 'generator' }
   | { readonly type: 'server'; readonly node: string }
-  /** All cores are in use, by whomever. */
+  /** All cores were in use, by any program. */
   | { readonly type: 'machine' }
-  /** Nobody is busy all the time: disk, network, or a rate that was asked for. */
+  /** No process was saturated: the limit was the disk, the network or the requested rate. */
   | { readonly type: 'waiting' }
-  /** The system does not tell what processes use. */
+  /** The system does not report CPU use per process. */
   | { readonly type: 'unknown' };
 
 /**
- * One measurement: one kind of operation, by so many connections. The counts cover every operation that
- * was due or in flight at some time of the measured interval.
+ * The results of one operation at one connection count. The counts cover every operation that was
+ * due or in flight during the measured interval.
  */
 export interface Figures extends OperationCounts {
   readonly operation: string;
   readonly connections: number;
-  /** The rate that was asked for, of an open loop; null for a closed one. */
+  /** The requested rate of an open loop; null for a closed loop. */
   readonly askedPerSecond: number | null;
   readonly seconds: number;
   /** Successful operations per second, without those that ended after the measured interval. */
   readonly perSecond: number;
-  /** Of operations that succeeded; in an open loop from the intended start. */
+  /** The latency of successful operations, in an open loop from their scheduled start. */
   readonly latency: LatencySummary;
-  /** `latency` as a whole, as `LatencyHistogram.encode` writes it. */
+  /** The full latency histogram, from `LatencyHistogram.encode`. */
   readonly histogram: string;
   /** `failed + unanswered`. */
   readonly errors: number;
@@ -49,23 +49,23 @@ export interface Figures extends OperationCounts {
   readonly slowErrorTimeShare: number | null;
   /** Operations of this load that ended before the measured interval. */
   readonly leadIn: OperationCounts;
-  /** Operations of the load that changed something, for each sync of the leader's log; null where nobody tells. */
+  /** Write operations per fsync of the leader's log; null if the target does not report fsyncs. */
   readonly writesPerSync: number | null;
-  /** What a bare HTTP server reached under the same load; null where none was measured. */
+  /** The throughput of a bare HTTP server under the same load; null if it was not measured. */
   readonly ceilingPerSecond: number | null;
-  /** The operations of that measurement. */
+  /** The operation counts of the bare server's measurement. */
   readonly ceiling: OperationCounts | null;
-  /** By node; empty where Gong does not see its processes. */
+  /** The resource use of each node; empty if the nodes are not local processes. */
   readonly nodes: Readonly<Record<string, Used>>;
   readonly generator: Used;
-  /** CPU cores that neither nodes nor load generator used; null where nobody tells. */
+  /** The CPU cores used by other programs; null if unknown. */
   readonly othersCores: number | null;
   readonly limit: Limit;
-  /** True when another node led at the end: part of the time there was no leader. */
+  /** Whether the leader changed during the measurement, which implies a period without one. */
   readonly leaderChanged: boolean;
 }
 
-/** @param maxErrorRate - from 0 to 1 */
+/** @param maxErrorRate - a fraction from 0 to 1 */
 export function hasTooManyErrors(figures: Figures, maxErrorRate: number): boolean {
   return Math.max(figures.errorRate, figures.slowErrorTimeShare ?? 0) > maxErrorRate;
 }
@@ -79,10 +79,10 @@ export function fellBehind({ askedPerSecond, perSecond, started, failed }: Figur
   return perSecond < DONE_SHARE * (askedPerSecond ?? 0) * (1 - failedShare);
 }
 
-/** A thread that rests less than this share of the time is the limit. */
+/** A thread that is busy for at least this share of the time is the bottleneck. */
 const BUSY_SHARE = 0.9;
 
-/** @param parts.machineCores - that were in use, by whomever; undefined where nobody tells */
+/** @param usage.machineCores - the cores in use by all programs; undefined if unknown */
 export function limitOf(parts: {
   readonly nodes: Readonly<Record<string, Used>>;
   readonly generator: Used;

@@ -15,7 +15,7 @@ async function serve(answer: http.RequestListener): Promise<string> {
 
 const TIME = { leadInMs: 20, measuredMs: 200 };
 
-test('each connection sends its own requests in turn', async () => {
+test('each HTTP connection cycles through its own requests', async () => {
   const asked = new Set<string>();
   const url = await serve((request, response) => {
     asked.add(`${request.method} ${request.url}`);
@@ -59,7 +59,7 @@ async function loadFor(
   return { ...seen, all: sumCounts([seen.leadIn, seen.counts]), received };
 }
 
-test('errors are counted by status, and have no latency', async () => {
+test('HTTP errors are counted by status and excluded from the latency', async () => {
   const { all, latency } = await loadFor(9, (response, i) =>
     response.writeHead(i % 3 === 0 ? 500 : 503).end(),
   );
@@ -89,7 +89,7 @@ test.each<[string, (response: http.ServerResponse) => void]>([
   expect(all).toMatchObject({ started: 20, succeeded: 16, failed: 4, unanswered: 0 });
 });
 
-test('a response with Connection: close costs no request', async () => {
+test('a response with Connection: close does not lose a request', async () => {
   const { all } = await loadFor(20, (response, i) =>
     response.writeHead(200, i % 5 === 0 ? { connection: 'close' } : {}).end(),
   );
@@ -109,7 +109,7 @@ test('a response after a closed connection is timed from its own request', async
   expect(latency.quantileNs(1) / 1e6).toBeLessThan(1.01 * (performance.now() - closedMs));
 });
 
-test('requests in flight at the end are waited for, and count', async () => {
+test('requests in flight at the end of a load are awaited and counted', async () => {
   const ended = Promise.withResolvers<void>();
   const url = await serve((_, response) => void ended.promise.then(() => response.end()));
   const end = (): void => ended.resolve();
@@ -118,7 +118,7 @@ test('requests in flight at the end are waited for, and count', async () => {
   expect(seen.latency.summary().minNs).toBeGreaterThan(0.9 * TIME.measuredMs * 1e6);
 });
 
-test('requests that time out after the end are unanswered', async () => {
+test('requests that time out after the measured interval count as unanswered', async () => {
   const url = await serve(() => {});
   const time = { leadInMs: 0, measuredMs: 1, timeoutNs: 1.2e9 };
   const { counts, slowErrorTimeShare } = await loadByHttp({
@@ -132,7 +132,7 @@ test('requests that time out after the end are unanswered', async () => {
   expect(slowErrorTimeShare).toBe(1);
 });
 
-test('an aborted signal ends the load at once, and what was counted stays', async () => {
+test('aborting an HTTP load ends it immediately and keeps its results', async () => {
   const interrupted = new AbortController();
   const url = await serve((_, response) => response.end());
   const seen = await loadByHttp({

@@ -6,25 +6,25 @@ import { type CountedTime, passTime } from './counted-time.ts';
 import { Ledger, type LoadSeen, TIMEOUT_NS } from './ledger.ts';
 
 export interface HttpLoad extends CountedTime {
-  /** Of one server. */
+  /** The base URL of one server. */
   readonly url: string;
   readonly connections: number;
-  /** What a connection sends over and over, in this order; connections are counted from 0. */
+  /** Returns the requests that a connection, numbered from 0, sends in a loop. */
   readonly requestsOf: (connection: number) => readonly HttpRequest[];
 }
 
 const SPARE_SECONDS = 24 * 3600;
 
 /**
- * Closed-loop load by autocannon: each connection sends its next request when the last one is answered.
- * Requests in flight at the end are waited for, up to their timeout.
+ * Generates closed-loop load with autocannon: each connection sends its next request after the
+ * previous response. Requests in flight at the end are awaited, up to their timeout.
  */
 export async function loadByHttp(options: HttpLoad): Promise<LoadSeen> {
   const { url, connections, requestsOf, leadInMs, measuredMs, timeoutNs = TIMEOUT_NS } = options;
   const ledger = new Ledger(timeoutNs);
   let opened = 0;
   const done = Promise.withResolvers<autocannon.Result>();
-  // Told at the end, where it is awaited.
+  // A rejection is handled below, where the promise is awaited.
   done.promise.catch(() => {});
   const run = autocannon(
     {
@@ -37,7 +37,7 @@ export async function loadByHttp(options: HttpLoad): Promise<LoadSeen> {
       timeout: timeoutNs / SECOND,
       // Never reached: autocannon ends when all of its clients have stopped.
       duration: SPARE_SECONDS + (leadInMs + measuredMs) / 1000,
-      // It stops so late at most.
+      // This bounds how late autocannon notices that it should stop.
       sampleInt: 100,
     },
     (error: unknown, result) => (error === null ? done.resolve(result) : done.reject(error)),
@@ -51,7 +51,7 @@ export async function loadByHttp(options: HttpLoad): Promise<LoadSeen> {
   }
 }
 
-/** A new object: autocannon writes into the requests that it is given. */
+/** Returns a copy, because autocannon mutates the requests that it is given. */
 function asSent({ headers, ...request }: HttpRequest): autocannon.Request {
   const type = request.body === undefined ? {} : { 'content-type': 'application/json' };
   return { ...request, headers: { ...type, ...headers } };

@@ -16,7 +16,7 @@ function counts(distribution: (typeof DISTRIBUTIONS)[number]): readonly number[]
   return found;
 }
 
-test('every distribution draws all keys, and no others', () => {
+test('every key distribution draws all keys in range and no others', () => {
   for (const distribution of DISTRIBUTIONS) {
     const found = counts(distribution);
     expect(found).toHaveLength(KEYS);
@@ -24,11 +24,11 @@ test('every distribution draws all keys, and no others', () => {
   }
 });
 
-test('uniform draws all keys about equally often', () => {
+test('the uniform distribution draws all keys about equally often', () => {
   expect(Math.max(...counts('uniform'))).toBeLessThan((2 * DRAWS) / KEYS);
 });
 
-test('zipfian draws key i in proportion to 1 / (i + 1)^0.99', () => {
+test('the zipfian distribution draws key i in proportion to 1 / (i + 1)^0.99', () => {
   const found = counts('zipfian');
   const [first = 0, second = 0] = found;
   const tenth = found[9] ?? 0;

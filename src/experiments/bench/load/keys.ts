@@ -4,10 +4,13 @@ import type { Random } from '../../../lib/prng.ts';
 export const DISTRIBUTIONS = ['uniform', 'zipfian'] as const;
 export type Distribution = (typeof DISTRIBUTIONS)[number];
 
-/** As in YCSB: of 1000 keys the first gets one operation in eight. */
+/** YCSB's exponent: with 1000 keys, the first key gets one operation in eight. */
 const ZIPFIAN_EXPONENT = 0.99;
 
-/** Draws keys, numbered from 0. Of a zipfian distribution the first are the most wanted ones. */
+/**
+ * Returns a sampler of key numbers from 0. In a zipfian distribution, low keys are the most
+ * frequent.
+ */
 export function keyDrawer(keys: number, distribution: Distribution): (random: Random) => number {
   switch (distribution) {
     case 'uniform':

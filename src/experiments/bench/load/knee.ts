@@ -3,9 +3,9 @@ import { fellBehind, type Figures, hasTooManyErrors } from './figures.ts';
 export const QUANTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 export type Quantile = (typeof QUANTILES)[number];
 
-/** A latency that must not be reached. */
+/** An upper bound on a latency quantile. */
 export interface Bound {
-  /** As the user wrote it: `p99 < 20ms`. */
+  /** The bound as the user wrote it, such as `p99 < 20ms`. */
   readonly text: string;
   readonly quantile: Quantile;
   readonly limitNs: number;
@@ -16,25 +16,25 @@ export interface Bound {
 /** Why a rate did not satisfy a bound. `backlog`: operations completed more slowly than they were due. */
 export type KneeReason = 'errors' | 'latency' | 'backlog';
 
-/** How often the gap between the last good rate and the first bad one is halved: 9 % of it are left. */
+/** The number of bisections between the last good and first bad rate, which leave a 9% gap. */
 const HALVINGS = 3;
-/** No client of Gong reaches it. */
+/** An upper limit for the search, above what Gong's clients can generate. */
 const RATE_MAX = 1_000_000;
 
-/** The highest rate that was seen to keep a bound, and the lowest above it that did not. */
+/** The highest rate that met a latency bound, and the lowest higher rate that violated it. */
 export interface Knee {
   readonly operation: string;
   readonly connections: number;
   readonly bound: string;
-  /** Null when even the first rate broke it. */
+  /** Null if the first rate already violated the bound. */
   readonly keptPerSecond: number | null;
-  /** Null when none broke it. */
+  /** Null if no rate violated the bound. */
   readonly brokenPerSecond: number | null;
-  /** Every reason that applies at `brokenPerSecond`; empty when no rate broke the bound. */
+  /** Every reason that applies at `brokenPerSecond`. */
   readonly brokenBy: readonly KneeReason[];
 }
 
-/** Looks for the knee: doubles the rate until the bound breaks, then halves the gap. */
+/** Searches for the knee: doubles the rate until the bound is violated, then bisects. */
 export class KneeSearch {
   readonly #bound: Bound;
   #kept: number | undefined;
@@ -48,7 +48,7 @@ export class KneeSearch {
     this.#next = firstPerSecond;
   }
 
-  /** The rate to measure now; undefined when the knee is found. */
+  /** The next rate to measure; undefined once the search has ended. */
   get next(): number | undefined {
     const isOver = this.#halvings > HALVINGS || this.#next > RATE_MAX;
     return isOver || (this.#broken !== undefined && this.#kept === undefined)
@@ -56,7 +56,7 @@ export class KneeSearch {
       : this.#next;
   }
 
-  /** Takes what was measured at the rate `next`. */
+  /** Records the measurement at the rate `next`. */
   take(figures: Figures): void {
     const reasons = findReasons(this.#bound, figures);
     if (reasons.length === 0) this.#kept = this.#next;
@@ -69,7 +69,7 @@ export class KneeSearch {
       return;
     }
     this.#halvings += 1;
-    // Rates are compared by their ratio.
+    // The geometric mean bisects the ratio between the rates.
     this.#next = Math.round(Math.sqrt((this.#kept ?? 0) * this.#broken));
   }
 

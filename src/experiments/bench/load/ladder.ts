@@ -6,10 +6,10 @@ import type { Operation } from './operations.ts';
 
 export interface LadderOptions extends MeasureOptions {
   readonly operations: readonly Operation[];
-  /** Each operation is measured with each of these. */
+  /** The connection counts with which each operation is measured. */
   readonly connections: readonly number[];
   readonly ratePerSecond: number | undefined;
-  /** Instead of one rate: the highest that keeps this. */
+  /** If set, searches for the highest rate that meets this bound. */
   readonly knee: Bound | undefined;
   readonly signal: AbortSignal;
   /** Counts the operations that belong to no reported measurement, such as those of the warm-up. */
@@ -19,7 +19,7 @@ export interface LadderOptions extends MeasureOptions {
 }
 
 const KNEE_FIRST_RATE = 100;
-/** What was measured until an interruption counts when it took as long. */
+/** An interrupted measurement is reported only if it ran at least this long. */
 const INTERRUPTED_SECONDS_MIN = 1;
 const WARM_UP = { connections: 64, leadInMs: 0, measuredMs: 1500 };
 
@@ -54,7 +54,7 @@ async function findKnee(cell: Cell, bound: Bound, options: LadderOptions): Promi
   onKnee({ operation: cell.operation.name, connections: cell.connections, ...search.found });
 }
 
-/** Programs run at their speed before anything counts: compilers have seen what they do by then. */
+/** Runs each operation unmeasured, so that JIT compilation is done before the measurements. */
 async function warmUp(options: LadderOptions): Promise<void> {
   const { operations, ratePerSecond, signal } = options;
   for (const operation of operations) {

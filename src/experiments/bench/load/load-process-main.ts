@@ -1,4 +1,4 @@
-// The program of `LoadProcess`.
+// The entry point of the child process that `LoadProcess` starts.
 import { defined } from '../../../lib/assert.ts';
 import { loadByHttp } from './http-load.ts';
 import type { FromLoadProcess, LoadAsked, ToLoadProcess } from './load-process.ts';
@@ -19,7 +19,7 @@ async function load({ url, requests, ...time }: LoadAsked): Promise<void> {
   const { latency, ...seen } = await loadByHttp({
     url,
     connections: requests.length,
-    requestsOf: (connection) => defined(requests[connection], 'each has its own'),
+    requestsOf: (connection) => defined(requests[connection], 'the requests of the connection'),
     ...time,
     signal: stopped.signal,
     begin: () => reach('begin'),
@@ -31,10 +31,10 @@ async function load({ url, requests, ...time }: LoadAsked): Promise<void> {
 process.on('message', (message: ToLoadProcess) => {
   if (message.type === 'go') return go.resolve();
   if (message.type === 'stop') return stopped.abort();
-  load(message.asked).catch((error: Error) => say({ type: 'failed', error }));
+  load(message.request).catch((error: Error) => say({ type: 'failed', error }));
 });
-// Whoever asked is gone.
+// The parent process has exited.
 process.on('disconnect', () => process.exit());
-// Ctrl-C reaches all processes of a terminal: the one that asked says when to stop.
+// Ctrl-C reaches every process in the terminal, but the parent decides when to stop.
 process.on('SIGINT', () => {});
 say({ type: 'ready' });

@@ -14,7 +14,7 @@ async function serve(): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-test('one process sends several loads, and waits at the moments that count', async () => {
+test('a load process runs several loads and reports the start and end of each measured interval', async () => {
   await using sender = new LoadProcess();
   const url = await serve();
   const moments: string[] = [];
@@ -31,7 +31,7 @@ test('one process sends several loads, and waits at the moments that count', asy
   expect(moments).toEqual(['first begins', 'first ends', 'second begins', 'second ends']);
 });
 
-test('an aborted signal ends the load at once, and what was counted stays', async () => {
+test('aborting a load in the load process ends it immediately and keeps its results', async () => {
   await using sender = new LoadProcess();
   const interrupted = new AbortController();
   const seen = await sender.load({
@@ -44,9 +44,9 @@ test('an aborted signal ends the load at once, and what was counted stays', asyn
   expect(seen.latency.count).toBeGreaterThan(0);
 });
 
-test('a load whose process is killed does not wait for ever', async () => {
+test('a load is rejected if its process is killed', async () => {
   await using sender = new LoadProcess();
   const begin = () => void process.kill(sender.pid ?? 0, 'SIGKILL');
   const lost = sender.load({ ...load, url: await serve(), begin });
-  await expect(lost).rejects.toThrow('the load generator has ended');
+  await expect(lost).rejects.toThrow('the load generator exited');
 });

@@ -7,8 +7,8 @@ import { type LoadSeen, TIMEOUT_NS } from './ledger.ts';
 
 const PROGRAM = new URL('./load-process-main.ts', import.meta.url);
 /**
- * Requests and answers live for microseconds. Threads that help to clean up after them cost more than they save: a
- * fifth of the CPU that a request takes.
+ * Requests and responses live for microseconds, so parallel garbage collection costs more than it
+ * saves: a fifth of the CPU time per request.
  */
 const GC_FLAG = '--no-parallel-scavenge';
 /** V8 would otherwise shrink the heap under a light load, with pauses of up to 15 ms. */
@@ -18,7 +18,7 @@ const WARNING_FLAG = '--disable-warning=TimeoutNegativeWarning';
 
 export interface LoadAsked {
   readonly url: string;
-  /** What each connection sends over and over. */
+  /** The requests that each connection sends in a loop. */
   readonly requests: readonly (readonly HttpRequest[])[];
   readonly leadInMs: number;
   readonly measuredMs: number;
@@ -26,21 +26,21 @@ export interface LoadAsked {
 }
 
 export type ToLoadProcess =
-  | { readonly type: 'load'; readonly asked: LoadAsked }
-  /** What is to be done at this moment is done. */
+  | { readonly type: 'load'; readonly request: LoadAsked }
+  /** The parent has run its `begin` or `end` callback. */
   | { readonly type: 'go' }
   | { readonly type: 'stop' };
 
 export type FromLoadProcess =
   | { readonly type: 'ready' }
-  /** The time that counts is about to begin, or has just ended: the generator waits for `go`. */
+  /** The measured interval is about to start or has just ended. The child waits for `go`. */
   | { readonly type: 'begin' | 'end' }
   | { readonly type: 'seen'; readonly seen: Omit<LoadSeen, 'latency'>; readonly histogram: string }
   | { readonly type: 'failed'; readonly error: Error };
 
 /**
- * `loadByHttp` in a process of its own, where nothing else takes its time. It stays for all measurements: compilers know
- * its code after the first.
+ * Runs `loadByHttp` in a dedicated process, so that other work cannot delay it. The process is
+ * reused for all measurements, which keeps its code JIT-compiled.
  */
 export class LoadProcess implements AsyncDisposable {
   readonly #child: ChildProcess;
@@ -62,7 +62,7 @@ export class LoadProcess implements AsyncDisposable {
     return this.#child.pid;
   }
 
-  /** One at a time. @throws Error when the process ends, or what `loadByHttp` throws */
+  /** Runs one load; calls must not overlap. Rejects if the process exits or the load fails. */
   async load(options: HttpLoad): Promise<LoadSeen> {
     const { url, connections, requestsOf, leadInMs, measuredMs, signal } = options;
     const { timeoutNs = TIMEOUT_NS } = options;
@@ -89,12 +89,12 @@ export class LoadProcess implements AsyncDisposable {
       }
     };
     const stop = (): void => this.#tell({ type: 'stop' });
-    const lost = (): void => seen.reject(new Error('the load generator has ended by itself'));
+    const lost = (): void => seen.reject(new Error('the load generator exited unexpectedly'));
     this.#child.on('message', hear);
     this.#child.once('exit', lost);
     signal?.addEventListener('abort', stop);
     try {
-      this.#tell({ type: 'load', asked: { url, requests, leadInMs, measuredMs, timeoutNs } });
+      this.#tell({ type: 'load', request: { url, requests, leadInMs, measuredMs, timeoutNs } });
       if (signal?.aborted === true) stop();
       return await seen.promise;
     } finally {
@@ -110,7 +110,7 @@ export class LoadProcess implements AsyncDisposable {
   }
 
   #tell(message: ToLoadProcess): void {
-    // Whoever waits for an answer hears when the process has ended.
+    // If the child has exited, the pending load is rejected by the exit handler.
     if (this.#child.connected) this.#child.send(message);
   }
 }

@@ -12,36 +12,36 @@ import { Meter } from './meter.ts';
 import { type Data, type Operation, operationDrawer } from './operations.ts';
 import type { Store } from './store.ts';
 
-/** What is measured at a time. */
+/** One entry of the benchmark matrix. */
 export interface Cell {
   readonly operation: Operation;
   readonly connections: number;
-  /** Of an open loop; undefined for a closed one. */
+  /** The rate of an open loop; undefined for a closed loop. */
   readonly ratePerSecond: number | undefined;
 }
 
 export interface MeasureOptions extends Pick<CountedTime, 'leadInMs' | 'measuredMs' | 'signal'> {
   readonly store: Store;
-  /** Sends the load of those that speak HTTP. */
+  /** The process that generates load for HTTP targets. */
   readonly sender: LoadProcess;
   readonly data: Data;
   readonly clock: Clock;
   readonly seed: string;
-  /** Of the bare server that is put under the same load; undefined for none. */
+  /** The URL of the bare baseline server, if there is one. */
   readonly ceilingUrl: string | undefined;
-  /** Told when figures begin to count, those of the store or of the bare server, and when they end. */
+  /** Called at the start and end of each measured interval, for the store and the bare server. */
   readonly onCounting: (isCounting: boolean) => void;
 }
 
-/** The bare server gets the load for a part of the time: it is steadier than a store. */
+/** The bare server is measured for this share of the time, because it varies less than a store. */
 const CEILING_SHARE = 0.5;
-/** How many requests are prepared for all connections together, if they fit into so much memory. */
+/** The number of requests to precompute across all connections, and their memory limit. */
 const PREPARED = 4096;
 const PREPARED_BYTES_MAX = 128 * 2 ** 20;
-/** Of a request without its value. */
+/** The approximate size of a request without its value. */
 const REQUEST_BYTES = 512;
 
-/** Puts a store under load, and then the bare server. */
+/** Measures one combination against the store, and then against the bare server. */
 export async function measure(cell: Cell, options: MeasureOptions): Promise<Figures> {
   const { store, leadInMs, measuredMs, signal } = options;
   const { operation, connections, ratePerSecond } = cell;
@@ -121,8 +121,8 @@ function load(
   },
 ): Promise<LoadSeen> {
   const url = store.url(leader);
-  // At a fixed rate autocannon sends the requests of each second as fast as it can, then waits for the next one,
-  // and corrects latencies afterwards by guessing. Clients of the harness know when each operation was due.
+  // An open loop uses the harness's clients, which know each operation's scheduled time. autocannon
+  // would send each second's requests in a burst and estimate the latencies afterwards.
   if (requestsOf !== undefined) return sender.load({ ...time, url, connections, requestsOf });
   const random = makeRandom(seed).fork(operation.name);
   const draw = operationDrawer(operation, data);
@@ -137,7 +137,7 @@ function load(
   });
 }
 
-/** Undefined where the target does not say how its operations look as requests. */
+/** Precomputes the HTTP requests. Returns undefined if the target does not define them. */
 function preparedRequests(
   { operation, connections }: Cell,
   { store, data, seed }: MeasureOptions,
@@ -159,7 +159,7 @@ function preparedRequests(
   };
 }
 
-/** Null where the node does not tell, and where it hardly wrote. */
+/** Returns null if the node does not report fsyncs, or if there were no writes or fsyncs. */
 function writesPerSync(
   writes: number,
   [before, after]: readonly (number | undefined)[],

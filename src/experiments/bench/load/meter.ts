@@ -6,12 +6,12 @@ import { cpuSecondsOfMachine, type ProcessUse, useOf } from '../../../lib/proces
 interface Reading {
   readonly atMs: number;
   readonly nodes: ReadonlyMap<string, ProcessUse>;
-  /** Of this process and the one that sends load. */
+  /** The combined use of this process and the load process. */
   readonly generator: ProcessUse;
   readonly machineSeconds: number | undefined;
 }
 
-/** What servers, load generator and machine used between two readings. */
+/** Measures the resource use of the nodes, the load generator and the machine over an interval. */
 export class Meter {
   readonly #trees: ReadonlyMap<string, ProcessTree>;
   readonly #generators: readonly number[];
@@ -19,8 +19,8 @@ export class Meter {
   #last: Reading | undefined;
 
   /**
-   * @param groups - the process group of each node that runs on this machine
-   * @param sender - the process that sends load, beside this one
+   * @param groups - the process group of each local node
+   * @param sender - the pid of the load process
    */
   constructor(groups: ReadonlyMap<string, number>, sender: number | undefined) {
     this.#generators = [process.pid, ...(sender === undefined ? [] : [sender])];
@@ -35,7 +35,7 @@ export class Meter {
     this.#last = this.#read();
   }
 
-  /** Of the time between `begin` and `end`. */
+  /** Returns the resource use between `begin` and `end`. */
   used(): {
     readonly nodes: Readonly<Record<string, Used>>;
     readonly generator: Used;
@@ -77,7 +77,7 @@ export class Meter {
   }
 }
 
-/** Where there is no `/proc`: nobody knows its threads. */
+/** The fallback without `/proc`, which has no per-thread figures. */
 function ownUse(): ProcessUse {
   const { user, system } = process.cpuUsage();
   const memoryBytes = process.memoryUsage.rss();
@@ -90,14 +90,14 @@ function difference(before: ProcessUse | undefined, after: ProcessUse, seconds: 
     busiest = Math.max(busiest, used - (before?.threadSeconds.get(thread) ?? 0));
   }
   return {
-    // A process that ends as an orphan takes its CPU time with it.
+    // The difference can be negative, because an orphan that exits takes its CPU time with it.
     cores: Math.max(0, after.cpuSeconds - (before?.cpuSeconds ?? 0)) / seconds,
     busiestThread: busiest / seconds,
     memoryBytes: after.memoryBytes,
   };
 }
 
-/** Undefined where there is no `/proc`. */
+/** Returns undefined without `/proc`. */
 function machineSeconds(): number | undefined {
   try {
     return cpuSecondsOfMachine();

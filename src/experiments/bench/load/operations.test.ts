@@ -11,13 +11,13 @@ function draws(type: Operation['type'], readShare: number) {
   return Array.from({ length: 1000 }, () => draw(random));
 }
 
-test('a mix has its share of reads', () => {
+test('a mixed load has the requested share of reads', () => {
   const reads = draws('mixed', 0.9).filter(({ f }) => f === 'read').length;
   expect(reads).toBeGreaterThan(850);
   expect(reads).toBeLessThan(950);
 });
 
-test('values have the size that was asked for, and all keys have one before the load begins', () => {
+test('written values have the requested size, and the initial writes cover all keys', () => {
   const first = firstWrites(DATA);
   const keys = new Set(first.map(({ key }) => key));
   expect(keys.size).toBe(DATA.keys);
@@ -28,7 +28,7 @@ test('values have the size that was asked for, and all keys have one before the 
   }
 });
 
-test('a compare-and-set expects one of the two values that keys may hold, and writes the other', () => {
+test('a benchmark CAS expects one of the two possible values and writes the other', () => {
   const values = new Set(firstWrites(DATA).map(({ value }) => value));
   const pairs = draws('cas', 0).map(({ value }) => value as readonly string[]);
   expect(pairs.some(([from = '']) => values.has(from))).toBe(true);

@@ -2,15 +2,15 @@ import type { Invocation } from '../../../contracts/client.ts';
 import type { Random } from '../../../lib/prng.ts';
 import { type Distribution, keyDrawer } from './keys.ts';
 
-/** What is measured by itself: operations of one kind, or a mix of reads and writes. */
+/** A benchmarked operation type, or a mix of reads and writes. */
 export interface Operation {
-  /** As the user wrote it, and as tables show it: `read:stale`. */
+  /** The name on the command line and in tables, such as `read:stale`. */
   readonly name: string;
   readonly type: 'write' | 'read' | 'mixed' | 'cas' | 'txn';
-  /** Of the checker, as in `ConnectOptions`. */
+  /** The checker's model, as in `ConnectOptions`. */
   readonly model: string;
   readonly readMode: string;
-  /** From 0 to 1. */
+  /** A fraction from 0 to 1. */
   readonly readShare: number;
 }
 
@@ -20,12 +20,12 @@ export interface Data {
   readonly valueBytes: number;
 }
 
-/** Far from the keys of the clients whose operations are judged. */
+/** The prefix separates these keys from those of the canary clients. */
 const keyName = (key: number): string => `bench-${key}`;
-/** Transactions have keys of their own: all of these are in one group. */
+/** Transactions use separate keys, which all belong to this group. */
 const TXN_GROUP = 'bench-txn';
 
-/** Draws the operations of a load, one after the other. */
+/** Returns a sampler of the load's invocations. */
 export function operationDrawer(
   { type, readShare }: Operation,
   { keys, distribution, valueBytes }: Data,
@@ -42,7 +42,7 @@ export function operationDrawer(
       ];
       return { f: 'txn', key: TXN_GROUP, value: parts };
     }
-    // Each key holds one of two values, so that a CAS prepared beforehand is applied half of the time.
+    // Each key holds one of two values, so a precomputed CAS succeeds half of the time.
     if (type === 'cas') return { f: 'cas', key, value: random.shuffle(values) };
     if (random.float() < readShare) return { f: 'read', key, value: null };
     return { f: 'write', key, value: random.pick(values) };

@@ -21,18 +21,18 @@ export interface Prepared {
 }
 
 const CONNECTIONS = 32;
-/** Enough for a mix to draw each of its kinds. */
+/** Enough samples for a mixed load to draw both reads and writes. */
 const SAMPLES = 64;
 
 /**
- * Gives every key a value, so that reads find one.
+ * Writes every key once, so that reads find a value.
  *
- * @throws UserError (`infrastructure`, GONG-E314) when the store takes none
+ * @throws UserError (`infrastructure`, GONG-E314) if no write succeeds
  */
 export async function fill(prepared: Prepared): Promise<void> {
   const { store, operations, data, clock, signal, unmeasured } = prepared;
   const writer = operations.find(({ type }) => type !== 'txn');
-  // Transactions have keys of their own, and write them.
+  // Transactions write their own keys.
   if (writer === undefined) return;
   const url = store.url(await store.leader());
   const { model, readMode } = writer;
@@ -47,16 +47,16 @@ export async function fill(prepared: Prepared): Promise<void> {
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E314',
-    what: `${store.target.name} took none of the ${writes.length} values that a load needs`,
+    what: `${store.target.name} accepted none of the ${writes.length} initial writes`,
     why: `the most frequent error was: ${counts.errorKinds[0]?.kind}`,
-    fix: 'see the logs of its nodes; a smaller --value-size may help',
+    fix: 'check the node logs; a smaller --value-size may help',
   });
 }
 
 /**
- * What the store answers to the requests of a load: a bare server that is compared with it says the same.
+ * Samples the store's responses, so that the bare server can return the same bodies.
  *
- * @returns undefined where the target does not say how its operations look as requests
+ * @returns undefined if the target does not define HTTP requests
  */
 export async function answersOf(prepared: Prepared): Promise<Answers | undefined> {
   const { store, operations, data, signal } = prepared;
@@ -71,7 +71,7 @@ export async function answersOf(prepared: Prepared): Promise<Answers | undefined
       const request = requests.requestOf(draw(random), operation);
       if (request === undefined) return undefined;
       const { method, path } = request;
-      // A path without a key stands for one kind of request; of the others the method does.
+      // A response is stored by method and path, and by method for paths that contain a key.
       const names = [`${method} ${path}`, method].filter((name) => !(name in answers));
       if (names.length === 0) continue;
       const answer = await sample(url, request, prepared);

@@ -2,27 +2,27 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 
-/** Processes of this program that run: none outlives it, however it ends. */
+/** The running child processes, which are killed when this process exits. */
 const running = new Set<ChildProcess>();
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL');
 });
 
-/** So long a process has to end by itself, as it must to write its profile. */
+/** The time a process gets to exit after SIGTERM, for example to write its profile. */
 const STOP_LIMIT_MS = 3000;
 
-/** A server that is measured: one process, started here and ended here, gently on disposal. */
+/** A server process under measurement. Disposal stops it with SIGTERM. */
 export interface ServerProcess extends AsyncDisposable {
   readonly pid: number;
-  /** Writes to its standard input. */
+  /** Writes to the process's standard input. */
   tell(text: string): void;
-  /** SIGKILL, and its end. */
+  /** Sends SIGKILL and waits for the exit. */
   kill(): Promise<void>;
 }
 
 /**
- * @param logFile - gets what it prints, appended
- * @throws Error when the command cannot be run
+ * @param logFile - the process's output is appended to this file
+ * @throws Error if the command cannot be started
  */
 export async function startProcess(
   command: string,
@@ -30,12 +30,12 @@ export async function startProcess(
   logFile: string,
 ): Promise<ServerProcess> {
   const log = openSync(logFile, 'a');
-  // Its standard input stays open as long as this process lives: nodes end with it.
+  // Standard input stays open until this process exits, which makes the nodes exit too.
   const child = spawn(command, args, { stdio: ['pipe', log, log] });
   closeSync(log);
   running.add(child);
   const ended = once(child, 'exit').finally(() => running.delete(child));
-  // Rejects when the command cannot be run, which `spawn` below tells of.
+  // A failure to start is reported by the wait for `spawn` below.
   ended.catch(() => {});
   await once(child, 'spawn');
   const kill = async (): Promise<void> => {

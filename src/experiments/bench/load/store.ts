@@ -7,7 +7,7 @@ import { assignRoles, withClients } from '../../../lib/roles.ts';
 
 const PROBE_NS_MAX = 2 * SECOND;
 
-/** A cluster that runs, as a load generator sees it. */
+/** A running cluster, from the load generator's point of view. */
 export class Store {
   readonly target: Target;
   readonly #cluster: Cluster;
@@ -21,10 +21,7 @@ export class Store {
     return this.#cluster.url(node);
   }
 
-  /**
-   * The node that leads, by the newest term: all load goes there. Of a store without a leader, or while none is
-   * known, the first node.
-   */
+  /** Returns the leader with the highest term, which gets all load, or else the first node. */
   async leader(): Promise<NodeId> {
     const nodes = withClients(this.#cluster.nodes, assignRoles(this.target.roles, this.#cluster));
     const first = defined(nodes[0], 'a cluster has a node');

@@ -19,7 +19,7 @@ export function withErrors(count: number, error: Partial<ErrorKind> = {}): Parti
   return { ...counts, errors: count, errorRate: errorRateOf(counts) };
 }
 
-/** A measurement of 1000 operations a second that all took one millisecond, but for what is changed. */
+/** Returns a measurement of 1000 operations per second at 1 ms each, with the given overrides. */
 export function figuresWith(change: Partial<Figures> = {}, latencyNs = 1e6): Figures {
   const latency = new LatencyHistogram();
   latency.record(latencyNs);
