@@ -1,6 +1,4 @@
-/**
- * A violated invariant inside the checker. It always indicates a bug, never a malformed history.
- */
+/** A violated invariant: always a bug in the checker, never a malformed history. */
 export class CheckerBug extends Error {
   override readonly name = 'CheckerBug';
 }

@@ -27,9 +27,7 @@ export type EngineName =
   | 'frontier'
   | 'wgl';
 
-/**
- * Why a verdict is `unknown`. `engine` means that the forced engine does not support the history.
- */
+/** Why a verdict is `unknown`. `engine`: the forced engine does not support the history. */
 export type UnknownReason = 'time' | 'memory' | 'interrupted' | 'engine';
 
 /** An operation that is concurrent with the one that could not be linearized. */
@@ -51,9 +49,7 @@ export interface Stuck {
    * non-linearizable prefix of the history, and `order` linearizes the prefix before it.
    */
   readonly operation: Operation;
-  /**
-   * False if the budget ran out; `operation` is then only the furthest point the search reached.
-   */
+  /** False if the budget ran out; `operation` is then the furthest point the search reached. */
   readonly isExact: boolean;
   /** The length of the longest partial linearization found, which excludes `operation`. */
   readonly placed: number;
@@ -67,22 +63,16 @@ export interface Stuck {
   readonly states: readonly Json[];
   /** The operations concurrent with `operation`. A crashed operation stays concurrent forever. */
   readonly candidates: readonly Candidate[];
-  /**
-   * A direct reason why `operation` is impossible, such as reading a value that was never written.
-   */
+  /** A direct reason why `operation` is impossible, such as a read of an unwritten value. */
   readonly note: string | undefined;
 }
 
 export interface CounterexampleOperation {
-  /**
-   * The operation as the counterexample uses it. If weakened, it has no outcome and never returns.
-   */
+  /** The operation as the proof uses it. If weakened, it has no outcome and never returns. */
   readonly operation: Operation;
   /** The same operation with its recorded outcome. Reports describe this one. */
   readonly recorded: Operation;
-  /**
-   * Whether the operation is weakened: it may take effect any time after its invocation, or never.
-   */
+  /** Whether the operation is weakened: it may take effect after its invocation, or never. */
   readonly isWeak: boolean;
   /**
    * Whether the checker synthesized the operation to set up the initial state. Such operations have

@@ -53,10 +53,7 @@ export class BracketReader implements EntryReader {
   /** The current chunk and the offset of its next character. */
   #text = '';
   #at = 0;
-  /**
-   * The entry's text from earlier chunks. Reading it forces a copy, so it is read only once
-   * complete.
-   */
+  /** The entry's text from earlier chunks. It is read only once, since that forces a copy. */
   #held = '';
   /** The offset in the chunk at which the entry starts or continues. */
   #from = 0;
@@ -78,9 +75,7 @@ export class BracketReader implements EntryReader {
   #second: Position | undefined;
   /** The line in which the previous entry ended. */
   #previousLine = 0;
-  /**
-   * The current line and its start offset in the chunk, negative if it began in an earlier chunk.
-   */
+  /** The current line and its start offset in the chunk (negative for an earlier chunk). */
   #line = 1;
   #lineBegin = 0;
 
@@ -249,9 +244,7 @@ export class BracketReader implements EntryReader {
     }
   }
 
-  /**
-   * Whether a `#` is part of a symbol. Symbols inside brackets are not tracked, so this looks back.
-   */
+  /** Whether a `#` inside brackets is part of a symbol, judging by the previous character. */
   #isWithinWord(): boolean {
     const before = this.#at === 0 ? this.#held.at(-1) : this.#text[this.#at - 1];
     return this.#depth > 0 && before !== undefined && !isAmong(ENDS_WORD, before);

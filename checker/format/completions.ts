@@ -27,9 +27,7 @@ export interface Settled {
 export class Completions {
   readonly #isFinal: boolean;
   readonly #isNilUnknown: boolean;
-  /**
-   * The number of operations whose value was replaced, and the index of the first such completion.
-   */
+  /** The number of completions that replaced a value, and the index of the first. */
   #changed = 0;
   #first = 0;
   #unknownReads = 0;

@@ -63,14 +63,9 @@ const NAMES = Object.keys(ALIASES) as readonly FieldName[];
 const PLAIN: ReadonlyMap<string, FieldName> = new Map(
   NAMES.map((name) => [plainName(name), name] as const),
 );
-/**
- * Names of outcome fields, accepted with any values: ignoring one would turn failures into
- * successes.
- */
+/** Outcome fields, accepted with any values: ignoring one would turn failures into successes. */
 const OUTCOMES = ['status', 'outcome', 'statuscode', 'httpstatus'];
-/**
- * Matches field names that may identify an operation's object, although they are not key aliases.
- */
+/** Matches field names that are not key aliases but may still identify an object. */
 const LIKE_A_KEY = /key|object|register|account|item|resource|entity|record|row|path|topic|^id$/;
 
 /** Boolean fields, each with the value that denies the success of an operation. */

@@ -105,11 +105,7 @@ export class HistoryReader {
     return this.#line;
   }
 
-  /**
-   * Counts a line that the fast path has already parsed.
-   *
-   * @param hasEvent - whether the fast path passed an event to the sink
-   */
+  /** Counts a line that the fast path parsed. `hasEvent` is whether it produced an event. */
   skipLine(hasEvent: boolean = true): void {
     if (hasEvent) this.#lines.push(this.#line);
     this.#line++;
@@ -152,9 +148,7 @@ export class HistoryReader {
     return this.#read(text);
   }
 
-  /**
-   * Ends the input. If `isWhole` is false, reading stopped early and a partial entry is dropped.
-   */
+  /** Ends the input. If reading stopped early (`isWhole` false), a partial entry is dropped. */
   end(isWhole: boolean = true): ReadError | undefined {
     const error = this.#endEntries(isWhole);
     if (error !== undefined) return error;
@@ -162,11 +156,7 @@ export class HistoryReader {
     return this.#error;
   }
 
-  /**
-   * Like `end`, but returns a fully buffered history as columns, bypassing the sink.
-   *
-   * @returns no `history` if the events went to the sink
-   */
+  /** Like `end`, but returns a fully buffered history as columns instead of using the sink. */
   endInColumns(isWhole?: boolean): {
     readonly error?: ReadError | undefined;
     readonly history?: IntervalHistory | undefined;

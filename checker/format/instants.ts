@@ -9,10 +9,7 @@ export type TimeUnit = keyof typeof NANOSECONDS;
 export const TIME_UNITS: readonly TimeUnit[] = ['ns', 'us', 'ms', 's'];
 const DAY = 86_400e9;
 
-/**
- * An exact timestamp in the file's own unit: whole units since the origin, plus a fraction in [0,
- * 1).
- */
+/** An exact timestamp in the file's unit: whole units since the origin, plus a fraction. */
 export interface Instant {
   readonly whole: number;
   readonly rest: number;
@@ -183,10 +180,7 @@ export class Instants {
     return { whole: Number(whole - this.#origin), rest };
   }
 
-  /**
-   * Returns the whole units since the origin for the number billions·10⁹ + rest, or NaN if the
-   * value needs the full parser.
-   */
+  /** Converts billions·10⁹ + rest to units since the origin; NaN if it needs the full parser. */
   wholeOf(billions: number, rest: number): number {
     if (this.#isNumber !== true) return Number.NaN;
     const whole = (billions - this.#originBillions) * 1e9 + (rest - this.#originRest);

@@ -383,9 +383,7 @@ class Sources {
     return { from: this.#from ?? 0, of: this.#namesakes.first(this.#count) };
   }
 
-  /**
-   * @param namesake - the process whose name the new one shares; by default it has only its number
-   */
+  /** Allocates an extra process, which shares the name of `namesake` if that is given. */
   #another(namesake?: number): number {
     const process = this.#numbers.another();
     this.#from ??= process;

@@ -265,10 +265,7 @@ export class Operations implements Interpreter {
     this.instants.learn(times, told ?? (isOwn ? 'ns' : undefined));
   }
 
-  /**
-   * Detects a newest-first log, as web pages export it: it starts with a completion and times
-   * decrease.
-   */
+  /** Detects a newest-first log export: it starts with a completion, and its times decrease. */
   #runsBack(named: readonly Fields[]): boolean {
     if (named[0]?.['type'] === 'invoke' || named.length < 2) return false;
     const { timeUnit: unit, dates } = this.#options;

@@ -13,9 +13,7 @@ export interface Shape {
   readonly hasCompletionsOnly: boolean;
 }
 
-/**
- * The known parts of the shape. `auto` infers a property from the entries; the default is false.
- */
+/** The known parts of the shape. `auto` infers one from the entries; the default is false. */
 export interface ShapeOptions {
   readonly isIndependent?: boolean | 'auto';
   readonly isTransactional?: boolean | 'auto';

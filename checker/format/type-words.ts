@@ -21,10 +21,7 @@ const TYPES: ReadonlyMap<string, EventType> = new Map(
   ),
 );
 
-/**
- * Returns the event type for an alias, ignoring case. `error` is not an alias, because it leaves
- * open whether the operation took effect.
- */
+/** Returns the event type for an alias. `error` is none: it could mean `fail` or `info`. */
 export function eventTypeOf(word: string): EventType | undefined {
   return TYPES.get(plainName(word));
 }

@@ -32,9 +32,7 @@ export class Arena {
   #used = 0;
   /** The offset of each of this arena's own entries. */
   #starts: Int32Array;
-  /**
-   * The hash table: an entry's offset plus 1, or 0. Its size is a power of two, at most half full.
-   */
+  /** The hash table (entry offset plus 1, or 0): a power of two in size, at most half full. */
   #table: Int32Array;
 
   /** @param isShared - whether snapshots share memory with other threads instead of being copied */

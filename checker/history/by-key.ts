@@ -3,9 +3,7 @@ import { ABSENT, Cursor, Names, type Columns } from './table.ts';
 
 /** A history whose rows are grouped by key. */
 export interface GroupedColumns {
-  /**
-   * Ordered by partition and then by invocation. Engines need one partition, from `sliceColumns`.
-   */
+  /** Ordered by partition, then by invocation. Engines take one slice from `sliceColumns`. */
   readonly columns: Columns;
   /** The first row of each partition, in order of first invocation, followed by the total size. */
   readonly starts: Int32Array;

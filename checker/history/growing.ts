@@ -1,7 +1,4 @@
-/**
- * A growable integer column. Values are stored XORed with a default, so a column of only defaults
- * uses no memory.
- */
+/** A growable integer column, XORed with a default so that defaults alone use no memory. */
 export class Integers {
   readonly #usual: number;
   #differences = new Int32Array(0);

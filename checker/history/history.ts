@@ -29,9 +29,7 @@ export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 export interface HistoryEvent {
   /** The 0-based position in the history. */
   readonly index: number;
-  /**
-   * Nanoseconds since the start of the run, from a monotonic clock. It does not affect the verdict.
-   */
+  /** Monotonic nanoseconds since the start of the run. It does not affect the verdict. */
   readonly time: number;
   /**
    * `ok`: the operation took effect. `fail`: it did not. `info`: it may have, or may later. Nemesis
@@ -98,10 +96,7 @@ export interface PairedHistory {
   readonly operations: readonly Operation[];
   /** The number of failed operations. */
   readonly failed: number;
-  /**
-   * The failed operations other than reads, if any. Pass them to `checkHistory` for its
-   * explanations.
-   */
+  /** The failed operations other than reads, if any; see `CheckOptions.refused`. */
   readonly refused?: readonly Operation[];
   /** The nemesis events, in order. */
   readonly nemesis: readonly HistoryEvent[];
@@ -166,11 +161,7 @@ export class Matching<Handle> {
     }
   }
 
-  /**
-   * Adds the next event. After an error, nothing more may be added.
-   *
-   * @param lineOf - locates earlier events for error messages
-   */
+  /** Adds the next event; an error is final. `lineOf` locates earlier events for messages. */
   add(event: HistoryEvent, lineOf: LineOfEvent = lineByPosition): HistoryError | undefined {
     const position = this.#position++;
     if (event.index !== position) return indexMismatch(position, event);

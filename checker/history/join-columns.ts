@@ -58,10 +58,7 @@ function eventsBefore(logs: readonly JoinedLog[], log: JoinedLog): number {
   return events;
 }
 
-/**
- * @param logs - `from` is the position of a log's first event; by default it follows the previous
- *   log
- */
+/** Concatenates logs. `from` overrides the position of a log's first event. */
 function join(logs: readonly (JoinedLog & { readonly from?: number })[], common: Common): Columns {
   const size = logs.reduce((sum, { columns }) => sum + columns.size, 0);
   const memory = (bytes: number): ArrayBufferLike =>

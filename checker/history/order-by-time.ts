@@ -215,10 +215,7 @@ export function joinedLogs(
 /** The longest operation, in events, that the quick check supports. A power of two. */
 const WINDOW = 1 << 15;
 
-/**
- * A quick check with little memory that timestamps never go backwards. It also returns false if an
- * operation is longer than the window.
- */
+/** A low-memory check that times never decrease. An operation longer than WINDOW fails it. */
 function isSurelyInOrder(columns: Columns): boolean {
   const { size, invoke, return: returns, invokeTime, returnTime } = columns;
   /** A ring buffer of the times of upcoming completions, indexed by position. */

@@ -53,12 +53,7 @@ export interface Columns {
   readonly refused?: Columns;
 }
 
-/**
- * Converts operation objects to columns.
- *
- * @param operations - ordered by invocation
- * @param refused - the failed operations, in any order
- */
+/** Converts operations (in invocation order) and failed operations (in any order) to columns. */
 export function columnsOf(
   operations: readonly Operation[],
   refused: readonly Operation[] = [],

@@ -54,9 +54,7 @@ export class Values {
     this.#arena = arena;
   }
 
-  /**
-   * Restores a store with the same ids, without copying shared memory. Later additions are private.
-   */
+  /** Restores a store without copying shared memory. Later additions are private to it. */
   static from(snapshot: ValuesSnapshot): Values {
     return new Values(false, Arena.from(snapshot));
   }
@@ -87,9 +85,7 @@ export class Values {
     return value;
   }
 
-  /**
-   * Returns a read-only view of an array's element ids, or undefined if the value is not an array.
-   */
+  /** Returns a read-only view of an array's element ids; undefined for any other value. */
   elements(id: number): Int32Array | undefined {
     if (id >= NULL) return undefined;
     const index = -2 - id;
@@ -112,10 +108,7 @@ export class Values {
     return -2 - this.#arena.byteEntry(TEXT, bytes, start, end);
   }
 
-  /**
-   * Starts an array. Call `element` for each element, then `endArray` with the returned marker.
-   * Arrays may be nested.
-   */
+  /** Starts a possibly nested array. Call `element` for each id, then `endArray(marker)`. */
   beginArray(): number {
     return this.#top;
   }

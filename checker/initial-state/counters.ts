@@ -40,10 +40,7 @@ export function counterBeginnings(isGrowing: boolean): Beginnings {
   };
 }
 
-/**
- * Returns the initial values consistent with one result, or undefined if there are more than
- * `most`.
- */
+/** Returns the initial values that fit one result; undefined if there are more than `most`. */
 function firstSums(
   told: Operation,
   adds: readonly Operation[],

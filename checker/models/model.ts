@@ -75,9 +75,7 @@ export interface Model {
    * crashed dequeue on an empty queue.
    */
   step(state: Json, operation: Operation): Json | typeof REJECTED;
-  /**
-   * Whether the operation never changes the state. A crashed read-only operation can be dropped.
-   */
+  /** Whether the operation never changes the state, so that it can be dropped if it crashed. */
   isReadOnly(operation: Operation): boolean;
   /**
    * Returns a string that is equal only for interchangeable operations, which `step` treats alike
@@ -106,15 +104,9 @@ export interface Model {
   readonly begins?: Beginnings;
   /** Selects the specialized engines. */
   readonly structure?: Structure;
-  /**
-   * Returns an operation that sets this state unconditionally, if there is one. It lets a
-   * counterexample start in the middle of a history.
-   */
+  /** Returns a blind write of this state, if any, so a counterexample can start mid-history. */
   assign?(state: Json): { readonly f: string; readonly input: Json } | undefined;
-  /**
-   * Returns a mutable equivalent of `step` that starts from `initial`. It makes replay linear
-   * instead of quadratic for states that grow.
-   */
+  /** Returns a mutable form of `step`, which replays growing states in linear time. */
   replay?(): Replay;
   /** Converts an opaque state to the form that reports show. */
   reportState?(state: Json): Json;
@@ -127,10 +119,7 @@ export interface Model {
 
 /** A mutable object to which operations are applied in sequence. */
 export interface Replay {
-  /**
-   * Applies the operation without retaining it. Returns false, with no effect, if `step` rejects
-   * it.
-   */
+  /** Applies the operation without retaining it. A rejection returns false and has no effect. */
   apply(operation: Operation): boolean;
   /** Returns a copy of the current state. */
   state(): Json;

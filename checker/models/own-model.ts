@@ -50,9 +50,7 @@ export interface OwnModel<State> {
   hash?(state: State): string | number;
   /** Formats a state for reports. */
   describe?(state: State): string;
-  /**
-   * Returns the key of the independent object that a call accesses. Defaults to the history's keys.
-   */
+  /** Returns the independent object that a call accesses. Defaults to the operation's key. */
   keyOf?(call: Call): string;
   /** Whether a call never changes the state. This speeds up the search. */
   isReadOnly?(call: Call): boolean;

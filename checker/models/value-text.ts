@@ -1,7 +1,4 @@
-/**
- * Serializes any JavaScript value so that values differ if and only if their strings do. Members of
- * objects, maps and sets are sorted.
- */
+/** Serializes any JavaScript value canonically: strings differ only if the contents do. */
 export function valueText(value: unknown): string {
   return textOf(value, []);
 }

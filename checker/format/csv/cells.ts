@@ -113,11 +113,7 @@ function parsed(text: string, parse: (text: string) => Json): Json | undefined {
 /** The detected decimal separator, or a number that makes it ambiguous. */
 export type FoundSign = { readonly sign: DecimalSign } | { readonly ambiguous: string };
 
-/**
- * Detects the decimal separator from the numbers in a file.
- *
- * @param defaultSign - applies if the numbers do not decide it
- */
+/** Detects the decimal separator from a file's numbers, falling back to `defaultSign`. */
 export function decimalSignOf(cells: Iterable<string>, usual: DecimalSign): FoundSign {
   let open: string | undefined;
   let hasPlain = false;

@@ -34,10 +34,7 @@ export interface TableLayout {
   readonly decimal: DecimalSign;
 }
 
-/**
- * Reads operations from a CSV file with any separator and a header row. Value cells are parsed by
- * `parseCellValue`.
- */
+/** Reads operations from a CSV file with any separator and a header row. */
 export class CsvReader implements EntryReader {
   readonly #options: CsvOptions;
   /** The start of the file, buffered until it is long enough to find the header. */
@@ -225,10 +222,7 @@ class Table {
     return value;
   }
 
-  /**
-   * Whether a row may end early. Spreadsheets omit empty trailing cells, but required ones must
-   * exist.
-   */
+  /** Whether a row may end early. Spreadsheets omit empty optional cells at the end. */
   #canEnd(length: number): boolean {
     return this.#columns
       .slice(length)
@@ -252,10 +246,7 @@ class Table {
 
 const NEEDED: readonly FieldName[] = ['process', 'type', 'f', 'value', 'start', 'end', 'time'];
 
-/**
- * Repairs a row with too many cells by dropping empty ones or rejoining an unquoted list. Returns
- * the cells unchanged if neither helps.
- */
+/** Tries to repair a row with extra cells: drops empty ones or rejoins an unquoted list. */
 function fitted(cells: readonly Cell[], count: number): readonly Cell[] {
   if (cells.slice(count).every(({ text }) => text.trim() === '')) return cells.slice(0, count);
   const joined: Cell[] = [];

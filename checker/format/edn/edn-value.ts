@@ -49,11 +49,7 @@ export function parseEdn(text: string): Json | undefined {
   return value;
 }
 
-/**
- * Parses the first value of a text and returns it with its end offset, if there is one.
- *
- * @throws EntryError
- */
+/** Parses the first value of a text, if any, and returns its end too. @throws EntryError */
 export function parseFirstEdn(
   text: string,
 ): { readonly value: Json; readonly end: number } | undefined {

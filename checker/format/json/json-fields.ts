@@ -2,10 +2,7 @@ import { half, UNKNOWN, word } from './json-bytes.ts';
 
 const QUOTE = 0x22;
 
-/**
- * A field constant has its presence bit in the low 16 bits, and above it the length of its quoted
- * name.
- */
+/** A field constant holds a presence bit (low 16 bits) and the length of its quoted name. */
 export const SEEN: number = 0xffff;
 export const NAME = 16;
 export const INDEX: number = 0x1 | (7 << NAME);

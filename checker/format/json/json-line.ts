@@ -106,10 +106,7 @@ export class LineScanner {
   isKeyAmbiguous = false;
   value: number = NULL;
   servedBy: number = NULL;
-  /**
-   * The byte range of the node's name. It is interned only for invocations, since completions
-   * repeat it.
-   */
+  /** The byte range of the node's name, interned only for invocations; completions repeat it. */
   node = 0;
   nodeEnd = 0;
   applied = 1;

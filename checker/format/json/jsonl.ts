@@ -16,18 +16,13 @@ export interface LineError {
 }
 
 export interface Lines {
-  /**
-   * The events of the lines that this call completed, in order, including those before an error.
-   */
+  /** The events of the lines that this call completed, including those before an error. */
   readonly events: readonly HistoryEvent[];
   /** The first malformed line. No more input may be pushed after it. */
   readonly error?: LineError;
 }
 
-/**
- * A streaming parser for `history.jsonl`. Chunks may end anywhere. It runs in linear time and
- * buffers at most one line.
- */
+/** A linear-time streaming parser for `history.jsonl` that buffers at most one line. */
 export class JsonlReader {
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
   /** The chunks of the incomplete last line. */
@@ -63,10 +58,7 @@ export class JsonlReader {
     }
   }
 
-  /**
-   * Ends the input. A last line without a newline is reported as `torn`, never as an error, and is
-   * used if it is a complete event.
-   */
+  /** Ends the input. An unterminated last line is `torn`: used if complete, never an error. */
   end(): Lines & { readonly torn: boolean } {
     if (this.#partialBytes === 0) return { events: [], torn: false };
     const parsed = parseLine(this.#decoder, this.#complete(new Uint8Array(0)));
@@ -182,9 +174,7 @@ function findInexact(text: string): string | undefined {
   return found.find(({ holder, key }) => holder !== event || !isTime(key))?.source;
 }
 
-/**
- * Validates the fields of an event, dropping unknown ones. Returns the event or an error message.
- */
+/** Validates an event's fields and drops unknown ones. Returns the event or an error message. */
 export function toEvent(fields: Readonly<Record<string, Json | undefined>>): HistoryEvent | string {
   const { index, time, type, process, f, key, value, node } = fields as Fields;
   const { intended, applied, error, servedBy, term, appliedIndex } = fields as Fields;

@@ -88,10 +88,7 @@ export class HistoryScanner {
     return error ?? this.#hold(chunk.subarray(last + 1));
   }
 
-  /**
-   * Ends the input. A last line without a newline is reported as `torn`, never as malformed, and is
-   * used if it is a complete event.
-   */
+  /** Ends the input. An unterminated last line is `torn`: used if complete, never malformed. */
   finish(): ScanResult {
     const blanks = this.#blanks.length;
     const hasRest = this.#partialBytes > 0;

@@ -180,9 +180,7 @@ function repr(value: Json): string {
   return Array.isArray(value) ? `[${value.map(repr).join(', ')}]` : JSON.stringify(value);
 }
 
-/**
- * Formats like pandas, which adds an index column and writes integer columns with gaps as floats.
- */
+/** Formats like pandas, which adds an index column and turns integers with gaps into floats. */
 function dataFrame(rows: readonly Row[], names: Names, times: WrittenTimes): string {
   const isGapped = (['value', 'input', 'output'] as const).filter((column) => {
     const all = rows.map((row) => row[column] ?? null);

@@ -29,9 +29,7 @@ const VIEW: RunView = {
   close: () => {},
 };
 
-/**
- * Runs `gong bench`: measures throughput and latency without faults, and checks linearizability.
- */
+/** Runs `gong bench`: measures throughput and latency, and checks linearizability. */
 export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Promise<ExitCode> {
   const config = await readBenchConfig(flags);
   const { run, runFlags } = config;

@@ -6,10 +6,7 @@ import { MILLISECOND } from '../../lib/duration.ts';
 export const CANARY_CLIENTS = 5;
 /** The interval between canary bursts. At this rate, 1.5 s of warm-up suffice for a verdict. */
 const BURST_NS = 25 * MILLISECOND;
-/**
- * During a measurement only one burst in this many runs, because each canary write causes a
- * separate fsync that delays the load.
- */
+/** While measuring, one burst in this many runs: each canary fsync delays the load. */
 const ONE_OF = 40;
 
 /**

@@ -58,10 +58,7 @@ export interface BenchConfig {
   readonly knee: Bound | undefined;
   /** A fraction from 0 to 1; see `checkErrorRate`. */
   readonly maxErrorRate: number;
-  /**
-   * Whether to run the same load against a bare HTTP server. Needs an HTTP target and a closed
-   * loop.
-   */
+  /** Whether to repeat the load on a bare HTTP server (HTTP targets in a closed loop only). */
   readonly hasCeiling: boolean;
 }
 

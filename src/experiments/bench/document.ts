@@ -24,10 +24,7 @@ export interface Measured {
   readonly canaries: OperationCounts;
 }
 
-/**
- * The content of `bench.json` and of `--json`. Durations are in nanoseconds; missing values are
- * null.
- */
+/** The content of `bench.json` and `--json`. Durations are nanoseconds; missing is null. */
 export interface BenchJson extends Measured {
   readonly schema: typeof BENCH_SCHEMA;
   readonly exit: ExitCode;

@@ -11,9 +11,7 @@ const START_LIMIT_MS = 20_000;
 /** The bare server's response bodies, by method and path (`POST /txn`) or by method (`GET`). */
 export type Answers = Readonly<Record<string, string>>;
 
-/**
- * A bare HTTP server process, which shows the maximum that the machine and load generator allow.
- */
+/** A bare HTTP server process, which shows the limit of the machine and load generator. */
 export interface Ceiling extends AsyncDisposable {
   readonly url: string;
   readonly pid: number;

@@ -25,9 +25,7 @@ interface Clients {
 
 export interface ClientLoad extends Clients, CountedTime {
   readonly draw: () => Invocation;
-  /**
-   * The rate of an open loop, whose latency counts from the scheduled start; undefined if closed.
-   */
+  /** The rate of an open loop (latency counts from the due time); undefined for a closed one. */
   readonly ratePerSecond: number | undefined;
 }
 

@@ -1,6 +1,4 @@
-/**
- * The timing of a load: an unmeasured lead-in for connections and JIT, then the measured interval.
- */
+/** The timing of a load: a lead-in for connections and JIT, then the measured interval. */
 export interface CountedTime {
   /** The duration of the unmeasured lead-in. */
   readonly leadInMs: number;
@@ -14,11 +12,7 @@ export interface CountedTime {
   readonly signal?: AbortSignal | undefined;
 }
 
-/**
- * Waits through the lead-in and the measured interval while a load runs.
- *
- * @returns the length of the measured interval in seconds
- */
+/** Waits through the lead-in and the measured interval, and returns the seconds measured. */
 export async function passTime(
   { leadInMs, measuredMs, begin, end, signal }: CountedTime,
   interval: { beginInterval(): void; endInterval(): void },

@@ -7,10 +7,7 @@ export type Distribution = (typeof DISTRIBUTIONS)[number];
 /** YCSB's exponent: with 1000 keys, the first key gets one operation in eight. */
 const ZIPFIAN_EXPONENT = 0.99;
 
-/**
- * Returns a sampler of key numbers from 0. In a zipfian distribution, low keys are the most
- * frequent.
- */
+/** Returns a sampler of key numbers from 0. Zipfian makes the low keys the most frequent. */
 export function keyDrawer(keys: number, distribution: Distribution): (random: Random) => number {
   switch (distribution) {
     case 'uniform':

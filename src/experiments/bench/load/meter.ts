@@ -18,10 +18,7 @@ export class Meter {
   #first: Reading | undefined;
   #last: Reading | undefined;
 
-  /**
-   * @param groups - the process group of each local node
-   * @param sender - the pid of the load process
-   */
+  /** Takes the process group of each local node, and the pid of the load process. */
   constructor(groups: ReadonlyMap<string, number>, sender: number | undefined) {
     this.#generators = [process.pid, ...(sender === undefined ? [] : [sender])];
     this.#trees = new Map(Array.from(groups, ([node, group]) => [node, new ProcessTree(group)]));

@@ -20,10 +20,7 @@ export interface ServerProcess extends AsyncDisposable {
   kill(): Promise<void>;
 }
 
-/**
- * @param logFile - the process's output is appended to this file
- * @throws Error if the command cannot be started
- */
+/** Starts a command and appends its output to `logFile`. Throws if it cannot be started. */
 export async function startProcess(
   command: string,
   args: readonly string[],
