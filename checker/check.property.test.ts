@@ -180,7 +180,8 @@ function evidenceIsWrong(
   if (verdict.valid) return verifyWitness(operations, model, verdict.witness);
   const { operation, isExact } = verdict.stuck;
   if (!isExact) return 'the stuck operation is inexact despite an unlimited budget';
-  if (isLinearizableByBruteForce(prefix(operations, operation.return, true))) return 'the prefix that ends with the stuck operation is linearizable';
+  if (isLinearizableByBruteForce(prefix(operations, operation.return, true)))
+    return 'the prefix that ends with the stuck operation is linearizable';
   return isLinearizableByBruteForce(prefix(operations, operation.return, false))
     ? undefined
     : 'a shorter prefix is already non-linearizable';

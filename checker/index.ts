@@ -1,4 +1,35 @@
-export * from './linearizability.ts';
+/**
+ * `gong/checker`: checks histories for linearizability and for transaction isolation. The named
+ * exports above the `@internal` marks are the supported API; README.md has examples.
+ *
+ * @packageDocumentation
+ */
+
+// Checking linearizability: `pair` the events, then call `checkHistory`.
+export { checkHistory, checkKey, decideKey, findMalformed } from './linearizability.ts';
+export { findStaleReads, pair, partition, verifyWitness } from './linearizability.ts';
+export type { EventType, HistoryEvent, Json, Operation } from './linearizability.ts';
+export type { HistoryError, HistoryErrorCode, ModelError } from './linearizability.ts';
+export type { Budget, CheckOptions, DecideOptions, EngineName } from './linearizability.ts';
+export type { KeyVerdict, PairedHistory, PairResult, Verdict } from './linearizability.ts';
+export type { Candidate, Counterexample, CounterexampleOperation } from './linearizability.ts';
+export type { Progress, StaleRead, Step, Stuck, UnknownReason } from './linearizability.ts';
+
+// Models: take one from `MODELS`, or write an `OwnModel` and convert it with `modelOf`.
+export { checkModel, inferModel, ModelFault, modelOf, MODELS } from './linearizability.ts';
+export type { Call, Model, Outcome, OwnModel } from './linearizability.ts';
+export type { CheckModelOptions, ModelLaw, ModelProblem } from './linearizability.ts';
+
+// Reading and writing histories.
+export { detectFormat, FORMATS, HistoryScanner, openColumns, Table } from './linearizability.ts';
+export { readJsonl, writeJsonlLine, WRITERS } from './linearizability.ts';
+export type { FormatName, HistoryWriter, WritableFormat } from './linearizability.ts';
+export type { JsonlResult, LineError, Mapping, ReadOptions } from './linearizability.ts';
+export type { ColumnError, ColumnReader, ColumnResult, Columns } from './linearizability.ts';
+export type { ReadColumns, ScanError, ScannedHistory } from './linearizability.ts';
+export type { ScanOptions, ScanResult } from './linearizability.ts';
+
+// Checking transaction isolation: read a `TransactionHistory`, then call `judgeIsolation`.
 export type { Anomaly, Step as CycleStep } from './transactions/anomaly.ts';
 export {
   checkTransactions,
@@ -9,7 +40,6 @@ export type { TransactionHistory } from './transactions/history.ts';
 export { includes as includesIsolation } from './transactions/levels.ts';
 export { LEVELS as ISOLATION_LEVELS, type Level as IsolationLevel } from './transactions/levels.ts';
 export { TransactionReader, type TransactionError } from './transactions/reader.ts';
-export { hasListTransactions } from './transactions/recognize.ts';
 export {
   judgeIsolation,
   type IsolationOptions,
@@ -18,5 +48,12 @@ export {
   type ReportedEdge,
 } from './transactions/result.ts';
 export { transactionsOf } from './transactions/from-columns.ts';
-export { describeTransaction } from './transactions/describe.ts';
 export { verifyCycle } from './transactions/verify-cycle.ts';
+
+// Everything else is exported only for compatibility and for Gong's own commands.
+/** @internal */
+export * from './linearizability.ts';
+/** @internal */
+export { describeTransaction } from './transactions/describe.ts';
+/** @internal */
+export { hasListTransactions } from './transactions/recognize.ts';

@@ -67,6 +67,7 @@ export interface Stuck {
   readonly note: string | undefined;
 }
 
+/** An operation of a counterexample, both as the proof uses it and as it was recorded. */
 export interface CounterexampleOperation {
   /** The operation as the proof uses it. If weakened, it has no outcome and never returns. */
   readonly operation: Operation;

@@ -25,11 +25,7 @@ export interface QueueElements {
   readonly unexpected: SomeElements;
 }
 
-/**
- * Counts the elements that entered and left queues, in linear time.
- *
- * @param history - only `enqueue` and `dequeue` operations; see `withoutDrains`
- */
+/** Counts the elements that entered and left queues, in linear time. Needs `withoutDrains`. */
 export function queueElements({ columns, starts }: GroupedColumns): QueueElements {
   const sum = { attempted: 0, acknowledged: 0 };
   const kinds = {

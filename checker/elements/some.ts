@@ -12,7 +12,7 @@ export interface SomeElements {
   }[];
 }
 
-export const SHOWN_MAX = 8;
+const SHOWN_MAX = 8;
 
 /** Counts elements and keeps the first few as examples. */
 export class ElementCount {

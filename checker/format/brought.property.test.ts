@@ -39,49 +39,52 @@ const REFUSED_DELETE = { seed: 644_402_675, model: 'kv', operations: 8, changes:
 /** Totals over all writers. */
 const tried = { files: 0, refused: 0 };
 
-test.each(WAYS)('a history written by $name has the same verdict after it is read back', ({ write, options }) => {
-  const seen = { valid: 0, invalid: 0, refused: 0 };
-  const recordings = fc.record({
-    seed: fc.integer({ min: 0, max: 1_000_000_000 }),
-    model: fc.constantFrom(...RECORDED_MODELS),
-    operations: fc.integer({ min: 2, max: 10 }),
-    changes: fc.constantFrom(0, 1, 4),
-  });
-  const numRuns = runs(600);
-  fc.assert(
-    fc.property(recordings, (chosen) => {
-      const recording = record(chosen);
-      // Jepsen's formats record a rejected condition as `fail`, which loses information.
-      const written = recording.events.map((event) =>
-        options !== undefined && event.applied === false
-          ? { ...event, type: 'fail' as const }
-          : event,
-      );
-      const paired = pair(written);
-      if (!paired.ok) throw new Error(paired.error.message);
-      const expected = verdictOf(paired.history.operations, chosen.model);
-      const text = write(recording, new Dice(chosen.seed + 1));
-      // Some writers omit failed operations, which can leave the file empty.
-      fc.pre(text.trim() !== '');
-      const hasKeys = recording.events.some(({ key }) => key !== undefined);
-      const isIndependent = options !== undefined && hasKeys;
-      const found = verdictOfFile(text, chosen.model, {
-        ...options,
-        ...(isIndependent ? { isIndependent } : {}),
-      });
-      // Only an ambiguous file is rejected, and the error names the flag that resolves it.
-      const isRefused = typeof found === 'string' && / --[a-z]+ /.test(found);
-      if (isRefused) seen.refused++;
-      expect(isRefused ? expected : found, text).toBe(expected);
-      seen[expected === true ? 'valid' : 'invalid']++;
-    }),
-    { numRuns, examples: [[REFUSED_DELETE]] },
-  );
-  // The counts are random, so the bound is minimal.
-  expect(Math.min(seen.valid, seen.invalid)).toBeGreaterThan(0);
-  tried.files += numRuns;
-  tried.refused += seen.refused;
-});
+test.each(WAYS)(
+  'a history written by $name has the same verdict after it is read back',
+  ({ write, options }) => {
+    const seen = { valid: 0, invalid: 0, refused: 0 };
+    const recordings = fc.record({
+      seed: fc.integer({ min: 0, max: 1_000_000_000 }),
+      model: fc.constantFrom(...RECORDED_MODELS),
+      operations: fc.integer({ min: 2, max: 10 }),
+      changes: fc.constantFrom(0, 1, 4),
+    });
+    const numRuns = runs(600);
+    fc.assert(
+      fc.property(recordings, (chosen) => {
+        const recording = record(chosen);
+        // Jepsen's formats record a rejected condition as `fail`, which loses information.
+        const written = recording.events.map((event) =>
+          options !== undefined && event.applied === false
+            ? { ...event, type: 'fail' as const }
+            : event,
+        );
+        const paired = pair(written);
+        if (!paired.ok) throw new Error(paired.error.message);
+        const expected = verdictOf(paired.history.operations, chosen.model);
+        const text = write(recording, new Dice(chosen.seed + 1));
+        // Some writers omit failed operations, which can leave the file empty.
+        fc.pre(text.trim() !== '');
+        const hasKeys = recording.events.some(({ key }) => key !== undefined);
+        const isIndependent = options !== undefined && hasKeys;
+        const found = verdictOfFile(text, chosen.model, {
+          ...options,
+          ...(isIndependent ? { isIndependent } : {}),
+        });
+        // Only an ambiguous file is rejected, and the error names the flag that resolves it.
+        const isRefused = typeof found === 'string' && / --[a-z]+ /.test(found);
+        if (isRefused) seen.refused++;
+        expect(isRefused ? expected : found, text).toBe(expected);
+        seen[expected === true ? 'valid' : 'invalid']++;
+      }),
+      { numRuns, examples: [[REFUSED_DELETE]] },
+    );
+    // The counts are random, so the bound is minimal.
+    expect(Math.min(seen.valid, seen.invalid)).toBeGreaterThan(0);
+    tried.files += numRuns;
+    tried.refused += seen.refused;
+  },
+);
 
 test('at most 5% of the generated files are rejected as ambiguous', () => {
   expect(tried.refused).toBeLessThanOrEqual(tried.files / 20);

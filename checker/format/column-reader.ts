@@ -16,11 +16,7 @@ import { JsonColumns } from './json/json-columns.ts';
 import { HistoryScanner, type ScanOptions } from './json/scan.ts';
 import { TableColumns } from './csv/table-columns.ts';
 
-/**
- * Opens a streaming reader that parses a history file of any format into columns.
- *
- * @param reading - resolves what the format leaves ambiguous
- */
+/** Opens a streaming reader that parses a history file of any format into columns. */
 export function openColumns(
   format: FormatName,
   reading: ReadOptions,

@@ -29,6 +29,7 @@ export interface ReadColumns extends ScannedHistory {
   readonly shape?: Shape | undefined;
 }
 
+/** The parsed history, or the first error in the input. */
 export type ColumnResult =
   | { readonly ok: true; readonly history: ReadColumns }
   | { readonly ok: false; readonly error: ColumnError };
@@ -84,10 +85,7 @@ export function finished(
   };
 }
 
-/**
- * Times count from the first line, and a later line may have an earlier time, as in joined logs.
- * This moves the origin to the earliest event. It changes the columns in place.
- */
+/** Moves the time origin, in place, to the earliest event: in joined logs it may come late. */
 function fromEarliest(history: ReadColumns): ReadColumns {
   const { columns, clock, nemesis } = history;
   const all = columns.refused === undefined ? [columns] : [columns, columns.refused];

@@ -59,11 +59,14 @@ test.each<[string, string, string, Json]>([
   ['put', '{:v 1}', '{:v 2}', { v: 2 }],
   ['cas', '[0 1]', '[0 2]', [0, 2]],
   ['cas', 'nil', '[0 2]', [0, 2]],
-])("%s invoked with %s and completed with %s writes the completion's value", (f, asked, done, value) => {
-  const { operations, remarks } = read('edn', one(f, asked, done));
-  expect(operations).toMatchObject([{ input: value, output: value }]);
-  expect(remarks).toEqual([expect.stringContaining('(1, the first in line 2)')]);
-});
+])(
+  "%s invoked with %s and completed with %s writes the completion's value",
+  (f, asked, done, value) => {
+    const { operations, remarks } = read('edn', one(f, asked, done));
+    expect(operations).toMatchObject([{ input: value, output: value }]);
+    expect(remarks).toEqual([expect.stringContaining('(1, the first in line 2)')]);
+  },
+);
 
 test.each([
   ['write', '1', 'nil'],
@@ -81,12 +84,15 @@ test.each([
   ['incr', '5', '12'],
   ['acquire', 'nil', '7'],
   ['read', 'nil', '7'],
-])('%s invoked with %s keeps its input when the completion is the acknowledgement %s', (f, asked, done) => {
-  const { operations, remarks } = read('edn', one(f, asked, done));
-  const [plain] = read('edn', one(f, asked, asked)).operations;
-  expect(operations).toMatchObject([{ input: plain?.input ?? null }]);
-  expect(remarks).toEqual([]);
-});
+])(
+  '%s invoked with %s keeps its input when the completion is the acknowledgement %s',
+  (f, asked, done) => {
+    const { operations, remarks } = read('edn', one(f, asked, done));
+    const [plain] = read('edn', one(f, asked, asked)).operations;
+    expect(operations).toMatchObject([{ input: plain?.input ?? null }]);
+    expect(remarks).toEqual([]);
+  },
+);
 
 test('an info or fail completion does not change the written value', () => {
   expect(read('edn', one('write', '1', '2', 'info')).operations).toMatchObject([{ input: 1 }]);

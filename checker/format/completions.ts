@@ -42,11 +42,7 @@ export class Completions {
     return f === 'txn' || (this.#isFinal && WRITES.includes(f));
   }
 
-  /**
-   * @param f - a function for which `concerns` is true
-   * @param index - the index of the `ok` completion
-   * @returns undefined if the operation is unchanged
-   */
+  /** Applies the `ok` completion at `index`. Returns undefined if the operation is unchanged. */
   settle(f: string, { input, output }: Settled, index: number): Settled | undefined {
     if (f === 'txn') return this.#settleParts(input, output, index);
     if (!isOther(input, output)) return undefined;
@@ -60,12 +56,16 @@ export class Completions {
     return [
       ...(this.#changed > 0
         ? [
-            'operations completed with a different value than they were invoked with ' + `(${this.#changed}, the first in line ${line}): as in Knossos, the completion's ` + 'value counts as written',
+            'operations completed with a different value than they were invoked with ' +
+              `(${this.#changed}, the first in line ${line}): as in Knossos, the completion's ` +
+              'value counts as written',
           ]
         : []),
       ...(this.#unknownReads > 0
         ? [
-            'reads of nil within transactions are ignored, as in Knossos ' + `(${this.#unknownReads}); if nil means that the key had no value, pass --nil ` + 'absent',
+            'reads of nil within transactions are ignored, as in Knossos ' +
+              `(${this.#unknownReads}); if nil means that the key had no value, pass --nil ` +
+              'absent',
           ]
         : []),
     ];

@@ -23,11 +23,7 @@ const OFFSET = /^\s*([+-])(\d\d):?(\d\d)?(?![\d.])/;
 const YEAR_FIRST = /^(\d{4})[-/.](\d{1,2})[-/.](\d{1,2})$/;
 const YEAR_LAST = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4}|\d{2})$/;
 
-/**
- * Parses a date and time in the formats of ISO 8601, spreadsheets, Python, Go and common logs.
- *
- * @param order - applies if the date itself does not show the order of day and month
- */
+/** Parses ISO 8601, spreadsheet, Python, Go and log dates. `order` resolves ambiguous ones. */
 export function parseDate(text: string, order: DateOrder): WrittenDate | undefined {
   const plain = text.trim().replace(COMPACT, '$1-$2-$3T$4:$5:$6$7');
   const time = TIME.exec(plain);

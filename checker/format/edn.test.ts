@@ -104,7 +104,10 @@ test.each([
   ['[{:a 1}\n {:a 1\n  :a 2}]', { line: 3, column: 5, message: 'duplicate map key a' }],
   ['[{:a 1}\n', { line: 2, column: 1, message: 'the input ends before the closing "]"' }],
   ['{:a 1}\n {:a', { line: 2, column: 2, message: 'the input ends before the end of this entry' }],
-  ['[{:a 1}]\n {:a 1}', { line: 2, column: 2, message: 'unexpected text after the end of the history' }],
+  [
+    '[{:a 1}]\n {:a 1}',
+    { line: 2, column: 2, message: 'unexpected text after the end of the history' },
+  ],
   ['{:a 1})', { line: 1, column: 7, message: 'unmatched ")"' }],
 ])('the error in %s has the same line and column for any chunking', (text, error) => {
   fc.assert(

@@ -3,7 +3,6 @@ import type { ReadColumns } from './column-result.ts';
 
 /** The source of the event order: the line order of the file, or the timestamps. */
 export type EventOrder = 'lines' | 'time';
-export const EVENT_ORDERS: readonly EventOrder[] = ['lines', 'time'];
 
 /**
  * Puts a history into real-time order. That is the line order, except for concatenated logs of
@@ -22,11 +21,14 @@ export function inOrder(
   const line = history.lines?.[position] ?? position + 1;
   if (found.type === 'joined') {
     const remark =
-      `the file concatenates ${found.logs} logs (the second begins in line ${line}): ` + 'operations are ordered by timestamp, assuming synchronized clocks; pass --order lines ' + 'to keep the file order';
+      `the file concatenates ${found.logs} logs (the second begins in line ${line}): ` +
+      'operations are ordered by timestamp, assuming synchronized clocks; pass --order lines ' +
+      'to keep the file order';
     const ordered = orderByTime(history, { slackNs: 0 });
     return { ...ordered, isRearranged: true, remarks: [...history.remarks, remark] };
   }
   const remark =
-    `timestamps go backwards (${found.times === 1 ? '' : `${found.times} times, first `}in ` + `line ${line}): the line order is used; pass --order time to order by timestamp`;
+    `timestamps go backwards (${found.times === 1 ? '' : `${found.times} times, first `}in ` +
+    `line ${line}): the line order is used; pass --order time to order by timestamp`;
   return { ...history, remarks: [...history.remarks, remark] };
 }

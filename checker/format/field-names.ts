@@ -76,7 +76,15 @@ export const SUCCESS_FLAGS: readonly (readonly [field: FieldName, denial: boolea
 ];
 
 /** The fields that determine an operation's identity, object and time. */
-const NEEDED: readonly FieldName[] = ['process', 'type', 'f', 'key', 'value', 'start', 'end'];
+export const NEEDED: readonly FieldName[] = [
+  'process',
+  'type',
+  'f',
+  'key',
+  'value',
+  'start',
+  'end',
+];
 
 /** A field or column of a file, with sample values. */
 export interface Column {

@@ -45,7 +45,8 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
   [
     'etcd',
     {
-      about: "operations.json of etcd's robustness tests: one client's file, or the whole directory",
+      about:
+        "operations.json of etcd's robustness tests: one client's file, or the whole directory",
       nil: 'absent',
       fits: (head) => /^\s*\{\s*"ClientId"\s*:/.test(head),
       entries: () => new BracketReader(parseJson),

@@ -5,6 +5,7 @@ import type { Clock } from './instants.ts';
 import type { Emit, Interpreter } from './interpreter.ts';
 import type { IntervalHistory } from './intervals.ts';
 import type { Shape } from './shape.ts';
+import { joined } from './text-encoding.ts';
 
 /** A consumer of history events, in order. */
 export interface EventSink {
@@ -315,13 +316,6 @@ function positions(count: number, length: number = count): Int32Array {
   const numbers = new Int32Array(length);
   for (let i = 0; i < count; i++) numbers[i] = i + 1;
   return numbers;
-}
-
-function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
-  const both = new Uint8Array(a.length + b.length);
-  both.set(a);
-  both.set(b, a.length);
-  return both;
 }
 
 /** Decodes the lines before the first line with invalid UTF-8. */

@@ -111,7 +111,9 @@ export class Instants {
     return [
       ...(this.#isGuess && this.#isNumber === true
         ? [
-            'times have fractions but no unit: assuming ' + `${this.#nsPerNumber === DAY ? 'days' : 'seconds'} (override with --time-unit; ` + 'the verdict does not depend on it)',
+            'times have fractions but no unit: assuming ' +
+              `${this.#nsPerNumber === DAY ? 'days' : 'seconds'} (override with --time-unit; ` +
+              'the verdict does not depend on it)',
           ]
         : []),
       ...(this.#passesMidnight

@@ -18,11 +18,7 @@ export interface Interpreter {
   take(entry: Entry, emit: Emit): string | undefined;
   /** Called once, first, with a sample of entries from which to infer fields and time units. */
   learn?(entries: readonly Entry[]): void;
-  /**
-   * Receives the first entries after `learn` and before `take`, to decide the shape of the history.
-   *
-   * @returns true when no further entry is needed
-   */
+  /** Inspects an entry before `take` to infer the shape. Returns true once that is decided. */
   probe?(entry: Entry): boolean;
   readonly shape?: Shape;
   /** The `index` of the last event. Not finite unless every event has an index above the previous one. */
@@ -33,10 +29,7 @@ export interface Interpreter {
   check?(): string | undefined;
   /** Emits the events that could only be produced after the last entry. */
   end(emit: Emit): void;
-  /**
-   * A faster, smaller alternative to `end` that returns the history as columns. Returns undefined
-   * if that is not possible, for example because events were already emitted.
-   */
+  /** A cheaper `end` that returns columns; undefined if impossible, as after an emitted event. */
   columns?(): IntervalHistory | undefined;
   /** Whether any event has a timestamp. Defaults to true. */
   readonly hasTimes?: boolean;

@@ -4,7 +4,7 @@ import type { HistoryEvent, Json } from '../history/history.ts';
 import { canonicalJson, listOf } from '../history/json.ts';
 import { withRefusedApart } from '../history/failed.ts';
 import type { FurtherProcesses } from '../history/process-names.ts';
-import { ABSENT, Names, NEVER, type Columns } from '../history/table.ts';
+import { ABSENT, allocateColumns, Names, NEVER, type Columns } from '../history/table.ts';
 import { eventsByTime } from '../history/time-order.ts';
 import { NULL, Values } from '../history/values.ts';
 import type { Position } from './entries.ts';
@@ -191,35 +191,25 @@ export class Intervals {
     const events = this.#events();
     const { processes, ...names } = this.#processes(events);
     const timeOf = this.#clock(events, nsPerUnit);
-    const size = this.#size;
     const [functions, keys, nodes] = [new Names(), new Names(), new Names()];
     const functionOf = new TextNumbers(functions);
     const keyOf = new TextNumbers(keys);
     const nodeOf = new TextNumbers(nodes);
     const numberOf = (names: TextNumbers, text: number): number =>
       text === NULL ? ABSENT : names.number(text, this.values);
-    const integers = (): Int32Array => new Int32Array(this.#memory(4 * size));
-    const doubles = (): Float64Array => new Float64Array(this.#memory(8 * size));
-    const columns = {
-      size,
+    const columns: Columns = {
+      ...allocateColumns(this.#size, this.#isShared),
       functions: functions.texts,
-      f: new Uint16Array(this.#memory(2 * size)),
-      input: integers(),
-      output: integers().fill(NULL),
-      applied: new Uint8Array(this.#memory(size)).fill(1),
-      invoke: integers(),
-      return: integers().fill(NEVER),
-      process: doubles(),
-      invokeTime: doubles(),
-      returnTime: doubles().fill(Infinity),
       keys: keys.texts,
-      key: integers(),
       nodes: nodes.texts,
-      node: integers(),
-      servedBy: integers().fill(ABSENT),
       values: this.values,
       ...names,
-    } satisfies Columns;
+    };
+    columns.output.fill(NULL);
+    columns.applied.fill(1);
+    columns.return.fill(NEVER);
+    columns.returnTime.fill(Infinity);
+    columns.servedBy.fill(ABSENT);
     const lines = new Int32Array(events.length);
     /** Maps each stored row to its row in the result. */
     const places = new Int32Array(this.#size);
@@ -258,10 +248,6 @@ export class Intervals {
       events: events.length,
       lines,
     };
-  }
-
-  #memory(bytes: number): ArrayBufferLike {
-    return this.#isShared ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
   }
 
   #more(row: number): Interval['more'] {

@@ -57,9 +57,7 @@ test('a read of nil is ok with --nil absent and counts as failed by default', ()
   });
   expect(read(READ)).toMatchObject({
     events: [{}, { type: 'fail' }],
-    remarks: [
-      expect.stringContaining('count as failed (1)'),
-    ],
+    remarks: [expect.stringContaining('count as failed (1)')],
   });
 });
 
@@ -110,7 +108,8 @@ test.each([
   [
     '{:process 0 :type :ok}',
     1,
-    'f is missing, expected a name; to select the function field, pass --mapping FILE with ' + '{"fields":{"f":"NAME"}}',
+    'f is missing, expected a name; to select the function field, pass --mapping FILE with ' +
+      '{"fields":{"f":"NAME"}}',
   ],
   ['{:process 1.5 :type :ok :f :read}', 1, 'process is 1.5, expected a number or a name'],
   ['\n:ok', 2, '"ok" is not an operation, expected process, type, f and value'],

@@ -121,7 +121,8 @@ export class Operations implements Interpreter {
     const remarks: string[] = [...this.instants.remarks];
     if (unknownReads > 0) {
       remarks.push(
-        `reads of nil are ignored, as in Knossos, and count as failed (${unknownReads}); if ` + 'nil means that the key had no value, pass --nil absent',
+        `reads of nil are ignored, as in Knossos, and count as failed (${unknownReads}); if ` +
+          'nil means that the key had no value, pass --nil absent',
       );
     }
     if (this.#shape.isIndependent && this.#options.isIndependent === 'auto') {
@@ -132,7 +133,8 @@ export class Operations implements Interpreter {
     }
     if (this.#probe.hasUnexplainedPairs) {
       remarks.push(
-        'all values are pairs and are treated as values of one object; if they are [key ' + 'value] pairs, pass --independent',
+        'all values are pairs and are treated as values of one object; if they are [key ' +
+          'value] pairs, pass --independent',
       );
     }
     if (this.#valueless > 0) {
@@ -146,17 +148,20 @@ export class Operations implements Interpreter {
     const [likeKey] = this.#keyed > 0 ? [] : (this.#names()?.likeKeys ?? []);
     if (likeKey !== undefined) {
       remarks.push(
-        `all operations are treated as one object; if ${likeKey} is the key, pass --mapping ` + `FILE with {"fields":{"key":${JSON.stringify(likeKey)}}}`,
+        `all operations are treated as one object; if ${likeKey} is the key, pass --mapping ` +
+          `FILE with {"fields":{"key":${JSON.stringify(likeKey)}}}`,
       );
     }
     if (this.#unanswered > 0) {
       remarks.push(
-        `operations without an end time (${this.#unanswered}) count as info: they may or may ` + 'not have taken effect',
+        `operations without an end time (${this.#unanswered}) count as info: they may or may ` +
+          'not have taken effect',
       );
     }
     if (this.#erroneous > 0) {
       remarks.push(
-        `operations with an error but no type (${this.#erroneous}) count as info: they may or ` + 'may not have taken effect',
+        `operations with an error but no type (${this.#erroneous}) count as info: they may or ` +
+          'may not have taken effect',
       );
     }
     if (this.#denied > 0) {
@@ -369,7 +374,10 @@ export class Operations implements Interpreter {
     const missing =
       this.#keyed + this.#keyless === 0 ? undefined : this.#translation.missing(isGuarded);
     if (missing === undefined) return undefined;
-    return `no operation has the field ${missing}, which the mapping names; without it, keys or ` + 'times would be misread';
+    return (
+      `no operation has the field ${missing}, which the mapping names; without it, keys or ` +
+      'times would be misread'
+    );
   }
 
   end(emit: Emit): void {
@@ -578,7 +586,8 @@ export class Operations implements Interpreter {
 }
 
 const NO_RESULT =
-  'the read has no value, expected its result (null or nil for an absent key); if such reads ' + 'omit the value field, pass --nil absent';
+  'the read has no value, expected its result (null or nil for an absent key); if such reads ' +
+  'omit the value field, pass --nil absent';
 /** Matches an integer, including the form 1.0 that spreadsheets and data frames write. */
 export const WHOLE_NUMBER: RegExp = /^-?\d{1,15}(?:\.0*)?$/;
 

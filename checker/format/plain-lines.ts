@@ -1,15 +1,13 @@
-import { told, type ColumnError } from './column-result.ts';
+import type { ColumnPairing } from '../history/column-pairing.ts';
+import { finished, told } from './column-result.ts';
+import type { ColumnError, ColumnResult, FinishOptions } from './column-result.ts';
 import type { HistoryReader } from './history-reader.ts';
 import { UNKNOWN } from './json/json-bytes.ts';
 import { LINE_BYTES_MAX } from './json/jsonl.ts';
 
 const NEWLINE = 0x0a;
 
-/**
- * Parses the newline-terminated line at `start` on the fast path.
- *
- * @returns the start of the next line, or UNKNOWN, without side effects, if the line is not simple
- */
+/** Parses a newline-terminated line. Returns the next offset, or UNKNOWN without side effects. */
 export type TakeLine = (bytes: Uint8Array, start: number) => number;
 
 /**
@@ -41,9 +39,10 @@ export class PlainLines {
     return this.#lines(chunk, at, last + 1) ?? this.#hold(chunk.subarray(last + 1));
   }
 
-  /** Passes an unterminated last line to the general reader. */
-  end(): ColumnError | undefined {
-    return this.#endPartial();
+  /** Ends the input and returns the history that `pairing` has collected. */
+  finish(pairing: ColumnPairing, options: FinishOptions): ColumnResult {
+    const error = this.#endPartial();
+    return error === undefined ? finished(this.#reader, pairing, options) : { ok: false, error };
   }
 
   #hold(piece: Uint8Array): ColumnError | undefined {

@@ -2,7 +2,7 @@ import type { Json } from '../history/history.ts';
 import { isArray, type Fields } from '../history/json.ts';
 import { VOCABULARY } from '../models/vocabulary.ts';
 import { isReadStep, isSteps } from '../steps.ts';
-import { FieldNames, type FieldName } from './field-names.ts';
+import { FieldNames, NEEDED, type FieldName } from './field-names.ts';
 import { ANSWERS } from './functions.ts';
 import type { Mapping } from './mapping.ts';
 import { plainName } from './plain-name.ts';
@@ -67,11 +67,7 @@ export class Translation {
     return this.#isValueFixed ? guessed : [];
   }
 
-  /**
-   * A field that the mapping names, that operations need, and that no entry had.
-   *
-   * @param needsResult - whether `resultField` is needed as well
-   */
+  /** Returns a required mapped field that no entry had. `needsResult` adds `resultField`. */
   missing(needsResult: boolean): string | undefined {
     const isFound = (ours: FieldName, theirs: string): boolean =>
       this.#paths.some(([its]) => its === ours)
@@ -189,8 +185,6 @@ export class Translation {
 }
 
 const FUNCTIONS_MAX = 1000;
-
-const NEEDED: readonly FieldName[] = ['process', 'type', 'f', 'key', 'value', 'start', 'end'];
 
 /** Recorders fill unused fields with null or with the zero value of the type. */
 function isFilled(value: Json = null): boolean {

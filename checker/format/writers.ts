@@ -20,6 +20,7 @@ export interface HistoryWriter {
 /** A format that `WRITERS` can write. */
 export type WritableFormat = 'jsonl' | 'edn' | 'txt' | 'csv';
 
+/** Creates a writer for each writable format. Output its `head`, then `write` each event. */
 export const WRITERS: ReadonlyMap<WritableFormat, () => HistoryWriter> = new Map<
   WritableFormat,
   () => HistoryWriter
@@ -88,12 +89,14 @@ class TxtWriter implements HistoryWriter {
         : []),
       ...(this.#absent > 0
         ? [
-            'reads of an absent key are written as nil, which defaults to unknown: read the ' + 'file with --nil absent',
+            'reads of an absent key are written as nil, which defaults to unknown: read the ' +
+              'file with --nil absent',
           ]
         : []),
       ...(this.#observations > 0
         ? [
-            `${this.#observations} operations whose condition did not hold are written as ` + 'failed, so their observations are lost',
+            `${this.#observations} operations whose condition did not hold are written as ` +
+              'failed, so their observations are lost',
           ]
         : []),
       'times and nodes are not written',

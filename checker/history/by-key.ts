@@ -1,5 +1,5 @@
 import type { Operation } from './history.ts';
-import { ABSENT, Cursor, Names, type Columns } from './table.ts';
+import { ABSENT, allocateBuffer, Cursor, Names, type Columns } from './table.ts';
 
 /** A history whose rows are grouped by key. */
 export interface GroupedColumns {
@@ -9,11 +9,7 @@ export interface GroupedColumns {
   readonly starts: Int32Array;
 }
 
-/**
- * Splits columns by key, as `partition` does for operations.
- *
- * @returns the ascending row numbers of each partition, in order of first invocation
- */
+/** Returns the ascending row numbers of each key, with keys in order of first invocation. */
 export function rowsByKey(columns: Columns): readonly Int32Array[] {
   const { starts, places } = partition(columns);
   const all = new Int32Array(columns.size);
@@ -33,11 +29,7 @@ export function groupByKey(columns: Columns): GroupedColumns {
   return { columns: starts.length <= 2 ? columns : rearranged(columns, places), starts };
 }
 
-/**
- * Copies the rows in a new order, into shared memory if the original is shared.
- *
- * @param targets - the new position of each row; must be a permutation
- */
+/** Copies each row to its position in the permutation `targets`. Shared memory stays shared. */
 export function rearranged(columns: Columns, places: Int32Array): Columns {
   return {
     ...columns,
@@ -157,7 +149,18 @@ function placedBytes(from: Uint8Array, places: Int32Array): Uint8Array {
 
 /** Allocates a zeroed buffer of the same size and kind (shared or not). */
 export function memoryLike({ buffer, byteLength }: ArrayBufferView): ArrayBufferLike {
-  return buffer instanceof ArrayBuffer
-    ? new ArrayBuffer(byteLength)
-    : new SharedArrayBuffer(byteLength);
+  return allocateBuffer(byteLength, !(buffer instanceof ArrayBuffer));
+}
+
+/** Returns the first row of each key, starting with the operations that have no key. */
+export function startsOfKeys({ size, key, keys }: Columns): Int32Array {
+  const starts = new Int32Array(keys.length + 2);
+  for (let row = 0; row < size; row++) {
+    const after = (key[row] as number) - ABSENT + 1;
+    starts[after] = (starts[after] as number) + 1;
+  }
+  for (let i = 1; i < starts.length; i++) {
+    starts[i] = (starts[i] as number) + (starts[i - 1] as number);
+  }
+  return starts;
 }

@@ -1,12 +1,6 @@
 import {
-  completionWithoutInvoke,
-  indexMismatch,
+  historyError,
   lineByPosition,
-  nemesisType,
-  processBusy,
-  processRetired,
-  wrongFunction,
-  wrongKey,
   type HistoryError,
   type LineOfEvent,
 } from './history-error.ts';
@@ -14,7 +8,7 @@ import { assertNever, defined } from '../assert.ts';
 import type { HistoryEvent, Json } from './history.ts';
 import { withRefusedApart } from './failed.ts';
 import { requestedSteps } from '../steps.ts';
-import { ABSENT, Names, NEVER, type Columns } from './table.ts';
+import { ABSENT, allocateBuffer, Names, NEVER, type Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
 /** A history stored in columns. */
@@ -225,9 +219,9 @@ export class ColumnPairing {
   /** Adds an event of any type. After an error, nothing more may be added. */
   add(event: HistoryEvent, lineOf: LineOfEvent = lineByPosition): HistoryError | undefined {
     const position = this.#position;
-    if (event.index !== position) return indexMismatch(position, event);
+    if (event.index !== position) return historyError('index-mismatch', position, event);
     if (event.process === 'nemesis') {
-      if (event.type !== 'info') return nemesisType(position, event);
+      if (event.type !== 'info') return historyError('nemesis-type', position, event);
       this.#nemesis.push(event);
       this.#position++;
       return undefined;
@@ -334,8 +328,8 @@ export class ColumnPairing {
 
   #error(step: Step, event: HistoryEvent, process: number, lineOf: LineOfEvent): HistoryError {
     const position = this.#position;
-    if (step === RETIRED) return processRetired(position, event);
-    if (step === NOTHING_PENDING) return completionWithoutInvoke(position, event);
+    if (step === RETIRED) return historyError('process-retired', position, event);
+    if (step === NOTHING_PENDING) return historyError('completion-without-invoke', position, event);
     const row = this.#state(process) - 1;
     const key = this.#keys.texts[this.#key[row] as number];
     const pending = {
@@ -343,10 +337,9 @@ export class ColumnPairing {
       f: defined(this.#functions.texts[this.#f[row] as number], 'a function'),
       ...(key === undefined ? undefined : { key }),
     };
-    if (step === BUSY) return processBusy(position, event, pending);
-    return step === OTHER_FUNCTION
-      ? wrongFunction(position, event, pending)
-      : wrongKey(position, event, pending);
+    if (step === BUSY) return historyError('process-busy', position, event, pending);
+    const code = step === OTHER_FUNCTION ? 'wrong-function' : 'wrong-key';
+    return historyError(code, position, event, pending);
   }
 
   #state(process: number): number {
@@ -367,8 +360,7 @@ export class ColumnPairing {
   }
 
   #memory(bytes: number): ArrayBufferLike {
-    // Untouched pages use no memory, so a generous capacity is free.
-    return this.#isShared ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
+    return allocateBuffer(bytes, this.#isShared);
   }
 
   #grown(column: Int32Array): Int32Array {

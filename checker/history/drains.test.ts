@@ -73,11 +73,7 @@ test('a drain in a different order is valid for an unordered queue but not for a
 
 test.each<readonly [string, readonly Told[], Json]>([
   ['leaves behind', [...put(1), ...put(2), ...drained([2])], null],
-  [
-    'removes twice',
-    [...put(1), ...drained([1]), ...drained([1], 1)],
-    1,
-  ],
+  ['removes twice', [...put(1), ...drained([1]), ...drained([1], 1)], 1],
   ['invents', [...put(1), ...drained([1, 5])], 5],
 ])('an element that a drain %s is a violation', (_, history, output) => {
   const verdict = verdictOf(history, unorderedQueue);

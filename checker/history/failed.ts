@@ -1,4 +1,5 @@
-import { sliceColumns } from './by-key.ts';
+import { lowerBound } from '../lower-bound.ts';
+import { sliceColumns, startsOfKeys } from './by-key.ts';
 import { ABSENT, Names, NEVER, type Columns } from './table.ts';
 
 /** The functions that are read-only in every model. */
@@ -59,36 +60,19 @@ export function withRefusedApart(columns: Columns, mark: number): Columns {
 const ordered = new WeakMap<Int32Array, Int32Array>();
 
 /** Returns the rows of the failed operations on the numbered key, ordered by invocation. */
-export function refusedOn({ key: all, keys, size }: Columns, key: number): Int32Array {
-  let rows = ordered.get(all);
-  if (rows === undefined)
-    ordered.set(all, (rows = rowsInOrderOfKeys(all.subarray(0, size), keys.length)));
-  const begin = firstOf(rows, all, key);
-  return rows.subarray(begin, firstOf(rows, all, key + 1));
+export function refusedOn(columns: Columns, key: number): Int32Array {
+  const rows = ordered.get(columns.key) ?? rowsInOrderOfKeys(columns);
+  ordered.set(columns.key, rows);
+  const startOf = (wanted: number): number =>
+    lowerBound(rows, (row) => (columns.key[row] as number) < wanted);
+  return rows.subarray(startOf(key), startOf(key + 1));
 }
 
-function firstOf(rows: Int32Array, key: Int32Array, wanted: number): number {
-  let low = 0;
-  let high = rows.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((key[rows[middle] as number] as number) < wanted) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
-function rowsInOrderOfKeys(key: Int32Array, keys: number): Int32Array {
-  const next = new Int32Array(keys + 2);
-  for (const number of key) {
-    const after = number - ABSENT + 1;
-    next[after] = (next[after] as number) + 1;
-  }
-  for (let number = 1; number < next.length; number++) {
-    next[number] = (next[number] as number) + (next[number - 1] as number);
-  }
-  const rows = new Int32Array(key.length);
-  for (let row = 0; row < key.length; row++) {
+function rowsInOrderOfKeys(columns: Columns): Int32Array {
+  const { key, size } = columns;
+  const next = startsOfKeys(columns);
+  const rows = new Int32Array(size);
+  for (let row = 0; row < size; row++) {
     const number = (key[row] as number) - ABSENT;
     const place = next[number] as number;
     next[number] = place + 1;

@@ -30,51 +30,22 @@ export type LineOfEvent = (position: number) => number;
 /** The line mapping for files with one event per line. */
 export const lineByPosition: LineOfEvent = (position) => position + 1;
 
-export function indexMismatch(position: number, event: HistoryEvent): HistoryError {
-  const message = `index is ${event.index}, expected ${position}`;
-  return { code: 'index-mismatch', line: position + 1, message };
-}
-
-export function nemesisType(position: number, event: HistoryEvent): HistoryError {
-  const message = `a nemesis event has type ${event.type}, expected info`;
-  return { code: 'nemesis-type', line: position + 1, message };
-}
-
-export function processBusy(
+/** @param pending - the process's pending invocation, for the errors that refer to it */
+export function historyError(
+  code: HistoryErrorCode,
   position: number,
-  event: HistoryEvent,
-  pending: PendingInvoke,
+  { index, type, process, f, key }: HistoryEvent,
+  pending?: PendingInvoke,
 ): HistoryError {
-  const message =
-    `process ${event.process} invokes ${event.f} while its ${pending.f} of line ` +
-    `${pending.line} is pending`;
-  return { code: 'process-busy', line: position + 1, message };
-}
-
-export function processRetired(position: number, event: HistoryEvent): HistoryError {
-  const message = `process ${event.process} is reused after an info completion`;
-  return { code: 'process-retired', line: position + 1, message };
-}
-
-export function completionWithoutInvoke(position: number, event: HistoryEvent): HistoryError {
-  const message = `${event.type} of ${event.f} by process ${event.process}, which has no pending operation`;
-  return { code: 'completion-without-invoke', line: position + 1, message };
-}
-
-export function wrongFunction(
-  position: number,
-  event: HistoryEvent,
-  pending: PendingInvoke,
-): HistoryError {
-  const message = `a completion of ${event.f} does not match the ${pending.f} invoked in line ${pending.line}`;
-  return { code: 'wrong-function', line: position + 1, message };
-}
-
-export function wrongKey(
-  position: number,
-  event: HistoryEvent,
-  pending: PendingInvoke,
-): HistoryError {
-  const message = `a completion with key ${event.key} does not match the invocation in line ${pending.line}, whose key is ${pending.key ?? 'absent'}`;
-  return { code: 'wrong-key', line: position + 1, message };
+  const invocation = `${pending?.f} of line ${pending?.line}`;
+  const messages: Record<HistoryErrorCode, string> = {
+    'index-mismatch': `index is ${index}, expected ${position}`,
+    'nemesis-type': `a nemesis event has type ${type}, expected info`,
+    'process-busy': `process ${process} invokes ${f} while its ${invocation} is pending`,
+    'process-retired': `process ${process} is reused after an info completion`,
+    'completion-without-invoke': `${type} of ${f} by process ${process}, which has no pending operation`,
+    'wrong-function': `a completion of ${f} does not match the pending ${invocation}`,
+    'wrong-key': `key ${key} does not match the ${invocation}, whose key is ${pending?.key ?? 'absent'}`,
+  };
+  return { code, line: position + 1, message: messages[code] };
 }

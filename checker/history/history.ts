@@ -1,13 +1,7 @@
 import { assertNever } from '../assert.ts';
 import {
-  completionWithoutInvoke,
-  indexMismatch,
+  historyError,
   lineByPosition,
-  nemesisType,
-  processBusy,
-  processRetired,
-  wrongFunction,
-  wrongKey,
   type HistoryError,
   type LineOfEvent,
   type PendingInvoke,
@@ -20,6 +14,7 @@ import { requestedSteps } from '../steps.ts';
 export type Json =
   null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
+/** An invocation, or one of the three kinds of completion; see `HistoryEvent.type`. */
 export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 
 /**
@@ -104,6 +99,7 @@ export interface PairedHistory {
   readonly events: number;
 }
 
+/** The paired history, or the first event that makes it malformed. */
 export type PairResult =
   | { readonly ok: true; readonly history: PairedHistory }
   | { readonly ok: false; readonly error: HistoryError };
@@ -164,28 +160,29 @@ export class Matching<Handle> {
   /** Adds the next event; an error is final. `lineOf` locates earlier events for messages. */
   add(event: HistoryEvent, lineOf: LineOfEvent = lineByPosition): HistoryError | undefined {
     const position = this.#position++;
-    if (event.index !== position) return indexMismatch(position, event);
+    if (event.index !== position) return historyError('index-mismatch', position, event);
     const { process } = event;
     if (process === 'nemesis') {
-      if (event.type !== 'info') return nemesisType(position, event);
+      if (event.type !== 'info') return historyError('nemesis-type', position, event);
       this.#sink.nemesis(event);
       return undefined;
     }
     const pending = this.#pending.get(process);
     if (event.type === 'invoke') {
       if (pending !== undefined)
-        return processBusy(position, event, located(pending.event, lineOf));
+        return historyError('process-busy', position, event, located(pending.event, lineOf));
       // An operation that ended with `info` may still be running. Reusing its process would imply
       // that it had finished.
-      if (this.#retired.has(process)) return processRetired(position, event);
+      if (this.#retired.has(process)) return historyError('process-retired', position, event);
       this.#pending.set(process, { handle: this.#sink.began(event), event });
       return undefined;
     }
-    if (pending === undefined) return completionWithoutInvoke(position, event);
+    if (pending === undefined) return historyError('completion-without-invoke', position, event);
     const { f, key } = pending.event;
-    if (f !== event.f) return wrongFunction(position, event, located(pending.event, lineOf));
+    if (f !== event.f)
+      return historyError('wrong-function', position, event, located(pending.event, lineOf));
     if (event.key !== undefined && event.key !== key) {
-      return wrongKey(position, event, located(pending.event, lineOf));
+      return historyError('wrong-key', position, event, located(pending.event, lineOf));
     }
     const invoke =
       f === 'txn'

@@ -1,5 +1,5 @@
 import { ANONYMOUS, processNameOf } from './process-names.ts';
-import { ABSENT, Names, NEVER, type Columns } from './table.ts';
+import { ABSENT, allocateColumns, Names, NEVER, type Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
 /** One of several logs to merge into a history. */
@@ -32,9 +32,10 @@ export function joinColumns(logs: readonly JoinedLog[]): Columns {
   const mayOverlap = logs.some(({ columns }) => columns.furtherProcesses !== undefined);
   const further = mayOverlap ? { furtherProcesses: { from: 0, of: new Float64Array(0) } } : {};
   const joined = { ...join(logs, names), ...further };
-  const refused = logs.flatMap((log) => {
+  const refused = logs.flatMap((log, i) => {
     const its = log.columns.refused;
-    return its === undefined ? [] : [{ ...log, columns: its, from: eventsBefore(logs, log) }];
+    const from = logs.slice(0, i).reduce((sum, { events }) => sum + events, 0);
+    return its === undefined ? [] : [{ ...log, columns: its, from }];
   });
   return refused.length === 0 ? joined : { ...joined, refused: join(refused, names) };
 }
@@ -49,42 +50,17 @@ interface Common {
   readonly isShared: boolean;
 }
 
-function eventsBefore(logs: readonly JoinedLog[], log: JoinedLog): number {
-  let events = 0;
-  for (const each of logs) {
-    if (each === log) break;
-    events += each.events;
-  }
-  return events;
-}
-
 /** Concatenates logs. `from` overrides the position of a log's first event. */
 function join(logs: readonly (JoinedLog & { readonly from?: number })[], common: Common): Columns {
   const size = logs.reduce((sum, { columns }) => sum + columns.size, 0);
-  const memory = (bytes: number): ArrayBufferLike =>
-    common.isShared ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
-  const integers = (): Int32Array => new Int32Array(memory(4 * size));
-  const doubles = (): Float64Array => new Float64Array(memory(8 * size));
-  const joined = {
-    size,
+  const joined: Columns = {
+    ...allocateColumns(size, common.isShared),
     functions: common.functions.texts,
-    f: new Uint16Array(memory(2 * size)),
-    input: integers(),
-    output: integers(),
-    applied: new Uint8Array(memory(size)),
-    invoke: integers(),
-    return: integers(),
-    process: doubles(),
-    invokeTime: doubles(),
-    returnTime: doubles(),
     keys: common.keys.texts,
-    key: integers(),
     nodes: common.nodes.texts,
-    node: integers(),
-    servedBy: integers(),
     values: common.values,
     processNames: common.processNames,
-  } satisfies Columns;
+  };
   let row = 0;
   let before = 0;
   for (const { columns, events, offsetNs, name, from = before } of logs) {

@@ -1,4 +1,4 @@
-import { memoryLike, rearranged } from './by-key.ts';
+import { memoryLike, rearranged, startsOfKeys } from './by-key.ts';
 import type { HistoryEvent } from './history.ts';
 import { ABSENT, NEVER, type Columns } from './table.ts';
 import { eventsByTime } from './time-order.ts';
@@ -136,19 +136,6 @@ function ordering(
     return: its.return,
   }));
   return { ordered, positions, nemesisPositions };
-}
-
-/** Returns the first row of each key, starting with the operations that have no key. */
-function startsOfKeys({ size, key, keys }: Columns): Int32Array {
-  const starts = new Int32Array(keys.length + 2);
-  for (let row = 0; row < size; row++) {
-    const after = (key[row] as number) - ABSENT + 1;
-    starts[after] = (starts[after] as number) + 1;
-  }
-  for (let i = 1; i < starts.length; i++) {
-    starts[i] = (starts[i] as number) + (starts[i - 1] as number);
-  }
-  return starts;
 }
 
 function setTimes(times: Float64Array, columns: Columns, firstRow: number, slackNs: number): void {

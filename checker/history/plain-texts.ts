@@ -1,3 +1,4 @@
+import { memoryLike } from './by-key.ts';
 import type { Json } from './history.ts';
 import { isArray } from './json.ts';
 import type { Columns } from './table.ts';
@@ -21,9 +22,7 @@ export function withPlainTexts(columns: Columns): Columns {
     return its;
   };
   const texts = (ids: Int32Array): Int32Array => {
-    const isShared = !(ids.buffer instanceof ArrayBuffer);
-    const bytes = 4 * ids.length;
-    const all = new Int32Array(isShared ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes));
+    const all = new Int32Array(memoryLike(ids));
     for (let row = 0; row < ids.length; row++) {
       const id = ids[row] as number;
       all[row] = id === NULL ? NULL : idOf(id);

@@ -188,11 +188,7 @@ export class Table {
     return this.columns.invoke[row] as number;
   }
 
-  /**
-   * Returns the row of the operation with this id, if any.
-   *
-   * @param near - a hint where to start; neighbours in a linearization are usually close by
-   */
+  /** Returns the row of an operation id, if any. `near` is a hint that speeds up the search. */
   rowOf(id: number, near: number = 0): number | undefined {
     const { invoke } = this.columns;
     // An exponential search brackets the row, and a binary search then finds it.
@@ -426,3 +422,35 @@ function rowsByReturn(returns: Int32Array, completed: number, least: number): In
   for (let i = 0; i < completed; i++) rows[i] = (packed[i] as number) % scale;
   return rows;
 }
+
+/** Allocates zeroed memory. Untouched pages cost nothing, so a generous size is free. */
+export function allocateBuffer(bytes: number, isShared: boolean): ArrayBufferLike {
+  return isShared ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
+}
+
+/** Allocates the zeroed arrays for `size` rows. */
+export function allocateColumns(
+  size: number,
+  isShared: boolean,
+): Pick<Columns, 'size' | ArrayColumn> {
+  const integers = (): Int32Array => new Int32Array(allocateBuffer(4 * size, isShared));
+  const doubles = (): Float64Array => new Float64Array(allocateBuffer(8 * size, isShared));
+  return {
+    size,
+    f: new Uint16Array(allocateBuffer(2 * size, isShared)),
+    input: integers(),
+    output: integers(),
+    applied: new Uint8Array(allocateBuffer(size, isShared)),
+    invoke: integers(),
+    return: integers(),
+    process: doubles(),
+    invokeTime: doubles(),
+    returnTime: doubles(),
+    key: integers(),
+    node: integers(),
+    servedBy: integers(),
+  };
+}
+
+/** The names of the columns that are typed arrays with one element per row. */
+export type ArrayColumn = Exclude<keyof Operation, 'id' | 'outcome'>;

@@ -1,6 +1,6 @@
 import type { GroupedColumns } from '../history/by-key.ts';
 import type { Operation } from '../history/history.ts';
-import { ABSENT, type Columns } from '../history/table.ts';
+import { ABSENT, allocateColumns, type ArrayColumn, type Columns } from '../history/table.ts';
 import type { Beginning } from './beginning.ts';
 
 /**
@@ -64,44 +64,26 @@ export function beginParts(
   }
   const size = begunStarts[parts.length] as number;
   const { values } = columns;
+  const isShared = !(columns.f.buffer instanceof ArrayBuffer);
+  const begun: Columns = { ...columns, ...allocateColumns(size, isShared), functions };
   /** Copies one column and fills in the values of the setup operations. */
-  const placed = <T extends Int32Array | Float64Array | Uint16Array | Uint8Array>(
-    from: T,
-    to: T,
-    valueOf: (operation: Operation, part: number) => number,
-  ): T => {
+  const placed = (name: ArrayColumn, valueOf: (operation: Operation, part: number) => number) => {
+    const [from, to] = [columns[name], begun[name]];
     for (const [i, { part, first }] of parts.entries()) {
       const begin = begunStarts[i] as number;
       for (const [at, operation] of first.entries()) to[begin + at] = valueOf(operation, part);
       to.set(from.subarray(starts[part], starts[part + 1]), begin + first.length);
     }
-    return to;
   };
-  const isShared = !(columns.f.buffer instanceof ArrayBuffer);
-  const memory = (bytes: number): ArrayBufferLike =>
-    isShared ? new SharedArrayBuffer(bytes * size) : new ArrayBuffer(bytes * size);
-  const integers = (
-    from: Int32Array,
-    valueOf: (operation: Operation, part: number) => number,
-  ): Int32Array => placed(from, new Int32Array(memory(4)), valueOf);
-  const doubles = (from: Float64Array, valueOf: (operation: Operation) => number): Float64Array =>
-    placed(from, new Float64Array(memory(8)), valueOf);
-  const begun: Columns = {
-    ...columns,
-    size,
-    f: placed(columns.f, new Uint16Array(memory(2)), ({ f }) => numberOf(f)),
-    applied: placed(columns.applied, new Uint8Array(memory(1)), () => 1),
-    input: integers(columns.input, ({ input }) => values.id(input)),
-    output: integers(columns.output, ({ output }) => values.id(output)),
-    invoke: integers(columns.invoke, ({ invoke }) => invoke),
-    return: integers(columns.return, (operation) => operation.return),
-    process: doubles(columns.process, ({ process }) => process),
-    invokeTime: doubles(columns.invokeTime, ({ invokeTime }) => invokeTime),
-    returnTime: doubles(columns.returnTime, ({ returnTime }) => returnTime),
-    key: integers(columns.key, (_, part) => columns.key[starts[part] as number] as number),
-    node: integers(columns.node, () => ABSENT),
-    servedBy: integers(columns.servedBy, () => ABSENT),
-    functions,
-  };
+  placed('f', ({ f }) => numberOf(f));
+  placed('applied', () => 1);
+  placed('input', ({ input }) => values.id(input));
+  placed('output', ({ output }) => values.id(output));
+  for (const name of ['invoke', 'return', 'process', 'invokeTime', 'returnTime'] as const) {
+    placed(name, (operation) => operation[name]);
+  }
+  placed('key', (_, part) => columns.key[starts[part] as number] as number);
+  placed('node', () => ABSENT);
+  placed('servedBy', () => ABSENT);
   return { columns: begun, starts: begunStarts };
 }

@@ -9,6 +9,7 @@ import {
   type Beginnings,
   type FirstOperation,
 } from './beginning.ts';
+import { lowerBound } from '../lower-bound.ts';
 
 function listOf(state: Json): readonly Json[] | string {
   if (state === null) return [];
@@ -95,14 +96,7 @@ export const listBeginnings: Beginnings = {
 
 /** Counts the elements of an ascending array that are less than `bound`. */
 function countBelow(sorted: readonly number[], bound: number): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] as number) < bound) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return lowerBound(sorted, (element) => element < bound);
 }
 
 /** The insertions and removals of one element. */
@@ -199,11 +193,7 @@ function missing({ puts, takes }: Traffic): number {
   return ends.reduce((most, end, i) => Math.max(most, i + 1 - countBelow(begun, end)), 0);
 }
 
-/**
- * Returns the maximum initial count, given removals that found the collection empty.
- *
- * @param lost - the invocations of crashed removals, ascending
- */
+/** Returns the maximum initial count. `lost` holds the sorted invocations of crashed removals. */
 function room(
   { puts, takes }: Traffic,
   empties: readonly Operation[],

@@ -31,7 +31,8 @@ export function counterBeginnings(isGrowing: boolean): Beginnings {
   return {
     at(state) {
       if (!Number.isSafeInteger(state)) return 'expected an integer, such as 40';
-      if (isGrowing && Number(state) < 0) return 'expected 0 or more, because the counter never decreases';
+      if (isGrowing && Number(state) < 0)
+        return 'expected 0 or more, because the counter never decreases';
       return from(Number(state));
     },
     any: (operations) => any(operations)?.map(from),

@@ -17,7 +17,7 @@ export interface Demand {
 }
 
 /** Returns a value that no operation requires. */
-export function unheardOf(demands: readonly Demand[]): string {
+function unheardOf(demands: readonly Demand[]): string {
   const named = JSON.stringify(demands.map(({ wants }) => wants ?? []));
   let name = 'something else';
   while (named.includes(name)) name += '!';

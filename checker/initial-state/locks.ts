@@ -66,7 +66,9 @@ export const fencedBeginnings: Beginnings = {
       return 'expected the last token, or [owner, token]';
     }
     if (owner !== null)
-      return Number(token) < 0 ? 'expected a non-negative token' : [[acquire(Number(owner), token)]];
+      return Number(token) < 0
+        ? 'expected a non-negative token'
+        : [[acquire(Number(owner), token)]];
     if (Number(token) < 0) return [];
     return [[acquire(undefined, token)], [{ f: 'release', input: null, output: null }]];
   },

@@ -125,7 +125,7 @@ function accountOf(name: Json): string {
 }
 
 /** Parses a read result as balances sorted by account; undefined if it has another form. */
-export function balancesOf(told: Json): readonly Json[] | undefined {
+function balancesOf(told: Json): readonly Json[] | undefined {
   if (told === null || typeof told !== 'object') return undefined;
   const pairs: readonly Json[] = isArray(told) ? told : Object.entries(told);
   let cells: readonly Json[] = [];

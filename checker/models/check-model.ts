@@ -24,12 +24,14 @@ export type ModelLaw =
   /** `describe` or `keyOf` does not return a string. */
   | 'texts';
 
+/** A mistake that `checkModel` found in a custom model. */
 export interface ModelProblem {
   readonly law: ModelLaw;
   /** A one-line description of the call, the state and the unexpected result. */
   readonly message: string;
 }
 
+/** Options of `checkModel`. */
 export interface CheckModelOptions {
   /** The maximum number of states to explore from the initial state. Defaults to 200. */
   readonly states?: number;
@@ -80,13 +82,11 @@ class Trial<State> {
     const { functions, initial } = this.#model;
     for (const f of functions) {
       if (this.#calls.some((call) => call.f === f)) continue;
-      this.#tell(
-        'functions',
-        `no sample call uses the function ${f}: add one to test it`,
-      );
+      this.#tell('functions', `no sample call uses the function ${f}: add one to test it`);
     }
     for (const { f } of this.#calls) {
-      if (!functions.includes(f)) this.#tell('functions', `${f} is not listed in the model's functions`);
+      if (!functions.includes(f))
+        this.#tell('functions', `${f} is not listed in the model's functions`);
     }
     if ((this.#model.equal === undefined) !== (this.#model.hash === undefined)) {
       this.#tell('hash', 'equal and hash must be defined together');
@@ -119,12 +119,18 @@ class Trial<State> {
     }
     const again = this.#outcomes(state, call);
     if (again !== undefined && resultOf(again) !== resultOf(outcomes)) {
-      this.#tell('repeatable', `${where} first returns ${resultOf(outcomes)}, and then ${resultOf(again)}`);
+      this.#tell(
+        'repeatable',
+        `${where} first returns ${resultOf(outcomes)}, and then ${resultOf(again)}`,
+      );
     }
     for (const { state: next } of outcomes) {
       const text = valueText(next);
       if (this.#model.isReadOnly?.(call) === true && text !== before) {
-        this.#tell('read-only', `${where} changes the state to ${text}, although isReadOnly returns true`);
+        this.#tell(
+          'read-only',
+          `${where} changes the state to ${text}, although isReadOnly returns true`,
+        );
       }
       if (this.#states.size < this.#statesMax && !this.#states.has(text)) {
         this.#states.set(text, next);
@@ -196,7 +202,8 @@ class Trial<State> {
       if (answersOf(a) === answersOf(b)) continue;
       this.#tell(
         'equal',
-        `${text} and ${otherText} are equal, but ${textOf(call)} returns ${answersOf(a)} in ` + `the first and ${answersOf(b)} in the second`,
+        `${text} and ${otherText} are equal, but ${textOf(call)} returns ${answersOf(a)} in ` +
+          `the first and ${answersOf(b)} in the second`,
       );
     }
   }
@@ -208,18 +215,12 @@ class Trial<State> {
       for (const b of this.#calls) {
         if (!model.commutes(a, b)) continue;
         if (!model.commutes(b, a)) {
-          this.#tell(
-            'commutes',
-            `commutes is not symmetric for ${textOf(a)} and ${textOf(b)}`,
-          );
+          this.#tell('commutes', `commutes is not symmetric for ${textOf(a)} and ${textOf(b)}`);
         }
         for (const [text, state] of this.#states) {
           const [one, other] = [this.#after(state, a, b, false), this.#after(state, b, a, true)];
           if (one === other) continue;
-          this.#tell(
-            'commutes',
-            `${textOf(a)} and ${textOf(b)} do not commute in state ${text}`,
-          );
+          this.#tell('commutes', `${textOf(a)} and ${textOf(b)} do not commute in state ${text}`);
         }
       }
     }

@@ -11,10 +11,7 @@ const FUNCTIONS = ['add', 'incr', 'read'] as const;
  * A counter that starts at 0: `add` n (any integer), `incr` n → the new value, `read` → the value.
  * A crashed `incr` acts as an `add`. Adding 0 is read-only. Values are exact up to 2⁵³.
  */
-export const counter: Model = counterModel(
-  'counter',
-  'a counter: add integers, read the sum',
-);
+export const counter: Model = counterModel('counter', 'a counter: add integers, read the sum');
 
 /** Like `counter`, but `add` and `incr` require n ≥ 0. */
 export const growCounter: Model = counterModel('grow-counter', 'a counter that never decreases');

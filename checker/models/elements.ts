@@ -1,6 +1,7 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray } from '../history/json.ts';
 import { malformedObservation, show } from './register.ts';
+import { lowerBound } from '../lower-bound.ts';
 
 /** Validates an insertion. Null means "empty" and is therefore not a valid element. */
 export function malformedElement(operation: Operation): string | undefined {
@@ -28,14 +29,7 @@ export function inside(state: Json): readonly Json[] {
 /** Returns the lower bound of an element in an array that is sorted by canonical JSON. */
 export function placeOf(sorted: readonly Json[], element: Json): number {
   const text = canonicalJson(element);
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (canonicalJson(sorted[middle] ?? null) < text) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return lowerBound(sorted, (other) => canonicalJson(other) < text);
 }
 
 /** Sorts elements by canonical JSON, so that equal multisets give equal arrays. */

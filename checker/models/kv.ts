@@ -19,6 +19,7 @@ import {
   unknownFunction,
 } from './register.ts';
 import { refused, word } from './words.ts';
+import { lowerBound } from '../lower-bound.ts';
 
 const FUNCTIONS = ['get', 'put', 'delete', 'cas', 'append'] as const;
 
@@ -114,14 +115,7 @@ function folding(operations: readonly Operation[]): ((state: Json) => Json) | un
   expected.sort();
   const beginsAny = (text: string): boolean => {
     // Strings with this prefix are adjacent in sorted order, starting at its lower bound.
-    let low = 0;
-    let high = expected.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((expected[middle] ?? '') < text) low = middle + 1;
-      else high = middle;
-    }
-    return expected[low]?.startsWith(text) ?? false;
+    return expected[lowerBound(expected, (other) => other < text)]?.startsWith(text) ?? false;
   };
   let code = 0;
   while (beginsAny(String.fromCodePoint(code))) code++;

@@ -276,11 +276,14 @@ test.each<[string, readonly Operation[], Operation, RegExp]>([
   ['txn-kv', [], call('txn', [['if', 'x', 1]], [['if', 'x', 1]]), /expects 1 for "x"/],
   ['txn-kv', [], call('txn', [['if', 'x', null]], null, { applied: false }), /all of them hold/],
   ['multi-register', [], call('txn', [['read', 'x', null]], [['read', 'x', 1]]), /read 1 for "x"/],
-])('the %s model explains why it rejects an operation (case %#)', (model, before, operation, message) => {
-  const state = run(model, before);
-  expect(named(model).step(state, operation)).toBe(REJECTED);
-  expect(named(model).explainRejection(state, operation)).toMatch(message);
-});
+])(
+  'the %s model explains why it rejects an operation (case %#)',
+  (model, before, operation, message) => {
+    const state = run(model, before);
+    expect(named(model).step(state, operation)).toBe(REJECTED);
+    expect(named(model).explainRejection(state, operation)).toMatch(message);
+  },
+);
 
 describe.each([...MODELS.values()])('$name', (model) => {
   const RUNS = 300;
@@ -344,10 +347,12 @@ function wrongClaim(
 ): string | undefined {
   for (const state of states) {
     const text = textAfter(model, state, operation);
-    if (text === undefined && model.explainRejection(state, operation) === '') return 'a rejection has no explanation';
+    if (text === undefined && model.explainRejection(state, operation) === '')
+      return 'a rejection has no explanation';
     const isKept = text === undefined || text === canonicalJson(state);
     if (model.isReadOnly(operation) && !isKept) return 'a read-only operation changes the state';
-    if (same.some((other) => textAfter(model, state, other) !== text)) return 'operations with the same effect key are not interchangeable';
+    if (same.some((other) => textAfter(model, state, other) !== text))
+      return 'operations with the same effect key are not interchangeable';
   }
   return undefined;
 }

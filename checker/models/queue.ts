@@ -131,7 +131,8 @@ function explainOrdered(
   if (output === null)
     return `it returned empty, but the collection held ${counted(elements.length, 'element')}`;
   const next = elements.at(which === 'oldest' ? 0 : -1);
-  const instead = next === undefined ? 'the collection was empty' : `the ${which} was ${show(next)}`;
+  const instead =
+    next === undefined ? 'the collection was empty' : `the ${which} was ${show(next)}`;
   return `it returned ${show(output)}, but ${instead}`;
 }
 

@@ -91,7 +91,9 @@ export function malformedWrite(operation: Operation): string | undefined {
 
 /** Rejects `applied: false` on an unconditional function. */
 export function malformedObservation({ f, applied }: Operation): string | undefined {
-  return applied ? undefined : `${f} has applied: false, which only conditional operations may have`;
+  return applied
+    ? undefined
+    : `${f} has applied: false, which only conditional operations may have`;
 }
 
 export function malformedCas(operation: Operation): string | undefined {

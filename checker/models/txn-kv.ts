@@ -3,7 +3,7 @@ import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray, sameJson } from '../history/json.ts';
 import { cellsOf, describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
-import { ofKey, show, showState, unknownFunction } from './register.ts';
+import { isObservation, ofKey, show, showState, unknownFunction } from './register.ts';
 import { describeCall } from './wording.ts';
 import { refused, word } from './words.ts';
 
@@ -128,11 +128,6 @@ function malformed(operation: Operation): string | undefined {
   return done?.length === asked.length && asked.every(isSame)
     ? undefined
     : `txn ${show(input)} completed as ${show(output)}, which has different steps`;
-}
-
-/** Whether the transaction completed with a failed comparison. */
-function isObservation({ outcome, applied }: Operation): boolean {
-  return outcome === 'ok' && !applied;
 }
 
 /** Returns a transaction's steps. Its reads have values only if it was applied. */

@@ -13,8 +13,10 @@ export interface Word {
   readonly isSeries?: true;
 }
 
-export function word(f: string, input: Json, output: Json, description: string): Word { return { f, input, output, says: description };
+export function word(f: string, input: Json, output: Json, description: string): Word {
+  return { f, input, output, says: description };
 }
 
-export function refused(f: string, input: Json, description: string): Word { return { ...word(f, input, input, description), isObservation: true };
+export function refused(f: string, input: Json, description: string): Word {
+  return { ...word(f, input, input, description), isObservation: true };
 }

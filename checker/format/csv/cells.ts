@@ -40,11 +40,6 @@ export function nameOfCell(cell: string): string | undefined {
   return typeof name === 'string' ? name : text;
 }
 
-/** Whether a string is a spelling of null, such as `None`, that might be meant as a value. */
-export function isWordForNothing(text: string): boolean {
-  return text !== '' && valueOfCell(text) === null;
-}
-
 /** Rewrites a localized number in JSON notation. Any other text is returned unchanged. */
 export function plainNumber(text: string, decimal: DecimalSign): string {
   if (!/^[+-]?\d[\d.,]*(?:[eE][+-]?\d+)?$/.test(text)) return text;

@@ -95,7 +95,10 @@ export class CsvReader implements EntryReader {
     const shape = findTable(head, mapping) ?? looksLikeTable(head);
     if (shape === undefined) {
       if (head.trim() === '') return { entries: [] };
-      return { entries: [], error: at(1, 'no table found, expected a header row with column names') };
+      return {
+        entries: [],
+        error: at(1, 'no table found, expected a header row with column names'),
+      };
     }
     const rows = new Rows(shape.separator);
     const first: Row[] = [];
@@ -164,7 +167,8 @@ class Table {
     if ('ambiguous' in found) {
       return at(
         lineOf(data, found.ambiguous) ?? header.line,
-        `${found.ambiguous} may contain a decimal or a thousands separator: pass --decimal ` + 'point or --decimal comma',
+        `${found.ambiguous} may contain a decimal or a thousands separator: pass --decimal ` +
+          'point or --decimal comma',
       );
     }
     return new Table(shape, rows, columns, found.sign);

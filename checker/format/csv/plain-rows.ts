@@ -1,8 +1,8 @@
 import { FOLLOWS, type ColumnPairing, type Step } from '../../history/column-pairing.ts';
+import { Integers } from '../../history/growing.ts';
 import type { Json } from '../../history/history.ts';
 import { ABSENT } from '../../history/table.ts';
 import { NULL, type Values } from '../../history/values.ts';
-import { CellMeanings, UNKNOWN } from './cell-meanings.ts';
 import { nameOfCell, valueOfCell } from './cells.ts';
 import type { TableLayout } from './csv-reader.ts';
 import { SUCCESS_FLAGS, type FieldName } from '../field-names.ts';
@@ -17,6 +17,9 @@ import { truthOf } from './truth.ts';
 
 const MINUS = 0x2d;
 const ZERO = 0x30;
+/** Marks a cell that only the general reader can interpret. It is larger than any id. */
+const UNKNOWN = 0x7fff_ffff;
+const UNASKED = 0x7fff_fffe;
 /** Integers up to this length are exact. Longer ones go to the general reader. */
 const DIGITS_MAX = 15;
 
@@ -101,11 +104,7 @@ export class PlainRows {
     this.#value = new CellMeanings(values, (text) => values.id(valueOfCell(text, decimal)));
   }
 
-  /**
-   * Parses the newline-terminated row at `start`.
-   *
-   * @returns the start of the next row, or NOT_TAKEN, without side effects, if it is not simple
-   */
+  /** Parses one row. Returns the start of the next, or NOT_TAKEN without side effects. */
   take(bytes: Uint8Array, start: number): number {
     const next = this.#cells.find(bytes, start);
     if (next === NOT_TAKEN || !this.#isEmpty(this.#columns.applied)) return NOT_TAKEN;
@@ -334,4 +333,28 @@ function isWordWithDigit(bytes: Uint8Array, begin: number, end: number): boolean
     if (((bytes[at] as number) - ZERO) >>> 0 <= 9) return true;
   }
   return false;
+}
+
+/** Caches the interpretation of each distinct cell text in a column. */
+class CellMeanings {
+  readonly #values: Values;
+  readonly #ask: (text: string) => number;
+  /** Indexed by -2 - id, where id is the string id of the text. */
+  readonly #known = new Integers(UNASKED);
+
+  /** @param interpret - returns an id, or UNKNOWN */
+  constructor(values: Values, ask: (text: string) => number) {
+    this.#values = values;
+    this.#ask = ask;
+  }
+
+  /** @param end - exclusive; all bytes are ASCII */
+  of(bytes: Uint8Array, begin: number, end: number): number {
+    const text = this.#values.ascii(bytes, begin, end);
+    const known = this.#known.get(-2 - text);
+    if (known !== UNASKED) return known;
+    const meaning = this.#ask(this.#values.value(text) as string);
+    this.#known.set(-2 - text, meaning);
+    return meaning;
+  }
 }

@@ -28,11 +28,7 @@ export class RowCells {
     this.ends = new Int32Array(count);
   }
 
-  /**
-   * Scans the newline-terminated row at `start`.
-   *
-   * @returns the start of the next row, or UNKNOWN if the row is not simple or has a wrong length
-   */
+  /** Scans a newline-terminated row. Returns the start of the next, or UNKNOWN if not simple. */
   find(bytes: Uint8Array, start: number): number {
     const separator = this.#separator;
     const last = this.#count - 1;

@@ -1,10 +1,5 @@
 import { ColumnPairing } from '../../history/column-pairing.ts';
-import {
-  finished,
-  type ColumnError,
-  type ColumnReader,
-  type ColumnResult,
-} from '../column-result.ts';
+import type { ColumnError, ColumnReader, ColumnResult } from '../column-result.ts';
 import { completionsOf, type Completions } from '../completions.ts';
 import { openTable, type OpenTable, type ReadOptions } from '../formats.ts';
 import { UNKNOWN } from '../json/json-bytes.ts';
@@ -41,13 +36,8 @@ export class TableColumns implements ColumnReader {
   }
 
   finish(isWhole?: boolean): ColumnResult {
-    const error = this.#lines.end();
-    if (error !== undefined) return { ok: false, error };
-    return finished(this.#parts.reader, this.#pairing, {
-      isWhole,
-      completions: this.#completions,
-      order: this.#options.order,
-    });
+    const options = { isWhole, completions: this.#completions, order: this.#options.order };
+    return this.#lines.finish(this.#pairing, options);
   }
 
   #row(bytes: Uint8Array, at: number): number {

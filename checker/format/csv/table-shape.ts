@@ -20,11 +20,7 @@ const HEAD_CHARACTERS = 1 << 15;
 const ROW_COUNT = /^\s*\(\d+ rows?\)\s*$/;
 const SEPARATOR_LINE = /^\s*"?sep=(.)"?\s*$/i;
 
-/**
- * Finds the separator and the header, which is the row that names the most known fields.
- *
- * @returns undefined if no row names a function column
- */
+/** Finds the separator and the header: the row with `f` and the most other known fields. */
 export function findTable(head: string, mapping?: Mapping): TableShape | undefined {
   let best: (TableShape & { readonly fields: number }) | undefined;
   for (const separator of separatorsOf(head)) {

@@ -2,12 +2,7 @@ import { ColumnPairing, FOLLOWS, type Step } from '../../history/column-pairing.
 import { ABSENT } from '../../history/table.ts';
 import { NULL } from '../../history/values.ts';
 import { BracketReader } from '../bracket-reader.ts';
-import {
-  finished,
-  type ColumnError,
-  type ColumnReader,
-  type ColumnResult,
-} from '../column-result.ts';
+import type { ColumnError, ColumnReader, ColumnResult } from '../column-result.ts';
 import { completionsOf, type Completions } from '../completions.ts';
 import { parseEdnOperation } from './edn-operation.ts';
 import type { EventOrder } from '../event-order.ts';
@@ -94,13 +89,8 @@ export class EdnColumns implements ColumnReader {
   }
 
   finish(isWhole?: boolean): ColumnResult {
-    const error = this.#lines.end();
-    if (error !== undefined) return { ok: false, error };
-    return finished(this.#reader, this.#pairing, {
-      isWhole,
-      completions: this.#completions,
-      order: this.#order,
-    });
+    const options = { isWhole, completions: this.#completions, order: this.#order };
+    return this.#lines.finish(this.#pairing, options);
   }
 
   /** Parses one newline-terminated line. Returns false if it needs the general reader. */

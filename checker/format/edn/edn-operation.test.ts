@@ -6,7 +6,10 @@ test.each([
     'as concatenated vectors',
     '[1 :invoke :write 5]\n[1 :ok :write 5]\n[2 :invoke :read nil]\n[2 :ok :read 5]',
   ],
-  ['as vectors in a vector', '[[1 :invoke :write 5] [1 :ok :write 5], [2 :invoke :read nil] [2 :ok :read 5]]'],
+  [
+    'as vectors in a vector',
+    '[[1 :invoke :write 5] [1 :ok :write 5], [2 :invoke :read nil] [2 :ok :read 5]]',
+  ],
   [
     'as lists in a list',
     '; old\n(\n(1 :invoke :write 5)\n(1 :ok :write 5)\n(2 :invoke :read)\n(2 :ok :read 5))',

@@ -165,8 +165,7 @@ class Parser {
   #close(close: string, begin: number): void {
     const found = this.#text[this.at];
     if (found === close) this.at++;
-    else if (found === undefined)
-      throw new EntryError(`unclosed "${this.#text[begin]}"`, begin);
+    else if (found === undefined) throw new EntryError(`unclosed "${this.#text[begin]}"`, begin);
     else throw new EntryError(`unexpected "${found}", expected "${close}"`, this.at);
   }
 

@@ -127,10 +127,7 @@ Everything looks good!
 });
 
 test.each([
-  [
-    'INFO  jepsen.util - 0\t:invoke\t:read\tnil0\t:ok\t:read\t5\n',
-    'second operation',
-  ],
+  ['INFO  jepsen.util - 0\t:invoke\t:read\tnil0\t:ok\t:read\t5\n', 'second operation'],
   ['INFO  jepsen.util - 0\t:invoke\t:write\n', 'expected a value (nil for none)'],
   ['INFO  jepsen.util - 0\t:invoke\t:write\t[1\n', 'unclosed "["'],
   [

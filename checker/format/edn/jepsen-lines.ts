@@ -103,7 +103,10 @@ function parseOperation(line: string, begin: number): Operation {
   const text = line.slice(begin);
   const [before, who = '', type = ''] = BEGIN.exec(text) ?? [];
   if (before === undefined) {
-    throw new EntryError(`${shown(text)} is not an operation, expected PROCESS :TYPE :F VALUE`, begin);
+    throw new EntryError(
+      `${shown(text)} is not an operation, expected PROCESS :TYPE :F VALUE`,
+      begin,
+    );
   }
   const process = /^-?\d+$/.test(who) ? Number(who) : who.slice(1);
   const f = valueOf(text, before.length, begin);

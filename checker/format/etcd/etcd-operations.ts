@@ -44,7 +44,8 @@ export class EtcdOperations implements Interpreter {
     }
     if (this.#past > 0) {
       remarks.push(
-        'reads of old revisions are checked only for the current revision that they report, ' + `not for their results (${this.#past})`,
+        'reads of old revisions are checked only for the current revision that they report, ' +
+          `not for their results (${this.#past})`,
       );
     }
     if (this.#lowest > FIRST_WRITTEN && this.#lowest < Infinity) {

@@ -64,12 +64,9 @@ test.each<[string, (event: Line, i: number) => string, ReadOptions?]>([
   ['null for missing fields', (event) => write({ node: null, error: null, ...event })],
   ['an initial value', write, { initial: 'a' }],
   ['nil meaning unknown', write, { nil: 'unknown' }],
-])(
-  'most JSON lines with %s take the fast path',
-  (_, lineOf, options) => {
-    expect(readGenerally(lineOf, options)).toBeLessThan(EVENTS.length / 4);
-  },
-);
+])('most JSON lines with %s take the fast path', (_, lineOf, options) => {
+  expect(readGenerally(lineOf, options)).toBeLessThan(EVENTS.length / 4);
+});
 
 test('the number 7 and the string "7" stay different keys on the fast path', () => {
   const line = (process: number, type: string, key: string): string =>

@@ -2,12 +2,7 @@ import { ColumnPairing, FOLLOWS } from '../../history/column-pairing.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import { NULL } from '../../history/values.ts';
 import { BracketReader } from '../bracket-reader.ts';
-import {
-  finished,
-  type ColumnError,
-  type ColumnReader,
-  type ColumnResult,
-} from '../column-result.ts';
+import type { ColumnError, ColumnReader, ColumnResult } from '../column-result.ts';
 import { completionsOf, type Completions } from '../completions.ts';
 import type { EventOrder } from '../event-order.ts';
 import type { ReadOptions } from '../formats.ts';
@@ -104,13 +99,8 @@ export class JsonColumns implements ColumnReader {
   }
 
   finish(isWhole?: boolean): ColumnResult {
-    const error = this.#lines.end();
-    if (error !== undefined) return { ok: false, error };
-    return finished(this.#reader, this.#pairing, {
-      isWhole,
-      completions: this.#completions,
-      order: this.#order,
-    });
+    const options = { isWhole, completions: this.#completions, order: this.#order };
+    return this.#lines.finish(this.#pairing, options);
   }
 
   #take(bytes: Uint8Array, start: number): number {

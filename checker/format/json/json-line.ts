@@ -124,11 +124,7 @@ export class LineScanner {
     this.#isOwn = isOwn;
   }
 
-  /**
-   * Scans one line. A newline always ends the scan, so it never reads past the line.
-   *
-   * @returns the start of the next line, or UNKNOWN if the line needs the general parser
-   */
+  /** Scans one line, never past its newline. Returns the start of the next line, or UNKNOWN. */
   scan(bytes: Uint8Array, start: number): number {
     const values = this.#values;
     const others = this.#others;

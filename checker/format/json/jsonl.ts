@@ -80,6 +80,7 @@ export class JsonlReader {
   }
 }
 
+/** The events of a history, or its first malformed line. `torn` marks an unterminated last line. */
 export type JsonlResult =
   | { readonly ok: true; readonly events: readonly HistoryEvent[]; readonly torn: boolean }
   | { readonly ok: false; readonly error: LineError };
@@ -145,9 +146,7 @@ export function parseLine(
   const inexact = MANY_DIGITS.test(text) ? findInexact(text) : undefined;
   if (inexact !== undefined) {
     const number = inexact.length > 40 ? `${inexact.slice(0, 39)}…` : inexact;
-    return (
-      `the number ${number} is too large or too precise for a double; write it as a string`
-    );
+    return `the number ${number} is too large or too precise for a double; write it as a string`;
   }
   const event = toEvent(fields);
   return typeof event === 'string' ? event : (objection?.(value as Record<string, Json>) ?? event);

@@ -53,7 +53,10 @@ test.each([
   ],
   ['times with a fraction', OK.replace('2', '1700000000.1234567')],
   ['times since 1970', OK.replace('2', '1700000000123456789')],
-  ['servedBy, applied and intended', OK.replace('{', '{"servedBy":"n2","applied":false,"intended":1,')],
+  [
+    'servedBy, applied and intended',
+    OK.replace('{', '{"servedBy":"n2","applied":false,"intended":1,'),
+  ],
 ])('lines with %s take the fast path', (_, line) => {
   expect(parsed([INVOKE, line])).toBe(0);
 });

@@ -12,6 +12,7 @@ import { ignoredField, isOverriding } from '../strict-jsonl.ts';
 export type ScanError =
   ({ readonly type: 'line' } & LineError) | ({ readonly type: 'history' } & HistoryError);
 
+/** Options of `HistoryScanner` and `openColumns`. */
 export interface ScanOptions {
   /** Allocates the columns in shared memory, for worker threads. Defaults to false. */
   readonly isShared?: boolean;
@@ -29,6 +30,7 @@ export interface ScannedHistory extends ColumnHistory {
   readonly lines?: Int32Array | undefined;
 }
 
+/** The scanned history, or the first error in the input. */
 export type ScanResult =
   | { readonly ok: true; readonly history: ScannedHistory }
   | { readonly ok: false; readonly error: ScanError };

@@ -32,11 +32,29 @@ const A = { name: 'a', mod: 7, value: 1 };
 const UPDATE = { ...A, value: 2 };
 
 export const WORDS: readonly Word[] = [
-  word('list', null, { revision: 8, objects: [A] }, 'all objects; mod is the revision of the last change'),
-  word('watch', { after: 5 }, [{ ...A, previous: 0 }], 'the next events; a null value is a deletion'),
+  word(
+    'list',
+    null,
+    { revision: 8, objects: [A] },
+    'all objects; mod is the revision of the last change',
+  ),
+  word(
+    'watch',
+    { after: 5 },
+    [{ ...A, previous: 0 }],
+    'the next events; a null value is a deletion',
+  ),
   word('create', { name: 'a', value: 1 }, { revision: 7 }, 'succeeds if the object is absent'),
   word('update', UPDATE, { revision: 9 }, 'succeeds if the last change was in revision mod'),
-  { ...word('update', UPDATE, { revision: 9, objects: [] }, 'the precondition failed; returns the current object'), isObservation: true },
+  {
+    ...word(
+      'update',
+      UPDATE,
+      { revision: 9, objects: [] },
+      'the precondition failed; returns the current object',
+    ),
+    isObservation: true,
+  },
   word('delete', { name: 'a', mod: 9 }, { revision: 10 }, 'has the same precondition as update'),
   word('grant', 2, '71', 'a lease of 2 s, for writes with "lease" and "expires"'),
   word('revoke', '71', { revision: 11 }, 'deletes the objects of this lease'),
@@ -95,8 +113,11 @@ export function malformedCall({ f, input, output, outcome, applied }: Call): str
     return `${f} has value ${show(input)}, expected a value like ${JSON.stringify(example.input)}`;
   }
   if (outcome === 'info') return undefined;
-  if (!applied && !isWrite(f)) return `${f} has "applied": false, but only writes have a precondition`;
+  if (!applied && !isWrite(f))
+    return `${f} has "applied": false, but only writes have a precondition`;
   if ((applied ? isOutput : LISTED)(output)) return undefined;
-  const expected = applied ? `a value like ${JSON.stringify(example.output)}` : '{revision, objects}';
+  const expected = applied
+    ? `a value like ${JSON.stringify(example.output)}`
+    : '{revision, objects}';
   return `${f} returned the value ${show(output)}, expected ${expected}`;
 }

@@ -103,7 +103,8 @@ test('a watch must not skip an event, including a lease expiry', () => {
 test('every version must come from a write, which may be indeterminate', () => {
   expect(judge(lost(create(2)), list(1), watch(1, put(0, 2)))).toBe('accepted');
   expect(judge(watch(1, put(0, 2)), lost(create(2)))).toBe(
-    'watch reported that a client wrote "a" = 20 in revision 2, but no write invoked by then ' + `could have created that version: ${RULES.written}`,
+    'watch reported that a client wrote "a" = 20 in revision 2, but no write invoked by then ' +
+      `could have created that version: ${RULES.written}`,
   );
   expect(judge(lost(create(2)), list(3, a(3)))).toContain(RULES.written);
   expect(judge(...TWO, refused(update(2, 5), 4, a(4)), list(5, a(5)))).toContain(RULES.written);
@@ -117,7 +118,8 @@ test('a write succeeds if and only if its precondition holds', () => {
   expect(judge(...TWO, remove(2, 5))).toContain(RULES.guarded);
   expect(judge(create(2), create(3))).toContain(RULES.guarded);
   expect(judge(refused(create(2), 1))).toBe(
-    'create was rejected, but it found no "a" at revision 1, which satisfies its ' + `precondition: ${RULES.guarded}`,
+    'create was rejected, but it found no "a" at revision 1, which satisfies its ' +
+      `precondition: ${RULES.guarded}`,
   );
   expect(judge(...TWO, lost(update(2, 5)), watch(4, put(4, 5)))).toContain(RULES.written);
 });
@@ -132,7 +134,8 @@ test('an object exists until it is deleted or its lease ends', () => {
   expect(judge(create(2, EXPIRING), list(5))).toBe('accepted');
   expect(judge(create(2, LEASED), lost(revoke(3)), list(5))).toBe('accepted');
   expect(judge(create(2, LEASED), list(5))).toBe(
-    'create wrote "a" = 20 with lease "L" in revision 2, and list found no "a" at revision 5, ' + `but no delete or lease expiry could have removed it: ${RULES.kept}`,
+    'create wrote "a" = 20 with lease "L" in revision 2, and list found no "a" at revision 5, ' +
+      `but no delete or lease expiry could have removed it: ${RULES.kept}`,
   );
   // The update detached the object from its lease.
   expect(judge(create(2, EXPIRING), update(2, 4), watch(4, gone(4, 5)))).toContain(RULES.kept);
@@ -149,6 +152,8 @@ test('an object is deleted when its lease is revoked', () => {
 test.each([ok('list', null, []), watch(1, a(2)), update(0, 2), create(2, { value: null })])(
   'a Kubernetes $f with a value of the wrong shape is malformed',
   (call) => {
-    expect(findMalformed(historyOf([call]), kubernetes)?.message).toContain('expected a value like');
+    expect(findMalformed(historyOf([call]), kubernetes)?.message).toContain(
+      'expected a value like',
+    );
   },
 );

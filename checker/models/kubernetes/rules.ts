@@ -84,7 +84,11 @@ function wronglyRefused(one: Facts): Breach | undefined {
   const expected = one.spans.find((span) => span.name === name && span.mod === mod);
   if (expected === undefined) return undefined;
   const [, found] = stating(one, expected);
-  return breaking('guarded', [one, 'was rejected'], [one, `${found}, which satisfies its precondition`]);
+  return breaking(
+    'guarded',
+    [one, 'was rejected'],
+    [one, `${found}, which satisfies its precondition`],
+  );
 }
 
 /** Revisions must follow real time. Only a watch may lag. */
@@ -123,7 +127,11 @@ function skipped(one: Facts, other: Facts): Breach | undefined {
 function sharedRevision(one: Facts, other: Facts): Breach | undefined {
   if (one === other || one.write === undefined || other.write === undefined) return undefined;
   if (one.revision !== other.revision) return undefined;
-  return breaking('unique', [one, `got revision ${one.revision}`], [other, 'got the same revision']);
+  return breaking(
+    'unique',
+    [one, `got revision ${one.revision}`],
+    [other, 'got the same revision'],
+  );
 }
 
 function outlived(one: Facts, revoke: Facts): Breach | undefined {

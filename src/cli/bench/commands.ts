@@ -10,7 +10,11 @@ export function addBench(
   program
     .command('bench')
     .description('measure throughput and latency without faults, while checking linearizability')
-    .option('--target <name>', 'system under test: a built-in name or a file such as ./my-target.ts', 'raft')
+    .option(
+      '--target <name>',
+      'system under test: a built-in name or a file such as ./my-target.ts',
+      'raft',
+    )
     .option('--defect <name>', 'enable a planted bug in every node')
     .option('--endpoints <urls>', 'comma-separated URLs of a cluster that is already running')
     .option('--nodes <n>', 'number of nodes (default: 3)')
@@ -24,13 +28,22 @@ export function addBench(
       'write, read, read:MODE, reads (in every mode), mixed:90/10 (reads/writes), cas, txn',
       'write,read',
     )
-    .option('--connections <list>', 'comma-separated connection counts, measured in turn (default: 1,16,64)')
+    .option(
+      '--connections <list>',
+      'comma-separated connection counts, measured in turn (default: 1,16,64)',
+    )
     .option('--duration <time>', 'duration of each measurement', '2s')
     .option('--keys <n>', 'number of keys', '1000')
     .option('--distribution <name>', 'key distribution: uniform or zipfian', 'uniform')
     .option('--value-size <size>', 'size of each written value', '100B')
-    .option('--rate <n/s>', 'run an open loop at this rate; latency is measured from the scheduled start')
-    .option('--knee <bound>', "find the highest rate that meets a latency bound, such as 'p99 < 20ms'")
+    .option(
+      '--rate <n/s>',
+      'run an open loop at this rate; latency is measured from the scheduled start',
+    )
+    .option(
+      '--knee <bound>',
+      "find the highest rate that meets a latency bound, such as 'p99 < 20ms'",
+    )
     .option(
       '--max-error-rate <percent>',
       'exit 5 if more operations fail or time out (default: 5%; 0% with --knee)',

@@ -39,7 +39,10 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
     if (flags.json === true) process.stdout.write(`${JSON.stringify(settingsOf(config))}\n`);
     return EXIT.pass;
   }
-  using signals = onSignals('stopping and saving results (interrupt again to exit immediately)', say);
+  using signals = onSignals(
+    'stopping and saving results (interrupt again to exit immediately)',
+    say,
+  );
   const paths = await openRunDir(run, {
     flags: runFlags,
     argv,

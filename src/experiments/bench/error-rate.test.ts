@@ -9,29 +9,39 @@ test.each<[string, Partial<Figures>, boolean]>([
   ['an error rate at the limit', withErrors(50), false],
   ['an error rate above the limit', withErrors(51), true],
   ['unanswered operations', withErrors(51, { outcome: 'unanswered' }), true],
-  ['a few slow errors that stalled a closed loop', { ...withErrors(1), slowErrorTimeShare: 0.8 }, true],
-])('the error-rate gate decides correctly if one of two measurements has %s', (_, change, fails) => {
-  const figures = [figuresWith(), figuresWith(change)];
-  const failure = checkErrorRate(
-    { ...NOTHING, figures },
-    { maxErrorRate: 0.05, isKneeSearch: false },
-  );
-  expect(failure?.gate).toBe(fails ? 'bench-error-rate' : undefined);
-});
+  [
+    'a few slow errors that stalled a closed loop',
+    { ...withErrors(1), slowErrorTimeShare: 0.8 },
+    true,
+  ],
+])(
+  'the error-rate gate decides correctly if one of two measurements has %s',
+  (_, change, fails) => {
+    const figures = [figuresWith(), figuresWith(change)];
+    const failure = checkErrorRate(
+      { ...NOTHING, figures },
+      { maxErrorRate: 0.05, isKneeSearch: false },
+    );
+    expect(failure?.gate).toBe(fails ? 'bench-error-rate' : undefined);
+  },
+);
 
 test.each([
   [null, 'bench-error-rate'],
   [50, undefined],
-])('errors fail a knee search only if no rate met the bound (best rate: %s)', (keptPerSecond, gate) => {
-  const figures = [figuresWith({ ...withErrors(20), askedPerSecond: 100 })];
-  const found = { keptPerSecond, brokenPerSecond: 100, brokenBy: ['errors'] } as const;
-  const knees = [{ operation: 'write', connections: 16, bound: 'p99 < 200ms', ...found }];
-  const failure = checkErrorRate(
-    { ...NOTHING, figures, knees },
-    { maxErrorRate: 0, isKneeSearch: true },
-  );
-  expect(failure?.gate).toBe(gate);
-});
+])(
+  'errors fail a knee search only if no rate met the bound (best rate: %s)',
+  (keptPerSecond, gate) => {
+    const figures = [figuresWith({ ...withErrors(20), askedPerSecond: 100 })];
+    const found = { keptPerSecond, brokenPerSecond: 100, brokenBy: ['errors'] } as const;
+    const knees = [{ operation: 'write', connections: 16, bound: 'p99 < 200ms', ...found }];
+    const failure = checkErrorRate(
+      { ...NOTHING, figures, knees },
+      { maxErrorRate: 0, isKneeSearch: true },
+    );
+    expect(failure?.gate).toBe(gate);
+  },
+);
 
 test('--max-error-rate takes a percentage', () => {
   expect(['0%', '0.5%', '100%'].map(maxErrorRateFlag)).toEqual([0, 0.005, 1]);

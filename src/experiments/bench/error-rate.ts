@@ -4,7 +4,7 @@ import { describeCounts } from '../../analysis/statistics/operation-counts.ts';
 import { formatPercent } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { Measured } from './document.ts';
-import { describeMeasurement } from './error-text.ts';
+import { describeMeasurement } from './text.ts';
 
 /** Parses a percentage such as `5%` into a fraction. @throws UserError (`usage`, GONG-E540) */
 export function maxErrorRateFlag(text: string): number {

@@ -30,7 +30,10 @@ function sentenceOn(figures: Figures): string {
       return 'the machine is saturated: all cores are in use';
     case 'waiting':
       if (fellBehind(figures)) {
-        return 'no process is saturated, but a backlog built up: the store stalled, or the rate ' + 'needs more --connections';
+        return (
+          'no process is saturated, but a backlog built up: the store stalled, or the rate ' +
+          'needs more --connections'
+        );
       }
       return askedPerSecond !== null
         ? 'no process is saturated: the requested rate was reached'

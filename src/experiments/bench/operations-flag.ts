@@ -67,7 +67,9 @@ function parse(
   throw usageError({
     code: 'GONG-E310',
     what: `unknown operation ${JSON.stringify(name)} in --operations`,
-    why: `the operations are write, read, ${modes}, reads (all read modes), mixed:90/10 ` + '(reads/writes, adding up to 100), cas and txn',
+    why:
+      `the operations are write, read, ${modes}, reads (all read modes), mixed:90/10 ` +
+      '(reads/writes, adding up to 100), cas and txn',
     fix: 'for example --operations write,read,mixed:90/10',
   });
 }

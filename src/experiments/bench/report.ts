@@ -121,5 +121,8 @@ function describeVerdict(verdict: JudgeVerdict | undefined): string {
   if (verdict === undefined) return 'answers  not checked\n';
   if (verdict.valid !== true || verdict.completed === 0) return explain(verdict);
   const { completed, keys } = verdict;
-  return `answers  linearizable: ${completed} operations on ${keys.total} separate keys, checked ` + 'alongside the load\n';
+  return (
+    `answers  linearizable: ${completed} operations on ${keys.total} separate keys, checked ` +
+    'alongside the load\n'
+  );
 }

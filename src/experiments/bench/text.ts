@@ -1,12 +1,14 @@
-import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
-import { formatPercent } from '../../lib/text.ts';
+import { describeCounts, sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
+import { formatPercent, plural } from '../../lib/text.ts';
+import { formatTable } from '../../report/text/table.ts';
 import type { Figures, Used } from './load/figures.ts';
 import type { Knee, KneeReason } from './load/knee.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
 import type { Measured } from './document.ts';
-import { describeErrors, describeMeasurement, findHiddenStallNs } from './error-text.ts';
+import { SLOW_ERROR_NS } from './load/ledger.ts';
 import { describeLimits, describeOthers } from './limit-text.ts';
 
 const LATENCIES = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
@@ -24,7 +26,7 @@ export function describeBench(config: BenchConfig): string {
         : `open loop at ${ratePerSecond}/s`;
   return [
     `gong bench  seed ${seed}`,
-    `  cluster   ${nodes} ${target.name} node${nodes === 1 ? '' : 's'} ${where}, no faults`,
+    `  cluster   ${plural(nodes, `${target.name} node`)} ${where}, no faults`,
     `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections`,
     `  data      ${data.keys} keys, ${data.distribution}; values of ${formatSize(data.valueBytes)}`,
     `  each      ${formatDuration(measuredMs * 1e6)}${config.hasCeiling ? ', and half as long on a bare HTTP server' : ''}`,
@@ -68,15 +70,12 @@ export function describeMeasured({ figures, knees, unmeasured, canaries }: Measu
 
 type Row = Readonly<Record<string, string>>;
 
-function headOf({ operation, connections }: Figures): Row {
-  return { operation, connections: String(connections) };
-}
-
 function speedOf(figures: Figures): Row {
   const { perSecond, askedPerSecond, ceilingPerSecond, latency, errors, writesPerSync } = figures;
   const stallNs = findHiddenStallNs(figures);
   return {
-    ...headOf(figures),
+    operation: figures.operation,
+    connections: String(figures.connections),
     ...(askedPerSecond === null ? {} : { 'asked/s': String(askedPerSecond) }),
     'done/s': whole(perSecond),
     ...(ceilingPerSecond === null
@@ -111,18 +110,12 @@ function useOf(figures: Figures): Row {
   };
 }
 
-/** Numbers to the right. Every row may have columns that others have not. */
+/** Formats rows with right-aligned numbers, omitting the columns that are empty in every row. */
 function table(rows: readonly Row[]): readonly string[] {
   const names = [...new Set(rows.flatMap((row) => Object.keys(row)))];
   const filled = names.filter((name) => rows.some((row) => (row[name] ?? '') !== ''));
   const cells = [filled, ...rows.map((row) => filled.map((name) => row[name] ?? ''))];
-  const widths = filled.map((_, i) => Math.max(...cells.map((line) => line[i]?.length ?? 0)));
-  return cells.map((line) =>
-    line
-      .map((cell, i) => (i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0)))
-      .join('  ')
-      .trimEnd(),
-  );
+  return formatTable(cells, { alignRight: (column) => column > 0 });
 }
 
 function describeKnee(knee: Knee, figures: readonly Figures[]): string {
@@ -160,4 +153,28 @@ function describeDoubts(figures: readonly Figures[]): readonly string[] {
 
 function whole(value: number): string {
   return String(Math.round(value));
+}
+
+/** Formats a measurement's label, as in `write, connections 64, 200/s`. */
+export function describeMeasurement({ operation, connections, askedPerSecond }: Figures): string {
+  const rate = askedPerSecond === null ? '' : `, ${askedPerSecond}/s`;
+  return `${operation}, connections ${connections}${rate}`;
+}
+
+/** One line for each kind of error, below a heading. No lines if all operations succeeded. */
+function describeErrors(subject: string, counts: OperationCounts): readonly string[] {
+  if (counts.errorKinds.length === 0) return [];
+  return [
+    `errors   ${subject}: ${describeCounts(counts)}`,
+    ...counts.errorKinds.map(({ outcome, kind, count, maxNs }) => {
+      const wait = maxNs < SLOW_ERROR_NS ? '' : ` after up to ${formatDuration(maxNs)}`;
+      return `         ${count} ${outcome}${wait}: ${kind}`;
+    }),
+  ];
+}
+
+/** The longest wait for an error, if it shows a stall that no successful operation shows. */
+function findHiddenStallNs({ errorKinds, latency }: Figures): number | undefined {
+  const longestNs = Math.max(0, ...errorKinds.map(({ maxNs }) => maxNs));
+  return longestNs >= SLOW_ERROR_NS && longestNs > latency.maxNs ? longestNs : undefined;
 }

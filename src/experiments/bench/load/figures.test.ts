@@ -14,11 +14,7 @@ test.each([
     { generator: used(0.95), nodes: { n1: used(1) } },
     'generator',
   ],
-  [
-    'a server with an always-busy thread',
-    { nodes: { n1: used(0.1), n2: used(0.95) } },
-    'server',
-  ],
+  ['a server with an always-busy thread', { nodes: { n1: used(0.1), n2: used(0.95) } }, 'server'],
   ['the machine if all cores are in use', { machineCores: 3.9 }, 'machine'],
   ['waiting if no process is saturated', {}, 'waiting'],
   ['unknown if the machine does not report CPU use', { machineCores: undefined }, 'unknown'],

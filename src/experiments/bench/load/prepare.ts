@@ -53,11 +53,7 @@ export async function fill(prepared: Prepared): Promise<void> {
   });
 }
 
-/**
- * Samples the store's responses, so that the bare server can return the same bodies.
- *
- * @returns undefined if the target does not define HTTP requests
- */
+/** Samples the store's responses for the bare server; undefined without HTTP requests. */
 export async function answersOf(prepared: Prepared): Promise<Answers | undefined> {
   const { store, operations, data, signal } = prepared;
   const { requests } = store.target;
