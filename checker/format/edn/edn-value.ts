@@ -208,7 +208,7 @@ class Parser {
       return String.fromCharCode(Number.parseInt(octal, 8));
     }
     const character = ESCAPES.get(letter);
-    if (character === undefined) throw new EntryError('invalid escape sequence \${letter}', begin);
+    if (character === undefined) throw new EntryError(`invalid escape sequence \\${letter}`, begin);
     return character;
   }
 
@@ -224,7 +224,7 @@ class Parser {
     if (/^o[0-3]?[0-7]{1,2}$/.test(name))
       return String.fromCharCode(Number.parseInt(name.slice(1), 8));
     const character = NAMED_CHARACTERS.get(name);
-    if (character === undefined) throw new EntryError('invalid character literal \${name}', begin);
+    if (character === undefined) throw new EntryError(`invalid character literal \\${name}`, begin);
     return character;
   }
 
