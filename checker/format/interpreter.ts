@@ -10,7 +10,7 @@ export type ToldEvent = Omit<HistoryEvent, 'index' | 'time'> & {
 };
 
 /** Receives an event and its position in the file. */
-export type Emit = (event: ToldEvent, place: Position) => void;
+export type Emit = (event: ToldEvent, location: Position) => void;
 
 /** Converts the entries of one file into events. */
 export interface Interpreter {

@@ -48,13 +48,15 @@ const interval = fc
       end: its.outcome === 'info' && isOpen ? undefined : end,
       common: { f, ...defined({ key, node }) },
       more: defined({ applied, error, servedBy, term }),
-      place: { line: 1, column: 1 },
+      location: { line: 1, column: 1 },
     };
   });
 
 const intervals = fc
   .array(interval, { maxLength: 40 })
-  .map((all) => all.map((each, i) => ({ ...each, place: { line: i + 1, column: 1 + (i % 3) } })));
+  .map((all) =>
+    all.map((each, i) => ({ ...each, location: { line: i + 1, column: 1 + (i % 3) } })),
+  );
 
 function defined<T extends object>(fields: T): { [Name in keyof T]: Exclude<T[Name], undefined> } {
   const entries = Object.entries(fields).filter(([, field]) => field !== undefined);
@@ -78,7 +80,7 @@ function emitted(
 ): readonly (HistoryEvent & { line: number })[] {
   const events: (HistoryEvent & { line: number })[] = [];
   filled(all).emit(nsPerUnit, (event, { line, column }) => {
-    expect(column).toBe(all[line - 1]?.place.column);
+    expect(column).toBe(all[line - 1]?.location.column);
     events.push({ ...event, time: event.time ?? -1, index: events.length, line });
   });
   return events;
@@ -101,7 +103,7 @@ test('events are ordered by exact timestamp, with invocations before completions
   fc.assert(
     fc.property(intervals, (all) => {
       const expected = all
-        .flatMap(({ start, end, place: { line } }) => [
+        .flatMap(({ start, end, location: { line } }) => [
           // At equal timestamps, operations without duration start first.
           { at: start, isEnd: false, line, rank: end && compare(start, end) === 0 ? 0 : 1 },
           ...(end === undefined ? [] : [{ at: end, isEnd: true, line, rank: 2 }]),

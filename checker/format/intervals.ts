@@ -28,7 +28,7 @@ export interface Interval<Time = Instant> {
     HistoryEvent,
     'applied' | 'error' | 'servedBy' | 'intended' | 'term' | 'appliedIndex'
   >;
-  readonly place: Position;
+  readonly location: Position;
 }
 
 /** A history read from entries with start and end times. */
@@ -109,7 +109,7 @@ export class Intervals {
   }
 
   /** Copies an interval into the columns. */
-  add({ start, end, outcome, process, input, output, common, more, place }: Interval): void {
+  add({ start, end, outcome, process, input, output, common, more, location }: Interval): void {
     const { values } = this;
     const row = this.#size;
     this.addPlain({
@@ -125,7 +125,7 @@ export class Intervals {
       output: values.id(output),
       node: values.id(common.node ?? null),
       servedBy: values.id(more.servedBy ?? null),
-      line: place.line,
+      line: location.line,
     });
     const { applied, error } = more;
     this.#applied.set(row, applied === undefined ? UNTOLD : applied ? APPLIED : NOT_APPLIED);
@@ -133,7 +133,7 @@ export class Intervals {
     if (NUMBERS.some((name) => more[name] !== undefined)) {
       this.#numbers.set(row, values.id(NUMBERS.map((name) => more[name] ?? null)));
     }
-    this.#column.set(row, place.column);
+    this.#column.set(row, location.column);
   }
 
   addPlain(interval: PlainInterval): void {
@@ -174,15 +174,15 @@ export class Intervals {
         time: timeOf(event),
         process: processes[row] as number,
       };
-      const place = { line: this.#line.get(row), column: this.#column.get(row) };
+      const location = { line: this.#line.get(row), column: this.#column.get(row) };
       const input = values.value(this.#input.get(row));
       if ((event & 1) === 0) {
-        emit({ ...its, type: 'invoke', value: input }, place);
+        emit({ ...its, type: 'invoke', value: input }, location);
         continue;
       }
       const type = OUTCOMES[this.#outcome.get(row)] ?? 'info';
       const value = type === 'ok' ? values.value(this.#output.get(row)) : input;
-      emit({ ...its, ...this.#more(row), type, value }, place);
+      emit({ ...its, ...this.#more(row), type, value }, location);
     }
   }
 

@@ -381,9 +381,9 @@ export class Operations implements Interpreter {
   }
 
   end(emit: Emit): void {
-    this.intervals.emit(this.instants.nsPerUnit, (event, place) => {
-      if (event.type === 'invoke') this.#first(event, (first) => emit(first, place));
-      emit(event, place);
+    this.intervals.emit(this.instants.nsPerUnit, (event, location) => {
+      if (event.type === 'invoke') this.#first(event, (first) => emit(first, location));
+      emit(event, location);
     });
   }
 
@@ -486,7 +486,7 @@ export class Operations implements Interpreter {
         ...described(fields, outcome),
         ...(answer.applied === undefined ? {} : { applied: answer.applied }),
       },
-      place: { line, column },
+      location: { line, column },
     });
     return undefined;
   }

@@ -17,7 +17,10 @@ function listOf(state: Json): readonly Json[] | string {
   return state.includes(null) ? 'null is not a valid element' : state;
 }
 
-function at(state: Json, put: (element: Json) => FirstOperation): Beginning | string {
+function setupFromElements(
+  state: Json,
+  put: (element: Json) => FirstOperation,
+): Beginning | string {
   const elements = listOf(state);
   return typeof elements === 'string' ? elements : inOrder(elements.map(put));
 }
@@ -43,7 +46,7 @@ function readsOf(operations: readonly Operation[]): readonly (Operation & {
  * therefore suffices. It omits elements that were added before the first read.
  */
 export const setBeginnings: Beginnings = {
-  at: (state) => at(state, putter('add')),
+  at: (state) => setupFromElements(state, putter('add')),
   any(operations) {
     const [first, ...others] = readsOf(operations);
     if (first === undefined) return [[]];
@@ -75,7 +78,7 @@ export const setBeginnings: Beginnings = {
  * length. A read includes all appends acknowledged before it and none invoked after it.
  */
 export const listBeginnings: Beginnings = {
-  at: (state) => at(state, putter('append')),
+  at: (state) => setupFromElements(state, putter('append')),
   any(operations) {
     const reads = readsOf(operations);
     const shortest = reads.toSorted((a, b) => a.seen.length - b.seen.length)[0]?.seen ?? [];
@@ -122,7 +125,7 @@ interface Traffic {
 export function takingBeginnings(put: string, take: string): Beginnings {
   const putFirst = putter(put);
   return {
-    at: (state) => at(state, putFirst),
+    at: (state) => setupFromElements(state, putFirst),
     any(operations) {
       const { traffic, empties, crashed } = trafficOf(operations, put, take);
       if (empties.length === 0) {

@@ -76,7 +76,7 @@ export class EtcdOperations implements Interpreter {
       process: client,
       input: request.input,
       common: { f: request.f },
-      place: { line, column },
+      location: { line, column },
       ...this.#completion(request, fieldsOf(output), { start, end: isEnded ? end : undefined }),
     });
     return undefined;

@@ -17,14 +17,14 @@ import { describeBench, describeStep } from './text.ts';
 
 const SUITE = 'bench';
 
-const say = (text: string): void => void process.stderr.write(text);
+const log = (text: string): void => void process.stderr.write(text);
 
 /** The progress of the checked clients is not shown, since they only accompany the load. */
 const VIEW: RunView = {
-  say,
+  say: log,
   progress: () => {},
   stage(stage) {
-    if (stage === 'up') say('starting the cluster\n');
+    if (stage === 'up') log('starting the cluster\n');
   },
   close: () => {},
 };
@@ -35,13 +35,13 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
   const { run, runFlags } = config;
   const plan = describeDefect(run, argv) + coloured(describeBench(config), process.stderr);
   if (flags.dryRun === true) {
-    say(plan);
+    log(plan);
     if (flags.json === true) process.stdout.write(`${JSON.stringify(settingsOf(config))}\n`);
     return EXIT.pass;
   }
   using signals = onSignals(
     'stopping and saving results (interrupt again to exit immediately)',
-    say,
+    log,
   );
   const paths = await openRunDir(run, {
     flags: runFlags,
@@ -50,7 +50,7 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
     suite: SUITE,
     settings: settingsOf(config),
   });
-  say(plan);
+  log(plan);
   const clock = systemClock();
   const figures: Figures[] = [];
   const knees: Knee[] = [];
@@ -58,11 +58,11 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
     config,
     paths,
     clock,
-    say,
+    log,
     unmeasured: new Tally(TIMEOUT_NS),
     onFigures(one: Figures) {
       figures.push(one);
-      say(describeStep(one));
+      log(describeStep(one));
     },
     onKnee: (knee: Knee) => void knees.push(knee),
   };

@@ -25,7 +25,7 @@ export interface BenchLoad {
   readonly paths: RunPaths;
   readonly clock: Clock;
   /** Prints a progress line. */
-  readonly say: (text: string) => void;
+  readonly log: (text: string) => void;
   /** Counts the operations that belong to no measurement. */
   readonly unmeasured: Tally;
   readonly onFigures: (figures: Figures) => void;
@@ -34,7 +34,7 @@ export interface BenchLoad {
 
 /** Runs all measurements on a running cluster. It ends early if the signal aborts. */
 export async function measureAll(
-  { config, paths, clock, say, unmeasured, onFigures, onKnee }: BenchLoad,
+  { config, paths, clock, log, unmeasured, onFigures, onKnee }: BenchLoad,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
@@ -42,7 +42,7 @@ export async function measureAll(
   const beganNs = clock.now();
   const store = new Store(run.target, cluster);
   const prepared: Prepared = { store, operations, data, clock, signal, unmeasured };
-  say(`writing ${data.keys} keys\n`);
+  log(`writing ${data.keys} keys\n`);
   await fill(prepared);
   if (signal.aborted) return;
   await using owned = new AsyncDisposableStack();
@@ -51,7 +51,7 @@ export async function measureAll(
     : undefined;
   const sender = owned.use(new LoadProcess());
   await sender.ready;
-  say('warming up\n');
+  log('warming up\n');
   await measureLadder({
     ...prepared,
     sender,
