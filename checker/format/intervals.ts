@@ -4,7 +4,7 @@ import type { HistoryEvent, Json } from '../history/history.ts';
 import { canonicalJson, listOf } from '../history/json.ts';
 import { withRefusedApart } from '../history/failed.ts';
 import type { FurtherProcesses } from '../history/process-names.ts';
-import { ABSENT, Names, NEVER, type Columns } from '../history/table.ts';
+import { ABSENT, allocateColumns, Names, NEVER, type Columns } from '../history/table.ts';
 import { eventsByTime } from '../history/time-order.ts';
 import { NULL, Values } from '../history/values.ts';
 import type { Position } from './entries.ts';
@@ -12,47 +12,47 @@ import type { Instant } from './instants.ts';
 import type { Emit } from './interpreter.ts';
 import { ProcessNumbers } from './process-numbers.ts';
 
-/** An operation that was recorded as a whole. */
+/** An operation recorded as one entry with a start and an end time. */
 export interface Interval<Time = Instant> {
   readonly start: Time;
-  /** Undefined: nobody knows whether it happened, or when. */
+  /** Undefined if the outcome and the end time are unknown. */
   readonly end: Time | undefined;
   readonly outcome: 'ok' | 'fail' | 'info';
-  /** Null where the file names none. */
+  /** Null if the file names no process. */
   readonly process: Json;
   readonly input: Json;
   readonly output: Json;
   readonly common: Pick<HistoryEvent, 'f' | 'key' | 'node'>;
-  /** What else its end tells. */
+  /** The metadata of the completion. */
   readonly more: Pick<
     HistoryEvent,
     'applied' | 'error' | 'servedBy' | 'intended' | 'term' | 'appliedIndex'
   >;
-  readonly place: Position;
+  readonly location: Position;
 }
 
-/** A history of operations that were recorded as a whole. */
+/** A history read from entries with start and end times. */
 export interface IntervalHistory extends ColumnHistory {
-  /** The line of each event, from 1, by its position. */
+  /** The 1-based line of each event, indexed by position. */
   readonly lines: Int32Array;
 }
 
-/** An interval whose values are ids of `Intervals.values`; `rest` as in `Instant`. */
+/** An interval for the fast path, with value ids from `Intervals.values` and split timestamps. */
 export interface PlainInterval {
   readonly start: number;
   readonly startRest: number;
-  /** Infinity: nobody knows whether it happened, or when. */
+  /** Infinity if the outcome and the end time are unknown. */
   readonly end: number;
   readonly endRest: number;
-  /** A place in `OUTCOMES`. */
+  /** An index into `OUTCOMES`. */
   readonly outcome: number;
   readonly process: number;
   readonly f: number;
-  /** The id of a text, or NULL. */
+  /** A string id, or NULL. */
   readonly key: number;
   readonly input: number;
   readonly output: number;
-  /** Ids of texts, or NULL. */
+  /** String ids, or NULL. */
   readonly node: number;
   readonly servedBy: number;
   readonly line: number;
@@ -60,31 +60,31 @@ export interface PlainInterval {
 
 export const OUTCOMES: readonly Interval['outcome'][] = ['ok', 'fail', 'info'];
 const [OK, FAIL, INFO] = [0, 1, 2];
-/** What an end tells of `applied`. */
+/** The three states of a completion's `applied` field. */
 const [UNTOLD, APPLIED, NOT_APPLIED] = [0, 1, 2];
 const NUMBERS = ['intended', 'term', 'appliedIndex'] as const;
 const FUNCTIONS_MAX = 0x1_0000;
 
 /**
- * Operations whose beginnings and ends are known, in any order, as columns: there may be more of them than there is
- * memory for objects. At one instant all that begins comes before all that ends.
+ * Stores operations with start and end times, in any order. It uses columns because objects may not
+ * fit in memory. At equal timestamps, invocations come before completions.
  *
- * Where operations of one process overlap, or follow one whose outcome is unknown, they get processes of
- * their own, which changes nothing: all that counts is when operations began and ended.
+ * An operation that overlaps another of its process, or follows an indeterminate one, gets a new
+ * process number. This cannot change the verdict, which depends only on start and end times.
  */
 export class Intervals {
   readonly values: Values;
   readonly #isShared: boolean;
   #size = 0;
   #failed = 0;
-  /** Of the beginning of the operation i at 2·i, of its end at 2·i+1; an end that is not known is infinite. */
+  /** Operation i starts at index 2·i and ends at 2·i+1. An unknown end is infinite. */
   readonly #whole = new Doubles();
   readonly #rest = new Doubles();
   readonly #outcome = new Integers(OK);
   /** Whether `emit` gave a client more than one process number. */
   hasSplitClients = false;
   readonly #applied = new Integers(UNTOLD);
-  // Ids of `values`.
+  // The following columns hold ids from `values`.
   readonly #source = new Integers(NULL);
   readonly #f = new Integers();
   readonly #key = new Integers(NULL);
@@ -93,12 +93,12 @@ export class Intervals {
   readonly #node = new Integers(NULL);
   readonly #servedBy = new Integers(NULL);
   readonly #error = new Integers(NULL);
-  /** Arrays of what `NUMBERS` names. */
+  /** The ids of arrays with the fields in `NUMERIC_FIELDS`. */
   readonly #numbers = new Integers(NULL);
   readonly #line = new Integers(1);
   readonly #column = new Integers(1);
 
-  /** @param isShared - whether other threads are to see the columns without a copy */
+  /** @param isShared - allocates the columns in shared memory, for use by other threads */
   constructor(isShared: boolean = false) {
     this.#isShared = isShared;
     this.values = new Values(isShared);
@@ -108,8 +108,8 @@ export class Intervals {
     return this.#size;
   }
 
-  /** The object is not kept. */
-  add({ start, end, outcome, process, input, output, common, more, place }: Interval): void {
+  /** Copies an interval into the columns. */
+  add({ start, end, outcome, process, input, output, common, more, location }: Interval): void {
     const { values } = this;
     const row = this.#size;
     this.addPlain({
@@ -125,7 +125,7 @@ export class Intervals {
       output: values.id(output),
       node: values.id(common.node ?? null),
       servedBy: values.id(more.servedBy ?? null),
-      line: place.line,
+      line: location.line,
     });
     const { applied, error } = more;
     this.#applied.set(row, applied === undefined ? UNTOLD : applied ? APPLIED : NOT_APPLIED);
@@ -133,7 +133,7 @@ export class Intervals {
     if (NUMBERS.some((name) => more[name] !== undefined)) {
       this.#numbers.set(row, values.id(NUMBERS.map((name) => more[name] ?? null)));
     }
-    this.#column.set(row, place.column);
+    this.#column.set(row, location.column);
   }
 
   addPlain(interval: PlainInterval): void {
@@ -155,7 +155,7 @@ export class Intervals {
     this.#line.set(row, interval.line);
   }
 
-  /** Gives the events of all operations, in order. @param nsPerUnit - of the instants */
+  /** Emits the events of all operations in time order. */
   emit(nsPerUnit: number, emit: Emit): void {
     const { values } = this;
     const events = this.#events();
@@ -174,58 +174,44 @@ export class Intervals {
         time: timeOf(event),
         process: processes[row] as number,
       };
-      const place = { line: this.#line.get(row), column: this.#column.get(row) };
+      const location = { line: this.#line.get(row), column: this.#column.get(row) };
       const input = values.value(this.#input.get(row));
       if ((event & 1) === 0) {
-        emit({ ...its, type: 'invoke', value: input }, place);
+        emit({ ...its, type: 'invoke', value: input }, location);
         continue;
       }
       const type = OUTCOMES[this.#outcome.get(row)] ?? 'info';
       const value = type === 'ok' ? values.value(this.#output.get(row)) : input;
-      emit({ ...its, ...this.#more(row), type, value }, place);
+      emit({ ...its, ...this.#more(row), type, value }, location);
     }
   }
 
-  /**
-   * The same history without an object for each event. Nothing may be added afterwards.
-   *
-   * @param nsPerUnit - of the instants
-   */
+  /** Returns the history that `emit` would produce, as columns. Nothing may be added afterwards. */
   columns(nsPerUnit: number): IntervalHistory {
     const events = this.#events();
     const { processes, ...names } = this.#processes(events);
     const timeOf = this.#clock(events, nsPerUnit);
-    const size = this.#size;
     const [functions, keys, nodes] = [new Names(), new Names(), new Names()];
     const functionOf = new TextNumbers(functions);
     const keyOf = new TextNumbers(keys);
     const nodeOf = new TextNumbers(nodes);
     const numberOf = (names: TextNumbers, text: number): number =>
       text === NULL ? ABSENT : names.number(text, this.values);
-    const integers = (): Int32Array => new Int32Array(this.#memory(4 * size));
-    const doubles = (): Float64Array => new Float64Array(this.#memory(8 * size));
-    const columns = {
-      size,
+    const columns: Columns = {
+      ...allocateColumns(this.#size, this.#isShared),
       functions: functions.texts,
-      f: new Uint16Array(this.#memory(2 * size)),
-      input: integers(),
-      output: integers().fill(NULL),
-      applied: new Uint8Array(this.#memory(size)).fill(1),
-      invoke: integers(),
-      return: integers().fill(NEVER),
-      process: doubles(),
-      invokeTime: doubles(),
-      returnTime: doubles().fill(Infinity),
       keys: keys.texts,
-      key: integers(),
       nodes: nodes.texts,
-      node: integers(),
-      servedBy: integers().fill(ABSENT),
       values: this.values,
       ...names,
-    } satisfies Columns;
+    };
+    columns.output.fill(NULL);
+    columns.applied.fill(1);
+    columns.return.fill(NEVER);
+    columns.returnTime.fill(Infinity);
+    columns.servedBy.fill(ABSENT);
     const lines = new Int32Array(events.length);
-    /** Where the operation went. */
+    /** Maps each stored row to its row in the result. */
     const places = new Int32Array(this.#size);
     let next = 0;
     for (let position = 0; position < events.length; position++) {
@@ -236,7 +222,7 @@ export class Intervals {
       if ((event & 1) === 0) {
         const at = next++;
         places[row] = at;
-        // No model knows as many functions: one that comes earlier is reported.
+        // No model has this many functions, so an earlier one is already reported as unknown.
         columns.f[at] = Math.min(numberOf(functionOf, this.#f.get(row)), FUNCTIONS_MAX - 1);
         columns.input[at] = this.#input.get(row);
         columns.invoke[at] = position;
@@ -264,11 +250,6 @@ export class Intervals {
     };
   }
 
-  #memory(bytes: number): ArrayBufferLike {
-    return this.#isShared ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
-  }
-
-  /** What else the end tells. */
   #more(row: number): Interval['more'] {
     const { values } = this;
     const applied = this.#applied.get(row);
@@ -296,7 +277,7 @@ export class Intervals {
     );
   }
 
-  /** The instant that times count from once `columns` has made them. */
+  /** The earliest start time, which is the origin of the times in `columns`. */
   get first(): Instant {
     let first = 0;
     for (let row = 1; row < this.#size; row++) {
@@ -306,7 +287,7 @@ export class Intervals {
     return { whole: this.#whole.get(2 * first), rest: this.#rest.get(2 * first) };
   }
 
-  /** Nanoseconds of an event since the first one. */
+  /** Returns a function that gives an event's time in nanoseconds since the first event. */
   #clock(events: Int32Array, nsPerUnit: number): (event: number) => number {
     const first = events[0] ?? 0;
     const [whole, rest] = [this.#whole.get(first), this.#rest.get(first)];
@@ -315,7 +296,7 @@ export class Intervals {
       Math.round(nsPerUnit * (this.#rest.get(event) - rest));
   }
 
-  /** The process of each operation, and what its source calls those that are not called by their numbers. */
+  /** Assigns a process number to each operation and collects the original process names. */
   #processes(events: Int32Array): {
     readonly processes: Float64Array;
     readonly processNames: ReadonlyMap<number, string>;
@@ -335,22 +316,22 @@ export class Intervals {
   }
 }
 
-/** Nobody in particular. */
+/** The client number of operations that name no client. */
 const NOBODY = 0;
 
-/** Who the operations of a file are by, and the processes that each of them is at a time: as many as overlap. */
+/** Allocates process numbers to the clients of a file, one for each overlapping operation. */
 class Sources {
   readonly #values: Values;
   readonly #numbers = new ProcessNumbers();
-  /** By the id of what the file calls it, from 1. */
+  /** Maps the value id of a client's name to its number, from 1. */
   readonly #known = new Map<number, number>([[NULL, NOBODY]]);
-  /** The first process of each. */
+  /** The primary process of each client. */
   readonly #own = [0];
   readonly #isBusy = [false];
-  /** Further processes that are not at work. */
+  /** The additional processes of each client that are currently idle. */
   readonly #idle = new Map<number, number[]>();
   readonly names = new Map<number, string>();
-  /** Of the first process that was added while operations began. */
+  /** The first additional process number. */
   #from: number | undefined;
   #count = 0;
   readonly #namesakes = new Doubles();
@@ -359,7 +340,7 @@ class Sources {
     this.#values = values;
   }
 
-  /** All must be known before the first begins. @param id - of what the file calls it */
+  /** Registers a client by the value id of its name. All must be registered before `begin`. */
   of(id: number): number {
     const known = this.#known.get(id);
     if (known !== undefined) return known;
@@ -371,7 +352,7 @@ class Sources {
     return this.#own.push(process) - 1;
   }
 
-  /** @returns the process that an operation is by that begins now */
+  /** Returns the process for an operation of the client that starts now. */
   begin(source: number): number {
     if (source === NOBODY) return this.#another();
     const own = this.#own[source] as number;
@@ -388,7 +369,7 @@ class Sources {
     return { from: this.#from ?? 0, of: this.#namesakes.first(this.#count) };
   }
 
-  /** @param namesake - none: it goes by its number */
+  /** Allocates an extra process, which shares the name of `namesake` if that is given. */
   #another(namesake?: number): number {
     const process = this.#numbers.another();
     this.#from ??= process;
@@ -413,7 +394,7 @@ function nameOf(process: Json): string {
   return typeof process === 'string' ? process : `process ${canonicalJson(process)}`;
 }
 
-/** Gives the events of operations with times in nanoseconds. */
+/** Emits the events of intervals whose times are in nanoseconds. */
 export function emitIntervals(intervals: readonly Interval<number>[], emit: Emit): void {
   const instant = (time: number): Instant => {
     const whole = Math.floor(time);

@@ -1,21 +1,21 @@
-import { sliceColumns } from './by-key.ts';
+import { lowerBound } from '../lower-bound.ts';
+import { sliceColumns, startsOfKeys } from './by-key.ts';
 import { ABSENT, Names, NEVER, type Columns } from './table.ts';
 
-/** Functions that change nothing, whatever the object. */
+/** The functions that are read-only in every model. */
 const READS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
 
-/** Whether a failed operation is kept: had it an effect after all, that may explain what others saw. */
+/** Whether to keep a failed operation. A failed write that took effect may explain a violation. */
 export function isKeptWhenRefused(f: string): boolean {
   return !READS.has(f);
 }
 
 /**
- * Puts failed operations apart from the others, as `refused`. Everything stays in the memory that it lies in,
- * since a history may have millions of them: the others move to the front, in their order, those that failed
- * take the room behind.
+ * Moves the failed operations into `refused`. It works in place, since there may be millions: the
+ * other operations move to the front in order, and the failed ones follow.
  *
- * @param columns - all operations, those that failed with `mark` for a completion; not to be used afterwards
- * @returns `functions` are those of operations that did not fail, `refused.functions` those of all
+ * @param columns - consumed; failed operations have `mark` as their completion
+ * @returns columns whose `functions` omit those that only failed; `refused.functions` has all
  */
 export function withRefusedApart(columns: Columns, mark: number): Columns {
   const { size, functions, f, key, return: returns } = columns;
@@ -56,40 +56,23 @@ export function withRefusedApart(columns: Columns, mark: number): Columns {
   };
 }
 
-/** Rows of each key next to one another, by the column of keys: made when the first of them is asked for. */
+/** Caches the rows sorted by key for each key column. */
 const ordered = new WeakMap<Int32Array, Int32Array>();
 
-/** Rows of those that failed on one key, by invocation. @param key - its number */
-export function refusedOn({ key: all, keys, size }: Columns, key: number): Int32Array {
-  let rows = ordered.get(all);
-  if (rows === undefined)
-    ordered.set(all, (rows = rowsInOrderOfKeys(all.subarray(0, size), keys.length)));
-  const begin = firstOf(rows, all, key);
-  return rows.subarray(begin, firstOf(rows, all, key + 1));
+/** Returns the rows of the failed operations on the numbered key, ordered by invocation. */
+export function refusedOn(columns: Columns, key: number): Int32Array {
+  const rows = ordered.get(columns.key) ?? rowsInOrderOfKeys(columns);
+  ordered.set(columns.key, rows);
+  const startOf = (wanted: number): number =>
+    lowerBound(rows, (row) => (columns.key[row] as number) < wanted);
+  return rows.subarray(startOf(key), startOf(key + 1));
 }
 
-function firstOf(rows: Int32Array, key: Int32Array, wanted: number): number {
-  let low = 0;
-  let high = rows.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((key[rows[middle] as number] as number) < wanted) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
-function rowsInOrderOfKeys(key: Int32Array, keys: number): Int32Array {
-  const next = new Int32Array(keys + 2);
-  for (const number of key) {
-    const after = number - ABSENT + 1;
-    next[after] = (next[after] as number) + 1;
-  }
-  for (let number = 1; number < next.length; number++) {
-    next[number] = (next[number] as number) + (next[number - 1] as number);
-  }
-  const rows = new Int32Array(key.length);
-  for (let row = 0; row < key.length; row++) {
+function rowsInOrderOfKeys(columns: Columns): Int32Array {
+  const { key, size } = columns;
+  const next = startsOfKeys(columns);
+  const rows = new Int32Array(size);
+  for (let row = 0; row < size; row++) {
     const number = (key[row] as number) - ABSENT;
     const place = next[number] as number;
     next[number] = place + 1;
@@ -98,15 +81,14 @@ function rowsInOrderOfKeys(key: Int32Array, keys: number): Int32Array {
   return rows;
 }
 
-/** Where rows go. */
 interface Move {
-  /** Rows that go to the front, ascending. */
+  /** The rows that move to the front, ascending. */
   readonly front: Int32Array;
-  /** Those that follow them, ascending. */
+  /** The rows that follow them, ascending. */
   readonly behind: Int32Array;
 }
 
-// One function for each type of array, so that each loop sees one.
+// There is one function per array type, so that each loop stays monomorphic.
 
 function moveIntegers(column: Int32Array, { front, behind }: Move): void {
   const moved = new Int32Array(behind.length);

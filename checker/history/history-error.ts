@@ -1,6 +1,6 @@
 import type { HistoryEvent } from './history.ts';
 
-/** Why a sequence of events is no history. */
+/** The reason why a sequence of events is not a well-formed history. */
 export type HistoryErrorCode =
   | 'index-mismatch'
   | 'completion-without-invoke'
@@ -10,71 +10,42 @@ export type HistoryErrorCode =
   | 'wrong-key'
   | 'nemesis-type';
 
-/** One malformed event: the first that was found. */
+/** The first event that makes a history malformed. */
 export interface HistoryError {
   readonly code: HistoryErrorCode;
-  /** Line of the event, from 1, when one line holds one event. */
+  /** The 1-based line of the event, assuming one event per line. */
   readonly line: number;
-  /** What was found and what was expected, one line. */
+  /** A one-line description of the problem. */
   readonly message: string;
 }
 
-/** What of an invocation that is pending the messages tell. */
+/** The details of a pending invocation that error messages need. */
 export interface PendingInvoke extends Pick<HistoryEvent, 'f' | 'key'> {
   readonly line: number;
 }
 
-/** The line of the event at a position, from 1. */
+/** Maps an event's position to its 1-based line. */
 export type LineOfEvent = (position: number) => number;
 
-/** For files with one event in each line. */
+/** The line mapping for files with one event per line. */
 export const lineByPosition: LineOfEvent = (position) => position + 1;
 
-export function indexMismatch(position: number, event: HistoryEvent): HistoryError {
-  const message = `index is ${event.index}, expected ${position}`;
-  return { code: 'index-mismatch', line: position + 1, message };
-}
-
-export function nemesisType(position: number, event: HistoryEvent): HistoryError {
-  const message = `an event of the nemesis is ${event.type}, expected info`;
-  return { code: 'nemesis-type', line: position + 1, message };
-}
-
-export function processBusy(
+/** @param pending - the process's pending invocation, for the errors that refer to it */
+export function historyError(
+  code: HistoryErrorCode,
   position: number,
-  event: HistoryEvent,
-  pending: PendingInvoke,
+  { index, type, process, f, key }: HistoryEvent,
+  pending?: PendingInvoke,
 ): HistoryError {
-  const message =
-    `process ${event.process} invokes ${event.f} while its ${pending.f} of line ` +
-    `${pending.line} is pending`;
-  return { code: 'process-busy', line: position + 1, message };
-}
-
-export function processRetired(position: number, event: HistoryEvent): HistoryError {
-  const message = `process ${event.process} invokes again after info`;
-  return { code: 'process-retired', line: position + 1, message };
-}
-
-export function completionWithoutInvoke(position: number, event: HistoryEvent): HistoryError {
-  const message = `${event.type} of ${event.f} by process ${event.process}, which has nothing pending`;
-  return { code: 'completion-without-invoke', line: position + 1, message };
-}
-
-export function wrongFunction(
-  position: number,
-  event: HistoryEvent,
-  pending: PendingInvoke,
-): HistoryError {
-  const message = `${event.f} completes the ${pending.f} of line ${pending.line}`;
-  return { code: 'wrong-function', line: position + 1, message };
-}
-
-export function wrongKey(
-  position: number,
-  event: HistoryEvent,
-  pending: PendingInvoke,
-): HistoryError {
-  const message = `key ${event.key} completes line ${pending.line}, whose key is ${pending.key ?? 'absent'}`;
-  return { code: 'wrong-key', line: position + 1, message };
+  const invocation = `${pending?.f} of line ${pending?.line}`;
+  const messages: Record<HistoryErrorCode, string> = {
+    'index-mismatch': `index is ${index}, expected ${position}`,
+    'nemesis-type': `a nemesis event has type ${type}, expected info`,
+    'process-busy': `process ${process} invokes ${f} while its ${invocation} is pending`,
+    'process-retired': `process ${process} is reused after an info completion`,
+    'completion-without-invoke': `${type} of ${f} by process ${process}, which has no pending operation`,
+    'wrong-function': `a completion of ${f} does not match the pending ${invocation}`,
+    'wrong-key': `key ${key} does not match the ${invocation}, whose key is ${pending?.key ?? 'absent'}`,
+  };
+  return { code, line: position + 1, message: messages[code] };
 }

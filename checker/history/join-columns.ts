@@ -1,21 +1,21 @@
 import { ANONYMOUS, processNameOf } from './process-names.ts';
-import { ABSENT, Names, NEVER, type Columns } from './table.ts';
+import { ABSENT, allocateColumns, Names, NEVER, type Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
-/** A log that is joined with others. */
+/** One of several logs to merge into a history. */
 export interface JoinedLog {
   readonly columns: Columns;
-  /** How many events it has. */
+  /** The number of events in the log. */
   readonly events: number;
-  /** By how much its clock began later than the first one. */
+  /** The offset of this log's clock origin from that of the first log. */
   readonly offsetNs: number;
-  /** Tells its processes from those of others: `client-1.jsonl`. */
+  /** Distinguishes this log's processes from those of other logs, e.g. `client-1.jsonl`. */
   readonly name: string;
 }
 
 /**
- * Operations of several logs as those of one history. Each process stays one of its own, also where two logs number
- * them alike. Positions are those of the logs one after the other: `orderByTime` makes them anew.
+ * Concatenates several logs into one history. Processes of different logs stay distinct even if
+ * their numbers are equal. Call `orderByTime` afterwards to interleave the events.
  */
 export function joinColumns(logs: readonly JoinedLog[]): Columns {
   const isShared = !(logs[0]?.columns.invoke.buffer instanceof ArrayBuffer);
@@ -32,9 +32,10 @@ export function joinColumns(logs: readonly JoinedLog[]): Columns {
   const mayOverlap = logs.some(({ columns }) => columns.furtherProcesses !== undefined);
   const further = mayOverlap ? { furtherProcesses: { from: 0, of: new Float64Array(0) } } : {};
   const joined = { ...join(logs, names), ...further };
-  const refused = logs.flatMap((log) => {
+  const refused = logs.flatMap((log, i) => {
     const its = log.columns.refused;
-    return its === undefined ? [] : [{ ...log, columns: its, from: eventsBefore(logs, log) }];
+    const from = logs.slice(0, i).reduce((sum, { events }) => sum + events, 0);
+    return its === undefined ? [] : [{ ...log, columns: its, from }];
   });
   return refused.length === 0 ? joined : { ...joined, refused: join(refused, names) };
 }
@@ -49,42 +50,17 @@ interface Common {
   readonly isShared: boolean;
 }
 
-function eventsBefore(logs: readonly JoinedLog[], log: JoinedLog): number {
-  let events = 0;
-  for (const each of logs) {
-    if (each === log) break;
-    events += each.events;
-  }
-  return events;
-}
-
-/** @param logs - `from`: the position of the first event; by default behind those of the log before */
+/** Concatenates logs. `from` overrides the position of a log's first event. */
 function join(logs: readonly (JoinedLog & { readonly from?: number })[], common: Common): Columns {
   const size = logs.reduce((sum, { columns }) => sum + columns.size, 0);
-  const memory = (bytes: number): ArrayBufferLike =>
-    common.isShared ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
-  const integers = (): Int32Array => new Int32Array(memory(4 * size));
-  const doubles = (): Float64Array => new Float64Array(memory(8 * size));
-  const joined = {
-    size,
+  const joined: Columns = {
+    ...allocateColumns(size, common.isShared),
     functions: common.functions.texts,
-    f: new Uint16Array(memory(2 * size)),
-    input: integers(),
-    output: integers(),
-    applied: new Uint8Array(memory(size)),
-    invoke: integers(),
-    return: integers(),
-    process: doubles(),
-    invokeTime: doubles(),
-    returnTime: doubles(),
     keys: common.keys.texts,
-    key: integers(),
     nodes: common.nodes.texts,
-    node: integers(),
-    servedBy: integers(),
     values: common.values,
     processNames: common.processNames,
-  } satisfies Columns;
+  };
   let row = 0;
   let before = 0;
   for (const { columns, events, offsetNs, name, from = before } of logs) {
@@ -118,11 +94,11 @@ function join(logs: readonly (JoinedLog & { readonly from?: number })[], common:
   return joined;
 }
 
-/** What ids of some values are among others. */
+/** Returns a function that translates value ids from one store to another. */
 function idsIn(values: Values, theirs: Values): (id: number) => number {
   const known = new Map<number, number>();
   return (id) => {
-    // Small integers and null are their own.
+    // Small integers and null have the same id in every store.
     if (id >= NULL) return id;
     const its = known.get(id) ?? values.id(theirs.value(id));
     known.set(id, its);

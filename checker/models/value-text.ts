@@ -1,7 +1,4 @@
-/**
- * A text that tells two values apart exactly when they hold something else: values of any kind, for states
- * of a model that may be anything. Members of objects, maps and sets stand in the order of their names.
- */
+/** Serializes any JavaScript value canonically: strings differ only if the contents do. */
 export function valueText(value: unknown): string {
   return textOf(value, []);
 }

@@ -1,10 +1,5 @@
 import { ColumnPairing } from '../../history/column-pairing.ts';
-import {
-  finished,
-  type ColumnError,
-  type ColumnReader,
-  type ColumnResult,
-} from '../column-result.ts';
+import type { ColumnError, ColumnReader, ColumnResult } from '../column-result.ts';
 import { completionsOf, type Completions } from '../completions.ts';
 import { openTable, type OpenTable, type ReadOptions } from '../formats.ts';
 import { UNKNOWN } from '../json/json-bytes.ts';
@@ -13,9 +8,8 @@ import { PlainRows } from './plain-rows.ts';
 import type { ScanOptions } from '../json/scan.ts';
 
 /**
- * Reads a table straight into columns: the cells of most rows are plain, and their bytes become numbers without text,
- * objects or events in between. What words mean is asked of the general reader, once for each. Any other row, and
- * any with something wrong, goes to it as a whole: results and errors are its own.
+ * Reads CSV into columns. Simple rows are converted from bytes to numbers without intermediate
+ * strings or objects. All other rows, including invalid ones, go to the general reader.
  */
 export class TableColumns implements ColumnReader {
   readonly #completions: Completions | undefined;
@@ -23,12 +17,12 @@ export class TableColumns implements ColumnReader {
   readonly #parts: OpenTable;
   readonly #options: ReadOptions;
   readonly #lines: PlainLines;
-  /** Present once the columns are known. */
+  /** Created once the header has been read. */
   #rows: PlainRows | undefined;
   /** False if all rows need the general reader. */
   #isPlain: boolean | undefined;
 
-  /** @param options - none that says what objects held at first */
+  /** @param options - must not set an initial value */
   constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
     this.#options = options;
     this.#completions = completionsOf('csv', options);
@@ -42,13 +36,8 @@ export class TableColumns implements ColumnReader {
   }
 
   finish(isWhole?: boolean): ColumnResult {
-    const error = this.#lines.end();
-    if (error !== undefined) return { ok: false, error };
-    return finished(this.#parts.reader, this.#pairing, {
-      isWhole,
-      completions: this.#completions,
-      order: this.#options.order,
-    });
+    const options = { isWhole, completions: this.#completions, order: this.#options.order };
+    return this.#lines.finish(this.#pairing, options);
   }
 
   #row(bytes: Uint8Array, at: number): number {

@@ -17,29 +17,32 @@ import { describeBench, describeStep } from './text.ts';
 
 const SUITE = 'bench';
 
-const say = (text: string): void => void process.stderr.write(text);
+const log = (text: string): void => void process.stderr.write(text);
 
-/** The clients that are judged run beside the load: their progress is of no interest. */
+/** The progress of the checked clients is not shown, since they only accompany the load. */
 const VIEW: RunView = {
-  say,
+  say: log,
   progress: () => {},
   stage(stage) {
-    if (stage === 'up') say('starting the cluster\n');
+    if (stage === 'up') log('starting the cluster\n');
   },
   close: () => {},
 };
 
-/** `gong bench`: throughput and latency without faults, and whether the answers were right. */
+/** Runs `gong bench`: measures throughput and latency, and checks linearizability. */
 export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Promise<ExitCode> {
   const config = await readBenchConfig(flags);
   const { run, runFlags } = config;
   const plan = describeDefect(run, argv) + coloured(describeBench(config), process.stderr);
   if (flags.dryRun === true) {
-    say(plan);
+    log(plan);
     if (flags.json === true) process.stdout.write(`${JSON.stringify(settingsOf(config))}\n`);
     return EXIT.pass;
   }
-  using signals = onSignals('stopping and saving (once more to end at once)', say);
+  using signals = onSignals(
+    'stopping and saving results (interrupt again to exit immediately)',
+    log,
+  );
   const paths = await openRunDir(run, {
     flags: runFlags,
     argv,
@@ -47,7 +50,7 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
     suite: SUITE,
     settings: settingsOf(config),
   });
-  say(plan);
+  log(plan);
   const clock = systemClock();
   const figures: Figures[] = [];
   const knees: Knee[] = [];
@@ -55,11 +58,11 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
     config,
     paths,
     clock,
-    say,
+    log,
     unmeasured: new Tally(TIMEOUT_NS),
     onFigures(one: Figures) {
       figures.push(one);
-      say(describeStep(one));
+      log(describeStep(one));
     },
     onKnee: (knee: Knee) => void knees.push(knee),
   };
@@ -84,7 +87,7 @@ export async function benchVerb(flags: BenchFlags, argv: readonly string[]): Pro
   return await report({ ...parts, flags, bench: config, outcome, measured });
 }
 
-/** What the manifest says beside the flags of `gong run`. */
+/** Returns the benchmark settings that the manifest records in addition to the run flags. */
 function settingsOf(config: BenchConfig): Manifest['config'] {
   const { operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   return {

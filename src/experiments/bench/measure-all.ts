@@ -14,27 +14,27 @@ import type { RunPaths } from '../../results/paths.ts';
 import { claimCeilingPort } from './ceiling-port.ts';
 import type { BenchConfig } from './config.ts';
 
-/** Connections are open and buffers full after so long; programs were warmed up before. */
+/** The time to open connections and fill buffers before each measurement. */
 export const LEAD_IN_MS = 300;
 
-/** The clients that are judged need some time to prove anything, however short the load is. */
+/** The minimum run time of the canary clients, so that their verdict is meaningful. */
 const JUDGED_NS_MIN = 6 * SECOND;
 
 export interface BenchLoad {
   readonly config: BenchConfig;
   readonly paths: RunPaths;
   readonly clock: Clock;
-  /** What happens before there are figures, each a line. */
-  readonly say: (text: string) => void;
+  /** Prints a progress line. */
+  readonly log: (text: string) => void;
   /** Counts the operations that belong to no measurement. */
   readonly unmeasured: Tally;
   readonly onFigures: (figures: Figures) => void;
   readonly onKnee: (knee: Knee) => void;
 }
 
-/** All that is measured, on a cluster that serves. Ends early when the signal aborts. */
+/** Runs all measurements on a running cluster. It ends early if the signal aborts. */
 export async function measureAll(
-  { config, paths, clock, say, unmeasured, onFigures, onKnee }: BenchLoad,
+  { config, paths, clock, log, unmeasured, onFigures, onKnee }: BenchLoad,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
@@ -42,7 +42,7 @@ export async function measureAll(
   const beganNs = clock.now();
   const store = new Store(run.target, cluster);
   const prepared: Prepared = { store, operations, data, clock, signal, unmeasured };
-  say(`writing ${data.keys} keys\n`);
+  log(`writing ${data.keys} keys\n`);
   await fill(prepared);
   if (signal.aborted) return;
   await using owned = new AsyncDisposableStack();
@@ -51,7 +51,7 @@ export async function measureAll(
     : undefined;
   const sender = owned.use(new LoadProcess());
   await sender.ready;
-  say('warming up\n');
+  log('warming up\n');
   await measureLadder({
     ...prepared,
     sender,
@@ -77,6 +77,6 @@ async function ceilingFor(
   const answers = await answersOf(prepared);
   if (answers === undefined) return undefined;
   const { ports } = owned.use(await claimCeilingPort(run.basePort, run.nodes));
-  const port = defined(ports[0], 'one was asked for');
+  const port = defined(ports[0], 'the claimed port');
   return owned.use(await startCeiling({ directory: logsDir, port, answers }));
 }

@@ -1,30 +1,32 @@
-import { sumCounts } from '../../analysis/statistics/operation-counts.ts';
-import { formatPercent } from '../../lib/text.ts';
+import { describeCounts, sumCounts } from '../../analysis/statistics/operation-counts.ts';
+import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
+import { formatPercent, plural } from '../../lib/text.ts';
+import { formatTable } from '../../report/text/table.ts';
 import type { Figures, Used } from './load/figures.ts';
 import type { Knee, KneeReason } from './load/knee.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
 import type { Measured } from './document.ts';
-import { describeErrors, describeMeasurement, findHiddenStallNs } from './error-text.ts';
+import { SLOW_ERROR_NS } from './load/ledger.ts';
 import { describeLimits, describeOthers } from './limit-text.ts';
 
 const LATENCIES = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 
-/** What will be measured, before it is. */
+/** Formats the plan that is printed before the benchmark starts. */
 export function describeBench(config: BenchConfig): string {
   const { run, operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   const { nodes, target, endpoints, seed } = run;
   const where = endpoints === undefined ? 'on this machine' : `at ${endpoints.join(', ')}`;
   const pace =
     knee !== undefined
-      ? `open loop, the rate rises until it breaks ${knee.text}`
+      ? `open loop, raising the rate until it violates ${knee.text}`
       : ratePerSecond === undefined
         ? 'closed loop'
         : `open loop at ${ratePerSecond}/s`;
   return [
     `gong bench  seed ${seed}`,
-    `  cluster   ${nodes} ${target.name} node${nodes === 1 ? '' : 's'} ${where}, no faults`,
+    `  cluster   ${plural(nodes, `${target.name} node`)} ${where}, no faults`,
     `  load      ${operations.map(({ name }) => name).join(', ')}; ${pace}; ${connections.join(', ')} connections`,
     `  data      ${data.keys} keys, ${data.distribution}; values of ${formatSize(data.valueBytes)}`,
     `  each      ${formatDuration(measuredMs * 1e6)}${config.hasCeiling ? ', and half as long on a bare HTTP server' : ''}`,
@@ -32,7 +34,7 @@ export function describeBench(config: BenchConfig): string {
   ].join('\n');
 }
 
-/** One line while others are still to come. */
+/** Formats the progress line for one finished measurement. */
 export function describeStep({ operation, connections, ...figures }: Figures): string {
   const { perSecond, latency, askedPerSecond, errorRate } = figures;
   const asked = askedPerSecond === null ? '' : ` of ${askedPerSecond}/s`;
@@ -40,7 +42,7 @@ export function describeStep({ operation, connections, ...figures }: Figures): s
   return `${operation}, connections ${connections}: ${Math.round(perSecond)}/s${asked}, p99 ${p99}, error rate ${formatPercent(errorRate)}\n`;
 }
 
-/** Two tables and what follows from them. */
+/** Formats the performance table, the resource table and the notes below them. */
 export function describeMeasured({ figures, knees, unmeasured, canaries }: Measured): string {
   if (figures.length === 0) return 'nothing was measured\n';
   const lines = [
@@ -60,7 +62,7 @@ export function describeMeasured({ figures, knees, unmeasured, canaries }: Measu
       'before the measurements',
       sumCounts([unmeasured, ...figures.map(({ leadIn }) => leadIn)]),
     ),
-    ...describeErrors('judged clients', canaries),
+    ...describeErrors('checked clients', canaries),
     ...describeDoubts(figures),
   ];
   return `${lines.join('\n')}\n`;
@@ -68,15 +70,12 @@ export function describeMeasured({ figures, knees, unmeasured, canaries }: Measu
 
 type Row = Readonly<Record<string, string>>;
 
-function headOf({ operation, connections }: Figures): Row {
-  return { operation, connections: String(connections) };
-}
-
 function speedOf(figures: Figures): Row {
   const { perSecond, askedPerSecond, ceilingPerSecond, latency, errors, writesPerSync } = figures;
   const stallNs = findHiddenStallNs(figures);
   return {
-    ...headOf(figures),
+    operation: figures.operation,
+    connections: String(figures.connections),
     ...(askedPerSecond === null ? {} : { 'asked/s': String(askedPerSecond) }),
     'done/s': whole(perSecond),
     ...(ceilingPerSecond === null
@@ -111,35 +110,29 @@ function useOf(figures: Figures): Row {
   };
 }
 
-/** Numbers to the right. Every row may have columns that others have not. */
+/** Formats rows with right-aligned numbers, omitting the columns that are empty in every row. */
 function table(rows: readonly Row[]): readonly string[] {
   const names = [...new Set(rows.flatMap((row) => Object.keys(row)))];
   const filled = names.filter((name) => rows.some((row) => (row[name] ?? '') !== ''));
   const cells = [filled, ...rows.map((row) => filled.map((name) => row[name] ?? ''))];
-  const widths = filled.map((_, i) => Math.max(...cells.map((line) => line[i]?.length ?? 0)));
-  return cells.map((line) =>
-    line
-      .map((cell, i) => (i === 0 ? cell.padEnd(widths[i] ?? 0) : cell.padStart(widths[i] ?? 0)))
-      .join('  ')
-      .trimEnd(),
-  );
+  return formatTable(cells, { alignRight: (column) => column > 0 });
 }
 
 function describeKnee(knee: Knee, figures: readonly Figures[]): string {
   const { operation, connections, bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
   const subject = `knee     ${operation}, connections ${connections}:`;
-  const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s keeps ${bound}`;
+  const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}`;
   const broken = figures.findLast(
     (one) =>
       one.operation === operation &&
       one.connections === connections &&
       one.askedPerSecond === brokenPerSecond,
   );
-  if (broken === undefined) return `${subject} ${kept}, no rate broke it`;
+  if (broken === undefined) return `${subject} ${kept}, and no rate violated the bound`;
   const reasons: Record<KneeReason, string> = {
     errors: `has errors (${broken.errors} of ${broken.started} operations)`,
-    latency: `breaks ${bound}`,
-    backlog: `is not reached (${whole(broken.perSecond)}/s done)`,
+    latency: `violates ${bound}`,
+    backlog: `is not reached (${whole(broken.perSecond)}/s completed)`,
   };
   const why = brokenBy.map((reason) => reasons[reason]).join(' and ');
   return `${subject} ${kept}; ${brokenPerSecond}/s ${why}`;
@@ -149,10 +142,10 @@ function describeDoubts(figures: readonly Figures[]): readonly string[] {
   const errors = figures.reduce((sum, one) => sum + one.errors, 0);
   return [
     ...(errors > 0
-      ? [`note     ${errors} operations failed or were unanswered: the percentiles leave them out`]
+      ? [`note     ${errors} operations failed or timed out and are excluded from the percentiles`]
       : []),
     ...(figures.some(({ leaderChanged }) => leaderChanged)
-      ? ['note     the leader changed during a measurement: part of that time nobody served']
+      ? ['note     the leader changed during a measurement, so the store was briefly unavailable']
       : []),
     ...describeOthers(figures),
   ];
@@ -160,4 +153,28 @@ function describeDoubts(figures: readonly Figures[]): readonly string[] {
 
 function whole(value: number): string {
   return String(Math.round(value));
+}
+
+/** Formats a measurement's label, as in `write, connections 64, 200/s`. */
+export function describeMeasurement({ operation, connections, askedPerSecond }: Figures): string {
+  const rate = askedPerSecond === null ? '' : `, ${askedPerSecond}/s`;
+  return `${operation}, connections ${connections}${rate}`;
+}
+
+/** One line for each kind of error, below a heading. No lines if all operations succeeded. */
+function describeErrors(subject: string, counts: OperationCounts): readonly string[] {
+  if (counts.errorKinds.length === 0) return [];
+  return [
+    `errors   ${subject}: ${describeCounts(counts)}`,
+    ...counts.errorKinds.map(({ outcome, kind, count, maxNs }) => {
+      const wait = maxNs < SLOW_ERROR_NS ? '' : ` after up to ${formatDuration(maxNs)}`;
+      return `         ${count} ${outcome}${wait}: ${kind}`;
+    }),
+  ];
+}
+
+/** The longest wait for an error, if it shows a stall that no successful operation shows. */
+function findHiddenStallNs({ errorKinds, latency }: Figures): number | undefined {
+  const longestNs = Math.max(0, ...errorKinds.map(({ maxNs }) => maxNs));
+  return longestNs >= SLOW_ERROR_NS && longestNs > latency.maxNs ? longestNs : undefined;
 }
