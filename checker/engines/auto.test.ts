@@ -27,7 +27,7 @@ const COMMON = {
   applied: true,
 } as const;
 
-/** One client reads a value that nobody wrote. */
+/** A history in which a client reads a value that was never written. */
 const WRONG = Table.of(
   [
     { f: 'write', input: 1, output: 1 },
@@ -40,8 +40,8 @@ const WRONG = Table.of(
 const WIDTH = 14;
 
 /**
- * Many concurrent enqueues, then a dequeue of a value that nobody enqueued. Every order of the
- * enqueues is another state, so the search takes long.
+ * Many concurrent enqueues, then a dequeue of a value that was never enqueued. Each order of the
+ * enqueues gives a different state, so the search is slow.
  */
 const HARD = Table.of([
   ...Array.from({ length: WIDTH }, (_, i): Operation => {
@@ -68,14 +68,14 @@ test.each(['wgl', 'frontier'] as const)('--engine %s uses only the general searc
 });
 
 test.each(['queue', 'stack', 'lock'] as const)(
-  'the engine %s answers "unknown" when it is forced on a register',
+  'the %s engine returns "unknown" when it is forced on a register history',
   (engine) => {
     const found = decided(UNLIMITED, WRONG, casRegister, engine);
     expect(found).toEqual({ type: 'unknown', reason: 'engine', provenRank: 0, engine });
   },
 );
 
-test('the general search says whether it ran out of time or of memory', () => {
+test('the general search reports whether it ran out of time or of memory', () => {
   const decide = (budget: Partial<Budget>): Decided =>
     decided({ ...UNLIMITED, ...budget }, HARD, queue, 'wgl');
   let looks = 0;
@@ -83,6 +83,6 @@ test('the general search says whether it ran out of time or of memory', () => {
   expect(decide({ memoryBytesMax: 100 })).toMatchObject({ reason: 'memory' });
 });
 
-test('ENGINES has every engine under its own name', () => {
+test('the ENGINES map lists every engine under its own name', () => {
   for (const engine of ENGINES.values()) expect(ENGINES.get(engine.name)).toBe(engine);
 });

@@ -18,7 +18,7 @@ import type { Decided, Engine } from './decision.ts';
 
 export type { Decided } from './decision.ts';
 
-/** Engines for special kinds of histories. The first one that can decide a history gets it. */
+/** The engines for special classes of histories, in the order in which they are tried. */
 export const SPECIALISED: readonly Engine[] = [
   laws,
   zones,
@@ -33,19 +33,18 @@ export const SPECIALISED: readonly Engine[] = [
   revisions,
 ];
 
-/** Every engine, by name. */
 export const ENGINES: ReadonlyMap<EngineName, Engine> = new Map<EngineName, Engine>([
   ...[...SPECIALISED, wgl].map((engine) => [engine.name, engine] as const),
-  // `frontier` was the name of an older general search. Asking for it gives the present one.
+  // `frontier` is the name of an earlier general search. It remains as an alias for `wgl`.
   ['frontier', wgl],
 ]);
 
 /**
- * Decides the history of one object. The first specialised engine that can decide it does so; where
- * none can, the general search does.
+ * Decides the history of one object with the first specialised engine that supports it, or else
+ * with the general Wing-Gong-Lowe search.
  *
- * @param forced - use only this engine. The answer is `unknown` when it cannot decide such
- *   histories
+ * @param forced - the only engine to use. The result is `unknown` if it does not support the
+ *   history.
  */
 export function* decideTable(
   table: Table,

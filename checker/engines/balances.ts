@@ -4,21 +4,19 @@ import { overdraftBank, toldBy, totalOf } from '../models/bank.ts';
 import type { Model } from '../models/model.ts';
 import { Cursor, type Table } from '../history/table.ts';
 
-/** What a read of a bank returned: the balance of each account, or only their sum. */
+/** The result of a bank read: the balance of each account, or only the total. */
 type Told = readonly Json[] | number;
 
-/** Why a read of all accounts is wrong, whatever transfers happened before it. */
+/** A bank invariant that a read of all accounts violates, regardless of earlier transfers. */
 export type BalanceFinding =
   | { readonly type: 'total'; readonly sum: number; readonly expected: number }
   | { readonly type: 'accounts'; readonly account: Json; readonly isNew: boolean }
   | { readonly type: 'overdrawn'; readonly account: Json; readonly balance: Json };
 
 /**
- * Checks one read of all accounts.
+ * Returns the invariant that a read of all accounts violates, if any.
  *
- * @param told - what it returned
- * @param known - what an earlier read returned; undefined when there was none
- * @returns what is wrong with it; undefined when nothing is
+ * @param known - the result of an earlier read, if there was one
  */
 export function balanceFinding(
   model: Model,
@@ -53,14 +51,13 @@ function nameOf(cell: Json): Json {
 }
 
 /**
- * Finds the first completed read that contradicts an earlier one, by other accounts or another
- * total, or that shows an overdrawn account.
+ * Finds the first completed read that shows an overdrawn account, or that disagrees with an earlier
+ * read on the set of accounts or on the total.
  *
  * SAFETY: a transfer never changes the set of accounts or their total, and never overdraws an
- * account. So no order explains both reads, or the read of an overdrawn account, whatever else
- * happened.
+ * account. So no order explains such reads, regardless of all other operations.
  *
- * @returns the rows of these one or two reads; undefined when there are none
+ * @returns the rows of the one or two reads, or undefined if there is no violation
  */
 export function brokenBalances(table: Table, model: Model): readonly number[] | undefined {
   const cursor = new Cursor(table.columns);
@@ -73,7 +70,7 @@ export function brokenBalances(table: Table, model: Model): readonly number[] | 
     if (finding !== undefined) {
       return finding.type === 'overdrawn' || known === undefined ? [row] : [known.row, row];
     }
-    // Prefer a read of balances as the one to compare with: it says more than a sum.
+    // A read of individual balances is a stronger reference than a read of the total.
     if (known === undefined || typeof known.told === 'number') known = { told, row };
   }
   return undefined;

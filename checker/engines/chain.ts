@@ -3,58 +3,54 @@ import type { Budget } from '../verdict.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
 
-/** Events to handle before checking the time budget again. They take a few milliseconds. */
+/** The number of events between two deadline checks: a few milliseconds of work. */
 const EVENTS_PER_SLICE = 1 << 16;
 
 /**
  * An object whose sequence of states is known in advance. Every legal order applies mutations of
- * the classes listed in `steps`, in that order; only which operation of a class makes a step is
- * open.
+ * the classes in `steps`, in that order. Only the choice of an operation within each class is free.
  */
 export interface Chain {
-  /**
-   * For each mutation: the number of its class, whose members are interchangeable. NONE for reads.
-   */
+  /** The class of each mutation, or NONE for a read. Mutations of one class are interchangeable. */
   readonly classOf: Int32Array;
   readonly classes: number;
-  /** The classes of mutations in the order in which they change the object. */
+  /** The mutation classes in the order in which they change the object. */
   readonly steps: Int32Array;
-  /** The state after the first 0, 1, 2 … of these steps. No read expects a later state. */
+  /** The state after the first 0, 1, 2 … steps. No read expects a later state. */
   readonly stateAfter: Float64Array;
-  /** For each read: the state that it expects, or NaN when it fits every state. */
+  /** The state that each read expects, or NaN if the read accepts every state. */
   readonly wants: Float64Array;
 }
 
 export type Walked =
   | { readonly type: 'order'; readonly order: Int32Array }
-  /** No order has a place for this completion, after so many steps. */
+  /** The operation that completes at `rank` cannot be linearized. `position` steps were taken. */
   | { readonly type: 'stuck'; readonly rank: number; readonly position: number }
   | { readonly type: 'late' };
 
 /**
- * Decides whether a history fits a chain of states. It walks through the events and takes a step
- * only when a returning operation needs it (just-in-time linearization, Lowe 2017). The chain
- * leaves only one configuration to follow:
+ * Decides whether a history matches a known chain of states. The walk visits the events in order
+ * and takes a step only when a returning operation requires one (just-in-time linearization, Lowe
+ * 2017). The chain leaves only one configuration to follow:
  *
- * - A read is placed as soon as it fits the state, at its invocation or after a step. That is safe
- *   because reads change nothing.
- * - When an operation returns that has no place yet, the walk takes steps until it has one. Every
- *   legal order has taken them by then: a read needs the next state that it fits, and a mutation
- *   needs the next step of its class or, where there is none, a place after the last step. Steps
- *   that are not needed yet can wait. A legal order that takes them sooner can take them later,
- *   because nothing returns in between, and by then more operations have been invoked that can make
- *   them.
- * - Of the pending mutations of a class, the one that returns first makes the step; crashed ones
- *   come last. Suppose that a legal order takes another one, `y`, and places the first, `x`, later
- *   or never. Then `x` and `y` can trade places: both are pending now, and `x` has to be placed
- *   before it returns, which is before `y` returns.
+ * - A read is linearized as soon as it matches the state, at its invocation or after a step. This
+ *   is safe because reads do not change the state.
+ * - When an operation returns before it is linearized, the walk takes steps until it is. Every
+ *   legal order has taken those steps by then: a read needs the next state that it matches, and a
+ *   mutation needs the next step of its class or, if there is none, a position after the last step.
+ *   Other steps can wait. A legal order that takes them sooner can also take them later, because no
+ *   operation returns in between and more candidates have been invoked by then.
+ * - Among the pending mutations of a class, the one that returns first takes the step, and crashed
+ *   ones come last. Suppose that a legal order uses another one, `y`, and linearizes the first,
+ *   `x`, later or never. Then `x` and `y` can be swapped: both are pending now, and `x` must be
+ *   linearized before it returns, which is before `y` returns.
  *
- * So every legal order can be turned into the one that this walk finds, and there is none when the
- * walk gets stuck. The walk looks at later completions only to choose among operations of one
- * class. That choice is right whatever happens later, so the history up to the completion where it
- * got stuck has no legal order either (given these steps).
+ * So every legal order can be transformed into the one that the walk finds, and none exists if the
+ * walk gets stuck. The walk uses later completions only to choose within a class, and that choice
+ * is correct whatever happens later. So, given these steps, the prefix that ends with the failing
+ * completion has no legal order either.
  *
- * The time is linear if few operations are pending at once.
+ * The running time is linear if few operations are pending at once.
  */
 export function* walkChain(table: Table, chain: Chain, budget: Budget): Generator<Slice, Walked> {
   const walk = new Walk(table, chain);
@@ -79,13 +75,13 @@ class Walk {
   #position = 0;
   #state: number;
   /**
-   * Pending operations without a place. Completed mutations are in one skew heap for each class,
-   * ordered by return. Crashed ones are in one list for each class, reads in one for each state.
+   * Pending operations that are not linearized yet. Each class has a skew heap of its completed
+   * mutations, ordered by return, and a list of its crashed ones. Each state has a list of reads.
    */
   readonly #completed: Int32Array;
   readonly #crashed: Int32Array;
   readonly #reads = new Map<number, number>();
-  /** For each row: its successor in a list, or its two children in a heap. */
+  /** The successor of each row in its list, or the two children of the row in its heap. */
   readonly #next: Int32Array;
   readonly #right: Int32Array;
 
@@ -129,14 +125,14 @@ class Walk {
     }
   }
 
-  /** Places an operation that returns. @returns false when no legal order has a place for it */
+  /** Linearizes a returning operation. Returns false if no legal order can contain it. */
   complete(row: number): boolean {
     const { classOf, steps } = this.#chain;
     while (this.#isPlaced[row] === 0) {
       if (this.#position < steps.length) {
         if (!this.#step(steps[this.#position] as number)) return false;
       } else {
-        // After the last step come only mutations. No read expects the states that they lead to.
+        // Only mutations can follow the last step, because no read expects a later state.
         const itsClass = classOf[row] as number;
         if (itsClass === NONE) return false;
         this.#take(itsClass);
@@ -155,7 +151,7 @@ class Walk {
   }
 
   /**
-   * Places one mutation of a class, the one that returns first. @returns false if none is pending
+   * Linearizes the pending mutation of a class that returns first. Returns false if none exists.
    */
   #take(itsClass: number): boolean {
     const first = this.#completed[itsClass] as number;
@@ -174,7 +170,7 @@ class Walk {
     return true;
   }
 
-  /** Merges two skew heaps (Sleator & Tarjan 1986). @returns the root; NONE if both are empty */
+  /** Merges two skew heaps (Sleator & Tarjan 1986). Returns the root, or NONE if both are empty. */
   #merge(one: number, other: number): number {
     let [a, b] = [one, other];
     let root = NONE;
@@ -193,7 +189,7 @@ class Walk {
     return root;
   }
 
-  /** Places all pending reads that fit the present state. */
+  /** Linearizes all pending reads that match the current state. */
   #serve(): void {
     const first = this.#reads.get(this.#state);
     if (first === undefined) return;

@@ -15,7 +15,7 @@ import { set } from './set.ts';
 const UNLIMITED: Budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const RUNS = 1_500;
 
-/** Runs one engine. Undefined when it cannot decide such a history. */
+/** Runs one engine. Returns undefined if the engine does not support the history. */
 function decide(
   engine: Engine,
   operations: readonly Operation[] | Table,
@@ -32,10 +32,10 @@ function decide(
 }
 
 /**
- * Makes operations from a drawing such as `AaRr`. An upper-case letter is an invocation, and the
- * same letter in lower case its completion. Without that, the operation crashed.
+ * Builds operations from a timeline such as `AaRr`. An upper-case letter is an invocation, and the
+ * same letter in lower case is its completion. An operation without a completion has crashed.
  *
- * @param what - for each letter: function, argument, result
+ * @param what - the function, argument and result of each letter
  */
 function draw(
   drawing: string,
@@ -57,9 +57,9 @@ function draw(
 }
 
 describe.each(['set', 'append-list', 'counter', 'grow-counter'])('the engine for %s', (model) => {
-  test('gives the verdict of brute force on a dozen operations, with valid conflicts and ranks', () => {
+  test('the engine agrees with brute force on about 12 operations, and its conflicts and failing prefixes are valid', () => {
     const met = nothingMet();
-    // In a list, every order of the crashed appends is another state, so have fewer of them.
+    // Each order of the crashed appends gives a different list, so lists get fewer crashes.
     const isOrdered = model === 'append-list';
     const options = fc
       .tuple(smallOptions(model), fc.integer({ min: 8, max: isOrdered ? 10 : 14 }))
@@ -83,7 +83,7 @@ describe.each(['set', 'append-list', 'counter', 'grow-counter'])('the engine for
 
 test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>([
   [
-    'a read that misses an element acknowledged before it',
+    'a read that misses an element that was acknowledged earlier',
     set,
     'set',
     'AaBbRr',
@@ -91,7 +91,7 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
     'AR',
   ],
   [
-    'a read of an element that nobody had begun to add',
+    'a read of an element whose add was not yet invoked',
     set,
     'set',
     'RrAa',
@@ -107,7 +107,7 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
     'RS',
   ],
   [
-    'a read of the second of two successive adds, without the first',
+    'a read that sees the second of two sequential adds but not the first',
     set,
     'set',
     'RAaBbr',
@@ -115,7 +115,7 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
     'AR',
   ],
   [
-    'a read with an element that is there twice',
+    'a read with a duplicate element',
     set,
     'set',
     'AaRr',
@@ -138,7 +138,7 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
     { A: ['append', 1], B: ['append', 2], R: ['read', null, [2, 1]] },
     'AR',
   ],
-])('a history is refuted by %s', (_, engine, model, drawing, what, conflict) => {
+])('the set and list engines reject %s', (_, engine, model, drawing, what, conflict) => {
   const operations = draw(drawing, what);
   expect(isLinearizableByBruteForce(operations, model)).toBe(false);
   const decision = decide(engine, operations, model);
@@ -149,7 +149,7 @@ test.each<[string, Engine, string, string, Parameters<typeof draw>[1], string]>(
   expect(letters.join('')).toBe(conflict);
 });
 
-test('a counter that returns 1 both before and after an increment is refuted', () => {
+test('the counter engine rejects reads of 1 both before and after an increment', () => {
   const add = ['add', 1] as const;
   const read = ['read', null, 1] as const;
   const operations = draw('ABRrCcSsab', { A: add, B: add, C: add, R: read, S: read });
@@ -157,15 +157,15 @@ test('a counter that returns 1 both before and after an increment is refuted', (
   expect(decide(counter, operations, 'counter')).toMatchObject({ type: 'not-linearizable' });
 });
 
-test('the counter engine leaves a history to the search if different adds overlap', () => {
+test('the counter engine defers to the general search if adds of different amounts overlap', () => {
   const what = { A: ['add', 1], B: ['add', 2], R: ['read', null, 3] } as const;
   expect(decide(counter, draw('AaBbRr', what), 'counter')?.type).toBe('linearizable');
   expect(decide(counter, draw('ABabRr', what), 'counter')).toBeUndefined();
-  // A crashed add overlaps everything that comes after it.
+  // A crashed add overlaps every later operation.
   expect(decide(counter, draw('ABbRr', what), 'counter')).toBeUndefined();
 });
 
-test('a read can see the element of a crashed add, even if a later add of it completed', () => {
+test('a set read may see the element of a crashed add, even if a later add of that element completed', () => {
   const add = ['add', 1] as const;
   const operations = draw('ARrBb', { A: add, B: add, R: ['read', null, [1]] });
   expect(decide(set, operations, 'set')).toMatchObject({ type: 'linearizable' });
@@ -193,7 +193,7 @@ test.each([
   ['set', set],
   ['append-list', list],
   ['counter', counter],
-] as const)('the engine for %s says whether it ran out of memory or time', (model, engine) => {
+] as const)('the engine for %s reports whether it ran out of memory or time', (model, engine) => {
   const size = { operations: 36_000, processes: 4, values: model === 'counter' ? 2 : 200_000 };
   const readRate = model === 'counter' ? 0.5 : 0.002;
   const table = Table.of(simulate({ seed: 8, model, readRate, ...size }));

@@ -5,27 +5,27 @@ import type { Decision, Engine } from './decision.ts';
 import { NONE } from './numbering.ts';
 import { gaveUp, hasRoom, refutedBy } from './wgl/slots.ts';
 
-/** The class of mutations whose result does not tell how many others came before them. */
+/** The class of mutations whose result does not reveal their position in the order. */
 const ANY = 0;
 
 /**
- * Decides counters in linear time if any two adds that overlap add the same amount. This includes
- * counters where all adds are equal, and those where no adds overlap. If there are `incr`
- * operations, which return the new sum, then all adds and incrs must be of one amount.
+ * Decides counter histories in linear time if overlapping adds always add the same amount. This
+ * covers counters whose adds are all equal or never overlap. If the history has `incr` operations,
+ * which return the new sum, all adds and incrs must have the same amount.
  *
- * If two adds have different amounts, then one returned before the other was invoked, and every
- * legal order keeps them in that order. So the sequence of amounts is known from the invocations
- * alone. A crashed add overlaps every later one, so that all of these add the same amount as it
- * does, and the sequence stays known whether it took effect or not. So the possible sums form a
- * chain, and `walkChain` decides the history.
+ * If two adds have different amounts, one returned before the other was invoked, and every legal
+ * order preserves that. So the invocations alone determine the sequence of amounts. A crashed add
+ * overlaps every later add, so they all have the same amount, and the sequence is the same whether
+ * or not the crashed add took effect. The possible sums thus form a chain, and `walkChain` decides
+ * the history.
  *
- * A completed incr tells by its result which step it made, because no two steps lead to the same
- * sum when all amounts are equal. It gets a class of its own, and its step is of that class. Adds
- * and crashed incrs make the other steps. An incr has no place if no step leads to its result, or
- * if another incr returned the same.
+ * The result of a completed incr identifies its step, because equal amounts never lead to the same
+ * sum twice. That incr and its step get a class of their own. Adds and crashed incrs take the other
+ * steps. An incr cannot be linearized if no step leads to its result, or if another incr returned
+ * the same result.
  *
- * For all other counters, no cheap condition decides every history: finding out which of several
- * pending adds a read has seen is already a subset sum problem.
+ * No cheap condition decides all other counter histories: finding which of several pending adds a
+ * read has seen is already a subset sum problem.
  */
 export const counter: Engine = {
   name: 'counter',
@@ -57,7 +57,7 @@ export const counter: Engine = {
   },
 };
 
-/** For each operation: the amount that it adds; 0 for reads. */
+/** Returns the amount that each operation adds, which is 0 for a read. */
 function sizesOf(table: Table): Float64Array {
   const { columns, size } = table;
   const read = columns.functions.indexOf('read');
@@ -69,13 +69,13 @@ function sizesOf(table: Table): Float64Array {
   return sizes;
 }
 
-/** True when all operations that add something add the same amount. */
+/** Returns true if all nonzero amounts are equal. */
 function isUniform(sizes: Float64Array): boolean {
   const size = sizes.find((its) => its !== 0);
   return sizes.every((its) => its === 0 || its === size);
 }
 
-/** True when any two adds that overlap add the same amount. */
+/** Returns true if overlapping adds always add the same amount. */
 function isForced(table: Table, sizes: Float64Array): boolean {
   let pending = 0;
   let size = 0;
@@ -123,8 +123,8 @@ function chainOf(table: Table, sizes: Float64Array): Chain {
 }
 
 /**
- * The chain of sums for a history with `incr`, where all amounts are equal. If some incrs returned
- * impossible or repeated results, these are returned instead, as a conflict.
+ * Builds the chain of sums for a history with `incr` operations and equal amounts. Returns a
+ * conflict instead if an incr returned an impossible or duplicate result.
  */
 function tellingChainOf(
   table: Table,
@@ -136,7 +136,7 @@ function tellingChainOf(
   const classOf = new Int32Array(rows).fill(NONE);
   const wants = new Float64Array(rows).fill(NaN);
   const steps = new Int32Array(stepCount).fill(ANY);
-  /** For each sum: the row of the `incr` that returned it. */
+  /** The row of the `incr` that returned each sum. */
   const tellerOf = new Int32Array(stepCount).fill(NONE);
   const add = columns.functions.indexOf('add');
   let classes = 1;
@@ -161,10 +161,10 @@ function tellingChainOf(
 }
 
 /**
- * The rank by which it is certain that no order exists, for a history with `incr`. The walk used
- * results of incrs that returned only after it got stuck: those that were pending then, and those
- * that made one of the steps so far. When all of these have returned, the history is refuted. All
- * others were invoked later and cannot help.
+ * Returns a rank by which a history with `incr` is certainly not linearizable. The walk used the
+ * results of incrs that returned only after it got stuck: those pending at that point, and those
+ * that took one of the steps so far. The prefix in which they have all returned is refuted. All
+ * other incrs were invoked later and cannot help.
  */
 function toldBy(
   table: Table,

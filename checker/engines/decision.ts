@@ -4,57 +4,53 @@ import type { Budget, EngineName, UnknownReason } from '../verdict.ts';
 import type { Slice } from './run.ts';
 
 /**
- * An engine's answer about one object. A *row* is an operation of the table, a *rank* the position
- * of an event: an invocation or completion.
+ * The result of an engine for one object. A *row* is the index of an operation in the table. A
+ * *rank* is the index of an event (an invocation or a completion) in the history.
  */
 export type Decision =
-  /** A legal order of all completed operations and of the crashed ones that it needs. */
+  /** `order` is a legal order of all completed operations and the crashed ones that they need. */
   | { readonly type: 'linearizable'; readonly order: Int32Array }
   | Refuted
   | {
       readonly type: 'unknown';
       readonly reason: UnknownReason;
-      /** The history up to this rank is proven legal: all that completed before it has an order. */
+      /** The operations that completed before this rank are proven to have a legal order. */
       readonly provenRank: number;
     };
 
-/** No legal order exists. The optional fields are for explaining it, as far as the engine knows. */
+/** The decision that no legal order exists, with any evidence that the engine found on the way. */
 export interface Refuted {
   readonly type: 'not-linearizable';
   /**
-   * The rank of a completion such that the history up to and including it has no legal order. It is
-   * an early one if that costs the engine little, and undefined if the engine only knows that the
-   * whole history has none.
+   * The rank of a completion such that the prefix that ends with it has no legal order. Engines
+   * report an early rank where that is cheap. Undefined if the engine only knows that the whole
+   * history is not linearizable.
    */
   readonly byRank: number | undefined;
   /**
-   * Completed operations that refute the history by themselves: no order exists even if the outcome
-   * of every other operation counts as unknown. They are few, but not always the fewest possible.
+   * Completed operations that refute the history on their own: no legal order exists even if every
+   * other outcome is treated as unknown. The set is small, but not necessarily minimal.
    */
   readonly conflict: readonly number[] | undefined;
   /**
-   * Only present if `byRank` is the first completion with which no order exists. Returns a legal
-   * order of all operations that completed before it, and of the pending mutations that they need.
-   * Calling it costs about as much as the decision did.
+   * Returns a legal order of the operations that completed before `byRank` and the pending
+   * mutations that they need, at about the cost of the decision. Present only if `byRank` ends the
+   * shortest non-linearizable prefix.
    */
   readonly orderBefore?: () => Int32Array;
-  /**
-   * The history up to this rank is proven legal, so the first completion that refutes comes later.
-   */
+  /** The prefix up to this rank is proven linearizable, so the first violation comes later. */
   readonly provenRank?: number;
 }
 
-/** A decision and who made it. */
+/** A decision, with the name of the engine that made it. */
 export type Decided = Decision & { readonly engine: EngineName };
 
-/** A way to decide histories. Most engines can decide only some kinds. */
+/** An algorithm that decides linearizability. Most engines support only some histories. */
 export interface Engine {
   readonly name: EngineName;
   /**
-   * Finds out in one pass whether this engine can decide the history. If that shows only later, the
-   * decision is `unknown` for the reason `engine`.
-   *
-   * @returns undefined if it cannot
+   * Checks in one pass whether the engine supports the history, and returns undefined if it does
+   * not. If that becomes clear only later, the decision is `unknown` with the reason `engine`.
    */
   prepare(table: Table, model: Model): ((budget: Budget) => Generator<Slice, Decision>) | undefined;
 }

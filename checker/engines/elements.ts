@@ -2,31 +2,31 @@ import { NEVER, type Table } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
 import { NONE, Numbering } from './numbering.ts';
 
-/** What operations put into sets and lists, and what reads returned, numbered for use in arrays. */
+/** The inserted elements and the read results of a set or list history, numbered densely. */
 export interface Contents {
-  /** How many different elements are put in. They are numbered by their first invocations. */
+  /** The number of distinct inserted elements. They are numbered in order of first invocation. */
   readonly elements: number;
-  /** For each operation: the element that it puts in; NONE for reads. */
+  /** The element that each operation inserts, or NONE for a read. */
   readonly elementOf: Int32Array;
-  /** For each element: the first operation that puts it in, as a row. */
+  /** The row of the first operation that inserts each element. */
   readonly firstPut: Int32Array;
-  /** True when no element is put in twice. */
+  /** True if no element is inserted twice. */
   readonly isUnique: boolean;
-  /** The different results of completed reads. */
+  /** The distinct results of completed reads. */
   readonly results: readonly Result[];
-  /** For each completed read: the index in `results` of what it returned; NONE for other rows. */
+  /** The index in `results` for each completed read, or NONE for other rows. */
   readonly resultOf: Int32Array;
-  /** Converts the id of a value to the number of the element; NONE when nobody puts it in. */
+  /** Converts a value id to an element number. Returns NONE if the value is never inserted. */
   readonly numberOf: (id: number) => number;
 }
 
 export interface Result {
-  /** The elements that the read returned, as ids of values. */
+  /** The value ids of the elements that the read returned. */
   readonly ids: Int32Array;
   readonly firstToReturn: number;
 }
 
-/** @param put - name of the function that puts an element in; all other functions read */
+/** @param put - the name of the inserting function. All other functions are reads. */
 export function contentsOf(table: Table, put: string): Contents {
   const { size, columns } = table;
   const { values, input, output } = columns;

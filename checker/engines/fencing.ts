@@ -2,18 +2,19 @@ import { Cursor, type Table } from '../history/table.ts';
 import { NONE } from './numbering.ts';
 
 /**
- * Finds two acquires whose fencing tokens contradict their order: the later one did not get a
- * greater token, or both got the same.
+ * Finds two acquires whose fencing tokens are equal or contradict their real-time order.
  *
- * SAFETY: tokens grow strictly in every legal order, and an acquire that returned before another
- * was invoked comes first in each of them. No other operation can change that.
+ * SAFETY: tokens strictly increase in every legal order, and an acquire that returned before
+ * another was invoked precedes it in every legal order. No other operation can change that.
  *
- * @returns the rows of both; undefined when there are none
+ * @returns the rows of both acquires, or undefined if there is no such pair
  */
 export function brokenOrder(table: Table): readonly number[] | undefined {
   const cursor = new Cursor(table.columns);
   const holders = new Map<number, number>();
-  /** For each row: of the acquires completed before it began, the one with the greatest token. */
+  /**
+   * For each row: the acquire with the greatest token among those completed before its invocation.
+   */
   const before = new Int32Array(table.size).fill(NONE);
   let [greatest, its] = [-Infinity, NONE];
   for (const event of table.events) {

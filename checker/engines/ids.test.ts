@@ -6,9 +6,7 @@ import { uniqueIds } from '../models/unique-ids.ts';
 
 const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 2 ** 30 };
 
-/**
- * One process after the other asks for an id. @param answers - undefined: the outcome is unknown
- */
+/** Checks sequential id requests. An undefined entry stands for an unknown outcome. */
 function verdictOf(answers: readonly (Json | undefined)[]) {
   const events = answers.flatMap((answer, process): readonly HistoryEvent[] => {
     const common = { process, f: 'generate', time: process * 1e6 };
@@ -26,13 +24,13 @@ function verdictOf(answers: readonly (Json | undefined)[]) {
   return checkKey(paired.history.operations, uniqueIds, BUDGET);
 }
 
-test('ids of any type are valid as long as no two are equal', () => {
+test('generated ids of any type are valid as long as no two are equal', () => {
   expect(inferModel(['generate'])).toBe(uniqueIds);
   const verdict = verdictOf([3, '3', undefined, 1, [3], undefined, { id: 3 }]);
   expect(verdict).toMatchObject({ valid: true, engine: 'ids', witness: { length: 5 } });
 });
 
-test('the sentence about a violation names both operations that got the same id, at the first repetition', () => {
+test('the explanation of a duplicate id names both operations of the first duplicate', () => {
   expect(verdictOf(['a', 'b', undefined, 'b', 'a'])).toMatchObject({
     valid: false,
     stuck: { isExact: true, placed: 2, operation: { process: 3 } },

@@ -5,9 +5,9 @@ import { Numbering } from './numbering.ts';
 import { gaveUp, hasRoom } from './wgl/slots.ts';
 
 /**
- * Decides generators of unique ids in linear time. The history is linearizable exactly when no two
- * completed operations got the same id. Their order does not matter, so each can take effect at its
- * invocation. Crashed operations do not matter either.
+ * Decides unique-id generators in linear time. A history is linearizable iff no two completed
+ * operations returned the same id. Their order is irrelevant, so each is linearized at its
+ * invocation. Crashed operations are ignored.
  */
 export const ids: Engine = {
   name: 'ids',
@@ -25,7 +25,7 @@ function decide(table: Table): Decision {
   const { output } = table.columns;
   const numbers = new Numbering([output], NULL);
   const givenTo = new Int32Array(completed);
-  // Go by completion: the first operation to repeat an id is the first that has no place.
+  // In completion order, the first duplicate id ends the shortest non-linearizable prefix.
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
     if ((event & 1) === 0) continue;
@@ -43,7 +43,7 @@ function decide(table: Table): Decision {
   return { type: 'linearizable', order: completedBefore(table, events.length) };
 }
 
-/** All operations that completed before a rank, in the order of their invocations. */
+/** Returns the operations that completed before the rank `end`, in invocation order. */
 function completedBefore(table: Table, end: number): Int32Array {
   const rows = new Int32Array(table.completed);
   let next = 0;

@@ -17,9 +17,7 @@ const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity
 
 type Part = readonly [word: string, account: string, value: Json];
 
-/**
- * Clients that move money between three accounts. The balances that they expect may be outdated.
- */
+/** Simulates clients that transfer money between three accounts, using possibly stale balances. */
 function accounts(): Kind {
   const kind = kindOf('txn-kv', false);
   let balances = new Map<string, number>();
@@ -73,7 +71,7 @@ const history = fc
   })
   .map((options) => simulate({ ...options, model: 'txn-kv', kind: accounts() }));
 
-/** Whether a read saw all accounts open, but a wrong total. This does not use the engine. */
+/** Returns true if a read saw all accounts with a wrong total. Independent of the engine. */
 function hasOtherTotal({ outcome, output }: Operation): boolean {
   const parts = outcome === 'ok' && Array.isArray(output) ? (output as readonly Part[]) : [];
   const isWhole = parts.length === ACCOUNTS.length && parts.every(([word]) => word === 'read');
@@ -88,11 +86,11 @@ function conflictIn(
   const decision = laws.prepare(Table.of(operations), modelNamed(model))?.(UNLIMITED).next();
   if (decision === undefined) return undefined;
   const { value } = decision;
-  if (typeof value === 'string' || value.type !== 'not-linearizable') throw new Error('it refutes');
-  return defined(value.conflict, 'it says by what');
+  if (typeof value === 'string' || value.type !== 'not-linearizable') throw new Error('the laws engine must return a refutation');
+  return defined(value.conflict, 'the conflict of the refutation');
 }
 
-test('the engine laws refutes every read of a wrong total, and no legal history', () => {
+test('the invariant engine (laws) rejects every read of a wrong total and no linearizable history', () => {
   const met = { opened: 0, refuted: 0, totals: 0, valid: 0 };
   fc.assert(
     fc.property(history, (operations) => {
@@ -109,7 +107,7 @@ test('the engine laws refutes every read of a wrong total, and no legal history'
       if (conflict === undefined) return;
       met.refuted++;
       expect(isValid).toBe(false);
-      // The conflict refutes even if the outcomes of all other operations are unknown.
+      // The conflict must refute the history even if all other outcomes are unknown.
       const rest = weakened(Table.of(operations), modelNamed('txn-kv'), (row) =>
         conflict.includes(row),
       );
@@ -141,7 +139,7 @@ const seen = (x: Json, y: Json): readonly Part[] => [
   ['read', 'y', y],
 ];
 
-test('a read of a wrong total refutes by itself, and the sentence gives both totals', () => {
+test('a read of a wrong account total is a violation, and the explanation gives both totals', () => {
   const verdict = checkKey(
     [done(0, OPEN), done(1, seen(null, null), seen(5, 4))],
     modelNamed('txn-kv'),
@@ -153,7 +151,7 @@ test('a read of a wrong total refutes by itself, and the sentence gives both tot
   );
 });
 
-test('a balance that no transaction would leave is explained, even if the total is right', () => {
+test('the explanation names a balance that no transaction wrote, even if the total is correct', () => {
   const verdict = checkKey(
     [done(0, OPEN), done(1, seen(null, null), seen(-5, 15))],
     modelNamed('txn-kv'),
@@ -164,7 +162,7 @@ test('a balance that no transaction would leave is explained, even if the total 
   );
 });
 
-test('the engine laws says nothing about the total if some transaction does more than move money', () => {
+test('the invariant engine (laws) does not check the total if a transaction is not a pure transfer', () => {
   const gift: readonly Part[] = [
     ['if', 'x', 5],
     ['write', 'x', 6],

@@ -7,11 +7,9 @@ import { refutedBy } from './wgl/slots.ts';
 import { brokenTotal } from './totals.ts';
 
 /**
- * Checks rules that every legal history keeps. A broken one refutes; a kept one proves nothing.
- *
- * The rules are: transfers keep the total of all accounts, and fencing tokens grow. One pass checks
- * them, so a violation is found even if a search would exceed its budget. If no rule is broken,
- * other engines decide.
+ * Checks invariants that hold in every legal history: transfers preserve the total of all accounts,
+ * and fencing tokens increase. A violation refutes the history; otherwise another engine decides.
+ * The check takes one pass, so it finds violations for which a search would exceed its budget.
  */
 export const laws: Engine = {
   name: 'laws',

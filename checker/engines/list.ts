@@ -8,23 +8,23 @@ import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
 import { gaveUp, hasRoom, LEFT_OUT, placeInSlots, refutedBy } from './wgl/slots.ts';
 
-/** Elements of results to handle before checking the time budget again: some milliseconds. */
+/** The number of result elements between two deadline checks: a few milliseconds of work. */
 const ELEMENTS_PER_SLICE = 1 << 19;
 
 /**
- * Decides append-only lists whose reads return the whole list. It decides every such history, in
- * time linear in the number of operations and the total size of the different results.
+ * Decides every history of an append-only list whose reads return the whole list. The running time
+ * is linear in the number of operations and the total size of the distinct results.
  *
- * The list only grows, so every result must be a prefix of the longest one, L, and every legal
- * order appends the elements of L first, in their order. Acknowledged appends of other elements
- * come after all reads. Crashed appends of other elements can be left out.
+ * The list only grows, so every result must be a prefix of the longest result, L, and every legal
+ * order appends the elements of L first, in order. Acknowledged appends of other elements follow
+ * all reads. Crashed appends of other elements can be omitted.
  *
- * - If all appended elements differ, every operation has a slot. The append of the p-th element of
- *   L (from 1) has slot 2p-1, a read of k elements has slot 2k, and everything after the last read
- *   has slot 2|L|+1. An order is legal exactly when its slots never decrease, which `placeInSlots`
- *   decides.
- * - If elements repeat, L is a chain of steps, and any append of the right element can make a step.
- *   `walkChain` decides that.
+ * - If the appended elements are unique, every operation has a slot. The append of the p-th element
+ *   of L (from 1) has slot 2p-1, a read of k elements has slot 2k, and all operations after the
+ *   last read have slot 2|L|+1. An order is legal iff its slots never decrease, which
+ *   `placeInSlots` decides.
+ * - If elements repeat, L is a chain of steps, and any append of the right element can take a step.
+ *   `walkChain` decides that case.
  */
 export const list: Engine = {
   name: 'list',
@@ -58,7 +58,9 @@ function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
   return yield* decideRepeated({ table, contents, final, longest, budget });
 }
 
-/** The numbers of the elements; undefined if one of them occurs more often than it was appended. */
+/**
+ * Converts value ids to element numbers. Returns undefined if one occurs more often than appended.
+ */
 function finalOf(contents: Contents, ids: Int32Array): Int32Array | undefined {
   const { elements, elementOf, numberOf } = contents;
   const left = new Int32Array(elements);
@@ -94,15 +96,15 @@ function decideUnique(table: Table, contents: Contents, final: Int32Array): Deci
   const placed = placeInSlots(table, { slot, isFlexible: new Uint8Array(table.size), last });
   if (placed.type === 'order') return { type: 'linearizable', order: placed.order };
   const { before, after } = placed;
-  // The read misses an element that had been read before, or whose append had been acknowledged.
+  // The read misses an element that was read or acknowledged earlier.
   if (elementOf[after] === NONE) return refutedBy(table, [before, after]);
-  // The read returned an element that nobody had begun to append.
+  // The read returned an element whose append was not yet invoked.
   if (elementOf[before] === NONE) return refutedBy(table, [before]);
-  // Some read returned a later element, but not the one that this append had added before it.
+  // A read returned an element that was appended later, but not the element of this earlier append.
   return refutedBy(table, [before, firstReadBeyond(table, contents, slot[after] as number)]);
 }
 
-/** Of the reads that returned at least half as many elements as `slot`, the first to return. */
+/** Returns the first read to complete among those that returned at least `slot` / 2 elements. */
 function firstReadBeyond(table: Table, { results }: Contents, slot: number): number {
   let first = NONE;
   for (const { ids, firstToReturn } of results) {
@@ -146,7 +148,7 @@ function* decideRepeated(parts: Repeated): Generator<Slice, Decision> {
     case 'late':
       return gaveUp('time');
     case 'stuck': {
-      // The steps are those of the longest read. Once it has returned too, no order is possible.
+      // The steps come from the longest read, so the refuted prefix must include its completion.
       const known =
         longest.firstToReturn === NONE ? 0 : (table.return[longest.firstToReturn] as number);
       const byRank = Math.max(walked.rank, known);

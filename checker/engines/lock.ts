@@ -9,9 +9,9 @@ import type { Slice } from './run.ts';
 import { findSessions, overlapOf, type Sessions } from './sessions.ts';
 
 /**
- * Decides locks. For those without owners (`mutex`) it decides every history. For those with owners
- * (`reentrant-mutex`, `fenced-lock`) a crashed operation must be the last one of its process, which
- * holds in every recorded history.
+ * Decides lock histories. It supports every history of a lock without owners (`mutex`). For locks
+ * with owners (`reentrant-mutex`, `fenced-lock`), a crashed operation must be the last of its
+ * process, which holds in every recorded history.
  */
 export const lock: Engine = {
   name: 'lock',
@@ -25,19 +25,18 @@ export const lock: Engine = {
   },
 };
 
-/** Memory that this engine allocates, in bytes per row. */
 const BYTES_PER_ROW = 48;
 
 function unknownIn(reason: 'memory' | 'time', provenRank: number): Decision {
   return { type: 'unknown', reason, provenRank };
 }
 
-/** The acquires (or the releases) that were invoked and are not yet in the order. */
+/** The acquires (or the releases) that were invoked but are not linearized yet. */
 class Candidates {
   readonly #table: Table;
-  /** Ranks at which completed operations return. */
+  /** The ranks at which the completed operations return. */
   readonly #returns: MinimumHeap;
-  /** Crashed operations; the first `#used` of them are in the order. */
+  /** The crashed operations. The first `#used` of them are linearized. */
   readonly #crashed: Int32Array;
   #crashedCount = 0;
   #used = 0;
@@ -54,7 +53,7 @@ class Candidates {
     else this.#returns.push(returned);
   }
 
-  /** Takes the operation that returns first, or else a crashed one; NONE when there is none. */
+  /** Removes and returns the operation that returns first, or else a crashed one, or else NONE. */
   take(): number {
     if (this.#returns.size > 0) return (this.#table.events[this.#returns.pop()] as number) >>> 1;
     return this.#used < this.#crashedCount ? (this.#crashed[this.#used++] as number) : NONE;
@@ -62,25 +61,25 @@ class Candidates {
 }
 
 /**
- * Decides a lock without owners in O(n log n), whatever crashed.
+ * Decides a lock without owners in O(n log n), with any crashed operations.
  *
- * Acquires are interchangeable, and so are releases. So if an acquire fits next, the right choice
- * is the one that returns first, and a crashed one only if there is no other; the same holds for
- * releases. Only operations that were invoked before the next return of an unplaced one can come
- * now.
+ * Acquires are interchangeable, and so are releases. So if an acquire comes next, the right choice
+ * is the one that returns first, and a crashed one only if no other is available. The same holds
+ * for releases. The candidates are the operations invoked before the next return of an operation
+ * that is not linearized yet.
  *
- * Proof by exchange: let a legal continuation begin with b, and let a be of the same kind, possible
- * now, and returning no later than b. In that continuation a comes later (or never, if both
- * crashed). Swap them. This is allowed for a, which is possible now. It is allowed for b, which was
- * invoked before now. And it is allowed for all operations between them: since a could come after
- * them and returns no later than b, none of them has to come after b's new place.
+ * Proof by exchange: let a legal continuation begin with b, and let a be a candidate of the same
+ * kind that returns no later than b. In that continuation a comes later (or never, if both
+ * crashed). Swap a and b. Real time allows this for a, which is a candidate, and for b, which has
+ * already been invoked. It also allows it for every operation between them: a could follow that
+ * operation and returns no later than b, so the operation need not follow b's new position.
  *
- * Nothing has to be placed before an unplaced operation returns, because whatever could come
- * earlier can still come then.
+ * No operation has to be linearized until one returns that is not linearized yet, because every
+ * operation that could come earlier can still come then.
  *
- * So when an unplaced operation returns, it comes next if it fits, because it is the first of its
- * kind to return. If it does not fit, an operation of the other kind must come before it. This
- * leaves no choice: if there is none, no order exists, not even for the history up to this return.
+ * That returning operation is the first of its kind to return, so it comes next if the lock state
+ * allows it. Otherwise an operation of the other kind must precede it. If none is available, no
+ * legal order exists, not even for the prefix that ends with this return.
  */
 function* decideMutex(table: Table, budget: Budget): Generator<Slice, Decision> {
   const { columns, events, size } = table;
@@ -114,7 +113,7 @@ function* decideMutex(table: Table, budget: Budget): Generator<Slice, Decision> 
       isPlaced[other] = 1;
       order[length++] = other;
     }
-    // This removes `row` itself, because it is the first of its kind to return.
+    // This call removes `row` itself, which is the first operation of its kind to return.
     same.take();
     isPlaced[row] = 1;
     order[length++] = row;

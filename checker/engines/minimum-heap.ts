@@ -1,9 +1,9 @@
-/** A priority queue of integers, smallest first. */
+/** A binary min-heap of integers. */
 export class MinimumHeap {
   readonly #items: Int32Array;
   #size = 0;
 
-  /** @param capacity - the most items that it ever holds at once */
+  /** @param capacity - the maximum number of items in the heap at any time */
   constructor(capacity: number) {
     this.#items = new Int32Array(capacity);
   }

@@ -1,22 +1,24 @@
-/** Stands for "none" where values, rows, states and the like are numbered from 0. */
+/** The sentinel for a missing value, row, state or other index that is numbered from 0. */
 export const NONE = -1;
 
 /**
- * Gives ids of values the numbers 0, 1, 2 … in the order in which they are added, so that engines
- * can use arrays. Engines look up at least one id per operation, so this must be fast: it is an
- * array if the ids lie close together, as in most histories, and otherwise a hash table.
+ * Maps value ids to the numbers 0, 1, 2 … in insertion order, so that engines can index arrays.
+ * Engines look up at least one id per operation, so the map is an array if the ids are dense, as in
+ * most histories, and a hash table otherwise.
  */
 export class Numbering {
   readonly #isDense: boolean;
   readonly #least: number;
-  /** Each number plus 1, or 0 for none. The index is id - `#least` if dense, else the slot. */
+  /**
+   * The number of each id plus 1, or 0 if absent. Indexed by id - `#least` if dense, else by slot.
+   */
   readonly #numbers: Int32Array;
-  /** The id in each slot of the hash table. At most half of the slots are taken. */
+  /** The id in each slot of the hash table. The load factor is at most one half. */
   readonly #ids: Int32Array;
   readonly #shift: number;
   #size = 0;
 
-  /** Has room for all ids that occur in the columns, except one. No others may be added. */
+  /** Allocates space for the ids in `columns` other than `except`. No other ids may be added. */
   constructor(columns: readonly ArrayLike<number>[], except: number = NaN) {
     let least = 0x7fff_ffff;
     let greatest = -0x8000_0000;
@@ -38,21 +40,17 @@ export class Numbering {
     this.#ids = new Int32Array(this.#isDense ? 0 : 1 << bits);
   }
 
-  /** How many ids were added. */
   get size(): number {
     return this.#size;
   }
 
-  /** The number of an id; NONE when it was not added. */
+  /** Returns the number of an id, or NONE if the id was not added. */
   get(id: number): number {
     const at = this.#isDense ? id - this.#least : this.#slot(id);
     return at >= 0 && at < this.#numbers.length ? (this.#numbers[at] as number) - 1 : NONE;
   }
 
-  /**
-   * @param number - for a new id, if it should not be the next one
-   * @returns the number of the id, whether it is new or not
-   */
+  /** Returns the number of an id. A new id is first added with the given `number`. */
   add(id: number, number: number = this.#size): number {
     const numbers = this.#numbers;
     const at = this.#isDense ? id - this.#least : this.#slot(id);
@@ -64,7 +62,7 @@ export class Numbering {
     return number;
   }
 
-  /** The slot of the id, or the free one where it belongs. */
+  /** Returns the hash slot that holds the id, or the free slot where it belongs. */
   #slot(id: number): number {
     const mask = this.#ids.length - 1;
     let slot = Math.imul(id, 0x9e37_79b1) >>> this.#shift;

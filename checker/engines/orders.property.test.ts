@@ -37,12 +37,12 @@ test('Numbering gives ids consecutive numbers in the order in which they are add
   );
 });
 
-/** Turns the very great numbers that stand for removed items into Infinity. */
+/** Converts the large sentinel values of removed items to Infinity. */
 function bounded(number: number): number {
   return number > 1_000_000 ? Infinity : number;
 }
 
-test('MinimumTree finds the same minima as a search through an array', () => {
+test('MinimumTree finds the same range minima as a linear scan', () => {
   const change = fc.tuple(small, small, fc.integer({ min: -3, max: 3 }), fc.boolean());
   const numbers = fc.array(fc.integer({ min: 0, max: 9 }), { minLength: 1, maxLength: 70 });
   fc.assert(
@@ -87,7 +87,7 @@ test('PointSet finds the greatest member below a bound', () => {
   );
 });
 
-test('SpanTree returns every span that covers a point, each only once', () => {
+test('SpanTree returns every interval that covers a point exactly once', () => {
   const span = fc.tuple(small, fc.integer({ min: 1, max: 30 }));
   fc.assert(
     fc.property(fc.array(span, { maxLength: 30 }), fc.array(small), (spans, points) => {

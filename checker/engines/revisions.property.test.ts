@@ -17,7 +17,7 @@ function isLegalBySearch(operations: readonly Operation[]): boolean {
   return checkKey(operations, kubernetes, UNLIMITED, { engine: 'wgl' }).valid === true;
 }
 
-test('a correct store is accepted whichever answers are lost, and the witness replays', () => {
+test('histories of a correct Kubernetes store are accepted despite lost responses, and the witness replays', () => {
   for (let seed = 1; seed <= runs(1_200); seed++) {
     const random = mulberry32(seed);
     const values = seed % 3 === 0 ? { values: 2 } : {};
@@ -31,7 +31,7 @@ test('a correct store is accepted whichever answers are lost, and the witness re
   }
 });
 
-test('on a flawed store the engine agrees with the search, and its counterexamples are minimal', () => {
+test('on a buggy Kubernetes store, the revisions engine agrees with the general search and gives minimal counterexamples', () => {
   let refuted = 0;
   for (let seed = 1; seed <= runs(600); seed++) {
     const random = mulberry32(seed);
@@ -53,7 +53,7 @@ test('on a flawed store the engine agrees with the search, and its counterexampl
   expect(refuted).toBeGreaterThan(runs(80));
 });
 
-test('a long history is unknown when the time is up', () => {
+test('the revisions engine returns unknown for a long history when the deadline has passed', () => {
   const operations = simulate({ ...OPTIONS, seed: 1, operations: 200 });
   const verdict = checkKey(operations, kubernetes, { ...UNLIMITED, deadlineNs: 0 });
   expect(verdict).toMatchObject({ valid: 'unknown', reason: 'time', engine: 'revisions' });

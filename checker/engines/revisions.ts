@@ -11,13 +11,13 @@ import type { Slice } from './run.ts';
 import { wgl } from './wgl/search.ts';
 import { gaveUp, refutedBy } from './wgl/slots.ts';
 
-/** Operations between two checks of the budget. */
+/** The number of operations between two deadline checks. */
 const SLICE = 64;
 
 /**
- * Decides histories of the model `kubernetes` in quadratic time. Their answers carry revisions, which
- * give the order. If the model rejects that order, a broken rule refutes all others. In the rare case
- * that no rule does, the general search decides.
+ * Decides histories of the `kubernetes` model in quadratic time. Responses carry revisions, which
+ * determine a candidate order. If the model rejects that order, a violated rule refutes all other
+ * orders too. In the rare case that no rule is violated, the general search decides.
  */
 export const revisions: Engine = {
   name: 'revisions',
@@ -26,7 +26,7 @@ export const revisions: Engine = {
 
 function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
   const all = table.operations().map(factsOf);
-  const rowOf = ({ call }: Recorded): number => defined(table.rowOf(call.id), 'it is in the table');
+  const rowOf = ({ call }: Recorded): number => defined(table.rowOf(call.id), 'the row of an operation');
   let steps = 0;
   function* isOutOfTime(): Generator<Slice, boolean> {
     if (++steps % SLICE !== 0) return false;
@@ -49,21 +49,21 @@ function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
     if (breach !== undefined) return refutedBy(table, conflictOf(breach, all).map(rowOf));
     if (yield* isOutOfTime()) return gaveUp('time');
   }
-  return yield* defined(wgl.prepare(table, kubernetes), 'the search takes any history')(budget);
+  return yield* defined(wgl.prepare(table, kubernetes), 'the general search, which supports every history')(budget);
 }
 
 /**
- * Orders operations by revision. Within a revision its write comes first. What may explain a change
- * counts from its invocation, and all else from its completion.
+ * Orders operations by revision. Within a revision, its write comes first. Operations that may
+ * explain a change are then ordered by invocation, and all others by completion.
  *
- * SAFETY: the order keeps real time whatever the answers say, since no operation is sorted under a
- * lower revision than one that had completed before it began.
+ * SAFETY: the order respects real time regardless of the responses, because no operation is sorted
+ * under a lower revision than an operation that completed before its invocation.
  */
 function byRevision(table: Table, all: readonly Recorded[]): readonly Recorded[] {
   const places = all.map((one) => ({ one, revision: one.revision ?? 0, rank: 0 }));
   let newest = 0;
   for (const [rank, event] of table.events.entries()) {
-    const place = defined(places[event >>> 1], 'an event belongs to a row');
+    const place = defined(places[event >>> 1], 'the row of an event');
     const { call, write, watch } = place.one;
     if ((event & 1) === 0) {
       place.rank = write !== undefined && place.revision > newest ? -1 : rank;
@@ -79,7 +79,10 @@ function byRevision(table: Table, all: readonly Recorded[]): readonly Recorded[]
     .map(({ one }) => one);
 }
 
-/** The operations of a breach, and those that could explain it if their outcomes were unknown. */
+/**
+ * Returns the operations that violate a rule, and those that could excuse the violation if their
+ * outcomes were unknown.
+ */
 function conflictOf(
   { statements, unexplained }: Breach,
   all: readonly Recorded[],

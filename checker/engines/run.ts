@@ -1,15 +1,15 @@
 import type { Budget } from '../verdict.ts';
 
-/** Engines yield this between slices of their work, so that other tasks can run in between. */
+/** The value that engines yield between slices of work, so that other tasks can run. */
 export type Slice = 'running';
 
 /**
- * What checking one object yields between slices. `refuted` comes once: the history is known to be
- * illegal, and the remaining work explains why.
+ * The values that the check of one object yields. `refuted` is yielded once, when the history is
+ * known to be non-linearizable and only the evidence remains to be collected.
  */
 export type Step = Slice | 'refuted';
 
-/** Rows that a linear pass handles in one slice. */
+/** The number of rows that a linear pass handles before it yields. */
 const ROWS_PER_SLICE = 1 << 14;
 
 /** Runs a linear pass in slices. A pass over few rows never yields. */
@@ -23,7 +23,7 @@ export function* inSlices(
   }
 }
 
-/** Runs sliced work to its end without pausing. */
+/** Runs a generator to completion without pausing, and returns its result. */
 export function finish<T>(work: Generator<Step, T>): T {
   for (;;) {
     const step = work.next();
@@ -31,7 +31,7 @@ export function finish<T>(work: Generator<Step, T>): T {
   }
 }
 
-/** Runs sliced work until the deadline. @returns undefined when the deadline came first */
+/** Runs a generator until the deadline. Returns undefined if it does not finish in time. */
 export function* within<T>(
   budget: Budget,
   work: Generator<Slice, T>,
@@ -45,12 +45,12 @@ export function* within<T>(
 }
 
 /**
- * How long work that only completes a result may continue after the deadline, such as replaying a
- * witness. Without it, a verdict that is reached just in time would be lost.
+ * The time past the deadline that is allowed for finalizing a result, such as replaying a witness.
+ * Without it, a verdict that is reached just before the deadline would be lost.
  */
 export const GRACE_NS = 300e6;
 
-/** The budget with the grace period. */
+/** Returns the budget with its deadline extended by the grace period. */
 export function withGrace({ now, deadlineNs, memoryBytesMax }: Budget): Budget {
   return { now, deadlineNs: deadlineNs + GRACE_NS, memoryBytesMax };
 }

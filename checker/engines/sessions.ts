@@ -5,52 +5,52 @@ import { Refutation } from './queues/pairs.ts';
 /*
  * Decides locks with owners in linear time, if every crashed operation is the last of its process.
  *
- * The operations of one process are a sequence. So its depth (how many times it holds the lock) is
- * known after each of them, whatever other processes did. No legal order exists if a process
- * releases a lock that it does not hold, or acquires one again that is not reentrant. Otherwise its
+ * The operations of a process are sequential, so its depth (how many times it holds the lock) is
+ * known after each of them, regardless of other processes. No legal order exists if a process
+ * releases a lock that it does not hold, or acquires a non-reentrant lock again. Otherwise its
  * operations form *sessions*: each begins with an acquire at depth 0 and ends with the release that
  * returns to depth 0.
  *
- * A crashed operation is the last of its process, so it only matters if it is a release that ends a
+ * A crashed operation is the last of its process, so it matters only if it is a release that ends a
  * session:
  * - A crashed acquire that took effect holds the lock forever, and its process does nothing
- *   afterwards. So it is the last operation of a legal order and can be left out.
+ *   afterwards. So it is the last operation of a legal order and can be omitted.
  * - A crashed release at depth 0 can never take effect. One at a depth above 1 does not free the
- *   lock, and its process does nothing afterwards. Both can be left out.
+ *   lock, and its process does nothing afterwards. Both can be omitted.
  *
  * A session certainly holds the lock from the return of its first acquire to the invocation of its
- * last release, or forever without such a release.
+ * last release, or forever if there is no such release.
  *
  * Claim: the history is linearizable iff no two sessions certainly hold the lock at the same time.
- * With fencing tokens, the tokens must also ascend in the order of the sessions.
+ * With fencing tokens, the tokens must also increase in session order.
  *
- * Necessary: nobody else can hold the lock during such an interval. None of the intervals is empty,
- * so the sessions must follow each other in the order of their intervals.
+ * Necessity: no other process can hold the lock during such an interval. No interval is empty, so
+ * the sessions must follow each other in the order of their intervals.
  *
- * Sufficient: take the sessions in that order, and the operations of each in their own order. Place
- * each first acquire at its invocation, but not before the release that ended the previous session.
- * Place all other operations at their invocations. That release was invoked before the next
- * session's first acquire returned. Within a session each operation was invoked after the previous
- * one returned. So every operation is placed within its interval, and the places ascend.
+ * Sufficiency: take the sessions in that order, and the operations of each in program order.
+ * Linearize each first acquire at its invocation, but not before the release that ended the
+ * previous session. Linearize all other operations at their invocations. That release was invoked
+ * before the first acquire of the next session returned. Within a session, each operation was
+ * invoked after the previous one returned. So every linearization point lies within its operation's
+ * interval, and the points ascend.
  */
 export interface Sessions {
   readonly refutation: Refutation;
   readonly isFenced: boolean;
   /**
-   * For each session, which is a time during which one process holds the lock: its first acquire.
-   * `overlapOf` sorts them by their returns.
+   * The first acquire of each session (a period in which one process holds the lock).
+   * `findSessionOverlap` sorts these rows by return.
    */
   readonly first: Int32Array;
-  /** For the first acquire of each session: when the release that ends it was invoked, or NEVER. */
+  /** For the first acquire of each session: the invocation rank of its final release, or NEVER. */
   readonly mayEnd: Int32Array;
-  /** For each operation: the row of the next one in its session; NONE after the last. */
+  /** The row of the next operation in the same session, or NONE for the last. */
   readonly nextRow: Int32Array;
 }
 
 /**
- * Divides the history of a lock into sessions.
- *
- * @returns undefined if a process goes on after a crash, has overlapping operations, or is not named by a small integer
+ * Splits a lock history into sessions. Returns undefined if a process continues after a crash, has
+ * overlapping operations, or has an id that is not a 32-bit integer.
  */
 export function findSessions(table: Table, isFenced: boolean): Sessions | undefined {
   const { columns, size, invoke, return: returns } = table;
@@ -92,9 +92,7 @@ export function findSessions(table: Table, isFenced: boolean): Sessions | undefi
   return { refutation, isFenced, first: first.subarray(0, count), mayEnd, nextRow };
 }
 
-/**
- * Sorts the sessions. Reports the first two that overlap, or whose fencing tokens do not ascend.
- */
+/** Sorts the sessions, and reports the first two that overlap or whose tokens do not increase. */
 export function overlapOf(table: Table, sessions: Sessions): void {
   const { first, mayEnd, refutation, isFenced } = sessions;
   const { events, return: returns, columns } = table;
@@ -119,9 +117,9 @@ export function overlapOf(table: Table, sessions: Sessions): void {
 }
 
 /**
- * All completed operations of the processes of `row` and `other` that were invoked before a rank.
- * All of them belong to the conflict: if the outcome of one were unknown, it could be a release
- * that frees the lock in between.
+ * Returns the completed operations, invoked before `rank`, of the processes of `row` and `other`.
+ * They all belong to the conflict: with an unknown outcome, any of them could be a release that
+ * frees the lock in between.
  */
 function rowsOfProcesses(
   table: Table,
@@ -139,7 +137,7 @@ function rowsOfProcesses(
   return rows;
 }
 
-/** Numbers the processes. Undefined if some process is not named by a 32-bit integer. */
+/** Numbers the processes. Returns undefined if a process id is not a 32-bit integer. */
 function numberProcesses(names: Float64Array): Numbering | undefined {
   if (names.some((name) => name !== (name | 0))) return undefined;
   const numbers = new Numbering([names]);

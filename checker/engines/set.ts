@@ -6,30 +6,28 @@ import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
 import { gaveUp, hasRoom, LEFT_OUT, placeInSlots, refutedBy, type Slots } from './wgl/slots.ts';
 
-/** Elements of results to handle before checking the time budget again: some milliseconds. */
+/** The number of result elements between two deadline checks: a few milliseconds of work. */
 const ELEMENTS_PER_SLICE = 1 << 19;
 
 /**
- * Decides grow-only sets whose reads return all elements. It decides every such history, in time
- * linear in the number of operations and the total size of the different results.
+ * Decides every history of a grow-only set whose reads return all elements. The running time is
+ * linear in the number of operations and the total size of the distinct results.
  *
- * A set only grows, so the results of reads must form a chain S₁ ⊂ S₂ ⊂ … ⊂ Sₘ (S₀ is the empty
- * set). This gives every operation a slot. A read of Sₖ has slot 2k. An element that is in Sₖ but
- * not in Sₖ₋₁ is added in slot 2k-1. An acknowledged element that no read returned is added in slot
- * 2m+1, after all reads. An order is legal exactly when its slots never decrease, which
- * `placeInSlots` decides.
+ * The set only grows, so the read results must form a chain S₁ ⊂ S₂ ⊂ … ⊂ Sₘ (S₀ is the empty set).
+ * The chain gives every operation a slot. A read of Sₖ has slot 2k. An element of Sₖ that is not in
+ * Sₖ₋₁ is added in slot 2k-1. An acknowledged element that no read returned is added in slot 2m+1,
+ * after all reads. An order is legal iff its slots never decrease, which `placeInSlots` decides.
  *
  * Several operations may add the same element:
  *
- * - None of them can come before the slot of the element, because no earlier read returned it. All
- *   but one can also come in any later slot, because adding it again changes nothing: they are
- *   flexible.
- * - One of them, completed or crashed, must stand in the slot itself. We may choose the one that
- *   was invoked first, `e`. Suppose that a legal order has `x` there. Move `e` from its later
- *   place, or from nowhere, to just before `x`. This respects real time: every operation that is
- *   now behind `e` is `x` or stood behind `x`, so it did not return before `x` was invoked, and `x`
- *   was invoked after `e`. Then `x` is flexible, or left out if it crashed.
- * - Crashed adds of an element that no read returned can be left out.
+ * - No add can precede the element's slot, because no earlier read returned the element. All adds
+ *   but one are *flexible*: they may take any later slot, because a repeated add changes nothing.
+ * - One add, completed or crashed, must be in the slot itself. We may choose `e`, the add that was
+ *   invoked first. Suppose that a legal order has `x` there. Move `e` (or insert it) directly
+ *   before `x`. This respects real time: every operation that now follows `e` is `x` or followed
+ *   `x`, so it did not return before `x` was invoked, and `x` was invoked after `e`. Then `x` is
+ *   flexible, or omitted if it crashed.
+ * - Crashed adds of an element that no read returned can be omitted.
  */
 export const set: Engine = {
   name: 'set',
@@ -41,15 +39,15 @@ function returnOf(table: Table, row: number): number {
   return table.return[row] as number;
 }
 
-/** The different results of reads, each of which contains the one before. */
+/** The distinct read results, ordered so that each contains the previous one. */
 interface Chain {
-  /** The number of the largest result; called m in the proof above. */
+  /** The level (position in the chain) of the largest result, called m in the proof above. */
   readonly last: number;
-  /** For each element: the first of these results that contains it; NONE when none does. */
+  /** The level of the first result that contains each element, or NONE. */
   readonly levelOf: Int32Array;
-  /** For each entry of `Contents.results`: its number in this chain. */
+  /** The level of each entry of `CollectionIndex.results`. */
   readonly levelOfResult: Int32Array;
-  /** For each of these results: the first read to return it; NONE if nobody read an empty set. */
+  /** The first read to return the result of each level. NONE at level 0 if no read was empty. */
   readonly firstRead: readonly number[];
 }
 
@@ -66,9 +64,9 @@ function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
 }
 
 /**
- * Sorts the results by size and checks that each contains the one before.
+ * Sorts the read results by size and checks that each contains the previous one.
  *
- * @returns the chain, or reads that contradict it; undefined when the time budget is used up
+ * @returns the chain, or the reads that contradict it, or undefined if the deadline has passed
  */
 function* chainOf(
   table: Table,
@@ -78,7 +76,7 @@ function* chainOf(
   const { elements, numberOf, results } = contents;
   const levelOf = new Int32Array(elements).fill(NONE);
   const levelOfResult = new Int32Array(results.length);
-  /** For each element: 1 + the number of the last result that contained it. */
+  /** For each element: 1 + the index of the last result that contained it. */
   const seenIn = new Int32Array(elements);
   const bySize = results
     .map((result, number) => ({ ...result, number }))
@@ -92,7 +90,7 @@ function* chainOf(
     let fresh = 0;
     for (let i = 0; i < ids.length; i++) {
       const element = numberOf(ids[i] as number);
-      // Nobody adds this element, or the result has it twice: no order can explain this read.
+      // No order explains a read with a duplicate element or an element that is never added.
       if (element === NONE || seenIn[element] === number + 1) return { conflict: [firstToReturn] };
       seenIn[element] = number + 1;
       if (levelOf[element] !== NONE) continue;
@@ -100,7 +98,7 @@ function* chainOf(
       fresh++;
     }
     const size = before?.ids.length ?? 0;
-    // No element is there twice, so this many known ones are all those of the previous result.
+    // The result has no duplicates, so it contains the previous result iff the counts match.
     if (before !== undefined && ids.length - fresh !== size) {
       return { conflict: [before.firstToReturn, firstToReturn] };
     }
@@ -145,12 +143,12 @@ function slotsOf(table: Table, contents: Contents, chain: Chain): Slots {
 }
 
 /**
- * Turns two operations in the wrong order into a conflict: completed operations that refute the
- * history by themselves.
+ * Converts two misordered operations into a conflict: completed operations that refute the history
+ * on their own.
  *
- * @param before - it returned too early
- * @param after - it was invoked after that; if it is an add, all other adds of its element were as
- *   well
+ * @param before - the operation that returned too early
+ * @param after - the operation invoked after that return. If it is an add, so were all other adds
+ *   of its element.
  */
 function conflictOf(
   before: number,
@@ -159,10 +157,10 @@ function conflictOf(
   { levelOf, firstRead }: Chain,
 ): readonly number[] {
   const element = elementOf[after] as number;
-  // The read misses an element that an earlier read returned, or whose add had been acknowledged.
+  // The read misses an element that was read or acknowledged earlier.
   if (element === NONE) return [before, after];
-  // The read returned an element that nobody had begun to add.
+  // The read returned an element whose add was not yet invoked.
   if (resultOf[before] !== NONE) return [before];
-  // Some read returned an element that was added later, but not the one that this add had added.
+  // A read returned an element that was added later, but not the element of this earlier add.
   return [before, firstRead[levelOf[element] as number] as number];
 }

@@ -3,25 +3,22 @@ import { canonicalJson } from '../history/json.ts';
 import { partsOf, type Part } from '../models/txn-kv.ts';
 import { Cursor, type Table } from '../history/table.ts';
 
-/** Accounts between which transactions move money. These facts hold for all of them together. */
+/** The invariants of a set of accounts between which transactions transfer money. */
 export interface Accounts {
-  /** The sum of all balances, from the moment when the accounts are opened. */
+  /** The sum of all balances, which is constant once the accounts are opened. */
   readonly total: number;
-  /** The number of accounts. */
   readonly count: number;
-  /** For each account (its key as canonical JSON): every balance that some transaction leaves. */
+  /** Every balance that a transaction writes to each account, keyed by canonical JSON. */
   readonly balances: ReadonlyMap<string, ReadonlySet<Json>>;
 }
 
 /**
- * Finds out whether the transactions of a history only move money between accounts. That means two
- * things: one transaction opens all accounts together, after finding all of them absent; and every
- * other change expects the old balances of the accounts that it changes and keeps their sum.
- * Changes with an unknown outcome must do the same. The total is then the same whether they
- * happened or not.
+ * Derives the account invariants of a history that consists only of transfers. One transaction must
+ * open all accounts, after finding them all absent. Every other update must be conditional on the
+ * old balances of the accounts that it changes, and must preserve their sum. This includes updates
+ * with an unknown outcome, so the total is the same whether or not they took effect.
  *
- * @returns undefined when some change does something else, or when no transaction opens the
- *   accounts
+ * @returns undefined if an update is not a transfer, or if no transaction opens the accounts
  */
 export function accountsOf(operations: Iterable<Operation>): Accounts | undefined {
   const balances = new Map<string, Set<Json>>();
@@ -29,10 +26,11 @@ export function accountsOf(operations: Iterable<Operation>): Accounts | undefine
   for (const operation of operations) {
     const moved = movedBy(operation);
     if (moved === undefined) continue;
-    if (moved === 'something else') return undefined;
+    if (moved === 'not-a-transfer') return undefined;
     const { before, after, written } = moved;
     if (before === null) {
-      // A second opening can only succeed if the first did not, so both must open the same.
+      // A second opening can succeed only if the first did not, so both must have the same total
+      // and number of accounts.
       opened ??= { total: after, count: written.length };
       if (opened.total !== after || opened.count !== written.length) return undefined;
     } else if (before !== after) return undefined;
@@ -42,39 +40,39 @@ export function accountsOf(operations: Iterable<Operation>): Accounts | undefine
       balances.set(account, its.add(value));
     }
   }
-  // An account that the opening left out would be absent, so there would be no money to move.
+  // An account that the opening omitted would be absent, so it could not take part in a transfer.
   if (opened === undefined || balances.size !== opened.count) return undefined;
   return { ...opened, balances };
 }
 
 interface Moved {
-  /** The sum of the changed accounts before; null when all of them were absent. */
+  /** The previous sum of the changed accounts, or null if they were all absent. */
   readonly before: number | null;
   readonly after: number;
   readonly written: readonly Part[];
 }
 
-/** Reads a transaction as a change of balances. Undefined when it changes nothing. */
-function movedBy(operation: Operation): Moved | 'something else' | undefined {
+/** Interprets a transaction as a transfer. Returns undefined if it changes nothing. */
+function movedBy(operation: Operation): Moved | 'not-a-transfer' | undefined {
   if (operation.outcome === 'ok' && !operation.applied) return undefined;
   const parts = partsOf(operation);
   const written = parts.filter(({ kind }) => kind === 'write');
-  if (parts.some(({ kind }) => kind === 'delete')) return 'something else';
+  if (parts.some(({ kind }) => kind === 'delete')) return 'not-a-transfer';
   if (written.length === 0) return undefined;
   const expected = new Map<string, Json>();
   for (const { kind, key, value } of parts)
     if (kind === 'if') expected.set(canonicalJson(key), value);
   const changed = new Set(written.map(({ key }) => canonicalJson(key)));
-  if (changed.size !== written.length) return 'something else';
+  if (changed.size !== written.length) return 'not-a-transfer';
   const found = [...changed].map((key) => expected.get(key));
   const after = sumOf(written.map(({ value }) => value));
   const before = found.every((value) => value === null) ? null : sumOf(found);
   return after === undefined || before === undefined
-    ? 'something else'
+    ? 'not-a-transfer'
     : { before, after, written };
 }
 
-/** Adds integers. Undefined when one of the values is not an integer. */
+/** Returns the sum of the values, or undefined if one is not an integer. */
 export function sumOf(values: readonly (Json | undefined)[]): number | undefined {
   let sum = 0;
   for (const value of values) {
@@ -84,14 +82,14 @@ export function sumOf(values: readonly (Json | undefined)[]): number | undefined
   return sum;
 }
 
-/** Why a transaction that changes nothing contradicts the accounts. */
+/** An account invariant that a read-only transaction violates. */
 export type Finding =
-  /** It read all accounts, and their sum is not the total. */
+  /** The transaction read all accounts, and their sum differs from the total. */
   | { readonly type: 'total'; readonly sum: number | undefined }
-  /** It read a balance that no transaction would leave in that account. */
+  /** The transaction read a balance that no transaction writes to that account. */
   | { readonly type: 'balance'; readonly key: Json; readonly value: Json };
 
-/** Compares what a completed transaction read with the accounts. Undefined if nothing is wrong. */
+/** Returns the account invariant that a completed transaction violates, if any. */
 export function findingOf(
   operation: Operation,
   { total, count, balances }: Accounts,
@@ -117,15 +115,14 @@ export function findingOf(
 }
 
 /**
- * Finds the first completed read that saw accounts with a wrong total, or a balance that no
- * transaction would leave.
+ * Finds the first completed read of a wrong total, or of a balance that no transaction writes.
  *
- * SAFETY: every state in a legal order comes from the initial one by opening the accounts and by
- * transfers. So all accounts are absent, or their sum is `total`, and each balance was left by some
- * transaction. A read sees a single state, so no order explains one that saw anything else,
- * whatever other operations did.
+ * SAFETY: every state in a legal order results from the initial state by opening the accounts and
+ * by transfers. So either all accounts are absent, or they sum to `total` and each balance was
+ * written by a transaction. A read sees a single state, so no order explains any other result,
+ * regardless of the other operations.
  *
- * @returns its row; undefined when there is none, or when the history has other transactions
+ * @returns the row of the read, or undefined if there is none or not all updates are transfers
  */
 export function brokenTotal(table: Table): readonly number[] | undefined {
   const accounts = accountsOf(rowsOf(table));
@@ -139,7 +136,7 @@ export function brokenTotal(table: Table): readonly number[] | undefined {
   return undefined;
 }
 
-/** Yields the operation of each row. It is always the same object, which changes. */
+/** Yields the operation of each row. The same object is reused for all rows. */
 function* rowsOf(table: Table): Generator<Operation> {
   const cursor = new Cursor(table.columns);
   for (let row = 0; row < table.size; row++) yield cursor.at(row);

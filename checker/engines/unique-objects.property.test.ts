@@ -20,7 +20,7 @@ import { stack } from './queues/stack.ts';
 const UNLIMITED: Budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const RUNS = runs(20_500);
 const LONGER_RUNS = runs(800);
-/** The search gives up after visiting this many configurations. */
+/** The number of configurations after which the general search gives up. */
 const SEARCH_STEPS = 2_000;
 
 const CASES: readonly (readonly [ObjectKind, string, Engine])[] = [
@@ -39,7 +39,7 @@ function decide(engine: Engine, table: Table, model: Model): Decision | undefine
   return decided.type === 'unknown' && decided.reason === 'engine' ? undefined : decided;
 }
 
-/** Decides by trying all orders. This shares no code with engines or models. */
+/** Decides by trying all orders. This oracle shares no code with the engines or models. */
 function isLinearizable(kind: ObjectKind, operations: readonly Operation[]): boolean {
   const dead = new Set<string>();
   const canFinish = (state: Json, open: readonly Operation[]): boolean => {
@@ -57,7 +57,7 @@ function isLinearizable(kind: ObjectKind, operations: readonly Operation[]): boo
   return canFinish([], operations);
 }
 
-/** Every state that the operation can lead to. */
+/** Returns every state that the operation can lead to. */
 function after(kind: ObjectKind, state: Json, operation: Operation): readonly Json[] {
   const { f, input, output, outcome, process } = operation;
   const elements = state as readonly Json[];
@@ -113,7 +113,7 @@ function smallHistory(kind: ObjectKind, seed: number): readonly Operation[] {
   });
 }
 
-/** Longer histories by few processes, which the general search can still decide. */
+/** Generates a longer history with few processes, which the general search can still decide. */
 function longerHistory(kind: ObjectKind, seed: number): readonly Operation[] {
   const random = mulberry32(seed ^ 0x10e6);
   return objectHistory({
@@ -127,13 +127,13 @@ function longerHistory(kind: ObjectKind, seed: number): readonly Operation[] {
   });
 }
 
-/** Decides by the general search. Undefined when it takes too long. */
+/** Decides with the general search. Returns undefined if the search takes too long. */
 function isLinearizableBySearch(table: Table, model: Model): boolean | undefined {
   const result = new Search(compile(table, model)).advance(SEARCH_STEPS);
   return result === undefined ? undefined : result.type === 'linearizable';
 }
 
-/** The history up to the completion at this rank, that one included. */
+/** Returns the prefix that ends with the completion at `rank`. */
 function prefix(table: Table, rank: number): Table {
   const rows = Array.from({ length: table.size }, (_, row) => row).filter(
     (row) => (table.invoke[row] as number) < rank,
@@ -141,10 +141,10 @@ function prefix(table: Table, rank: number): Table {
   return table.select(rows, (row) => (table.return[row] as number) > rank);
 }
 
-/** Whether a history has a legal order; undefined when that is not known. */
+/** Returns whether a history is linearizable, or undefined if the oracle cannot decide it. */
 type Judge = (table: Table) => boolean | undefined;
 
-/** Says what is wrong with a decision; undefined when everything that it claims is true. */
+/** Describes the first false claim of a decision. Returns undefined if all its claims are true. */
 function wrong(
   judge: Judge,
   model: Model,
@@ -152,8 +152,8 @@ function wrong(
   decision: Decision,
   expected: boolean,
 ): string | undefined {
-  if (decision.type === 'unknown') return 'unknown without a limit';
-  if ((decision.type === 'linearizable') !== expected) return `said ${decision.type}`;
+  if (decision.type === 'unknown') return 'the verdict is unknown although the budget is unlimited';
+  if ((decision.type === 'linearizable') !== expected) return `wrong verdict: ${decision.type}`;
   if (decision.type === 'linearizable') {
     return verifyWitness(
       table,
@@ -163,17 +163,17 @@ function wrong(
   }
   const { conflict, byRank } = decision;
   if (conflict !== undefined) {
-    if (conflict.some((row) => !table.isCompleted(row))) return 'its conflict is not certain';
+    if (conflict.some((row) => !table.isCompleted(row))) return 'the conflict contains a crashed operation';
     if (judge(weaken(table, new Set(conflict), model)) === true) {
-      return `its conflict ${conflict.join(' ')} does not refute`;
+      return `the conflict ${conflict.join(' ')} does not refute the history`;
     }
   }
   if (byRank === undefined) return undefined;
-  if (((table.events[byRank] ?? 0) & 1) === 0) return 'its rank is no completion';
-  return judge(prefix(table, byRank)) === true ? `rank ${byRank} is too early` : undefined;
+  if (((table.events[byRank] ?? 0) & 1) === 0) return 'the refuting event is not a completion';
+  return judge(prefix(table, byRank)) === true ? `the prefix up to event ${byRank} is linearizable` : undefined;
 }
 
-/** Keeps some operations as they are, and makes the outcome of all others unknown. */
+/** Makes the outcome of every operation outside `strong` unknown. */
 function weaken(table: Table, strong: ReadonlySet<number>, model: Model): Table {
   const rows = Array.from({ length: table.size }, (_, row) => row);
   const kept = rows.filter((row) => strong.has(row) || !model.isReadOnly(table.operation(row)));
@@ -183,7 +183,7 @@ function weaken(table: Table, strong: ReadonlySet<number>, model: Model): Table 
 describe.each(CASES)('the engine for a %s', (kind, modelName, engine) => {
   const model = defined(MODELS.get(modelName), 'a model');
 
-  test('gives the verdict of brute force, with valid orders, conflicts and ranks', () => {
+  test('the engine agrees with brute force, and its witnesses, conflicts and failing prefixes are valid', () => {
     const seen = { valid: 0, invalid: 0, crashed: 0, undecided: 0 };
     const judge: Judge = (table) => isLinearizable(kind, table.operations());
     for (let seed = 0; seed < RUNS; seed++) {
@@ -206,7 +206,7 @@ describe.each(CASES)('the engine for a %s', (kind, modelName, engine) => {
     expect(seen.undecided).toBeLessThan(kind === 'stack' ? RUNS / 100 : 1);
   }, 600_000);
 
-  test('gives the verdict of the general search on longer histories', () => {
+  test('the engine agrees with the general search on longer histories', () => {
     const seen = { valid: 0, invalid: 0, tooLong: 0 };
     const judge: Judge = (table) => isLinearizableBySearch(table, model);
     for (let seed = 0; seed < LONGER_RUNS; seed++) {
@@ -228,8 +228,8 @@ describe.each(CASES)('the engine for a %s', (kind, modelName, engine) => {
   }, 600_000);
 });
 
-test('one crashed dequeue cannot take two values that both have to be gone', () => {
-  // The calls come one after the other, as [function, value, outcome].
+test('one crashed dequeue cannot account for two missing values', () => {
+  // Each call is [function, value, outcome]. The calls run sequentially.
   const calls = [
     ['enqueue', 1, 'ok'],
     ['dequeue', null, 'info'],
@@ -249,10 +249,10 @@ test('one crashed dequeue cannot take two values that both have to be gone', () 
     return decide(queue, Table.of(paired.history.operations), model)?.type;
   };
   expect(typeOf(events)).toBe('not-linearizable');
-  // If only one of the values has to be gone, one crashed dequeue is enough.
+  // One crashed dequeue is enough if only one value is missing.
   expect(typeOf(events.filter(({ process }) => process !== 3))).toBe('linearizable');
   expect(typeOf(events.filter(({ process }) => process !== 0))).toBe('linearizable');
-  // The 3 overtook both other values, even if nobody found the queue empty.
+  // Value 3 overtook both other values, which is illegal even without the empty dequeue.
   expect(typeOf(events.filter(({ process }) => process !== 2))).toBe('not-linearizable');
 });
 

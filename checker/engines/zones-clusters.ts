@@ -2,47 +2,50 @@ import type { Table } from '../history/table.ts';
 import { NONE, Numbering } from './numbering.ts';
 import { NO_VALUE, type Overwrites } from './wgl/problem.ts';
 
-/** The writer of this cluster does not expect any value, unlike a CAS. */
+/** The predecessor of a cluster whose writer is an unconditional write rather than a CAS. */
 export const ROOT = -2;
-/** Stands for the cluster of a value that nobody writes. */
+/** The cluster number of a value that is never written. */
 export const NOBODY = -3;
-/** Stands for the cluster of an operation that is left out. */
+/** The cluster number of an operation that the check ignores. */
 export const ANYWHERE = -4;
-/** The number of the initial value and its reads. */
+/** The cluster number of the initial value. */
 export const INITIAL = 0;
 
 /**
- * The history as clusters. A cluster is one value with its writer and its reads. Clusters are
- * numbered in the order of their writers, from 1; 0 is the initial value.
+ * A history grouped into clusters. A cluster is one value with its writer and its reads. Cluster 0
+ * is the initial value, and the others are numbered in the order of their writers.
  */
 export interface Clusters {
   readonly count: number;
-  /** For each cluster: the row of its writer; NONE for the initial value. */
+  /** The row of the writer of each cluster, or NONE for the initial value. */
   readonly writer: Int32Array;
-  /** If a CAS wrote the value: the cluster of the value that it expected, or NOBODY. Else ROOT. */
+  /**
+   * For a cluster written by a CAS: the cluster of the expected value, or NEVER_WRITTEN. Else ROOT.
+   */
   readonly from: Int32Array;
-  /** For each operation: the cluster that it reads or writes; or NOBODY, or ANYWHERE. */
+  /** The cluster that each operation reads or writes, or NEVER_WRITTEN, or IGNORED. */
   readonly of: Int32Array;
   readonly isRead: Uint8Array;
-  /** False when conditions were left out: then the clusters can refute, but not prove legality. */
+  /**
+   * False if constraints were dropped. The clusters can then refute the history but not prove it.
+   */
   readonly isWhole: boolean;
 }
 
 /**
- * Groups a history into clusters, each of a value that is written once.
+ * Groups a history into clusters, one for each written value.
  *
- * Values that were written several times are a problem, and so is the initial value if it was
- * written again: nobody can say which write a read saw. So these are simplified. Each such write
- * counts as writing a value of its own. An operation that requires such a value counts as requiring
- * nothing: a read is left out, and a CAS becomes a write. A CAS that observed another value than it
- * expected is left out too.
+ * If a value is written several times, or the initial value is written again, a read does not
+ * identify the write that it saw. Such histories are relaxed. Each such write is treated as writing
+ * a unique value. An operation that requires such a value is treated as requiring nothing: a read
+ * is dropped, and a CAS becomes a write. A CAS that observed a mismatch is dropped too.
  *
- * This only removes conditions, so every legal order of the history is also one of the clusters.
- * The same holds if some operations are weakened, that is, if their outcome counts as unknown. So
- * operations that refute the clusters by themselves refute the history too.
+ * The relaxation only removes constraints, so every legal order of the history is also legal for
+ * the clusters. The same holds if some operations are weakened, that is, given an unknown outcome.
+ * So operations that refute the clusters on their own also refute the history.
  *
- * @param initial - id of the initial value
- * @returns undefined if most values repeat, because the clusters would say little
+ * @param initial - the id of the initial value
+ * @returns undefined if most values repeat, because few constraints would remain
  */
 export function clustersOf(
   table: Table,
@@ -78,19 +81,21 @@ export function clustersOf(
 interface Writers {
   readonly count: number;
   readonly writer: Int32Array;
-  /** For each mutation: the cluster that it begins. ANYWHERE for reads, until they are handled. */
+  /**
+   * The cluster that each mutation writes. Reads are IGNORED until `buildClusters` assigns them.
+   */
   readonly of: Int32Array;
-  /** Gives the first cluster of each value. */
+  /** Maps each value to its first cluster. */
   readonly map: Numbering;
   /** For the first cluster of each value: 1 if the value is written again later. */
   readonly isRepeated: Uint8Array;
 }
 
-/** @returns undefined when more than half of all mutations write a value that was there before */
+/** Assigns a cluster to each mutation. Returns undefined if more than half repeat a value. */
 function writersOf(overwrites: Overwrites, initial: number): Writers | undefined {
   const { produces, isReadOnly } = overwrites;
   const size = produces.length;
-  // Half of the rows are reads, in no order: subtracting is faster here than a condition.
+  // Reads and mutations are mixed at random, so subtracting is faster than branching.
   let mutations = size;
   for (let row = 0; row < size; row++) mutations -= isReadOnly[row] as number;
   const map = new Numbering([produces, Int32Array.of(initial)], NO_VALUE);

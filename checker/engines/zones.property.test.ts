@@ -54,7 +54,7 @@ const shapes = (name: Name, least: number, most: number): fc.Arbitrary<Shape> =>
     damages: fc.integer({ min: 0, max: 4 }),
   });
 
-/** A history of a correct register where each value is written once. Some results are changed. */
+/** Generates a history of a correct register with unique values, then corrupts some results. */
 function served(shape: Shape): readonly Operation[] {
   const { name, seed, damages } = shape;
   const random = mulberry32(seed);
@@ -89,12 +89,12 @@ function damaged(
   return changed;
 }
 
-/** A random history that no register served, in which each value is written at most once. */
+/** Generates an arbitrary history with unique values, without simulating a register. */
 function scattered({ name, seed, operations: count, crashRate }: Shape): readonly Operation[] {
   const random = mulberry32(seed);
   const below = (bound: number): number => Math.floor(random() * bound);
   const [read, write] = name === 'kv' ? ['get', 'put'] : ['read', 'write'];
-  // Each interval begins at its own time, and is short or long.
+  // Each operation starts at a different time and has a short or long duration.
   const span = [6, 20, 60][below(3)] ?? 6;
   const ends = Array.from({ length: count }, (_, i) => {
     const start = i * 3 + random();
@@ -105,7 +105,7 @@ function scattered({ name, seed, operations: count, crashRate }: Shape): readonl
   const written = [null, ...kinds.flatMap((kind, i) => (kind === 0 ? [] : [i + 1]))];
   const value = (): Json => written[below(written.length)] ?? null;
   return ends.map(([start, end], i): Operation => {
-    const kind = defined(kinds[i], 'one each');
+    const kind = defined(kinds[i], 'the kind of an operation');
     const isCertain = end < Infinity;
     const f = [read, write, 'cas'][kind] ?? 'cas';
     const input = kind === 0 ? null : kind === 1 ? i + 1 : [value(), i + 1];
@@ -139,7 +139,9 @@ function written({ f, input }: Operation): Json {
   return f === 'cas' ? ((input as readonly Json[])[1] ?? null) : input;
 }
 
-/** The history up to an event. Later completions count as pending; pending reads are left out. */
+/**
+ * Returns the prefix up to an event. Later completions are pending, and pending reads are dropped.
+ */
 function upTo(operations: readonly Operation[], end: number): readonly Operation[] {
   return operations
     .filter((each) => each.invoke <= end && (each.return <= end || !isRead(each)))
@@ -150,7 +152,7 @@ function upTo(operations: readonly Operation[], end: number): readonly Operation
 
 interface Examined {
   readonly isLinearizable: boolean;
-  /** How many operations the conflict has. */
+  /** The number of operations in the conflict. */
   readonly conflict: number;
   readonly mistake: string | undefined;
 }
@@ -165,13 +167,13 @@ function examine(operations: readonly Operation[], model: Model): Examined {
     conflict,
     mistake,
   });
-  if (decision === undefined || decision.type === 'unknown') return result('not decided');
+  if (decision === undefined || decision.type === 'unknown') return result('the engine did not decide the history');
   if (decision.type === 'linearizable') {
-    if (!isLinearizable) return result('there is no order');
+    if (!isLinearizable) return result('the engine accepted a non-linearizable history');
     const ids = decision.order.map((row) => table.id(row));
     return result(verifyWitness(table, model, ids));
   }
-  if (isLinearizable) return result('there is an order');
+  if (isLinearizable) return result('the engine rejected a linearizable history');
   const conflict = decision.conflict ?? [];
   return result(refutationMistake(operations, model, decision), conflict.length);
 }
@@ -185,26 +187,28 @@ function refutationMistake(
   const byRank = defined(refuted.byRank, 'a completion');
   const row = (table.events[byRank] as number) >>> 1;
   const { return: end } = table.operation(row);
-  if (table.return[row] !== byRank) return 'no completion';
-  if (isLinearizableByBruteForce(upTo(operations, end))) return 'refuted too early';
+  if (table.return[row] !== byRank) return 'the refuting event is not a completion';
+  if (isLinearizableByBruteForce(upTo(operations, end))) return 'the refuted prefix is linearizable';
   const before = upTo(operations, end - 1);
-  if (!isLinearizableByBruteForce(before)) return 'refuted too late';
-  const order = defined(refuted.orderBefore, 'the completion is the first')();
+  if (!isLinearizableByBruteForce(before)) return 'a shorter prefix is already non-linearizable';
+  const order = defined(refuted.orderBefore, 'the order of the longest linearizable prefix')();
   const problem = verifyWitness(
     before,
     model,
     order.map((each) => table.id(each)),
   );
-  if (problem !== undefined) return `the order before: ${problem}`;
+  if (problem !== undefined) return `invalid order of the longest linearizable prefix: ${problem}`;
   const { conflict } = refuted;
-  if (conflict === undefined || conflict.length > 4) return 'no conflict of few';
-  if (conflict.some((each) => (table.return[each] as number) > byRank)) return 'a late conflict';
+  if (conflict === undefined || conflict.length > 4) return 'the conflict is missing or has more than 4 operations';
+  if (conflict.some((each) => (table.return[each] as number) > byRank)) return 'the conflict extends beyond the refuted prefix';
   return isLinearizableByBruteForce(weakened(table, conflict).operations())
-    ? 'the conflict proves nothing'
+    ? 'the conflict does not refute the history'
     : undefined;
 }
 
-/** Makes all other outcomes unknown: mutations may or may not have happened, and reads vanish. */
+/**
+ * Makes all outcomes outside `strong` unknown: mutations become optional, and reads are dropped.
+ */
 function weakened(table: Table, strong: readonly number[]): Table {
   const rows = Array.from({ length: table.size }, (_, row) => row);
   return table.select(
@@ -213,10 +217,10 @@ function weakened(table: Table, strong: readonly number[]): Table {
   );
 }
 
-describe.each(NAMES)('zones on %s histories', (name) => {
+describe.each(NAMES)('the zones engine on %s histories', (name) => {
   const model = modelNamed(name);
 
-  test('gives the verdict of brute force, with a valid proof', () => {
+  test('the zones engine agrees with brute force and gives a valid proof', () => {
     const seen = { valid: 0, invalid: 0, crashed: 0, cas: 0, byZones: 0 };
     fc.assert(
       fc.property(shapes(name, 3, 8), fc.boolean(), (shape, isServed) => {
@@ -237,13 +241,13 @@ describe.each(NAMES)('zones on %s histories', (name) => {
     expect(seen.cas).toBeGreaterThan(name === 'register' ? -1 : RUNS / 2);
   });
 
-  test('gives the verdict of the general search on longer histories, with valid conflicts', () => {
+  test('the zones engine agrees with the general search on longer histories and gives valid conflicts', () => {
     const seen = { valid: 0, invalid: 0 };
     fc.assert(
       fc.property(shapes(name, 20, 140), (shape) => {
         const damages = Math.max(0, shape.damages - 1);
         const table = Table.of(served({ ...shape, damages }));
-        const decision = defined(decide(table, model), 'the engine applies');
+        const decision = defined(decide(table, model), 'the decision of the zones engine');
         expect(longMistake(table, model, decision)).toBeUndefined();
         seen[decision.type === 'linearizable' ? 'valid' : 'invalid']++;
       }),
@@ -254,7 +258,7 @@ describe.each(NAMES)('zones on %s histories', (name) => {
 });
 
 test.each(['cas-register', 'kv'] as const)(
-  'zones is never wrong about %s histories with repeated values and CAS that found other values',
+  'the zones engine is sound on %s histories with repeated values and CAS mismatches',
   (name) => {
     const model = modelNamed(name);
     const seen = { whole: 0, refuted: 0, missed: 0, left: 0 };
@@ -282,7 +286,7 @@ test.each(['cas-register', 'kv'] as const)(
     );
     expect(seen.whole).toBeGreaterThan(RUNS / 8);
     expect(seen.left).toBeGreaterThan(RUNS / 16);
-    // Most illegal histories are refuted even though some operations were left out.
+    // The engine refutes most illegal histories even though it ignores some operations.
     expect(seen.refuted).toBeGreaterThan(seen.missed);
     expect(seen.refuted).toBeGreaterThan(RUNS / 16);
   },
@@ -292,25 +296,25 @@ function partialMistake(operations: readonly Operation[], refuted: Refuted): str
   const table = Table.of(operations);
   const { byRank = 0, conflict } = refuted;
   const { return: end } = table.operation((table.events[byRank] as number) >>> 1);
-  if (isLinearizableByBruteForce(upTo(operations, end))) return 'refuted too early';
+  if (isLinearizableByBruteForce(upTo(operations, end))) return 'the refuted prefix is linearizable';
   if (conflict === undefined) return undefined;
-  if (conflict.some((each) => (table.return[each] as number) > byRank)) return 'a late conflict';
+  if (conflict.some((each) => (table.return[each] as number) > byRank)) return 'the conflict extends beyond the refuted prefix';
   return isLinearizableByBruteForce(weakened(table, conflict).operations())
-    ? 'the conflict proves nothing'
+    ? 'the conflict does not refute the history'
     : undefined;
 }
 
-/** Checks a decision with the general search. @returns what is wrong with it */
+/** Checks a decision against the general search, and describes the error if there is one. */
 function longMistake(table: Table, model: Model, decision: Decision): string | undefined {
   const isLinearizable = (part: Table): boolean =>
     new Search(compile(part, model)).advance(Infinity)?.type === 'linearizable';
-  if (decision.type === 'unknown') return 'not decided';
-  if (isLinearizable(table) !== (decision.type === 'linearizable')) return 'a wrong verdict';
+  if (decision.type === 'unknown') return 'the engine did not decide the history';
+  if (isLinearizable(table) !== (decision.type === 'linearizable')) return 'the verdict differs from that of the general search';
   if (decision.type === 'linearizable') {
     const ids = decision.order.map((row) => table.id(row));
     return verifyWitness(table, model, ids);
   }
   return isLinearizable(weakened(table, decision.conflict ?? []))
-    ? 'the conflict proves nothing'
+    ? 'the conflict does not refute the history'
     : undefined;
 }

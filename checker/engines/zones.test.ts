@@ -13,7 +13,7 @@ interface Drawn {
   readonly input?: Json;
   readonly output?: Json;
   readonly applied?: boolean;
-  /** From invocation to completion; `NEVER` when it crashed. */
+  /** The invocation and completion times. The completion is `NEVER` if the operation crashed. */
   readonly at: readonly [number, number];
 }
 
@@ -47,16 +47,16 @@ function applies(model: string, all: readonly Drawn[]): boolean {
   return zones.prepare(draw(all), defined(MODELS.get(model), 'a model')) !== undefined;
 }
 
-describe('zones', () => {
+describe('the zones engine', () => {
   const write = (input: Json, at: Drawn['at']): Drawn => ({ f: 'write', input, at });
   const read = (output: Json, at: Drawn['at']): Drawn => ({ f: 'read', output, at });
 
-  test('decides registers of any JSON values, each written once', () => {
+  test('the zones engine decides registers with unique values of any JSON type', () => {
     const all = [write('a', [0, 1]), write([1, 2], [2, 3]), write({ b: 7 }, [4, 5])];
     expect(applies('register', [...all, read([1, 2], [6, 7])])).toBe(true);
   });
 
-  test('decides a history with a value that was written twice, unless somebody observed that value', () => {
+  test('the zones engine decides a history with a duplicate write unless that value was observed', () => {
     const all = [write(1, [0, 1]), write(2, [2, 3]), write(1, [4, NEVER]), read(2, [6, 7])];
     expect(applies('register', all)).toBe(true);
     expect(applies('register', [...all, read(1, [8, NEVER])])).toBe(true);
@@ -66,7 +66,7 @@ describe('zones', () => {
     expect(applies('cas-register', [...all, { ...cas, input: [2, 3] }])).toBe(true);
   });
 
-  test('leaves a history to other engines if the initial value came back and was read, unless the rest is illegal', () => {
+  test('the zones engine defers if the initial value was restored and read, unless the other operations are illegal', () => {
     const put: Drawn = { f: 'put', input: 1, at: [0, 1] };
     const deletion: Drawn = { f: 'delete', at: [2, 3] };
     const get: Drawn = { f: 'get', at: [4, 5] };
@@ -79,36 +79,36 @@ describe('zones', () => {
     expect(applies('kv', [put, deletion, { ...deletion, applied: false, at: [4, 5] }])).toBe(false);
   });
 
-  test('leaves a history to other engines if a CAS found another value, unless the rest is illegal', () => {
+  test('the zones engine defers if a CAS observed a mismatch, unless the other operations are illegal', () => {
     const cas: Drawn = { f: 'cas', input: [1, 5], applied: false, at: [4, 5] };
     const all = [write(1, [0, 1]), write(2, [2, 3]), cas];
     expect(applies('cas-register', all)).toBe(false);
     expect(applies('cas-register', [...all, read(1, [6, 7])])).toBe(true);
   });
 
-  test('leaves a history to other engines if a result fits two states or an effect depends on the state', () => {
+  test('the zones engine defers if a result matches two states or an effect depends on the state', () => {
     const put: Drawn = { f: 'put', input: 'x', at: [0, 1] };
     expect(applies('kv', [put, { f: 'get', output: '', at: [2, 3] }])).toBe(false);
     expect(applies('kv', [put, { f: 'append', input: 'y', at: [2, 3] }])).toBe(false);
   });
 
-  test('leaves a history to other engines if most values repeat', () => {
+  test('the zones engine defers to other engines if most written values repeat', () => {
     const all = Array.from({ length: 9 }, (_, i) => write(i % 3, [2 * i, 2 * i + 1]));
     expect(applies('register', [...all, read(2, [20, 21])])).toBe(false);
     expect(applies('register', all.slice(0, 6))).toBe(true);
   });
 });
 
-describe('zones with too small a budget', () => {
+describe('the zones engine with an insufficient budget', () => {
   const many = draw(
     Array.from({ length: 200_000 }, (_, i) => ({ f: 'write', input: i, at: [2 * i, 2 * i + 1] })),
   );
   const decide = defined(
     zones.prepare(many, defined(MODELS.get('register'), 'a model')),
-    'the engine applies',
+    'the decision function of the zones engine',
   );
 
-  test('stops when time is up, and says which prefix is proven legal', () => {
+  test('the engine stops at the deadline and reports the prefix that is proven linearizable', () => {
     let clock = 0;
     const steps = [...runs(decide({ ...UNLIMITED, now: () => ++clock, deadlineNs: 3 }))];
     const last = steps.at(-1);
@@ -120,7 +120,7 @@ describe('zones with too small a budget', () => {
     expect(proven).toBeLessThan(400_000);
   });
 
-  test('gives up before it uses more memory than allowed', () => {
+  test('the engine gives up before it exceeds the memory limit', () => {
     const steps = [...runs(decide({ ...UNLIMITED, memoryBytesMax: 1_000_000 }))];
     expect(steps).toEqual([{ type: 'unknown', reason: 'memory', provenRank: 0 }]);
   });

@@ -7,20 +7,20 @@ import { findUnexplained } from './wgl/visits.ts';
 import { NONE } from './numbering.ts';
 import { clustersOf, INITIAL, NOBODY, ROOT, type Clusters } from './zones-clusters.ts';
 
-/** Marks a value while a chain of CAS is followed backwards, so that a cycle is noticed. */
+/** Marks a cluster while a CAS chain is followed backwards, to detect cycles. */
 const VISITED = -2;
 
-/** Events to handle before checking the time budget again. They take some milliseconds. */
+/** The number of events between two deadline checks: a few milliseconds of work. */
 const EVENTS_PER_SLICE = 100_000;
 
 /**
- * Decides registers in linear time if each value is written once (Gibbons & Korach 1997, extended
- * to CAS).
+ * Decides register histories with unique values in linear time (the zone algorithm of Gibbons &
+ * Korach 1997, extended to CAS).
  *
- * It decides every history in which each observed value was written only once, counting crashed
- * writes, and the initial value was never written, and no CAS observed another value than it
- * expected. For other histories it can only refute: if the remaining operations are illegal by
- * themselves, or if there are too few writes to explain what was observed.
+ * The engine decides a history if each observed value was written only once (counting crashed
+ * writes), the initial value was never written, and no CAS observed a mismatch. It can only refute
+ * other histories: if the remaining operations are illegal on their own, or if there are too few
+ * writes to explain the observed values.
  */
 export const zones: Engine = {
   name: 'zones',
@@ -37,8 +37,8 @@ export const zones: Engine = {
 };
 
 /**
- * Refutes a history of which some conditions were left out. They might refute it earlier, so this
- * rank need not be the first at which it is illegal.
+ * Refutes a history from which constraints were dropped. The dropped constraints might refute it
+ * earlier, so the reported prefix need not be the shortest.
  */
 function refuteInPart(table: Table, clusters: Clusters): Refuted | undefined {
   const pass = new Pass(table, clusters);
@@ -90,72 +90,70 @@ function* decide(table: Table, clusters: Clusters, budget: Budget): Generator<Sl
 
 /**
  * Decides every prefix of the history in one pass over the completions. In a prefix, operations
- * that complete later are still pending: such a mutation may or may not have happened, and such a
- * read is absent.
+ * that complete later are pending: a pending mutation may or may not have taken effect, and a
+ * pending read is ignored.
  *
  * *Needed clusters.* A completed operation needs the cluster of its value, because it proves that
- * the value was written. The one writer of that value then took effect. If it is a CAS, the value
- * that it expects was written before. So follow CAS backwards to find all needed clusters. All
- * other mutations crashed or are pending. They can be taken not to have happened: without them the
- * needed values still come and go in the same order. Some things refute at once: a needed value
- * that nobody writes, or whose write had not begun by the completion that needs it; two needed CAS
- * that expect the same value, which was the state for only one stretch of time; and a CAS that
- * leads back to itself.
+ * the value was written. The only writer of that value therefore took effect. If the writer is a
+ * CAS, its expected value was written earlier, so following CAS operations backwards finds all
+ * needed clusters. All other mutations are crashed or pending, and can be assumed to have had no
+ * effect: without them, the needed values still appear in the same order. Three cases refute the
+ * history at once: a needed value that is never written, or whose write was invoked after the
+ * completion that needs it; two needed CAS operations that expect the same value, which was the
+ * state for only one interval; and a cycle of CAS operations.
  *
- * *Chains.* The needed clusters form chains: a write (or the initial value), then one CAS after the
- * other, each directly after the reads of the cluster before. A chain is needed from its root on,
- * so it only grows at its end, when a completion first needs a cluster there. Within a chain the
- * order is: writer, reads of its value in any order, next writer, and so on. Real time allows this
- * iff no operation was invoked after one with a later place had completed. Completions come in
- * order, and writers had begun when they were needed. So only one thing can go wrong: a read of `v`
- * that was invoked after the completion that first needed the next cluster. That completion is the
- * first of all operations with a later place.
+ * *Chains.* The needed clusters form chains: a write (or the initial value), then a sequence of CAS
+ * operations, each directly after the reads of the previous cluster. A chain is needed from its
+ * root on, so it grows only at its end, when a completion first needs a cluster there. The order
+ * within a chain is: writer, reads of its value in any order, next writer, and so on. Real time
+ * allows this order iff no operation was invoked after a later operation of the order had
+ * completed. Completions are handled in order, and each writer had been invoked when it was needed.
+ * So the only possible violation is a read of `v` that was invoked after the completion that first
+ * needed the next cluster, which is the first completion of all later operations.
  *
  * *Zones.* Let `begin` of a chain be its first completion, which is the one that first needed it.
- * Let `end` be its last invocation, among operations that completed or are needed. Chain A must
- * come before chain B iff begin(A) < end(B), and chains do not interleave. So begin(A) < end(B) and
- * begin(B) < end(A) together refute. This covers both conditions of Gibbons and Korach: if begin <
- * end (a *forward* zone), the register holds values of the chain for all of [begin, end]. Two
- * forward zones may not overlap, and a backward zone, [end, begin], may not lie inside a forward
- * one. The chain of the initial value begins before everything.
+ * Let `end` be its last invocation among the completed or needed operations. Chain A must precede
+ * chain B iff begin(A) < end(B), and chains do not interleave. So begin(A) < end(B) and begin(B) <
+ * end(A) together refute the history. This covers both conditions of Gibbons and Korach. If begin <
+ * end (a *forward* zone), the register holds values of the chain throughout [begin, end]. Two
+ * forward zones must not overlap, and a *backward* zone, [end, begin], must not lie inside a
+ * forward zone. The chain of the initial value begins before all events.
  *
- * *Enough.* Without such a pair a legal order exists: sort the chains by min(begin, end), as
- * `order` does. Let A come before B, with x in A and y in B. We show that y did not complete before
- * x was invoked. Since x ≤ end(A) and y ≥ begin(B), that could only happen if begin(B) < end(A). No
- * pair conflicts, so end(B) ≤ begin(A). Then min(B) ≤ end(B) ≤ begin(A) and min(B) ≤ begin(B) <
- * end(A), which gives min(B) ≤ min(A). That contradicts the order, as no two events have the same
+ * *Sufficiency.* Without such a pair, sorting the chains by min(begin, end) gives a legal order, as
+ * `order` does. Let A precede B, with x in A and y in B. We show that y did not complete before x
+ * was invoked. Since x ≤ end(A) and y ≥ begin(B), that would require begin(B) < end(A). No pair
+ * conflicts, so end(B) ≤ begin(A). Then min(B) ≤ end(B) ≤ begin(A) and min(B) ≤ begin(B) < end(A),
+ * which gives min(B) ≤ min(A). That contradicts the sort order, because no two events have the same
  * rank.
  *
- * *In linear time.* Chains are numbered in the order of their begins. Only `end` ever grows, and
- * only that of the chain whose operation completes. A new chain conflicts with none, because all
- * ends are in the past. A chain that becomes forward, or longer, looks at the chains that begin
- * inside it and that it has not looked at before. Such a chain conflicts if its end is after the
- * begin of this one; otherwise it is noted as covered. A covered chain looks at the one that covers
- * it when its own end grows. So a conflicting pair is found as soon as the later of its two
- * inequalities holds. Before the first conflict, forward zones are disjoint, so looking inside all
- * of them takes linear time in total.
+ * *Linear time.* Chains are numbered in order of `begin`. Only `end` ever grows, and only for the
+ * chain whose operation completes. A new chain conflicts with no other, because all ends are in the
+ * past. When a zone becomes forward or grows, the pass examines the chains that begin inside the
+ * zone and that it has not yet examined for this zone. Such a chain conflicts if it ends after the
+ * zone begins; otherwise it is marked as covered. When the end of a covered chain grows, it is
+ * compared with the covering chain. So a conflicting pair is found as soon as the later of its two
+ * inequalities holds. Forward zones are disjoint until the first conflict, so examining them all
+ * takes linear time in total.
  *
- * *Conflicts* consist of at most four operations, all completed: those by which clusters were first
- * needed, and those by which ends grew. If the outcomes of all other operations were unknown, the
- * same clusters would still be needed, with the same writers, so the same rules would refute.
+ * *Conflicts* consist of at most four completed operations: those that first needed a cluster, and
+ * those that extended an `end`. If all other outcomes were unknown, the same clusters would be
+ * needed, with the same writers, so the same rules would refute the history.
  */
 class Pass {
   readonly #table: Table;
   readonly #clusters: Clusters;
-  /** Events before this rank are decided. After a conflict: the completion that caused it. */
+  /** The rank of the next event to handle or, after a conflict, of the conflicting completion. */
   rank = 0;
 
-  // For each cluster (a value with its writer and its reads): its chain, or NONE until it is
-  // needed; the row that first needed it; the next cluster in its chain; and how many of its reads
-  // completed.
+  // For each cluster (a value with its writer and reads): its chain, or NONE until it is needed;
+  // the row that first needed it; the next cluster in its chain; and its number of completed reads.
   readonly #chain: Int32Array;
   readonly #neededBy: Int32Array;
   readonly #next: Int32Array;
   readonly #reads: Int32Array;
 
-  // For each chain of clusters that must follow each other: its first cluster; its begin; its end,
-  // and the row that determines that; the chain that covers its begin; and the first chain that it
-  // has not looked at.
+  // For each chain of consecutive clusters: its first cluster; its begin; its end, and the row that
+  // determines the end; the chain that covers its begin; and the first chain not yet examined.
   #chains = 0;
   readonly #root: Int32Array;
   readonly #begin: Int32Array;
@@ -181,16 +179,16 @@ class Pass {
     this.#chain[INITIAL] = this.#newChain({ root: INITIAL, begin: -1, end: -1, by: NONE });
   }
 
-  /** Memory in use, in bytes, including what building the order will need. */
+  /** The memory use in bytes, including the arrays that `order` allocates. */
   get bytes(): number {
     return 4 * (15 * this.#clusters.count + 2 * this.#table.size + this.#table.events.length);
   }
 
   /**
-   * Continues up to `rank`.
+   * Handles the events before `rank`.
    *
-   * @returns undefined if the history up to there is linearizable. Otherwise completed operations
-   *   that refute it by themselves, as rows in ascending order; the pass is then over
+   * @returns undefined if that prefix is linearizable. Otherwise returns the ascending rows of
+   *   completed operations that refute it on their own, and the pass cannot continue.
    */
   advance(rank: number): readonly number[] | undefined {
     const { events, invoke, return: returns } = this.#table;
@@ -216,7 +214,7 @@ class Pass {
         const after = next[cluster] as number;
         if (after !== NONE) {
           const over = this.#neededBy[after] as number;
-          if ((returns[over] as number) < begun) return rows(over, row);
+          if ((returns[over] as number) < begun) return sortUniqueRows(over, row);
         }
         conflict = this.#grow(chain[cluster] as number, begun, row);
       }
@@ -247,7 +245,7 @@ class Pass {
       }
       if (before === NOBODY || this.#chain[before] === VISITED) return [row];
       const rival = this.#next[before] as number;
-      if (rival !== NONE) return rows(this.#neededBy[rival] as number, row);
+      if (rival !== NONE) return sortUniqueRows(this.#neededBy[rival] as number, row);
       this.#next[before] = at;
       if (this.#chain[before] !== NONE) {
         chain = this.#chain[before] as number;
@@ -290,21 +288,20 @@ class Pass {
   }
 
   /**
-   * The rows that prove that two chains of values must come before each other. The chain of the
-   * initial value begins before everything, which needs no proof.
-   *
-   * @param earlier - the chain that begins earlier
+   * Returns the rows that prove that each of two chains must precede the other. The chain of the
+   * initial value begins before all events, which needs no proof.
    */
   #conflict(earlier: number, later: number): readonly number[] {
     const begunBy = (chain: number): number =>
       this.#neededBy[this.#root[chain] as number] as number;
     const overlap = [this.#endBy[earlier] as number, begunBy(later)];
     return earlier === INITIAL
-      ? rows(...overlap)
-      : rows(...overlap, begunBy(earlier), this.#endBy[later] as number);
+      ? sortUniqueRows(...overlap) : sortUniqueRows(...overlap, begunBy(earlier), this.#endBy[later] as number);
   }
 
-  /** The rows in a legal order of all that completed before `rank`, with the mutations it needs. */
+  /**
+   * Returns a legal order of the operations completed before `rank` and the mutations they need.
+   */
   order(): Int32Array {
     const { size, return: returns } = this.#table;
     const { count, writer, of, isRead } = this.#clusters;
@@ -319,7 +316,7 @@ class Pass {
       chainAt[Math.min(begin[chain] as number, end[chain] as number)] = chain;
     }
     const order = new Int32Array(size);
-    // For each value: where its next read goes in the order.
+    // The position in the order of the next read of each cluster.
     const place = new Int32Array(count);
     let length = 0;
     for (let at = -1; at < rank; at++) {
@@ -343,7 +340,6 @@ class Pass {
   }
 }
 
-/** Sorts rows and removes duplicates. */
-function rows(...all: readonly number[]): readonly number[] {
+function sortUniqueRows(...all: readonly number[]): readonly number[] {
   return [...new Set(all)].toSorted((a, b) => a - b);
 }

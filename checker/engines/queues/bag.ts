@@ -10,20 +10,19 @@ import { BYTES_PER_ROW, pairValues, Refutation, type Pairs } from './pairs.ts';
 import type { Slice } from '../run.ts';
 
 /*
- * Decides unordered queues of unique values in O(n), except for sorting the values that crashed
- * dequeues took.
+ * Decides unordered queues of unique values, with any crashed operations. The running time is O(n),
+ * except for sorting the values that crashed dequeues took.
  *
- * Suppose first that no take found the queue empty. Then the history is linearizable iff every
- * value that was taken had been put exactly once, by an operation invoked before the take returned.
- * `pairValues` checks that. A legal order places each operation at its tightened invocation, and
- * the put of a value before its take where both are the same.
+ * Suppose first that no take (dequeue) found the queue empty. Then the history is linearizable iff
+ * every taken value was put (enqueued) exactly once, by an operation invoked before the take
+ * returned. `pairValues` checks that. A legal order linearizes each operation at its tightened
+ * invocation, with the put of a value before its take if the two coincide.
  *
- * A take that found the queue empty only needs a moment at which the queue can be empty: see
- * `empties.ts`. Crashed takes only have to remove values that would be inside at such moments: see
- * `crashed-takes.ts`.
+ * A take that found the queue empty only needs a point at which the queue can be empty: see
+ * `empties.ts`. Crashed takes only have to remove the values that would be present at such points:
+ * see `crashed-takes.ts`.
  */
 
-/** Decides unordered queues of unique values, with crashed operations of any kind. */
 export const bag: Engine = {
   name: 'bag',
   prepare(table: Table, model: Model) {
@@ -44,22 +43,21 @@ function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
   const placed = settleEmpties(pairs, new Refutation());
   if ('type' in placed) return placed;
   const isInTime = assignCrashedTakes(pairs, need, placed.rowAt);
-  assert(isInTime, 'enough crashed dequeues, or it is refuted');
+  assert(isInTime, 'an unrefuted history has enough crashed dequeues');
   yield 'running';
   if (budget.now() >= budget.deadlineNs) return { type: 'unknown', reason: 'time', provenRank: 0 };
   return { type: 'linearizable', order: orderOf(pairs, need, placed) };
 }
 
 /**
- * The rows in a legal order. Each operation stands at its tightened invocation, with two
- * exceptions:
+ * Returns the rows in a legal order. Each operation is linearized at its tightened invocation, with
+ * two exceptions:
  *
- * - A put waits when its value would be inside at a point where the bag has to be empty. It then
- *   stands after the last such point before its value is taken. That is within its interval: the
- *   value is not certainly inside at that point, so the put returns later.
- * - A crashed take stands at the first such point after the put of its value returned. So the
- *   crashed takes at a point remove everything that is inside, and it does not matter which of them
- *   takes which value.
+ * - A put is delayed if its value would be present at a point where the bag must be empty. It then
+ *   follows the last such point before its value is taken. That point is within the put's interval:
+ *   the value is not certainly present there, so the put returns later.
+ * - A crashed take is linearized at the first such point after the put of its value returned. So
+ *   the crashed takes at a point remove all values, and their assignment to values is irrelevant.
  */
 function orderOf(pairs: Pairs, need: Int32Array, { rowAt, nextRow }: EmptyPoints): Int32Array {
   const { putInvoke, putReturn, takeInvoke, putRow, takeRow, valueOf, table } = pairs;
@@ -67,7 +65,8 @@ function orderOf(pairs: Pairs, need: Int32Array, { rowAt, nextRow }: EmptyPoints
   const order = new Int32Array(table.size);
   let length = 0;
   const latest = latestPoints(rowAt);
-  // For each point where the bag is empty: the puts and crashed takes that wait for it, as lists.
+  // Linked lists of the puts and crashed takes that are delayed to each point where the bag is
+  // empty.
   const firstPut = new Int32Array(events.length).fill(NONE);
   const nextPut = new Int32Array(pairs.size);
   const firstTake = new Int32Array(events.length).fill(NONE);
@@ -107,7 +106,7 @@ function orderOf(pairs: Pairs, need: Int32Array, { rowAt, nextRow }: EmptyPoints
   return order.slice(0, length);
 }
 
-/** For each moment: the last one before it where the bag is empty; NONE when there is none. */
+/** Returns, for each point, the last earlier point at which the bag is empty, or NONE. */
 function latestPoints(rowAt: Int32Array): Int32Array {
   const latest = new Int32Array(rowAt.length + 1);
   let point = NONE;

@@ -6,18 +6,18 @@ import { NONE } from '../numbering.ts';
 import type { Pairs, Refutation } from './pairs.ts';
 
 /*
- * Which values were taken by crashed takes.
+ * Decides which values the crashed takes (dequeues or pops) removed.
  *
- * If no completed take returned a value, then a crashed take may have taken it. One must have done
- * so if the value would otherwise be in the way. There are two reasons for that:
+ * If no completed take returned a value, a crashed take may have removed it. One must have done so
+ * in two cases:
  *
- * - The value has a *need*: a rank before which the crashed take must have been invoked (NEVER: no
- *   need).
- * - Another take found the container empty at a point t, after the value's put had returned.
+ * - The value has a *need*: a rank before which the crashed take must have been invoked (NEVER if
+ *   there is none).
+ * - Another take found the container empty at a point t after the value's put had returned.
  *
- * Each value thus has a deadline: a crashed take of its own must have been invoked before that
- * rank. Only the invocations of crashed takes matter, because they never return and so may take
- * effect as late as needed. All deadlines can be met exactly when for every rank x
+ * So each value has a deadline, before which a crashed take of its own must have been invoked. Only
+ * the invocations of crashed takes matter, because they never return and can take effect
+ * arbitrarily late. All deadlines can be met iff for every rank x
  *
  *   #{values with a deadline ≤ x} ≤ #{crashed takes invoked before x}
  *
@@ -25,32 +25,32 @@ import type { Pairs, Refutation } from './pairs.ts';
  * k-th crashed take.
  *
  * Let T be the points at which takes found the container empty. The deadline of a value is the
- * minimum of its need and of t+1 over all t in T with putReturn ≤ t. For a given x only the last t
- * < x of T counts. So the condition says two things: for every x, #{need ≤ x} ≤ #{crashed takes
+ * minimum of its need and of t+1 over all t in T with putReturn ≤ t. For a given x, only the last t
+ * < x in T matters. So the condition has two parts: for every x, #{need ≤ x} ≤ #{crashed takes
  * invoked before x}; and for every t in T and every x > t,
  *
  *   #{need ≤ x or putReturn ≤ t} ≤ #{crashed takes invoked before x}
  *
- * (It is enough to ask this up to the next point of T. Asking it for all x > t adds nothing,
- * because from there on the condition of the next point is stronger.)
+ * (It suffices to require this up to the next point of T. Requiring it for all x > t adds nothing,
+ * because the condition of the next point is stronger from there on.)
  *
- * It is even enough to ask it for the first x, which is t+1, provided that the needs alone can be
- * met and that they are those of a queue, or NEVER for all values as in a bag. There are two cases:
+ * It even suffices to require it for x = t+1, provided that the needs alone can be met and are
+ * those of a queue, or are all NEVER as in a bag. There are two cases:
  *
  * - Some value with t < putReturn has a need ≤ x. In a queue, that need is the return of the take
- *   of some value b whose put was invoked after putReturn, hence after t. Then every value with
- *   putReturn ≤ t has a need ≤ x too, and the condition is that of the needs alone.
- * - Otherwise the values counted are those with putReturn ≤ t, whatever x is.
+ *   of a value b whose put was invoked after putReturn, hence after t. Then every value with
+ *   putReturn ≤ t also has a need ≤ x, and the condition reduces to that of the needs alone.
+ * - Otherwise the counted values are those with putReturn ≤ t, for every x.
  *
  * So a point t can be in T iff
  *
  *   #{putReturn ≤ t} ≤ #{crashed takes invoked before t+1}
  *
- * This does not depend on the other points in T. Such a point is called open, and each take that
- * found nothing can choose an open point independently.
+ * Such a point is called *open*. The condition does not depend on the other points in T, so each
+ * take that found the container empty can choose an open point independently.
  */
 
-/** For each rank x: crashed takes invoked before x, minus values that had to be taken by then. */
+/** Returns, for each rank, the crashed takes invoked before it minus the values due by then. */
 function slackOf(pairs: Pairs, need: Int32Array): Int32Array {
   const { crashedTakes, table, size, takeRow } = pairs;
   const slack = new Int32Array(table.events.length + 1);
@@ -71,23 +71,22 @@ function slackOf(pairs: Pairs, need: Int32Array): Int32Array {
 }
 
 /**
- * Finds out whether crashed takes can have removed all values that had to be gone.
+ * Returns the first rank at which there are too few crashed takes to remove the values that must be
+ * gone, or NONE if there are always enough.
  *
- * @param need - for each value: the rank before which it has to be gone; only values without a
- *   completed take count
- * @returns the first rank at which there are too few crashed takes; NONE when there are always
- *   enough
+ * @param need - the rank before which each value must be gone. Values with a completed take are
+ *   ignored.
  */
 export function firstShortage(pairs: Pairs, need: Int32Array): number {
   return slackOf(pairs, need).findIndex((slack) => slack < 0);
 }
 
 /**
- * Finds a point for each take that found the container empty, whether or not takes crashed. For
- * queues and bags this decides whether a legal order exists. For a stack it is only a necessary
- * condition.
+ * Finds a linearization point for each take that found the container empty, allowing for crashed
+ * takes. This decides linearizability for queues and bags, but is only a necessary condition for
+ * stacks.
  *
- * @param refutation - what already refutes the history; if there is anything, it is returned
+ * @param refutation - the refutations found so far. If there is one, the best is returned.
  */
 export function settleEmpties(pairs: Pairs, refutation: Refutation): EmptyPoints | Refuted {
   const counts = countInside(pairs);
@@ -97,7 +96,7 @@ export function settleEmpties(pairs: Pairs, refutation: Refutation): EmptyPoints
     refutation.offer(byRank, rows);
   }
   if (refutation.found !== undefined) return refutation.found;
-  assert(typeof certain === 'object', 'or else it is refuted');
+  assert(typeof certain === 'object', 'every empty take of an unrefuted history has a linearization point');
   if (pairs.crashedTakes.length === 0 || pairs.empties.length === 0) return certain;
   closePoints(pairs, counts);
   const placed = placeEmpties(pairs, counts);
@@ -107,8 +106,8 @@ export function settleEmpties(pairs: Pairs, refutation: Refutation): EmptyPoints
 }
 
 /**
- * Closes the points at which the container cannot be empty, because it holds more untaken values
- * than crashed takes can have removed. @param counts - 0 marks an open point
+ * Sets `counts` to nonzero at the points where the container cannot be empty, because it holds more
+ * untaken values than crashed takes can have removed.
  */
 function closePoints(pairs: Pairs, counts: Int32Array): void {
   const { crashedTakes, putReturn, takeRow, table, valueOf } = pairs;
@@ -124,12 +123,13 @@ function closePoints(pairs: Pairs, counts: Int32Array): void {
 }
 
 /**
- * Assigns a crashed take to each value that has to be gone. It then counts as the take of that
- * value, one that never returned.
+ * Assigns a crashed take to each value that must be gone. It then counts as the take of that value,
+ * with no return.
  *
- * @param need - the need of each value; becomes its deadline if no completed take returned it
- * @param rowAt - the points where takes found the container empty, see `EmptyPoints`
- * @returns false when too few crashed takes were invoked in time; then none is assigned
+ * @param need - the need of each value. For a value without a completed take, it is updated to the
+ *   deadline.
+ * @param rowAt - the points at which takes found the container empty, see `EmptyPoints`
+ * @returns false, without assigning any, if too few crashed takes were invoked in time
  */
 export function assignCrashedTakes(pairs: Pairs, need: Int32Array, rowAt: Int32Array): boolean {
   const { crashedTakes, putReturn, takeRow, table } = pairs;
@@ -152,7 +152,7 @@ export function assignCrashedTakes(pairs: Pairs, need: Int32Array, rowAt: Int32A
   return true;
 }
 
-/** Takes back what `assignCrashedTakes` assigned. */
+/** Reverts the assignments of `assignCrashedTakes`. */
 export function withdrawCrashedTakes(pairs: Pairs): void {
   const { crashedTakes, takeInvoke, takeRow, valueOf } = pairs;
   for (const row of crashedTakes) {
@@ -164,7 +164,6 @@ export function withdrawCrashedTakes(pairs: Pairs): void {
   }
 }
 
-/** Counts a crashed take as the take of a value. */
 function takeWith(pairs: Pairs, value: number, row: number): void {
   const { putInvoke, takeInvoke, takeRow, valueOf, table } = pairs;
   takeRow[value] = row;
@@ -172,7 +171,7 @@ function takeWith(pairs: Pairs, value: number, row: number): void {
   valueOf[row] = value;
 }
 
-/** For each moment: the next one, or itself, where a take found nothing; NEVER without any. */
+/** Returns, for each point, the first point from there on with an empty take, or NEVER. */
 function nextUsed(rowAt: Int32Array): Int32Array {
   const next = new Int32Array(rowAt.length);
   let point = NEVER;

@@ -3,40 +3,40 @@ import { NONE } from '../numbering.ts';
 import type { Pairs } from './pairs.ts';
 
 /*
- * When can a take have found the container empty?
+ * Decides when a take (dequeue or pop) can have found the container empty.
  *
  * A *point* t lies between the events of rank t and t+1. A value is *certainly inside* from the
- * return of its put to the invocation of its take. A point is *open* when no value is certainly
+ * return of its put to the invocation of its take. A point is *open* if no value is certainly
  * inside.
  *
- * Claim: let a history of puts and takes of unique values have a legal order L, in a queue, a bag
- * or a stack, and let t be open. Then there is also a legal order in which the container is empty
- * at t. The same holds for several open points at once.
+ * Claim: let a queue, bag or stack history with unique values have a legal order L, and let t be
+ * open. Then there is also a legal order in which the container is empty at t. The same holds for
+ * several open points at once.
  *
  * Proof: every value is *early* (takeInvoke ≤ t) or *late* (t < takeInvoke, hence t < putReturn,
  * because t is open). Let L' be the operations on early values in the order of L, followed by those
  * on late values in the order of L.
  *
- * L' is legal: a legal order of any of the three containers stays legal when values are left out,
- * and every early value is taken, so the container is empty between the two parts.
+ * L' is legal: in all three containers, a legal order stays legal when values are omitted. Every
+ * early value is taken, so the container is empty between the two parts.
  *
- * L' respects real time: within each part, as L does. Now let x be an operation on a late value and
+ * L' respects real time within each part, as L does. Now let x be an operation on a late value and
  * y one on an early value, and suppose that x returned before y was invoked. Then return(x) <
  * invoke(y) ≤ takeInvoke ≤ t. But x returns after t, because it is a put (putReturn > t) or a take
- * (invoked after t): a contradiction. This also holds for intervals that were tightened to begin at
- * t or later, or to end before t, since L respects the tightened intervals as well.
+ * (invoked after t), a contradiction. The argument also holds for intervals that were tightened to
+ * begin at t or later, or to end before t, because L respects the tightened intervals too.
  *
- * Every operation of the early part was invoked before t, and every one of the late part returns
- * after t. So a take that finds the container empty fits in at t. For several points, repeat this
- * inside the parts.
+ * Every operation of the early part was invoked before t, and every operation of the late part
+ * returns after t. So an *empty take*, which finds the container empty, can be linearized at t. For
+ * several points, repeat the argument within the parts.
  *
- * It follows that a take that found the container empty only needs an open point within its own
- * interval. Such takes do not restrict each other.
+ * It follows that an empty take only needs an open point within its own interval, and that empty
+ * takes do not constrain each other.
  */
 
 /**
- * For each point: how many values are certainly inside. A value that no completed take returned
- * does not count if a crashed take may have removed it.
+ * Counts the values that are certainly in the container at each point. A value that no completed
+ * take returned is not counted if a crashed take may have removed it.
  */
 export function countInside(pairs: Pairs): Int32Array {
   const { putReturn, takeInvoke, takeRow, crashedTakes } = pairs;
@@ -58,22 +58,19 @@ export function countInside(pairs: Pairs): Int32Array {
   return counts;
 }
 
-/** The moments at which takes found the container empty, with linked lists of these takes. */
+/** The linearization points of the takes that found the container empty, as linked lists. */
 export interface EmptyPoints {
-  /** For each moment: the row of a take that found the container empty then; NONE without any. */
+  /** The row of the first empty take at each point, or NONE. */
   readonly rowAt: Int32Array;
-  /** For each of these takes: the next one at the same moment; NONE for the last. */
+  /** The row of the next empty take at the same point, or NONE for the last. */
   readonly nextRow: Int32Array;
 }
 
 /**
- * Places each take that found the container empty at the first point of its interval where the
- * container can be empty.
+ * Linearizes each empty take at the first point of its interval where the container can be empty.
  *
- * @param counts - for each point: how many values are certainly inside; it can be empty where this
- *   is 0
- * @returns the points; or, if this is impossible for some takes, the row of the one of them that
- *   returns first
+ * @param counts - the number of values that are certainly inside at each point
+ * @returns the points or, if some takes have none, the row of the first of those takes to return
  */
 export function placeEmpties(pairs: Pairs, counts: Int32Array): EmptyPoints | number {
   const { empties, table } = pairs;
@@ -99,7 +96,7 @@ export function placeEmpties(pairs: Pairs, counts: Int32Array): EmptyPoints | nu
   return misplaced === NONE ? { rowAt, nextRow } : misplaced;
 }
 
-/** For each index: the next one, or itself, where `numbers` is `wanted`; NEVER without any. */
+/** Returns, for each index, the first index from there on that holds `wanted`, or NEVER. */
 function nextPoint(numbers: Int32Array, wanted: number): Int32Array {
   const next = new Int32Array(numbers.length);
   let found = NEVER;
@@ -111,12 +108,11 @@ function nextPoint(numbers: Int32Array, wanted: number): Int32Array {
 }
 
 /**
- * Explains why a take cannot have found the container empty: returns the puts and takes of values
- * that together leave no point of its interval open.
+ * Returns the conflict for a take that cannot have found the container empty: the puts and takes of
+ * values that together keep the container non-empty throughout its interval.
  *
- * If one of these values was never taken, then all completed takes invoked by that time are part of
- * the explanation. Each of them returned another value; if its outcome were unknown, it could have
- * taken this one.
+ * If one of those values was never taken, the conflict also includes all completed takes invoked by
+ * then. Each returned another value, but with an unknown outcome it could have taken this one.
  */
 export function conflictOfEmpty(
   pairs: Pairs,
@@ -150,7 +146,7 @@ export function conflictOfEmpty(
   return { byRank, rows: [...rows].toSorted((a, b) => a - b) };
 }
 
-/** The completed takes that were invoked before a rank. */
+/** Returns the completed takes that were invoked before `rank`. */
 export function takersBefore(pairs: Pairs, rank: number): readonly number[] {
   const { takeRow, empties, table } = pairs;
   const begins = (row: number): boolean =>
@@ -159,11 +155,9 @@ export function takersBefore(pairs: Pairs, rank: number): readonly number[] {
 }
 
 /**
- * Finds the values that stay inside longest.
- *
- * @returns `taken`: for each point before `end`, of the taken values whose puts had returned by
- *   then, the one that was taken last. `kept`: of the values that nobody took, the one whose put
- *   returned first
+ * Finds the values that stay in the container longest. For each point before `end`, `taken` is the
+ * value taken last among the taken values whose put has returned. `untaken` is the value whose put
+ * returned first among those never taken.
  */
 function longestInside(
   pairs: Pairs,

@@ -1,12 +1,12 @@
-/** Marks removed numbers. Greater than every sum that occurs, and small enough not to overflow. */
+/** Marks a removed number. It exceeds every sum that occurs, yet is too small to overflow. */
 const GREAT = 0x3fff_ffff;
 
-/** An array of numbers that adds to a range, and finds the minimum of a range, in O(log n). */
+/** A segment tree that supports range addition and range minimum queries in O(log n). */
 export class MinimumTree {
   readonly length: number;
-  /** The leaf of an index is at `#leaves` + index. */
+  /** The number of leaves. The leaf of an array index is the node `#leaves` + index. */
   readonly #leaves: number;
-  /** For each node: the minimum below it, without what was added to the nodes above it. */
+  /** The minimum of each node's subtree, excluding the amounts added to its ancestors. */
   readonly #least: Int32Array;
   readonly #added: Int32Array;
 
@@ -26,12 +26,12 @@ export class MinimumTree {
     }
   }
 
-  /** The minimum of all numbers; very great when all were taken out. */
+  /** The minimum of all numbers, or a very large value if all were removed. */
   get least(): number {
     return this.#least[1] as number;
   }
 
-  /** The first index that has the minimum of all numbers. */
+  /** Returns the first index that holds the minimum. */
   indexOfLeast(): number {
     const least = this.#least;
     let node = 1;
@@ -42,7 +42,7 @@ export class MinimumTree {
     return node - this.#leaves;
   }
 
-  /** Adds an amount to the numbers from `begin` to before `end`. */
+  /** Adds `amount` to the numbers in the range [begin, end). */
   add(begin: number, end: number, amount: number): void {
     if (begin >= end) return;
     let low = begin + this.#leaves;
@@ -57,14 +57,14 @@ export class MinimumTree {
     this.#renew(last);
   }
 
-  /** Removes a number: it no longer counts for the minimum. */
+  /** Excludes the number at `index` from all minimum queries. */
   takeOut(index: number): void {
     const node = index + this.#leaves;
     this.#least[node] = GREAT;
     this.#renew(node);
   }
 
-  /** The minimum of the numbers from `begin` to before `end`. The range must not be empty. */
+  /** Returns the minimum of the range [begin, end), which must not be empty. */
   leastIn(begin: number, end: number): number {
     const least = this.#least;
     const added = this.#added;

@@ -4,50 +4,46 @@ import type { Refuted } from '../decision.ts';
 import { NONE, Numbering } from '../numbering.ts';
 
 /**
- * The history of a container of unique values: one put and at most one take for each value. Values
- * are numbered from 0 in the order in which their puts were invoked. All times are ranks, which are
- * positions in the sequence of events.
+ * The history of a container of unique values, with one put and at most one take per value. Values
+ * are numbered from 0 in the invocation order of their puts. All times are ranks (event indexes).
  *
- * A crashed put is left out if no completed take returned its value. Removing it, and the crashed
- * take that may have taken its value, keeps an order legal: in a queue, a bag and a stack all other
- * operations still find what they found before, and so do those that found it empty.
+ * A crashed put is omitted if no completed take returned its value. Removing it, and any crashed
+ * take of its value, keeps an order legal: in a queue, a bag or a stack, all other operations
+ * return the same results, including those that found the container empty.
  *
- * Intervals are tightened without losing a legal order. A put that returned after the take of its
- * value must take effect before that take returned. A take that was invoked before the put of its
- * value must take effect after the put was invoked. So putReturn ≤ takeReturn and putInvoke ≤
- * takeInvoke.
+ * Intervals are tightened without losing a legal order. A put must take effect before the take of
+ * its value returns, and a take must take effect after the put of its value is invoked. So
+ * putReturn ≤ takeReturn and putInvoke ≤ takeInvoke.
  */
 export interface Pairs {
   readonly table: Table;
-  /** How many values there are. */
+  /** The number of values. */
   readonly size: number;
   readonly putRow: Int32Array;
-  /** For each value: the row of its take; NONE when no completed take returned it. */
+  /** The row of the take of each value, or NONE if no completed take returned the value. */
   readonly takeRow: Int32Array;
   readonly putInvoke: Int32Array;
-  /** Never NEVER, because a crashed put is only kept if a completed take returned its value. */
+  /** Always finite, because a crashed put is kept only if a completed take returned its value. */
   readonly putReturn: Int32Array;
-  /** NEVER for values without a take. */
+  /** The invocation rank of the take of each value, or NEVER if the value has no take. */
   readonly takeInvoke: Int32Array;
   readonly takeReturn: Int32Array;
-  /** For each operation: the value that it puts or takes; NONE for all others. */
+  /** The value that each operation puts or takes, or NONE. */
   readonly valueOf: Int32Array;
-  /** Rows of completed takes that found the container empty, ascending. */
+  /** The ascending rows of the completed takes that found the container empty. */
   readonly empties: Int32Array;
-  /** Rows of crashed takes, ascending. */
+  /** The ascending rows of the crashed takes. */
   readonly crashedTakes: Int32Array;
 }
 
-/** Memory per row, in bytes, of `Pairs` and of the engines for queues and bags. */
+/** The memory in bytes per row that `ValuePairs` and the queue and bag engines use. */
 export const BYTES_PER_ROW = 110;
 
 /**
- * Finds the put and the take of each value.
+ * Pairs the put and the take of each value. `put` and `take` are the names of the two functions.
  *
- * @param put - name of the function that puts a value in
- * @param take - name of the function that takes one out
- * @returns a refutation if a value was taken that nobody had put, or taken twice; undefined if a
- *   value was put twice, because these engines cannot decide such histories
+ * @returns a refutation if a value was taken twice or without being put; undefined if a value was
+ *   put twice, which these engines do not support
  */
 export function pairValues(table: Table, put: string, take: string): Pairs | Refuted | undefined {
   const { columns, size } = table;
@@ -71,7 +67,7 @@ export function pairValues(table: Table, put: string, take: string): Pairs | Ref
     else {
       const number = numbers.get(value);
       const other = number === NONE ? NONE : (takeRow[number] as number);
-      // Taking a value that nobody put is impossible, whatever the other operations did.
+      // Taking a value that was never put is illegal regardless of the other operations.
       if (number === NONE) refutation.offer(returned, [row]);
       else if (other !== NONE) {
         refutation.offer(Math.max(returned, table.return[other] as number), [other, row]);
@@ -84,7 +80,7 @@ export function pairValues(table: Table, put: string, take: string): Pairs | Ref
   });
 }
 
-/** Numbers the values in the order of their puts. Undefined when a value is put twice. */
+/** Numbers the values in the order of their puts. Returns undefined if a value is put twice. */
 function numberPuts(table: Table, putNumber: number): Numbering | undefined {
   const { f, input } = table.columns;
   const numbers = new Numbering([input], NULL);
@@ -96,7 +92,7 @@ function numberPuts(table: Table, putNumber: number): Numbering | undefined {
   return numbers;
 }
 
-/** Leaves out crashed puts of values that were not taken, and tightens all other intervals. */
+/** Drops the crashed puts of values that were never taken, and tightens all other intervals. */
 function pack(
   table: Table,
   putNumber: number,
@@ -151,10 +147,10 @@ function pack(
   };
 }
 
-/** A refutation with more rows than this is hard to understand. */
+/** A conflict with more operations than this is hard for a user to read. */
 const FEW = 12;
 
-/** Keeps the best refutation: one with few rows, and of these the one that is certain first. */
+/** Keeps the best refutation offered: short conflicts first, then the shortest refuted prefix. */
 export class Refutation {
   #found: Refuted | undefined;
   #byRank = Infinity;
@@ -165,8 +161,8 @@ export class Refutation {
   }
 
   /**
-   * @param byRank - the completion by which this refutation is certain
-   * @param conflict - rows of operations that refute the history by themselves
+   * @param byRank - the rank of the completion that ends the refuted prefix
+   * @param conflict - the rows of the operations that refute the history on their own
    */
   offer(byRank: number, conflict: readonly number[]): void {
     const isShort = conflict.length <= FEW;

@@ -6,58 +6,55 @@ import type { Slice } from '../run.ts';
 import { SpanTree } from './span-tree.ts';
 
 /*
- * Decides stacks of unique values by removing values one after the other (after Lee & Mathur, arXiv
- * 2410.04581; the proof is our own).
+ * Decides stacks of unique values by removing (peeling) one value at a time (after Lee & Mathur,
+ * arXiv 2410.04581; the proof is our own).
  *
- * Points, *certainly inside* and *open* mean the same as in `empties.ts`. The claim proven there is
- * used here: if a legal order exists, then there is one in which the stack is empty at given open
- * points.
+ * *Point*, *certainly inside* and *open* are defined in `empties.ts`, which proves that if a legal
+ * order exists, there is one in which the stack is empty at given open points.
  *
  * All values here are *critical*: each is certainly inside at some point, so putReturn <
- * takeInvoke. A value is *loose* if the interval of its put contains a point at which no *other*
- * value is certainly inside, and so does the interval of its take, if it has one.
+ * takeInvoke. A value is *removable* if the interval of its put contains a point at which no
+ * *other* value is certainly inside, and so does the interval of its take, if it has one.
  *
- * Claim 1: if v is loose, the history is linearizable iff it is linearizable without v. Leaving out
- * v keeps an order legal. For the other direction, let p and q be such points of its put and its
- * take; p < q, because v is critical. Both are open without v, so without v there is a legal order
- * in which the stack is empty at p and at q. Put v at p and take it at q. Between them v lies at
- * the bottom, which disturbs nobody, since everything above it is gone again by q. (Without a take
- * it stays at the bottom for good.) This respects real time: the operations placed before p were
- * invoked before p, and those placed after p return after p, as shown in `empties.ts`. The same
+ * Claim 1: if v is removable, the history is linearizable iff it is linearizable without v.
+ * Omitting v keeps an order legal. Conversely, let p and q be such points of its put and its take;
+ * p < q, because v is critical. Both are open without v, so without v there is a legal order in
+ * which the stack is empty at p and at q. Put v at p and take it at q. In between, v lies at the
+ * bottom and affects no operation, because all values above it are gone by q. (Without a take, v
+ * stays at the bottom forever.) This respects real time: the operations linearized before p were
+ * invoked before p, and those linearized after p return after p, as shown in `empties.ts`. The same
  * holds for q.
  *
- * Claim 2: if a history with at least one value has a legal order, some value is loose: the one
- * that is put first. No other value is inside when it is put, nor when it is taken, if ever. So no
- * other value is certainly inside at these moments.
+ * Claim 2: if a non-empty history has a legal order, the value that is put first is removable. No
+ * other value is inside when it is put, or when it is taken, so no other value is certainly inside
+ * at those points.
  *
- * So remove loose values, in any order, until none is left or none of those left is loose. In the
- * second case the remaining values are not linearizable by claim 2, so by claim 1 the whole history
- * is not.
+ * So the algorithm removes removable values in any order, until no value is left or none is
+ * removable. In the second case the remaining values are not linearizable by claim 2, and so
+ * neither is the whole history, by claim 1.
  *
- * Removing values only reduces how many are certainly inside at a point, so each point opens once.
- * When it does, every operation whose interval contains it has found its point. (A value is never
- * certainly inside during its own operations.) A value is loose, and is removed, when all its
- * operations have found a point. This takes O(n log n).
+ * A removal only reduces the number of values that are certainly inside at a point, so each point
+ * opens once. Every operation whose interval contains that point then has its linearization point.
+ * (A value is never certainly inside during its own operations.) A value is removed when all its
+ * operations have a point. The running time is O(n log n).
  */
 
-/** The values that were removed from a stack, and those that could not be. */
 export interface Peeled {
-  /** The removed values, in the order of their removal. */
+  /** The removed values, in order of removal. */
   readonly values: Int32Array;
-  /** For each removed value: the points at which its put and its take happen. */
+  /** The linearization points of the put and the take of each removed value. */
   readonly putPoint: Int32Array;
   readonly takePoint: Int32Array;
   /** The values that could not be removed, ascending. Their history is not linearizable. */
   readonly stuck: Int32Array;
 }
 
-/** How many values to remove before the caller may do other things. */
+/** The number of values to remove between two yields. */
 const SLICE = 4_096;
 
 /**
- * Removes values from a stack one by one, as long as there are any whose put and take no other
- * value prevents. Only looks at the chosen values, each of which must be certainly inside at some
- * point.
+ * Removes values from a stack history one by one, as long as no other value blocks their put and
+ * take. Only the `chosen` values are considered, and each must be certainly inside at some point.
  */
 export function* peel(pairs: Pairs, chosen: Int32Array): Generator<Slice, Peeled> {
   const events = localEvents(pairs, chosen);
@@ -101,14 +98,14 @@ export function* peel(pairs: Pairs, chosen: Int32Array): Generator<Slice, Peeled
 /** The events of the chosen values, renumbered. Point i lies right after event i. */
 interface LocalEvents {
   readonly count: number;
-  /** For each event: its rank in the whole history. */
+  /** The rank of each event in the whole history. */
   readonly rankOf: Int32Array;
   readonly valueAt: Int32Array;
-  /** For each invocation: the event that ends it, or `count` without any. 0 for completions. */
+  /** For an invocation: the index of its completion, or `count` if it has none. Otherwise 0. */
   readonly endOf: Int32Array;
-  /** For each point: how many values are certainly in the stack. */
+  /** The number of values that are certainly on the stack at each point. */
   readonly inside: Int32Array;
-  /** For each value: it is certainly in the stack from `putReturn` to before `takeInvoke`. */
+  /** Each value is certainly on the stack during [putReturn, takeInvoke). */
   readonly putReturn: Int32Array;
   readonly takeInvoke: Int32Array;
 }

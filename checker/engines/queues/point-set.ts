@@ -1,9 +1,9 @@
-/** A growing set of integers from 0 that quickly finds the greatest member below a bound. */
+/** An insert-only set of non-negative integers with fast predecessor queries. */
 export class PointSet {
-  /** A tree of bits: bit i of a level says whether word i of the level below has any bit set. */
+  /** A tree of bitmaps: bit i of a level is set if word i of the level below is nonzero. */
   readonly #levels: Int32Array[] = [];
 
-  /** @param bound - greater than every member */
+  /** @param bound - an exclusive upper bound on the members */
   constructor(bound: number) {
     let words = bound;
     do {
@@ -20,7 +20,7 @@ export class PointSet {
     }
   }
 
-  /** The greatest member below `bound`, which is at most that of the set; -1 when there is none. */
+  /** Returns the greatest member below `bound`, or -1. `bound` must not exceed the set's bound. */
   below(bound: number): number {
     let at = bound;
     for (let level = 0; level < this.#levels.length; level++) {
@@ -38,7 +38,7 @@ export class PointSet {
     return -1;
   }
 
-  /** A word of a level; 0 beyond the end, which a search from the greatest bound can reach. */
+  /** Returns a bitmap word, or 0 past the end, which a query for the maximum bound can reach. */
   #word(level: number, index: number): number {
     return this.#levels[level]?.[index] ?? 0;
   }
