@@ -5,30 +5,32 @@ import { REJECTED, type Model } from '../models/model.ts';
 import { CONTAINERS } from './matters.ts';
 import { ABSENT, Cursor, pickColumns, Table, type Columns } from '../history/table.ts';
 
-/** The part of a history after a cut, which is a point where the state of the object is certain. */
+/**
+ * The suffix of a history after a cut, which is a point where the state of the object is certain.
+ */
 export interface BehindCut {
   /**
-   * The operations after the cut. The first rows are operations that the checker added, to lead to
-   * the state at the cut. There are none if that is the initial state.
+   * The operations after the cut, preceded by synthetic operations that establish the state at the
+   * cut unless it is the initial state.
    */
   readonly table: Table;
-  /** The ids of operations that the checker added. They are negative, unlike all others. */
+  /** The ids of the synthetic operations. Only these ids are negative. */
   readonly ownIds: ReadonlySet<number>;
   /**
-   * Whether the outcome of a row has to count as unknown. This holds for operations that completed
-   * too late, or that may have taken effect before the cut.
+   * Returns true if a row's outcome must be treated as unknown, because the operation completed too
+   * late or may have taken effect before the cut.
    */
   readonly isWeak: (row: number) => boolean;
 }
 
 /**
- * The history after a cut, preceded by operations that lead to the state at the cut. If the whole
- * history is legal, then so is this. By the definition of a cut, any legal order has reached that
- * state there, and its open operations are still to come. Some operations may or may not have taken
- * effect before; their outcome counts as unknown here.
+ * Returns the history after a cut, preceded by synthetic operations that establish the state at the
+ * cut. If the whole history is linearizable, so is this suffix: by the definition of a cut, every
+ * legal order has reached that state there, with the open operations still to come. Operations that
+ * may have taken effect before the cut get an unknown outcome.
  *
- * @param last - rank of the last event
- * @returns undefined when no short way to that state is known
+ * @param last - the rank of the last event to include
+ * @returns undefined if no short sequence of operations is known to reach that state
  */
 export function behindCut(
   cut: Cut,
@@ -43,12 +45,12 @@ export function behindCut(
 }
 
 /**
- * The same as `behindCut`, but with a single added write that lasts until the cut, so that it
- * overlaps everything that was pending there. This says more: the outcome of plain writes that may
- * have taken effect before the cut need not count as unknown. If such a write did take effect
- * before, it stands before the added write, which overwrites it. Otherwise it stands after it.
+ * Like `suffixAfterCut`, but with one synthetic write that lasts until the cut and so overlaps all
+ * operations pending there. The result is stronger, because blind writes that may have taken effect
+ * before the cut keep their outcomes: such a write precedes the synthetic write, which overwrites
+ * it, if it took effect before the cut, and follows it otherwise.
  *
- * @returns undefined where this is impossible, or says no more than `behindCut`
+ * @returns undefined if the construction is impossible or no stronger than `suffixAfterCut`
  */
 export function overlappingCut(
   cut: Cut,
@@ -58,7 +60,7 @@ export function overlappingCut(
 ): BehindCut | undefined {
   const write = model.assign?.(cut.state);
   const event = table.events[cut.rank - 1] ?? 0;
-  // The operation that completed last before the cut is left out, so its position is free.
+  // The last operation to complete before the cut is omitted, so its position can be reused.
   if (write === undefined || (event & 1) === 0) return undefined;
   const until = table.columns.return[event >>> 1] as number;
   const cursor = new Cursor(table.columns);
@@ -80,7 +82,7 @@ interface BehindParts {
   readonly last: number;
   readonly own: readonly Own[];
   readonly isWeak: (row: number) => boolean;
-  /** When the last added operation completes, as a position. Undefined: before all others. */
+  /** The completion position of the last synthetic operation. By default it precedes all others. */
   readonly until: number | undefined;
 }
 
@@ -102,7 +104,6 @@ function behind({ cut, table, last, own, isWeak, until }: BehindParts): BehindCu
   return { table: rest, ownIds, isWeak: (row) => weak[row] === 1 };
 }
 
-/** An operation that the checker added. */
 interface Own {
   readonly f: string;
   readonly input: Json;
@@ -110,15 +111,15 @@ interface Own {
   readonly process: number;
 }
 
-/** How many events before a cut are searched for an operation that leads to its state. */
+/** The number of events before a cut that are searched for an operation that produces its state. */
 const LOOKED_THROUGH = 64;
-/** The most elements of a container that are put in one by one. */
+/** The maximum number of container elements that are restored by synthetic insertions. */
 const ELEMENTS_MAX = 100;
 
 /**
- * Finds operations that lead from the initial state to the state at the cut. This is the model's
- * own way to assign a state; or one operation for each element of a container; or a copy of one of
- * the last operations before the cut, such as the `acquire` of a lock.
+ * Returns operations that lead from the initial state to the state at the cut: the model's own
+ * assignment, or one insertion per container element, or a copy of one of the last operations
+ * before the cut, such as the `acquire` of a lock.
  */
 function ownOf(cut: Cut, table: Table, model: Model): readonly Own[] | undefined {
   const { state } = cut;
@@ -150,7 +151,7 @@ function timeOf(table: Table, rank: number): number {
   return ((event & 1) === 1 ? returnTime : invokeTime)[event >>> 1] as number;
 }
 
-/** Adds rows for the operations that the checker adds, before all others. */
+/** Prepends rows for the synthetic operations. */
 function withOwn(columns: Columns, own: readonly Own[], time: number): Columns {
   const functions = [...columns.functions];
   const { values } = columns;
@@ -168,7 +169,7 @@ function withOwn(columns: Columns, own: readonly Own[], time: number): Columns {
     before(new Int32Array(size), rest, valueOf);
   const float = (rest: Float64Array, valueOf: (each: Own) => number): Float64Array =>
     before(new Float64Array(size), rest, valueOf);
-  // Each added operation takes two positions, and all are before the first position of the history.
+  // Each synthetic operation takes two positions, all before the first position of the history.
   const first = Math.min(columns.invoke[0] ?? 0, 0) - 2 * own.length;
   const numberOf = ({ f }: Own): number => {
     const known = functions.indexOf(f);

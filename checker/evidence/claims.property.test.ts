@@ -12,7 +12,9 @@ import { staleSentence } from './sentence.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
-/** Checks every sentence about a history. @returns how many there are. @throws when one is wrong */
+/**
+ * Verifies every explanation of a random history, throwing if one is false. Returns their number.
+ */
 function toldOf(name: string, seed: number): number {
   const model = defined(MODELS.get(name), 'a model');
   const events = falsifiedHistory(name, seed);
@@ -36,11 +38,11 @@ function toldOf(name: string, seed: number): number {
   return count;
 }
 
-// The sentences of kubernetes are tested one by one, beside its rules.
+// The explanations of the kubernetes model are tested next to its rules.
 const NAMES = [...MODELS.keys()].filter((name) => name !== 'kubernetes');
 
-test.each(NAMES)('every sentence about an illegal %s history is true', (name) => {
-  // Sentences about etcd only list operations, and each history takes long.
+test.each(NAMES)('every explanation of a non-linearizable %s history is true', (name) => {
+  // Explanations of etcd histories only list operations, and each history is slow to check.
   const histories = name === 'etcd' ? 200 : 4_000;
   let told = 0;
   const wrong: string[] = [];

@@ -9,7 +9,7 @@ import { sentenceOf } from './sentence.ts';
 import { findStaleReads, type StaleRead } from './stale-read.ts';
 import { explainStuck } from './stuck.ts';
 
-/** What shows that the history of an object is not linearizable. */
+/** The evidence that the history of an object is not linearizable. */
 export interface Evidence {
   readonly stuck: Stuck;
   readonly counterexample: Counterexample | undefined;
@@ -17,7 +17,7 @@ export interface Evidence {
   readonly sentence: string;
 }
 
-/** Collects all evidence, within what is left of the budget. */
+/** Collects the evidence for a refuted history, within the remaining budget. */
 export function* collectEvidence(
   table: Table,
   model: Model,
@@ -29,7 +29,7 @@ export function* collectEvidence(
   const first = staleReads[0]?.read;
   const proof = refuted.byRank ?? (first === undefined ? undefined : rankOf(table, first.id));
   const stuck = yield* explainStuck(table, model, budget, { ...refuted, byRank: proof });
-  // No order exists up to that completion, so later events do not matter.
+  // The prefix that ends with this completion has no legal order, so later events are irrelevant.
   const byRank = rankOf(table, stuck.operation.id) ?? table.events.length - 1;
   const effort = Effort.of(budget, table.size);
   const stale = staleReads.find(({ read }) => read.id === stuck.operation.id);
@@ -37,8 +37,8 @@ export function* collectEvidence(
   const known = { ...refuted, byRank, stale, wanted };
   const found = yield* findCounterexample(table, model, known, effort);
   yield 'running';
-  const sentence = sentenceOf(found?.whole, stuck, model, table);
-  return { stuck, counterexample: found?.counterexample, staleReads, sentence };
+  const explanation = sentenceOf(found?.whole, stuck, model, table);
+return { stuck, counterexample: found?.counterexample, staleReads, sentence: explanation };
 }
 
 function rankOf(table: Table, id: number): number | undefined {

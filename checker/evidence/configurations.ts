@@ -3,60 +3,61 @@ import type { Json } from '../history/history.ts';
 import type { EffectStates } from './effect-states.ts';
 
 /**
- * A cut: a point in a history where the state of the object is the same in every possible course of
- * events. So everything before can be summed up as one write of that state. Only the operations
- * that were pending there still matter. Those that have taken effect in every possible course are
- * left out.
+ * A point in a history at which the object has the same state in every possible execution. The
+ * prefix can then be summarized as one write of that state, and only the operations pending at the
+ * cut still matter. Pending operations that have taken effect in every execution are omitted.
  */
 export interface Cut {
-  /** The rank of the first event after the cut, which is its position among all events. */
+  /** The rank of the first event after the cut. */
   readonly rank: number;
   readonly state: Json;
-  /** Pending operations that have certainly not taken effect yet, as rows. */
+  /** The rows of the pending operations that have certainly not taken effect yet. */
   readonly open: readonly number[];
-  /** Rows of mutations that may have taken effect before the cut, or not; all crashed ones. */
+  /**
+   * The rows of the mutations that may have taken effect before the cut, including all crashed
+   * ones.
+   */
   readonly maybe: readonly number[];
 }
 
-/** Give up when there are more possible situations than this. */
+/** The maximum number of configurations to track before giving up. */
 const CONFIGURATIONS_MAX = 2_000;
-/** Give up when more operations are pending, because each takes one bit. */
+/** The maximum number of pending operations to track. Each takes one bit of an integer. */
 const SLOTS_MAX = 31;
 
-/** One possible situation: a state, and what is known of each pending operation, as bits. */
+/** A possible state of the object, with bit sets that describe the pending operations. */
 interface Configuration {
   readonly state: number;
-  /** Operations that have taken effect. */
+  /** The pending operations that have taken effect. */
   readonly placed: number;
-  /** Operations that may or may not have taken effect; both are possible. */
+  /** The pending operations that may or may not have taken effect. */
   readonly open: number;
 }
 
 /**
- * Follows everything that can have happened so far, as configurations: each possible state together
- * with the pending operations that have taken effect. They only change when an operation returns
- * that has not taken effect: then pending mutations take effect, in any order, until it has.
+ * Tracks all executions that are possible so far, as configurations: a state together with the
+ * pending operations that have taken effect. Configurations change only when an operation returns
+ * that has not taken effect. Pending mutations then take effect, in any order, until it has.
  *
- * This covers every legal order. Take its shortest beginning that contains everything that has
- * returned. The configuration that it leads to is one of these, or one of these allows more:
+ * This covers every legal order. Take its shortest prefix that contains all returned operations.
+ * The resulting configuration is tracked, or is subsumed by a tracked one:
  *
- * - A *read* takes effect as soon as it fits. It changes nothing, so an order stays legal when the
- *   read is moved there.
- * - When a *plain write* takes effect, every other pending plain write may or may not have taken
- *   effect right before it, which nobody could see. One configuration stands for both cases: the
- *   other write is `open` in it.
- * - *Crashed* mutations count as an endless supply, which allows more than there was.
- * - If two configurations have the same state and one allows everything that the other allows, only
- *   the first is kept.
+ * - A *read* takes effect as soon as it matches the state. It changes nothing, so an order stays
+ *   legal if the read is moved there.
+ * - When a *blind write* takes effect, every other pending blind write may or may not have taken
+ *   effect, unobserved, directly before it. One configuration represents both cases, with the other
+ *   write marked `open`.
+ * - *Crashed* mutations may be used without limit, which over-approximates the history.
+ * - If two configurations have the same state and one subsumes the other, only the former is kept.
  */
 export class Configurations {
   readonly #states: EffectStates;
-  /** The row of the pending operation for each bit; undefined if the bit is free. */
+  /** The row of the pending operation for each bit, or undefined if the bit is free. */
   readonly #slots: (number | undefined)[] = [];
-  /** Pending reads, and pending plain writes, as sets of bits. */
+  /** Bit sets of the pending reads and the pending blind writes. */
   #reads = 0;
   #writes = 0;
-  /** All crashed mutations; and one of each kind, by the number of its effect. */
+  /** All crashed mutations, and one representative per effect number. */
   readonly #crashed: number[] = [];
   readonly #supply = new Map<number, number>();
   #all: readonly Configuration[] = [{ state: 0, placed: 0, open: 0 }];
@@ -65,7 +66,9 @@ export class Configurations {
     this.#states = states;
   }
 
-  /** An operation begins that will return. @returns false when there are too many to follow */
+  /**
+   * Handles the invocation of an operation that completes. Returns false if too many are pending.
+   */
   invoke(row: number, isRead: boolean): boolean {
     const free = this.#slots.indexOf(undefined);
     const slot = free < 0 ? this.#slots.length : free;
@@ -88,18 +91,18 @@ export class Configurations {
   }
 
   /**
-   * Starts from no knowledge: any state, and any pending operation may have taken effect or not.
+   * Resets to no knowledge: any state is possible, and any pending operation may have taken effect.
    */
   forget(states: number): void {
     let mutations = 0;
     for (const [slot, row] of this.#slots.entries()) if (row !== undefined) mutations |= 1 << slot;
     mutations &= ~this.#reads;
-    // Pending reads count as done, because this allows more continuations.
+    // Pending reads count as placed, because that allows more continuations.
     const placed = this.#reads;
     this.#all = Array.from({ length: states }, (_, state) => ({ state, placed, open: mutations }));
   }
 
-  /** A pending operation returns. @returns false when too many situations are possible, or none */
+  /** Handles a completion. Returns false if too many configurations are possible, or none. */
   complete(row: number): boolean {
     if (this.#supply.size > CONFIGURATIONS_MAX) return false;
     const slot = this.#slots.indexOf(row);
@@ -134,13 +137,16 @@ export class Configurations {
     return after.items.length > 0;
   }
 
-  /** The state, if it is the same in all possible situations; otherwise undefined. */
+  /** Returns the state if all configurations agree on it. */
   agreed(): number | undefined {
     const state = this.#all[0]?.state;
     return this.#all.every((each) => each.state === state) ? state : undefined;
   }
 
-  /** Pending operations that have certainly not taken effect, and mutations that may have. */
+  /**
+   * Returns the pending operations that have certainly not taken effect, and mutations that may
+   * have.
+   */
   rest(): Pick<Cut, 'open' | 'maybe'> {
     const open: number[] = [];
     const maybe = [...this.#crashed];
@@ -155,7 +161,10 @@ export class Configurations {
     return { open, maybe };
   }
 
-  /** The situation after a mutation took effect: the one with this bit, or a crashed one (0). */
+  /**
+   * Returns the configuration after the mutation with this bit, or after a crashed one if `bit` is
+   * 0.
+   */
   #changed(
     { placed, open }: Configuration,
     state: number,
@@ -167,7 +176,7 @@ export class Configurations {
     return this.#served({ state, placed: done, open: (open & ~bit) | unseen });
   }
 
-  /** Lets all pending reads take effect that fit the state. */
+  /** Applies all pending reads that match the state. */
   #served({ state, placed, open }: Configuration): Configuration {
     let served = placed;
     for (const [slot, row] of this.#slots.entries()) {
@@ -179,7 +188,7 @@ export class Configurations {
   }
 }
 
-/** Possible situations, without any that another one includes. */
+/** A set of configurations that rejects any configuration subsumed by a member. */
 class Antichain {
   readonly #reads: number;
   readonly items: Configuration[] = [];
@@ -200,13 +209,11 @@ class Antichain {
     this.items.push(configuration);
   }
 
-  /**
-   * True when `a` includes `b`: all that may follow `b` may follow `a`. Both have the same state.
-   */
+  /** Returns true if every continuation of `b` is also one of `a`. Both have the same state. */
   #allows(a: Configuration, b: Configuration): boolean {
     const isOpenToo = (b.open & ~a.open) === 0;
     const isPlacedToo = (b.placed & ~(a.placed | a.open)) === 0;
-    // Only reads may have taken effect in `a` and not in `b`.
+    // Only reads may have taken effect in `a` but not in `b`.
     const isNoMore = (a.placed & ~b.placed & ~this.#reads) === 0;
     return isOpenToo && isPlacedToo && isNoMore;
   }

@@ -19,7 +19,7 @@ import { Effort } from './effort.ts';
 import { traceCuts } from './trace-cuts.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
-/** Brute force only works for few operations. */
+/** The maximum number of operations for which brute force is feasible. */
 const BRUTE_FORCE_MAX = 9;
 
 function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
@@ -28,7 +28,7 @@ function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
   return paired.history.operations;
 }
 
-/** Decides by the general search, and checks small histories by brute force as well. */
+/** Decides with the general search, and cross-checks small histories by brute force. */
 function isLegal(operations: readonly Operation[], model: Model): boolean {
   const bySearch = checkKey(operations, model, UNLIMITED, { engine: 'wgl' }).valid;
   const isSmall = operations.length <= BRUTE_FORCE_MAX;
@@ -39,8 +39,8 @@ function isLegal(operations: readonly Operation[], model: Model): boolean {
 }
 
 /**
- * Checks that a counterexample is minimal: it is illegal, and becomes legal when the outcome of any
- * one operation counts as unknown. @returns how many operations it has
+ * Asserts that a counterexample is illegal, and becomes legal if any one outcome is made unknown.
+ * Returns its number of operations.
  */
 function expectMinimal(counterexample: Counterexample, model: Model): number {
   expect(counterexample.isMinimal).toBe(true);
@@ -52,7 +52,9 @@ function expectMinimal(counterexample: Counterexample, model: Model): number {
   return counterexample.operations.length;
 }
 
-/** Whether the strong operations refute the whole history, with all other outcomes unknown. */
+/**
+ * Returns true if the strong operations refute the whole history with all other outcomes unknown.
+ */
 function isProofOf(
   { operations }: Counterexample,
   history: readonly Operation[],
@@ -69,7 +71,9 @@ function isProofOf(
   return checkKey(weakened, model, UNLIMITED).valid === false;
 }
 
-/** Objects for which almost every order leads to another state, so that searches are slow. */
+/**
+ * The models for which almost every order leads to a different state, so that searches are slow.
+ */
 const HAS_MANY_STATES = ['append-list', 'queue', 'stack', 'multi-register', 'txn-kv', 'etcd'];
 
 function optionsOf(model: string, seed: number): SimulateOptions {
@@ -86,33 +90,32 @@ function optionsOf(model: string, seed: number): SimulateOptions {
   };
 }
 
-// Brute force cannot try the hidden states of kubernetes: see engines/revisions.property.test.ts.
+// Brute force cannot enumerate the hidden state of kubernetes. See revisions.property.test.ts.
 const TRIED = [...MODELS.values()].filter(({ name }) => name !== 'kubernetes');
 
 describe.each(TRIED.map((model) => [model.name, model] as const))(
   'histories of %s',
   (name, model) => {
-    test('have minimal counterexamples that refute the whole history', () => {
+    test('every violation has a minimal counterexample that refutes the whole history', () => {
       let found = 0;
       let proofs = 0;
       let cut = 0;
       for (let seed = 1; found < runs(60); seed++) {
-        expect(seed, 'enough of them are invalid').toBeLessThan(2_000);
+        expect(seed, 'too few generated histories are invalid').toBeLessThan(2_000);
         const operations = simulate({ ...optionsOf(name, seed), changes: 1 + (seed % 3) });
         const verdict = checkKey(operations, model, UNLIMITED);
         if (verdict.valid !== false) continue;
         found++;
         const counterexample = defined(verdict.counterexample, `a counterexample, seed ${seed}`);
         expectMinimal(counterexample, model);
-        // If it begins in the middle of the history, the proof also relies on the cut. The test of
-        // cuts below covers that.
+        // A counterexample that starts mid-history also relies on its cut, which is tested below.
         if (counterexample.before !== undefined) cut++;
         else if (isProofOf(counterexample, operations, model)) proofs++;
       }
       expect(proofs + cut).toBe(found);
     });
 
-    test('stay legal when the outcomes of some operations become unknown', () => {
+    test('a linearizable history stays linearizable when some outcomes become unknown', () => {
       let weakened = 0;
       for (let seed = 1; seed <= 100; seed++) {
         const random = mulberry32(seed);
@@ -127,7 +130,7 @@ describe.each(TRIED.map((model) => [model.name, model] as const))(
       expect(weakened).toBeGreaterThan(200);
     });
 
-    test('stay legal when a beginning with only one possible final state is replaced by that state', () => {
+    test('a linearizable history stays linearizable when a prefix with a unique final state is replaced by that state', () => {
       let cuts = 0;
       let overlapping = 0;
       for (let seed = 1; seed <= runs(200); seed++) {
@@ -152,14 +155,14 @@ describe.each(TRIED.map((model) => [model.name, model] as const))(
           }
         }
       }
-      // A state that needs several operations to reach cannot be summed up by one.
+      // One operation cannot summarize a state that takes several operations to reach.
       expect(cuts).toBeGreaterThan(HAS_NO_SUM.includes(name) ? runs(5) : runs(40));
       expect(overlapping).toBeGreaterThan(model.assign === undefined ? -1 : 5);
     });
   },
 );
 
-/** Objects whose state grows, so that one operation can seldom produce it. */
+/** The models whose state grows, so that a single operation can rarely produce it. */
 const HAS_NO_SUM = [
   'unique-ids',
   'counter',
@@ -179,7 +182,7 @@ function drained<T>(steps: Generator<unknown, T>): T {
   }
 }
 
-test('a stale read among unique writes has a counterexample of at most twelve operations, however long the history', () => {
+test('a stale read among unique writes has a counterexample of at most 12 operations, regardless of history length', () => {
   for (const [operations, seeds] of [
     [200, 60],
     [1_000, 20],
@@ -194,7 +197,7 @@ test('a stale read among unique writes has a counterexample of at most twelve op
         plant: { kind: 'stale-read', at: 0.7 },
       });
       const verdict = checkKey(operationsOf(events), register, UNLIMITED);
-      if (verdict.valid !== false) throw new Error(`seed ${seed} has its violation`);
+      if (verdict.valid !== false) throw new Error(`seed ${seed}: the planted violation was not found`);
       const counterexample = defined(verdict.counterexample, 'one');
       expect(expectMinimal(counterexample, register)).toBeLessThanOrEqual(12);
     }
@@ -220,7 +223,7 @@ test('histories of lagging replicas have minimal counterexamples, even with cras
   expect(found).toBeGreaterThan(40);
 });
 
-test('no counterexample is called minimal if the budget ran out at once', () => {
+test('a counterexample is not reported as minimal if the budget ran out immediately', () => {
   const events = generateHistory({
     seed: 2,
     model: 'register',

@@ -6,24 +6,21 @@ import { Minimization, SIZE_GOOD, type Attempt, type Found } from './minimizatio
 import { stagesOf, type Known } from './starts.ts';
 
 /**
- * Larger counterexamples are not reported, because nobody would read them. The limit is lower if it
- * is not proven that all operations are needed.
+ * The maximum size of a reported counterexample, since a larger one is unreadable. The limit is
+ * lower if the counterexample is not proven minimal.
  */
 const SIZE_MAX = 2_000;
 const SIZE_MAX_UNPROVED = 200;
-/** A counterexample with so few completed operations can hardly be improved. */
+/** A counterexample with at most this many completed operations can hardly be improved. */
 const STRONG_GOOD = 4;
-/** How many attempts may lead to a counterexample before the search for smaller ones ends. */
+/** The maximum number of counterexamples per stage before the search for a smaller one moves on. */
 const TRIED_MAX = 16;
-/** The share of the remaining effort for one attempt to find a counterexample. */
+/** The share of the remaining work budget that one minimization attempt may use. */
 const START_SHARE = 0.5;
 
 /**
- * Finds a few operations that refute the history even if the outcome of every other operation
- * counts as unknown.
- *
- * @param known - what is known about the refutation of this table
- * @returns undefined when none that is small enough to report was found with the given effort
+ * Finds a small set of operations that refutes the history even if all other outcomes are treated
+ * as unknown. Returns undefined if none is found within the work budget and the size limit.
  */
 export function* findCounterexample(
   table: Table,
@@ -56,9 +53,8 @@ export function* findCounterexample(
 function isGood({ isMinimal, size, strong }: Attempt, model: Model): boolean {
   if (!isMinimal) return false;
   if (size <= SIZE_GOOD) return true;
-  // Some objects have no write that could sum up what happened before. A later starting point then
-  // leaves out little: the elements that a read of a large set returned were all added, whenever
-  // the history begins.
+  // Some objects have no write that can summarize a prefix, so starting later saves little: every
+  // element that a read of a large set returned must be added, wherever the history starts.
   return model.assign === undefined && strong <= STRONG_GOOD;
 }
 

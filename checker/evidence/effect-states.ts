@@ -4,7 +4,7 @@ import { canonicalJson } from '../history/json.ts';
 import { REJECTED, type Model } from '../models/model.ts';
 import { Cursor, type Table } from '../history/table.ts';
 
-/** Numbers the states of an object and remembers their transitions. 0 is the initial state. */
+/** Numbers the states of an object and caches their transitions. State 0 is the initial state. */
 export class EffectStates {
   readonly #table: Table;
   readonly #model: Model;
@@ -13,7 +13,7 @@ export class EffectStates {
   readonly #numbers = new Map<string, number>();
   readonly #effects = new Map<string, number>();
   readonly #effectOf: Int32Array;
-  /** For each effect and state: the next state. Undefined until someone asks for it. */
+  /** The next state for each effect and state, computed on demand. */
   readonly #next: (number | undefined)[][] = [];
   #isClosed: boolean | undefined;
   #work = 0;
@@ -30,7 +30,7 @@ export class EffectStates {
     return this.#states.length;
   }
 
-  /** The work done since the last call, in the units of `Effort`. */
+  /** Returns the work done since the last call, in the units of `WorkBudget`. */
   takeWork(): number {
     const work = this.#work;
     this.#work = 0;
@@ -50,7 +50,9 @@ export class EffectStates {
     return this.#states.push(state) - 1;
   }
 
-  /** The number of an operation's effect. Operations with the same number do the same. */
+  /**
+   * Returns the number of an operation's effect. Operations with equal numbers are interchangeable.
+   */
   effect(row: number): number {
     const seen = this.#effectOf[row] as number;
     if (seen >= 0) return seen;
@@ -66,14 +68,14 @@ export class EffectStates {
     return this.#model.isReadOnly(this.#cursor.at(row));
   }
 
-  /** True for an operation that is always possible and always leads to the same state. */
+  /** Returns true for a write that is legal in every state and always produces the same state. */
   isPlainWrite(row: number): boolean {
     const effect = this.#model.overwrite?.(this.#cursor.at(row));
     if (effect === undefined || effect.produces === undefined) return false;
     return effect.requires === undefined && effect.forbids === undefined;
   }
 
-  /** The state after an operation; NONE when the model rejects it. */
+  /** Returns the state after an operation, or NONE if the model rejects it. */
   step(state: number, row: number): number {
     const effect = this.effect(row);
     let next = this.#next[effect];
@@ -85,7 +87,7 @@ export class EffectStates {
     return (next[state] = reached === REJECTED ? NONE : this.number(reached));
   }
 
-  /** Finds all states that the operations can lead to. @returns false when there are too many */
+  /** Enumerates all reachable states. Returns false if there are too many states or effects. */
   close(statesMax: number, effectsMax: number): boolean {
     return (this.#isClosed ??= this.#close(statesMax, effectsMax));
   }

@@ -6,31 +6,31 @@ import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 
-/** How long a slice of an engine's work takes, if every look at the clock ends one. */
+/** The simulated time that passes with each clock read by an engine: one slice of work. */
 const SLICE_NS = 2e6;
-/** Costs in units of about half a microsecond: of a slice, of a decision, of each of its rows. */
+/** The cost of a slice, a decision and a row, in work units of about half a microsecond. */
 const SLICE_WORK = 4_000;
 const DECISION_WORK = 200;
 const ROW_WORK = 4;
-/** The most slices for one decision. The small decisions that evidence needs take one or two. */
+/** The maximum number of slices per decision. Decisions during minimization take one or two. */
 const SLICES_MAX = 60;
 /**
- * The work allowed for a small and for a large history. A large one was decided fast, or has had
- * its share of the time already.
+ * The work budgets for a small and a large history. A large history was either decided quickly or
+ * has already used much time.
  */
 const WORK_SMALL = 1_200_000;
 const WORK_LARGE = 1_000_000;
 /**
- * The work allowed for finding where a history becomes illegal, and what each row adds to it: this
- * decides prefixes that may be as long as the whole history.
+ * The work budget for locating the first violation: a base amount plus an amount per row, because
+ * the prefixes to decide may be as long as the whole history.
  */
 const WORK_PLACE = 3_000_000;
 const WORK_PLACE_ROW = 40;
-/** A history with at least so many rows is large. */
+/** The number of rows from which a history counts as large. */
 const LARGE = 10_000;
 
 /**
- * Limits what gathering evidence may cost. It counts work instead of time, so that the same history
+ * Limits the cost of collecting evidence. The budget counts work instead of time, so that a history
  * gives the same evidence on every machine. The caller's deadline also applies.
  */
 export class Effort {
@@ -46,28 +46,29 @@ export class Effort {
     this.#whole = whole;
   }
 
-  /** @param rows - of the refuted history; evidence must not cost much more than the verdict did */
+  /**
+   * Returns the budget for a history of `rows` operations. Evidence must not cost much more than
+   * the verdict.
+   */
   static of(budget: Budget, rows: number): Effort {
     const work = rows < LARGE ? WORK_SMALL : WORK_LARGE;
     return new Effort(budget, work + ROW_WORK * rows, SLICES_MAX);
   }
 
-  /**
-   * The effort for finding where the history stops being linearizable. One decision may use all of
-   * it.
-   *
-   * @param rows - the size of the refuted history
-   */
+  /** Returns the budget for locating the first violation. A single decision may use all of it. */
   static ofPlace(budget: Budget, rows: number): Effort {
     return new Effort(budget, WORK_PLACE + WORK_PLACE_ROW * rows, Infinity);
   }
 
-  /** Sets aside a share of what is left, for an attempt that may fail. @param share - in (0, 1] */
+  /**
+   * Returns a sub-budget with a share in (0, 1] of the remaining work, for an attempt that may
+   * fail.
+   */
   part(share: number): Effort {
     return new Effort(this.#budget, this.#left * share, this.#slicesMax, this);
   }
 
-  /** True when the effort or the time is used up. */
+  /** True if the work budget is exhausted or the deadline has passed. */
   get isSpent(): boolean {
     return this.#left <= 0 || this.#isLate;
   }
@@ -76,12 +77,12 @@ export class Effort {
     return this.#budget.now() >= this.#budget.deadlineNs;
   }
 
-  /** True when even the grace period after the deadline is over. */
+  /** True if the grace period after the deadline has passed too. */
   get isOverdue(): boolean {
     return this.#budget.now() >= this.#budget.deadlineNs + GRACE_NS;
   }
 
-  /** Runs work that only completes a result. @returns undefined if it becomes overdue */
+  /** Runs work that only finalizes a result. Returns undefined if the grace period ends first. */
   *complete<T>(work: Generator<Slice, T>): Generator<Slice, T | undefined> {
     return (yield* within(withGrace(this.#budget), work))?.result;
   }
@@ -91,29 +92,27 @@ export class Effort {
     this.#whole?.spend(work);
   }
 
-  /** Decides a history with the remaining effort. */
   *decide(table: Table, model: Model): Generator<Slice, Decision> {
     return yield* this.run(table.size, (budget) => decideTable(table, model, budget));
   }
 
   /**
-   * Runs an engine with the remaining effort. The engine gets a clock of its own, on which each
-   * look takes one slice. So an engine that divides its time among several searches does so here
-   * too.
+   * Runs an engine within the remaining budget. The engine gets a simulated clock that advances by
+   * one slice per read, so it can still divide its time among several searches.
    */
   *run(
     rows: number,
     engine: (budget: Budget) => Generator<Slice, Decision>,
   ): Generator<Slice, Decision> {
     this.spend(DECISION_WORK + ROW_WORK * rows);
-    // A linear engine may never yield or check its clock.
+    // A linear-time engine may never yield or read its clock.
     yield 'running';
     if (rows >= LARGE && this.#isLate) return gaveUp('time');
     let elapsedNs = 0;
     const now = (): number => {
       if (this.isSpent) return Infinity;
       elapsedNs += SLICE_NS;
-      // The first slice is already paid for by the cost of the rows.
+      // The cost of the rows already covers the first slice.
       if (elapsedNs > SLICE_NS) this.spend(SLICE_WORK);
       return elapsedNs;
     };

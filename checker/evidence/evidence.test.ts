@@ -8,8 +8,8 @@ import { defined } from '../assert.ts';
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
 /**
- * Makes operations from a drawing such as `AaBb`, with one letter for each process. Upper case is
- * an invocation, and lower case its completion. Without that, the operation crashed.
+ * Builds operations from a timeline such as `AaBb`, with one letter per process. Upper case is an
+ * invocation and lower case its completion. An operation without a completion has crashed.
  */
 function draw(
   order: string,
@@ -43,22 +43,22 @@ describe('verifyWitness', () => {
     d: ['write', 3],
   });
 
-  test('accepts legal orders, with a crashed operation or without', () => {
+  test('witness verification accepts legal orders with or without a crashed operation', () => {
     expect(verifyWitness(operations, register, [0, 3, 2])).toBeUndefined();
     expect(verifyWitness(operations, register, [0, 3, 2, 6])).toBeUndefined();
   });
 
   test.each([
-    ['a completed operation is missing', [0, 2], /completed and is missing/],
+    ['a completed operation is missing', [0, 2], /missing/],
     ['an operation occurs twice', [0, 3, 2, 0], /twice/],
     ['an operation is unknown', [0, 3, 2, 99], /unknown/],
-    ['the model rejects a result', [0, 2, 3], /rejected: it returned 1, but the state is 2/],
+    ['the model rejects a result', [0, 2, 3], /operation 3 is rejected/],
     [
-      'an operation had returned before the one that stands before it began',
+      'the order contradicts real time',
       [2, 0, 3],
-      /returned before/,
+      /real-time/,
     ],
-  ])('rejects an order where %s', (_, order, message) => {
+  ])('witness verification rejects an order in which %s', (_, order, message) => {
     expect(verifyWitness(operations, register, order)).toMatch(message);
   });
 });
@@ -71,7 +71,7 @@ describe('findStaleReads', () => {
       stale.staleByNs / 1_000_000,
     ]);
 
-  test('names the first completed write that had overwritten the value', () => {
+  test('a stale read is attributed to the first completed write that overwrote its value', () => {
     const operations = draw('AaBbCcDd', {
       a: ['write', 1],
       b: ['write', 2],
@@ -82,19 +82,19 @@ describe('findStaleReads', () => {
     expect(findStaleReads(operations, register)[0]).toMatchObject({ value: 1, newerValue: 2 });
   });
 
-  test('reports a read that found nothing after a write was acknowledged', () => {
+  test('a read that finds no value after an acknowledged write is reported as stale', () => {
     expect(ids(draw('AaBb', { a: ['write', 1], b: ['read', null] }))).toEqual([[2, 0, 1]]);
   });
 
-  test('does not rely on a read of another value, which may itself be the stale one (w(1) ‖ w(2), r→2, r→1)', () => {
-    // The history is illegal, but only the store knows which read is stale: 1 may have been written
-    // after 2.
+  test('a read of another value is not evidence of staleness, because it may be stale itself (w(1) ‖ w(2), r→2, r→1)', () => {
+    // The history is illegal, but either read may be the stale one: 1 may have been written after
+    // 2.
     const what = { a: ['write', 1], b: ['write', 2], c: ['read', 2], d: ['read', 1] } as const;
     expect(ids(draw('ABabCcDd', what))).toEqual([]);
     expect(checkKey(draw('ABabCcDd', what), register, UNLIMITED).valid).toBe(false);
   });
 
-  test('does not blame a fresh read that comes after a stale one, among concurrent CAS', () => {
+  test('a fresh read after a stale read is not reported as stale when CAS operations overlap', () => {
     const what = {
       a: ['write', 12],
       b: ['cas', [12, 13]],
@@ -103,43 +103,43 @@ describe('findStaleReads', () => {
       e: ['read', 12],
       f: ['read', 15],
     } as const;
-    // All mutations overlap, so real time only shows that 13 has replaced 12. If the read of 12
-    // counted as proof that 12 came after 15, then the read of 15 would be blamed.
+    // All mutations overlap, so the history only proves that 13 replaced 12. If the read of 12
+    // counted as proof that 12 came after 15, the read of 15 would be reported.
     expect(ids(draw('ABCDabcdEeFf', what), casRegister)).toEqual([[8, 1, 3]]);
   });
 
-  test('never names a crashed write as the newer one, even if a read saw it', () => {
+  test('a crashed write is never reported as the newer write of a stale read, even if a read saw it', () => {
     const what = { a: ['write', 1], b: ['write', 2], c: ['read', 2], d: ['read', 1] } as const;
     expect(ids(draw('AaBDdCc', what))).toEqual([]);
     expect(ids(draw('AaBCcDd', what))).toEqual([]);
   });
 
-  test('takes a value as written once a read has returned it, even if that read may be stale', () => {
+  test('stale-read detection treats a value as written once any read has returned it', () => {
     const what = { a: ['write', 1], b: ['read', 1], c: ['write', 2], d: ['read', 1] } as const;
     expect(ids(draw('ABbCcDd', what))).toEqual([[5, 3, 1]]);
-    // The first read may also come after the other write. Then nothing orders the two writes.
+    // The first read may also follow the other write, so the two writes are unordered.
     expect(ids(draw('ABCbcDd', what))).toEqual([]);
   });
 
-  test('takes an acknowledged CAS as proof that its expected value was replaced, and all values before it in a chain of CAS', () => {
+  test('an acknowledged CAS proves that its expected value and all earlier values in its CAS chain were overwritten', () => {
     const what = {
       a: ['write', 1],
       b: ['cas', [1, 2]],
       c: ['cas', [2, 3]],
       d: ['read', 1],
     } as const;
-    // b overlaps a, so real time does not order them. But b itself proves that 2 has replaced 1.
+    // b overlaps a, so real time does not order them, but b itself proves that 2 replaced 1.
     expect(ids(draw('ABabDd', what), casRegister)).toEqual([[4, 1, 1]]);
     // b crashed, but c found the 2 that b had written.
     expect(ids(draw('ABCacDd', what), casRegister)).toEqual([[5, 2, 1]]);
     // Nothing proves that the CAS from 1 to 2 took effect.
     expect(ids(draw('ABaDd', what), casRegister)).toEqual([]);
-    // If 2 was also written directly, c proves nothing: the values may have been 2, 3, 1.
+    // If 2 was also written directly, c proves nothing: the sequence may have been 2, 3, 1.
     const twice = { ...what, e: ['write', 2] } as const;
     expect(ids(draw('ABECecaDd', twice), casRegister)).toEqual([]);
   });
 
-  test('never takes a value as overwritten by itself, even if CAS form an impossible circle', () => {
+  test('a value is never reported as overwritten by itself, even if CAS operations form a cycle', () => {
     const what = { a: ['cas', [1, 2]], b: ['cas', [2, 1]], c: ['read', 1] } as const;
     expect(checkKey(draw('ABabCc', what), casRegister, UNLIMITED).valid).toBe(false);
     // The read of 2 is stale because of the CAS from 2 to 1, not because of the one that wrote 2.
@@ -147,22 +147,22 @@ describe('findStaleReads', () => {
     expect(ids(draw('ABabCc', other), casRegister)).toEqual([[4, 1, 1]]);
   });
 
-  test('does not report a read that overlaps the overwriting write', () => {
+  test('a read that overlaps the overwriting write is not reported as stale', () => {
     const what = { a: ['write', 1], b: ['write', 2], c: ['read', 1] } as const;
     expect(ids(draw('AaBCbc', what))).toEqual([]);
   });
 
-  test('does not blame a fresh read that comes after a stale one', () => {
+  test('a fresh read after a stale read is not reported as stale', () => {
     const what = { a: ['write', 1], b: ['write', 2], c: ['read', 1], d: ['read', 2] } as const;
     expect(ids(draw('AaBbCcDd', what))).toEqual([[4, 2, 1]]);
   });
 
-  test('says nothing about a value that was written twice', () => {
+  test('a read of a value that was written twice is not reported as stale', () => {
     const what = { a: ['write', 1], b: ['write', 2], c: ['read', 1], d: ['write', 1] } as const;
     expect(ids(draw('AaBbDCc', what))).toEqual([]);
   });
 
-  test('counts applied CAS and deletes as overwriting, but not a CAS that found another value', () => {
+  test('an applied CAS or delete makes older values stale, but a CAS that observed a mismatch does not', () => {
     const cas = { a: ['write', 1], b: ['cas', [1, 2]], c: ['read', 1] } as const;
     expect(ids(draw('AaBbCc', cas), casRegister)).toEqual([[4, 2, 1]]);
     const observed = { ...cas, b: ['cas', [1, 2], false] } as const;
@@ -177,17 +177,17 @@ describe('findStaleReads', () => {
   });
 });
 
-describe('the sentence about a violation', () => {
-  test('says when the value that a stale read returned had been deleted', () => {
+describe('the explanation of a register violation', () => {
+  test('the explanation of a stale read states when the returned value was deleted', () => {
     const what = { a: ['put', 3], b: ['delete', null], e: ['get', 3] } as const;
     expect(checkKey(draw('AaBbEe', what), kv, UNLIMITED)).toMatchObject({
       sentence: expect.stringMatching(
-        /returned 3, but its deletion had been acknowledged at 0.003 s/,
+        /returned 3, but a deletion had been acknowledged at 0.003 s/,
       ),
     });
   });
 
-  test('names a stale read, the value that it missed, who wrote that and how much earlier', () => {
+  test('the explanation of a stale read names the newer value, its writer and the time gap', () => {
     const what = { a: ['write', 3], b: ['write', 5], e: ['read', 3] } as const;
     expect(checkKey(draw('AaBbEe', what), register, UNLIMITED)).toMatchObject({
       valid: false,
@@ -197,58 +197,58 @@ describe('the sentence about a violation', () => {
     });
   });
 
-  test('says that nobody wrote the value that was read', () => {
+  test('the explanation of a read of an unwritten value states that no such write was invoked', () => {
     const what = { a: ['write', 3], b: ['read', 4] } as const;
     const verdict = checkKey(draw('AaBb', what), register, UNLIMITED);
     expect(verdict).toMatchObject({ stuck: { operation: { id: 2 }, order: [0], state: 3 } });
     expect(verdict).toMatchObject({
-      sentence: expect.stringContaining('nobody had begun to write 4'),
+      sentence: expect.stringContaining('no write of 4 had been invoked'),
     });
   });
 
-  test('names the operation that no order can place, even if others complete later', () => {
+  test('the verdict names the first operation that cannot be linearized, even if others complete later', () => {
     const what = { a: ['write', 1], b: ['write', 2], c: ['cas', [1, 3]], d: ['read', 2] } as const;
     const verdict = checkKey(draw('AaBbCDcd', what), casRegister, UNLIMITED);
     expect(verdict).toMatchObject({
       valid: false,
       staleReads: [],
-      stuck: { operation: { id: 4 }, rejection: 'it expects 1, but the state is 2', isExact: true },
+      stuck: { operation: { id: 4 }, rejection: expect.stringMatching(/1.*2/) as string, isExact: true },
     });
   });
 });
 
-describe('the sentence about a violation', () => {
+describe('the explanation of a counter or lock violation', () => {
   test.each<[string, string, string, Parameters<typeof draw>[1], RegExp]>([
     [
-      'a counter that forgot an addition',
+      'a counter that lost an increment',
       'grow-counter',
       'AaBb',
       { a: ['incr', 2], b: ['read', 1] },
-      /read → 1 by process 1 .*; all that happened before had left 2/,
+      /by process 1 .*; earlier operations had ended in state 2/,
     ],
     [
-      'a counter that counted an addition twice',
+      'a counter that applied an increment twice',
       'counter',
       'ACaBb',
       { a: ['incr', 2], b: ['read', 6], c: ['add', 2] },
-      /^read .* returned 6, but no more than 4 had been asked for by then, by 2 additions$/,
+      /^read .* returned 6, but only 2 additions totalling 4 had been invoked by then$/,
     ],
     [
       'two increments of a counter that returned the same sum',
       'counter',
       'ABabCc',
       { a: ['incr', 2], b: ['incr', 2], c: ['add', 2] },
-      /^incr .* process 0 .* returned 2, and so did incr .* process 1 .*: one of them did not count$/,
+      /^incr .* process 0 .* returned 2, and so did incr .* process 1 .*: .* was lost$/,
     ],
     [
-      'a lock whose fencing token did not grow',
+      'a lock whose fencing token did not increase',
       'lease-lock',
       'AaBb',
       { a: ['acquire', 7], b: ['acquire', 6] },
-      /^acquire .* process 1 .* returned token 6, but 7 had been given at .* by process 0 .*: tokens must grow$/,
+      /^acquire .* process 1 .* token 6, but token 7 had been granted at .* by process 0 .* must increase$/,
     ],
     [
-      'a lock that gave the same fencing token twice',
+      'a lock that granted the same fencing token twice',
       'lease-lock',
       'ABab',
       { a: ['acquire', 7], b: ['acquire', 7] },
@@ -259,9 +259,9 @@ describe('the sentence about a violation', () => {
       'lease-lock',
       'AaBbCc',
       { a: ['acquire', 7], b: ['release', 7], c: ['renew', 7] },
-      /^no order of these 2 operations .*: release 7 .*, renew \[7,null\] /,
+      /^these 2 operations .* cannot be linearized: release 7 .*, renew \[7,null\] /,
     ],
-  ])('explains %s', (_, name, order, what, expected) => {
+  ])('the verdict explains %s', (_, name, order, what, expected) => {
     const known = defined(MODELS.get(name), 'a model');
     const operations = draw(order, what).map((each) =>
       each.f === 'acquire' ? { ...each, input: null } : { ...each, input: inputOf(each) },
@@ -271,7 +271,9 @@ describe('the sentence about a violation', () => {
   });
 });
 
-/** What an operation was called with. A drawing gives only its result; all additions are of 2. */
+/**
+ * Returns the argument of an operation. A timeline gives only results, and every addition adds 2.
+ */
 function inputOf({ f, output }: Operation): Json {
   return f === 'incr' || f === 'add'
     ? 2

@@ -5,10 +5,7 @@ import { microsOf, multiRegister } from '../models/multi-register.ts';
 import { txnKv } from '../models/txn-kv.ts';
 import { Cursor, type Table } from '../history/table.ts';
 
-/**
- * For each kind of container: the function that puts a value in, and the one that takes a value
- * out. The latter returns null when it found the container empty.
- */
+/** The insert and remove functions of each container. A removal returns null if it is empty. */
 export const CONTAINERS: Partial<Record<string, { readonly put: string; readonly take: string }>> =
   {
     queue: { put: 'enqueue', take: 'dequeue' },
@@ -16,7 +13,7 @@ export const CONTAINERS: Partial<Record<string, { readonly put: string; readonly
     stack: { put: 'push', take: 'pop' },
   };
 
-/** For each collection that only grows: the functions that add a value and that read all. */
+/** The insert and read-all functions of each grow-only collection. */
 export const COLLECTIONS: Partial<Record<string, { readonly put: string; readonly read: string }>> =
   {
     set: { put: 'add', read: 'read' },
@@ -24,25 +21,24 @@ export const COLLECTIONS: Partial<Record<string, { readonly put: string; readonl
   };
 
 /**
- * Finds the weak mutations that can matter for an order of the strong operations. Weak operations
- * are those whose outcome counts as unknown; strong ones count as recorded. The others can be left
- * out, for these reasons:
+ * Returns the weak mutations that can affect an order of the strong operations. A weak operation
+ * has an unknown outcome, and a strong one has its recorded outcome. The other weak mutations can
+ * be omitted:
  *
- * - *Set, list*: suppose that a weak mutation adds a value which no strong read returned. In a
- *   legal order it comes after all strong reads, so none of them changes without it.
- * - *Queue, bag, stack*: suppose that a weak mutation puts in a value which no strong operation
- *   took out. Remove it together with the weak operation that takes this copy out, if there is one.
- *   The order of the other values stays the same, and the container is still empty where it was. If
- *   no value can then be put in more often than strong operations take it out, a legal order leaves
- *   none for weak takes, so these can go as well.
- * - *Several registers*: suppose that a weak mutation writes no value that a strong operation read
- *   in the same register. Nothing between it and the next write of these registers read them, so
- *   everything stays legal without it.
- * - *Ids*: nobody knows which id a weak operation got, so it conflicts with none.
- * - Other objects: all weak mutations matter.
+ * - *Set, list*: a weak insertion of a value that no strong read returned follows all strong reads
+ *   in a legal order, so removing it changes none of them.
+ * - *Queue, bag, stack*: remove a weak insertion of a value that no strong operation took, together
+ *   with any weak take of that copy. The other values keep their order, and the container is still
+ *   empty where it was. If no value can then be inserted more often than strong operations take it,
+ *   a legal order leaves no value for weak takes, so those can be omitted too.
+ * - *Multi-register*: if a weak mutation writes no value that a strong operation read from the same
+ *   register, nothing reads its registers before their next write, so the order stays legal without
+ *   it.
+ * - *Ids*: the id of a weak operation is unknown, so it conflicts with no other.
+ * - Other objects: all weak mutations are relevant.
  *
- * @param strong - rows, ascending
- * @param weak - rows of weak mutations, ascending
+ * @param strong - ascending rows
+ * @param weak - ascending rows of weak mutations
  */
 export function mattersInside(
   table: Table,
@@ -61,9 +57,8 @@ export function mattersInside(
 }
 
 /**
- * Of the weak mutations that matter, finds those that put in what strong operations took out or
- * read. For accounts and counters these are all: a statement about a total is a statement about
- * every change.
+ * Returns the relevant weak mutations that insert what strong operations took or read. For accounts
+ * and counters that is all of them, because a claim about a total involves every update.
  */
 export function madeInside(
   table: Table,
@@ -109,7 +104,7 @@ function movedByStrong(
 ): number[] {
   const { output, input, f, functions } = table.columns;
   const puts = functions.indexOf(put);
-  // For each value: how often strong operations took it out, minus how often it can have come in.
+  // For each value: the number of strong takes minus the number of possible insertions.
   const balance = new Map<number, number>();
   const add = (value: number, change: number): void => {
     balance.set(value, (balance.get(value) ?? 0) + change);

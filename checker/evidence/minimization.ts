@@ -4,46 +4,48 @@ import type { Effort } from './effort.ts';
 import type { Start } from './starts.ts';
 import { asOpen, type Weakening } from './weakening.ts';
 
-/** A counterexample, to show it and to explain it. */
+/** A counterexample in two forms: one to display and one to derive the explanation from. */
 export interface Found {
   readonly counterexample: Counterexample;
   /**
-   * The same counterexample, with all other operations that could have produced what it shows as
-   * read. A sentence that nobody else did so relies on them.
+   * The counterexample plus all other operations that could have produced its observed values. An
+   * explanation needs them to claim that no other operation wrote a value.
    */
   readonly whole: Counterexample;
 }
 
-/** A counterexample by its size. Most are discarded, and a large one takes long to build. */
+/** The size of a counterexample, which is built lazily because most candidates are discarded. */
 export interface Attempt {
   readonly isMinimal: boolean;
-  /** How many operations it has, and how many of them are strong. */
+  /** The number of operations, and the number of strong ones among them. */
   readonly size: number;
   readonly strong: number;
   readonly build: () => Generator<Slice, Found>;
 }
 
-/** With more operations of unknown outcome than this, no attempt is made to leave some out. */
+/** The maximum number of weak operations for which minimization tries to omit some. */
 const SPARSE_MAX = 40;
 
 interface Answer {
   readonly isRefuted: boolean;
-  /** The operations with unknown outcome that a legal order used, as rows. */
+  /** The rows of the weak operations that the legal order used. */
   readonly used: readonly number[];
 }
 
-/** What fits on a screen: up to this size, all operations that can matter are shown. */
+/**
+ * A counterexample of up to this size fits on a screen and is shown with all relevant operations.
+ */
 export const SIZE_GOOD = 12;
 
 /**
- * Reduces a refutation to a minimal set of *strong* operations. The history stays refuted if the
- * outcome of all others counts as unknown, and no smaller part of the set refutes it.
+ * Shrinks a refutation to a minimal set of *strong* operations: the history stays refuted if all
+ * other outcomes are treated as unknown, and no proper subset refutes it.
  *
- * Refuting is monotone: if a set does not refute, no part of it does. The candidates are in a pool,
- * sorted by preference. Each round uses bisection to find the shortest beginning of the pool that
- * refutes together with the operations kept so far. The last operation of that beginning is needed
- * for good, because the set without it does not refute, and the final set is a part of this one. So
- * it is kept, and everything behind it in the pool is dropped.
+ * Refutation is monotone: if a set does not refute the history, no subset does. The candidates form
+ * a pool, sorted by preference. Each round bisects for the shortest prefix of the pool that refutes
+ * together with the operations kept so far. The last operation of that prefix is necessary, because
+ * the set does not refute without it and the final set is a subset of this one. So that operation
+ * is kept, and the rest of the pool after it is dropped.
  */
 export class Minimization {
   #weakening: Weakening;
@@ -52,9 +54,9 @@ export class Minimization {
   readonly #before: Start['before'];
   readonly #effort: Effort;
   #kept: number[] = [];
-  /** False once some part could not be decided. The result may then not be minimal. */
+  /** False once a subset could not be decided. The result may then not be minimal. */
   #isCertain = true;
-  /** Rows of operations with unknown outcome that some legal order needed. */
+  /** The rows of the weak operations that some legal order needed. */
   readonly #needed = new Set<number>();
 
   constructor({ weakening, pool, isKnown, before }: Start, effort: Effort) {
@@ -72,8 +74,8 @@ export class Minimization {
   }
 
   /**
-   * Finds the operations that are needed to refute, and moves them from `pool` to `kept`. @returns
-   * false when the effort was used up; both together still refute
+   * Moves the necessary operations from the pool to the kept set. Returns false if the budget ran
+   * out, in which case their union still refutes the history.
    */
   *#reduce(): Generator<Slice, boolean> {
     while (this.#pool.length > 0) {
@@ -85,9 +87,9 @@ export class Minimization {
     return true;
   }
 
-  /** Cuts the candidates in `pool` to the shortest beginning that still refutes the history. */
+  /** Truncates the pool to its shortest prefix that still refutes the history. */
   *#shorten(): Generator<Slice, boolean> {
-    // Invariant: the first `high` of the pool are enough, the first `low` are not (-1: unknown).
+    // Invariant: the first `high` candidates suffice and the first `low` do not (-1 if unknown).
     const isFirst = this.#kept.length === 0;
     let low = isFirst ? 0 : -1;
     let high = this.#pool.length;
@@ -98,8 +100,8 @@ export class Minimization {
         return false;
       }
       let count = (low + high) >>> 1;
-      // In the first round search from the front, because what is needed is mostly near. In later
-      // rounds search from the end, because needed operations often come next to each other.
+      // The first round gallops from the front, where necessary operations tend to be. Later rounds
+      // gallop from the end, because necessary operations are often adjacent.
       if (isFirst && low < step) count = Math.min(count, step);
       if (!isFirst && low < 0) count = Math.max(0, high - step);
       step *= 2;
@@ -111,7 +113,7 @@ export class Minimization {
     return true;
   }
 
-  /** Continues with a smaller history, if one is enough. */
+  /** Switches to a smaller history if one suffices. */
   #narrow(): void {
     const strong = [...this.#kept, ...this.#pool].sort((a, b) => a - b);
     this.#effort.spend(this.#weakening.table.size >>> 2);
@@ -126,8 +128,8 @@ export class Minimization {
   }
 
   /**
-   * Checks that every kept operation is needed: without its outcome there must be a legal order.
-   * These orders also show which operations with unknown outcome are needed.
+   * Verifies that every kept operation is necessary: a legal order must exist without its outcome.
+   * Those orders also reveal which weak operations are needed.
    */
   *#verify(): Generator<Slice, boolean> {
     const orders = new Map<number, readonly number[]>();
@@ -149,9 +151,8 @@ export class Minimization {
   }
 
   /**
-   * Looks for legal orders that need few weak operations, if possible the same ones for all. It
-   * tries to leave out the weak operations of each order one by one, as long as some legal order
-   * remains.
+   * Looks for legal orders that need few weak operations, preferably the same ones. It drops the
+   * weak operations of each order one by one, as long as some legal order remains.
    *
    * @param orders - for each strong operation: the weak ones in a legal order that exists without
    *   its outcome
@@ -195,7 +196,7 @@ export class Minimization {
     return yield* this.#decideWith(sorted, this.#weakening.mattering(sorted));
   }
 
-  /** @returns undefined when this could not be decided with the given effort */
+  /** Returns undefined if the subset could not be decided within the budget. */
   *#decideWith(
     strong: readonly number[],
     weak: readonly number[],
@@ -214,8 +215,8 @@ export class Minimization {
   }
 
   /**
-   * Makes the result. It shows all operations with unknown outcome that can matter if everything
-   * fits on a screen, else only those that some order needed.
+   * Builds the result. It includes all relevant weak operations if they fit on a screen, and
+   * otherwise only those that some order needed.
    */
   #found(isMinimal: boolean): Attempt {
     const strong = [...this.#kept, ...this.#pool].sort((a, b) => a - b);

@@ -8,7 +8,7 @@ import { MODELS } from '../models/index.ts';
 import { columnsFrom, snapshotOf, Table, type Columns } from '../history/table.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
-const WHY = ': a dirty read, or a time-out that was recorded as a failure';
+const WHY = ': either a dirty read, or a timeout that was recorded as a failure';
 
 type Short = readonly [
   type: HistoryEvent['type'],
@@ -55,47 +55,47 @@ test.each<[string, readonly Short[], string]>([
   [
     'register',
     [...failed('write', 5), ...done('read', null, 5)],
-    `returned 5, which only a write that failed had written ${BY}${WHY}`,
+    `returned 5, which only a failed write had written ${BY}${WHY}`,
   ],
   [
     'cas-register',
     [...failed('cas', [null, 5]), ...done('read', null, 5)],
-    `returned 5, which only a cas that failed had written ${BY}${WHY}`,
+    `returned 5, which only a failed cas had written ${BY}${WHY}`,
   ],
   [
     'kv',
     [...failed('put', 5), ...done('get', null, 5)],
-    `returned 5, which only a put that failed had written ${BY}${WHY}`,
+    `returned 5, which only a failed put had written ${BY}${WHY}`,
   ],
   [
     'queue',
     [...failed('enqueue', 5), ...done('dequeue', null, 5)],
-    `returned 5, which only an enqueue that failed had enqueued ${BY}${WHY}`,
+    `returned 5, which only a failed enqueue had enqueued ${BY}${WHY}`,
   ],
   [
     'stack',
     [...failed('push', 5), ...done('pop', null, 5)],
-    `returned 5, which only a push that failed had pushed ${BY}${WHY}`,
+    `returned 5, which only a failed push had pushed ${BY}${WHY}`,
   ],
   [
     'set',
     [...failed('add', 5), ...done('read', null, [5])],
-    `holds 5, which only an add that failed had added ${BY}${WHY}`,
+    `returned element 5, which only a failed add had added ${BY}${WHY}`,
   ],
   [
     'append-list',
     [...failed('append', 5), ...done('read', null, [5])],
-    `holds 5, which only an append that failed had appended ${BY}${WHY}`,
+    `returned element 5, which only a failed append had appended ${BY}${WHY}`,
   ],
   [
     'counter',
     [...failed('add', 5), ...done('read', null, 5)],
-    `returned 5, but nothing had been asked for by then, beside one that failed ${BY}${WHY}`,
+    `returned 5, but no addition had been invoked by then, not counting 1 that failed ${BY}${WHY}`,
   ],
   [
     'mutex',
     [...failed('acquire', null), ...done('release', null, null)],
-    `was acknowledged, but only an acquire that failed had begun by then ${BY}`,
+    `was acknowledged, but only a failed acquire had been invoked by then ${BY}`,
   ],
   [
     'multi-register',
@@ -103,10 +103,10 @@ test.each<[string, readonly Short[], string]>([
       ...failed('txn', [['write', 'x', 5]]),
       ...done('txn', [['read', 'x', null]], [['read', 'x', 5]]),
     ],
-    `found 5 in "x", which only a txn that failed had written ${BY}${WHY}`,
+    `read 5 from "x", which only a failed txn had written ${BY}${WHY}`,
   ],
 ])(
-  'the sentence about a %s says that only a failed operation can explain what was seen',
+  'the explanation of a %s violation states that only a failed operation can account for the result',
   (model, events, expected) => {
     const sentence = sentenceOf(columnsOf(eventsOf(events)), model);
     expect(sentence).toMatch(/^\w+ by process 6 at 0.002 s /);
@@ -114,29 +114,29 @@ test.each<[string, readonly Short[], string]>([
   },
 );
 
-test('the sentence about a violation names the first failed write of the value, and ignores later ones and those of other values', () => {
+test('the explanation names the first failed write of the value, and ignores later writes and other values', () => {
   const write = (value: Json): readonly Short[] => failed('write', value);
   const events = [...write(4), ...write(5), ...write(5), ...done('read', null, 5), ...write(5)];
   expect(sentenceOf(columnsOf(eventsOf(events)), 'register')).toContain(
-    'which only writes that failed had written (the first by process 3 at 0.002 s)',
+    'which only failed write operations had written (the first by process 3 at 0.002 s)',
   );
   const later = [...write(4), ...done('read', null, 5), ...write(5)];
   expect(sentenceOf(columnsOf(eventsOf(later)), 'register')).toContain(
-    'but nobody had begun to write 5 by then',
+    'but no write of 5 had been invoked by then',
   );
 });
 
-test('the sentence about a violation names a CAS that was not applied, if nobody else wrote the value', () => {
+test('the explanation names an unapplied CAS if no other operation wrote the value', () => {
   const events = eventsOf([...done('cas', [1, 5], [1, 5]), ...done('read', null, 5)]);
   const observed = events.map((event) =>
     event.index === 1 ? { ...event, applied: false } : event,
   );
   expect(sentenceOf(columnsOf(observed), 'cas-register')).toContain(
-    'which only a cas that was not applied had written (by process 6 at 0.000 s)',
+    'which only an unapplied cas had written (by process 6 at 0.000 s)',
   );
 });
 
-test('the sentence about a violation never mentions failed operations on other keys, even in another thread or with renamed keys', () => {
+test('the explanation never mentions failed operations on other keys, even after a thread transfer or key renaming', () => {
   const events = eventsOf([
     ['invoke', 1, 'write', 5, 'a'],
     ['fail', 1, 'write', 5, 'a'],
@@ -153,13 +153,13 @@ test('the sentence about a violation never mentions failed operations on other k
   };
   const columns = columnsOf(events);
   const expected = [
-    expect.stringContaining('nobody had begun to write 5'),
-    expect.stringContaining('only a write that failed'),
+    expect.stringContaining('no write of 5'),
+    expect.stringContaining('only a failed write'),
   ];
   expect(told(columns)).toEqual(expected);
   expect(told(columnsFrom(structuredClone(snapshotOf(columns))))).toEqual(expected);
   expect(told(withKeys(columns, ({ key }) => `${key}${key}`))).toEqual(expected);
-  // Callers who have operations as objects pass the failed ones to `checkHistory`.
+  // Callers that hold operations as objects pass the failed ones to `checkHistory`.
   const paired = pair(events);
   if (!paired.ok) throw new Error(paired.error.message);
   const { operations, refused } = paired.history;
@@ -168,7 +168,7 @@ test('the sentence about a violation never mentions failed operations on other k
   expect(keys.map((key) => key.valid === false && key.sentence)).toEqual(expected);
 });
 
-test('reading a history keeps its failed writes without extra memory, and forgets failed reads', () => {
+test('pairing a history retains failed writes without extra memory and drops failed reads', () => {
   const events = eventsOf([...failed('read', null), ...failed('write', 5), ...done('write', 6, 6)]);
   const { refused, input, size, functions } = columnsOf(events);
   expect({ size, functions }).toEqual({ size: 1, functions: ['write'] });
@@ -176,7 +176,7 @@ test('reading a history keeps its failed writes without extra memory, and forget
   expect(refused?.input.buffer).toBe(input.buffer);
 });
 
-test('the sentence about a violation uses the process names and line numbers of the source', () => {
+test('the explanation uses the process names and line numbers of the input file', () => {
   const events = eventsOf([
     ['invoke', 0, 'write', 5],
     ['ok', 0, 'write', 5],
@@ -201,7 +201,7 @@ test('the sentence about a violation uses the process names and line numbers of 
   );
 });
 
-test('the sentence about a lock that two hold uses the process names of the source', () => {
+test('the explanation of a lock with two holders uses the process names of the input file', () => {
   const events = eventsOf([
     ['invoke', 3, 'acquire', null],
     ['ok', 3, 'acquire', null],
@@ -217,6 +217,6 @@ test('the sentence about a lock that two hold uses the process names of the sour
   const verdict = checkKey(table, model, UNLIMITED);
   expect(verdict).toMatchObject({
     sentence: expect.stringMatching(/: acquire by client-a .*, acquire by process 17 /) as string,
-    stuck: { rejection: 'the lock is held by client-a' },
+    stuck: { rejection: expect.stringContaining('client-a') as string },
   });
 });

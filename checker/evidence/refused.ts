@@ -1,7 +1,7 @@
 import type { Operation } from '../history/history.ts';
 import type { Phrases } from './phrases.ts';
 
-/** For each function that writes: how to say that it has been done. */
+/** The past participle of each mutating function. */
 const DONE: Readonly<Record<string, string>> = {
   add: 'added',
   append: 'appended',
@@ -10,43 +10,39 @@ const DONE: Readonly<Record<string, string>> = {
   push: 'pushed',
 };
 /**
- * What may explain that a failed write was seen. Either the store showed a value that it then took
- * back, or the recorder noted a failure where the outcome was unknown.
+ * The two causes of an observed failed write: the store exposed a value that it later rolled back,
+ * or the client recorded a failure although the outcome was unknown.
  */
-export const WHY = ': a dirty read, or a time-out that was recorded as a failure';
+export const WHY = ': either a dirty read, or a timeout that was recorded as a failure';
 
 /**
- * Gives `only a write that failed had written (by process 3 at 0.002 s): a dirty read, or …`.
+ * Returns `only a failed write had written (by process 3 at 0.002 s): either a dirty read, …`.
  *
- * @param refused - all failed operations that could have written it; at least one
- * @param what - what was written, if the sentence has not said it yet
+ * @param refused - the failed operations that could have written the value; not empty
+ * @param what - the written value, if the explanation has not named it yet
  */
-export function onlyRefused(refused: readonly Operation[], say: Phrases, what?: string): string {
+export function onlyRefused(refused: readonly Operation[], phrases: Phrases, what?: string): string {
   const done = DONE[refused[0]?.f ?? ''] ?? 'written';
-  return `only ${thatFailed(refused)} had ${done}${what === undefined ? '' : ` ${what}`}${who(refused, say)}${WHY}`;
+  return `only ${thatFailed(refused)} had ${done}${what === undefined ? '' : ` ${what}`}${who(refused, phrases)}${WHY}`;
 }
 
-/** Gives `, beside one that failed (by process 3 at 0.002 s): a dirty read, or …`, or nothing. */
-export function besideRefused(refused: readonly Operation[], say: Phrases): string {
+/** Returns `, not counting 1 that failed (by process 3 at 0.002 s): …`, or an empty string. */
+export function besideRefused(refused: readonly Operation[], phrases: Phrases): string {
   const { length } = refused;
   if (length === 0) return '';
-  return `, beside ${length === 1 ? 'one' : length} that failed${who(refused, say)}${WHY}`;
+  return `, not counting ${length} that failed${who(refused, phrases)}${WHY}`;
 }
 
-/** Gives `a write that failed`, `writes that failed` or `a cas that was not applied`. */
+/** Returns `a failed write`, `failed write operations` or `an unapplied cas`. */
 export function thatFailed(refused: readonly Operation[]): string {
-  const isOne = refused.length === 1;
-  const how = refused.every(({ applied }) => !applied)
-    ? `${isOne ? 'was' : 'were'} not applied`
-    : 'failed';
-  const [f = 'operation', ...others] = new Set(refused.map((each) => each.f));
-  if (others.length > 0) return `operations that ${how}`;
-  if (isOne) return `${/^[aeiou]/.test(f) ? 'an' : 'a'} ${f} that ${how}`;
-  return `${f}${f.endsWith('sh') ? 'es' : f.endsWith('s') ? '' : 's'} that ${how}`;
+  const isUnapplied = refused.every(({ applied }) => !applied);
+  const [f, ...others] = new Set(refused.map((each) => each.f));
+  if (refused.length === 1) return `${isUnapplied ? 'an unapplied' : 'a failed'} ${f}`;
+  return `${isUnapplied ? 'unapplied' : 'failed'} ${others.length === 0 ? `${f} ` : ''}operations`;
 }
 
-/** Gives ` (by process 3 at 0.002 s)`, for the first one if there are several. */
-export function who([first, ...others]: readonly Operation[], say: Phrases): string {
+/** Returns ` (by process 3 at 0.002 s)` for the first of the operations. */
+export function who([first, ...others]: readonly Operation[], phrases: Phrases): string {
   if (first === undefined) return '';
-  return ` (${others.length > 0 ? 'the first ' : ''}${say.begunBy(first)})`;
+  return ` (${others.length > 0 ? 'the first ' : ''}${phrases.begunBy(first)})`;
 }

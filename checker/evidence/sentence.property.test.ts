@@ -15,7 +15,7 @@ interface Told {
   readonly sentence: string;
   readonly counterexample: Counterexample;
   readonly strong: readonly Operation[];
-  /** The operation that the sentence is about. */
+  /** The operation that the explanation is about. */
   readonly subject: Operation;
   readonly history: readonly Operation[];
   readonly model: Model;
@@ -25,7 +25,7 @@ function tell(model: string, seed: number): Told | undefined {
   const history = simulate({
     seed,
     model,
-    // Counterexamples of more than a screenful leave out some operations.
+    // A counterexample that exceeds one screen omits some operations.
     operations: seed % 10 === 0 ? 30 : 8 + (seed % 12),
     processes: 2 + (seed % 3),
     changes: 1 + (seed % 2),
@@ -35,7 +35,7 @@ function tell(model: string, seed: number): Told | undefined {
   const verdict = checkKey(history, defined(MODELS.get(model), 'a model'), UNLIMITED);
   if (verdict.valid !== false) return undefined;
   const { sentence, counterexample } = verdict;
-  if (counterexample === undefined) throw new Error(`seed ${seed} has a counterexample`);
+  if (counterexample === undefined) throw new Error(`seed ${seed}: the verdict has no counterexample`);
   const strong = counterexample.operations
     .filter(({ isWeak, isOwn }) => !isWeak && !isOwn)
     .map(({ operation }) => operation);
@@ -44,7 +44,7 @@ function tell(model: string, seed: number): Told | undefined {
   return { ...parts, subject, model: defined(MODELS.get(model), 'a model') };
 }
 
-/** The operation that the sentence begins with, or the last one if it lists them all. */
+/** Returns the operation that the explanation starts with, or the last one if it lists them all. */
 function subjectOf(sentence: string, strong: readonly Operation[]): Operation {
   const found = /^(\S+) by process (\d+) at ([\d.]+ s)/.exec(sentence);
   const named = strong.find(
@@ -57,12 +57,12 @@ function subjectOf(sentence: string, strong: readonly Operation[]): Operation {
   return defined(found === null ? strong.at(-1) : named, `the subject of: ${sentence}`);
 }
 
-/** Finds the operation that completed at the time and by the process that the sentence gives. */
+/** Finds the operation of a process that completed at the given time. */
 function completed(strong: readonly Operation[], time: string, process: string): Operation {
   const found = strong.find(
     (each) => instant(each.returnTime) === time && each.process === Number(process),
   );
-  return defined(found, `somebody who completed at ${time}`);
+  return defined(found, `an operation that completed at ${time}`);
 }
 
 function made(operation: Operation, model: Model): Json | undefined {
@@ -70,15 +70,15 @@ function made(operation: Operation, model: Model): Json | undefined {
   return effect === undefined ? operation.input : effect.produces;
 }
 
-/** @throws when a part of the sentence is wrong */
 function must(holds: boolean, sentence: string): void {
-  if (!holds) throw new Error(`it is not so: ${sentence}`);
+  if (!holds) throw new Error(`false explanation: ${sentence}`);
 }
 
 type Clause = (told: Told) => string | undefined;
 
 /**
- * Checks `but 5 had been acknowledged at …`: it was before the read, which returned another value.
+ * Verifies `but 5 had been acknowledged at …`: that was before the read, which returned another
+ * value.
  */
 const overAlready: Clause = ({ sentence, strong, subject, model }) => {
   const found = /but (.+?) had been (acknowledged|read) at ([\d.]+ s) by process (\d+)/.exec(
@@ -87,16 +87,16 @@ const overAlready: Clause = ({ sentence, strong, subject, model }) => {
   if (found === null || model.overwrite === undefined) return undefined;
   const [, what = '', how, time = '', process = ''] = found;
   const witness = completed(strong, time, process);
-  const value = what === 'its deletion' ? null : (JSON.parse(what) as Json);
+  const value = what === 'a deletion' ? null : (JSON.parse(what) as Json);
   const seen = how === 'read' ? model.overwrite(witness)?.requires : made(witness, model);
   must(witness.return < subject.invoke, sentence);
   must(seen !== undefined && sameJson(seen, value), sentence);
   must(!sameJson(model.overwrite(subject)?.requires ?? null, value), sentence);
-  return 'over already';
+  return 'overwritten';
 };
 
 const nobodyWrote: Clause = ({ sentence, subject, model, history, counterexample }) => {
-  const found = /nobody had begun to (?:delete it|write (.+?)) (by then|since)$/.exec(sentence);
+  const found = /no (?:deletion|write of (.+?)) had been invoked (by then|since)$/.exec(sentence);
   if (found === null) return undefined;
   const value = JSON.parse(found[1] ?? 'null') as Json;
   const all =
@@ -109,13 +109,13 @@ const nobodyWrote: Clause = ({ sentence, subject, model, history, counterexample
       sameJson(made(each, model) ?? null, value),
   );
   must(writers.length === 0, sentence);
-  return `nobody ${found[2]}`;
+  return `unwritten ${found[2]}`;
 };
 
 const phantom: Clause = ({ sentence, subject, history }) => {
-  const found = /but nobody had begun to (enqueue|push|add|append) it by then$/.exec(sentence);
+  const found = /but no (enqueue|push|add|append) of that value had been invoked by then$/.exec(sentence);
   if (found === null) return undefined;
-  const value = JSON.parse(/(?:returned|holds) (.+?), but/.exec(sentence)?.[1] ?? '') as Json;
+  const value = JSON.parse(/returned (?:element )?(.+?), but/.exec(sentence)?.[1] ?? '') as Json;
   const makers = history.filter(
     ({ f, input, invoke }) => f === found[1] && sameJson(input, value) && invoke < subject.return,
   );
@@ -124,7 +124,7 @@ const phantom: Clause = ({ sentence, subject, history }) => {
 };
 
 const lost: Clause = ({ sentence, strong, subject }) => {
-  const found = /does not hold (.+?), but .*? at ([\d.]+ s) by process (\d+)/.exec(sentence);
+  const found = /did not return element (.+?), but .*? at ([\d.]+ s) by process (\d+)/.exec(sentence);
   if (found === null) return undefined;
   const witness = completed(strong, found[2] ?? '', found[3] ?? '');
   const value = JSON.parse(found[1] ?? '') as Json;
@@ -140,7 +140,7 @@ const lost: Clause = ({ sentence, strong, subject }) => {
 };
 
 const twice: Clause = ({ sentence, strong, history }) => {
-  const found = /returned (.+?) at .* had been asked for (once|\d+ times) only$/.exec(sentence);
+  const found = /returned (.+?) at .* had been invoked only (once|\d+ times)$/.exec(sentence);
   if (found === null) return undefined;
   const value = JSON.parse(found[1] ?? '') as Json;
   const times = found[2] === 'once' ? 1 : Number.parseInt(found[2] ?? '', 10);
@@ -157,17 +157,17 @@ const twice: Clause = ({ sentence, strong, history }) => {
 };
 
 const general: Clause = ({ sentence, strong }) => {
-  if (!/^(?:this operation|no order of these \d+ operations) /.test(sentence)) return undefined;
+  if (!/^(?:this operation|these \d+ operations) /.test(sentence)) return undefined;
   for (const { invokeTime, returnTime } of strong.slice(0, 6)) {
     must(sentence.includes(`${instant(invokeTime)} to ${instant(returnTime)}`), sentence);
   }
   return 'general';
 };
 
-/** Checks sentences about sums of a counter: too small, too great, or returned twice. */
+/** Verifies explanations of a counter sum that is too low, too high or returned twice. */
 const counted: Clause = ({ sentence, strong, subject, history }) => {
-  const fewer = /additions? of (\d+) in all had been acknowledged by then/.exec(sentence);
-  const more = /but (nothing|no more than (\d+)) had been asked for by then/.exec(sentence);
+  const fewer = /additions? totalling (\d+) had been acknowledged/.exec(sentence);
+  const more = /but (no addition|only \d+ additions? totalling (\d+)) had been invoked by then/.exec(sentence);
   const adds = (each: readonly Operation[]): number =>
     each.reduce((sum, { f, input }) => sum + (f === 'read' ? 0 : Number(input)), 0);
   const own = subject.f === 'read' ? 0 : Number(subject.input);
@@ -182,23 +182,23 @@ const counted: Clause = ({ sentence, strong, subject, history }) => {
     must(begun === Number(more[2] ?? 0) && Number(subject.output) > begun, sentence);
     return 'more';
   }
-  if (!sentence.endsWith('one of them did not count')) return undefined;
+  if (!sentence.endsWith('was lost')) return undefined;
   must(strong.filter(({ output }) => output === subject.output).length > 1, sentence);
-  return 'told twice';
+  return 'duplicate sum';
 };
 
-/** Checks sentences about fencing tokens: one given twice, or an operation with an invalid one. */
+/** Verifies explanations of a fencing token that was granted twice or is invalid. */
 const fenced: Clause = ({ sentence, strong, subject, counterexample, model }) => {
   if (model.name !== 'lease-lock') return undefined;
   const { before } = counterexample;
   if (/and so did acquire/.test(sentence)) {
     const same = strong.filter(({ f, output }) => f === 'acquire' && output === subject.output);
     must(same.length > 1, sentence);
-    return 'token for two';
+    return 'duplicate token';
   }
-  if (before === undefined || /^(this operation|no order)/.test(sentence)) return undefined;
+  if (before === undefined || /^(this operation|these \d+)/.test(sentence)) return undefined;
   must(model.step(before.state, subject) === REJECTED, sentence);
-  return 'token is void';
+  return 'invalid token';
 };
 
 const CLAUSES: readonly Clause[] = [
@@ -212,7 +212,7 @@ const CLAUSES: readonly Clause[] = [
   general,
 ];
 
-test('every part of a sentence is true of its counterexample, and "nobody did" is true of the whole history', () => {
+test('every clause of an explanation is true of its counterexample, and universal claims are true of the whole history', () => {
   const kinds = new Map<string, number>();
   let told = 0;
   for (const model of MODELS.keys()) {
@@ -239,14 +239,14 @@ test('every part of a sentence is true of its counterexample, and "nobody did" i
   const met = [...kinds.keys()];
   expect(met).toEqual(
     expect.arrayContaining([
-      'over already',
-      'nobody by then',
+      'overwritten',
+      'unwritten by then',
       'phantom',
       'lost',
       'twice',
       'fewer',
       'more',
-      'token is void',
+      'invalid token',
       'general',
     ]),
   );

@@ -4,43 +4,41 @@ import type { Model } from '../models/model.ts';
 import { show } from '../models/register.ts';
 import { Table } from '../history/table.ts';
 import type { Counterexample, Stuck } from '../verdict.ts';
-import { ofTheKey, Phrases, type Source } from './phrases.ts';
+import { describePriorState, ofTheKey, Phrases, type Source } from './phrases.ts';
 import { revisionSentence } from './sentences/revision.ts';
 import type { StaleRead } from './stale-read.ts';
 import { structureSentence } from './sentences/structure.ts';
 import { valueSentence } from './sentences/value.ts';
 import { WholeHistory } from './whole-history.ts';
 
-/** How many operations the most general sentence lists. */
+/** The maximum number of operations that the generic explanation lists. */
 const NAMED_MAX = 6;
 
 /**
- * A counterexample, prepared for explaining it. Strong operations count as recorded; the outcome of
- * weak ones counts as unknown. All lists are in the order of invocations.
+ * A counterexample, prepared for explanation. Strong operations keep their recorded outcomes, and
+ * weak ones have unknown outcomes. All lists are in invocation order.
  */
 export interface Scene {
   readonly model: Model;
-  /** Operations whose outcomes count, without those that the checker added. */
+  /** The strong operations, excluding synthetic ones. */
   readonly strong: readonly Operation[];
-  /** All operations, also those of unknown outcome and those that the checker added. */
+  /** All operations, including weak and synthetic ones. */
   readonly all: readonly Operation[];
-  /** Operations that the checker added and whose outcomes count. */
+  /** The strong synthetic operations, which the checker added to establish a state. */
   readonly own: readonly Operation[];
-  /** The state before the first operation, if this begins in the middle of the history. */
+  /** The state before the first operation, if the counterexample starts mid-history. */
   readonly before: Counterexample['before'];
   readonly whole: WholeHistory;
-  readonly say: Phrases;
+  readonly phrases: Phrases;
 }
 
 /**
- * Explains in one sentence why the history of an object is illegal, using its minimal
- * counterexample. The operations of the counterexample imply every part of the sentence, and the
- * parts together allow no order. Statements about all operations ("nobody had …") are checked
- * against the whole history. Without a counterexample, the sentence says where the history stops
- * being linearizable.
+ * Explains in one sentence why the history of an object is not linearizable. The operations of the
+ * counterexample imply every clause, and the clauses together allow no legal order. Universal
+ * claims ("no write of 4 had been invoked") are checked against the whole history. Without a
+ * counterexample, the explanation states where the history stops being linearizable.
  *
- * @param table - the whole history of the object; without it nothing is known beyond the
- *   counterexample
+ * @param table - the whole history of the object. Defaults to the counterexample's operations.
  */
 export function sentenceOf(
   counterexample: Counterexample | undefined,
@@ -48,12 +46,12 @@ export function sentenceOf(
   model: Model,
   table?: Table,
 ): string {
-  const say = new Phrases(table?.columns);
+  const phrases = new Phrases(table?.columns);
   if (model === kubernetes && table !== undefined) {
-    const sentence = revisionSentence(table, counterexample, say);
+    const sentence = revisionSentence(table, counterexample, phrases);
     if (sentence !== undefined) return sentence;
   }
-  if (counterexample === undefined) return stuckSentence(stuck, model, say);
+  if (counterexample === undefined) return stuckSentence(stuck, model, phrases);
   const { operations } = counterexample;
   const known = table ?? Table.of(operations.map((each) => each.operation));
   const scene: Scene = {
@@ -65,7 +63,7 @@ export function sentenceOf(
     own: operations.filter(({ isOwn, isWeak }) => isOwn && !isWeak).map((each) => each.operation),
     before: counterexample.before,
     whole: new WholeHistory(known, model),
-    say,
+    phrases,
   };
   return valueSentence(scene) ?? structureSentence(scene) ?? generalSentence(scene);
 }
@@ -74,57 +72,56 @@ export function sentenceOf(
  * Explains a stale read: `read of key k17 by process 4 at 31.207 s on n2 returned 3, but 5 had been
  * acknowledged at 31.180 s by process 2 on n3 (27.0 ms earlier)`.
  *
- * @param source - the history that the read is from; it has the names of processes and says whether
- *   there are times
+ * @param source - the history of the read, which supplies process names and the time format
  */
 export function staleSentence(stale: StaleRead, source?: Source): string {
   const { read, value, overwrittenBy, newerValue } = stale;
-  const say = new Phrases(source);
-  const returned = value === null ? 'found it absent' : `returned ${show(value)}`;
-  const newer = newerValue === null ? 'its deletion' : show(newerValue);
+  const phrases = new Phrases(source);
+  const returned = value === null ? 'found no value' : `returned ${show(value)}`;
+  const newer = newerValue === null ? 'a deletion' : show(newerValue);
   return (
-    `${say.named(read)} ${returned}, but ${newer} had been acknowledged ` +
-    `${say.completedBy(overwrittenBy)}${say.earlier(overwrittenBy, read)}`
+    `${phrases.named(read)} ${returned}, but ${newer} had been acknowledged ` +
+    `${phrases.completedBy(overwrittenBy)}${phrases.earlier(overwrittenBy, read)}`
   );
 }
 
-/** The most general sentence: these operations have no legal order. */
-function generalSentence({ model, strong, all, own, before, say }: Scene): string {
+/** Returns the fallback explanation, which lists the operations that have no legal order. */
+function generalSentence({ model, strong, all, own, before, phrases }: Scene): string {
   const key = all[0] === undefined ? '' : ofTheKey(all[0]);
   const isTold = new Set([...strong, ...own].map(({ id }) => id));
   const weak = all.filter(({ id }) => !isTold.has(id)).length;
   const told = strong.slice(0, NAMED_MAX).map((each) => {
-    // An operation that sets the initial state belongs to no process.
-    const by = each.id < 0 ? '' : ` by ${say.process(each.process)}`;
-    return `${model.describe({ ...each, key: undefined })}${by} (${say.span(each)})`;
+    // An operation that establishes the initial state belongs to no process.
+    const by = each.id < 0 ? '' : ` by ${phrases.process(each.process)}`;
+    return `${model.describe({ ...each, key: undefined })}${by} (${phrases.span(each)})`;
   });
   const more = strong.length - told.length;
   const rest = more > 0 ? `, and ${more} more` : '';
   const from =
     before === undefined
       ? ''
-      : `; all that happened before had left ${say.ofModel(model.describeState(before.state), model)}`;
+      : `; ${describePriorState(before.state, model, phrases)}`;
 
   const others =
     weak === 0
       ? ''
-      : `; whether and when ${weak === 1 ? 'one other' : `${weak} others`} took effect makes no difference`;
+      : `; this holds regardless of whether and when ${weak} other ` + `operation${weak === 1 ? '' : 's'} took effect`;
   const what =
     strong.length === 1
-      ? `this operation${key} fits nowhere`
-      : `no order of these ${strong.length} operations${key} is legal`;
-  return `${what}: ${told.join(', ')}${rest}${from}${others}`;
+      ? 'this operation'
+      : `these ${strong.length} operations`;
+  return `${what}${key} cannot be linearized: ${told.join(', ')}${rest}${from}${others}`;
 }
 
-function stuckSentence(stuck: Stuck, model: Model, say: Phrases): string {
+function stuckSentence(stuck: Stuck, model: Model, phrases: Phrases): string {
   const { operation } = stuck;
-  const what = `${say.named(operation)} ${say.result(operation)}`;
+  const what = `${phrases.named(operation)} ${phrases.result(operation)}`;
   if (!stuck.isExact) {
-    return `${what}: the history is not linearizable by then, and no order was found that gets beyond it`;
+    return `${what}: the history up to this completion is not linearizable, but the first violation may be earlier`;
   }
   const note = stuck.note === undefined ? '' : `: ${stuck.note}`;
-  const claim = `${what}${note}; no order of the operations allows that, while all that completed before it is linearizable`;
-  // The budget may have ended before such an order was found.
+  const claim = `${what}${note}; this operation cannot be linearized, although the history before its completion is linearizable`;
+  // The budget may have run out before a legal order of the prefix was found.
   if (stuck.placed === 0 && stuck.rejection === undefined) return claim;
-  return `${claim} (one such order ends with ${say.ofModel(model.describeState(stuck.state), model)})`;
+  return `${claim} (one legal order ends in state ${phrases.ofModel(model.describeState(stuck.state), model)})`;
 }

@@ -29,7 +29,7 @@ function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {
 }
 
 describe('findStaleReads on a register with lagging replicas', () => {
-  test('only reports reads that were stale, each with a write that had overwritten its value', () => {
+  test('only stale reads are reported, each with a write that had overwritten its value', () => {
     const seen = { named: 0, fresh: 0, stale: 0, late: 0, lateNamed: 0 };
     fc.assert(
       fc.property(lagging({ min: 20, max: 120 }), (options) => {
@@ -37,8 +37,8 @@ describe('findStaleReads on a register with lagging replicas', () => {
         const operations = operationsOf(events);
         const named = findStaleReads(operations, casRegister);
         for (const { read, overwrittenBy } of named) {
-          const index = defined(indexOf.get(overwrittenBy.id), 'it took effect');
-          expect(index).toBeGreaterThan(defined(seenBy.get(read.id), 'it was answered'));
+          const index = defined(indexOf.get(overwrittenBy.id), 'the log index of an applied write');
+          expect(index).toBeGreaterThan(defined(seenBy.get(read.id), 'the log index that a completed read saw'));
           expect(overwrittenBy.outcome).toBe('ok');
           expect(overwrittenBy.return).toBeLessThan(read.invoke);
         }
@@ -46,7 +46,7 @@ describe('findStaleReads on a register with lagging replicas', () => {
         for (const read of operations.filter(
           ({ f, outcome }) => f === 'read' && outcome === 'ok',
         )) {
-          const at = defined(seenBy.get(read.id), 'it was answered');
+          const at = defined(seenBy.get(read.id), 'the log index that a completed read saw');
           const missed = operations.filter(
             (each) => (indexOf.get(each.id) ?? 0) > at && each.return < read.invoke,
           ).length;
@@ -64,7 +64,7 @@ describe('findStaleReads on a register with lagging replicas', () => {
     expect(seen.lateNamed).toBeGreaterThan(seen.late * 0.9);
   });
 
-  test('reports reads that refute the history together with all mutations and reads of their value', () => {
+  test('each reported stale read refutes the history together with the mutations and the reads of its value', () => {
     let claims = 0;
     fc.assert(
       fc.property(lagging({ min: 10, max: 25 }), (options) => {
@@ -85,7 +85,7 @@ describe('findStaleReads on a register with lagging replicas', () => {
     expect(claims).toBeGreaterThan(200);
   });
 
-  test('reports exactly the reads that are stale by definition', () => {
+  test('the reported stale reads match a direct implementation of the definition', () => {
     const seen = { named: 0, unnamed: 0 };
     fc.assert(
       fc.property(lagging({ min: 10, max: 80 }), (options) => {
@@ -118,8 +118,8 @@ function written({ f, input }: Operation): Json {
 }
 
 /**
- * Applies the definition directly: finds the first mutation to complete that proves that the value
- * of a read was overwritten before the read began.
+ * Finds, from the definition, the first mutation to complete that proves that the value of a read
+ * was overwritten before the read was invoked.
  */
 function overwriting(read: Operation, operations: readonly Operation[]): Operation | undefined {
   const mutations = operations.filter(({ f }) => f !== 'read');
@@ -134,9 +134,7 @@ function overwriting(read: Operation, operations: readonly Operation[]): Operati
     .map((each) => each.return)
     .filter((at) => at > (writer?.invoke ?? -1));
   const begun = value === null ? -1 : Math.min(writer?.return ?? Infinity, ...seenAt);
-  /**
-   * Whether a CAS shows that the value is gone: it expects it, or what a chain of CAS made of it.
-   */
+  /** Returns true if a CAS expects the value, or a successor of the value in a CAS chain. */
   const ends = (cas: Operation): boolean => {
     const passed = new Set<Operation>();
     for (let at: Operation | undefined = cas; at?.f === 'cas' && !passed.has(at);) {

@@ -5,60 +5,58 @@ import type { Json, Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { NEVER, Table } from '../history/table.ts';
 
-/** The initial value has number 0. */
 const INITIAL = 0;
 
-/** A read that returned a value which was certainly overwritten before the read began. */
+/** A read that returned a value that was certainly overwritten before the read was invoked. */
 export interface StaleRead {
   readonly read: Operation;
-  /** The value that it returned; null if it found nothing, which is the initial value. */
+  /** The returned value, or null if the read found no value (the initial state). */
   readonly value: Json;
-  /** The first acknowledged mutation to complete that shows that the value was overwritten. */
+  /** The first acknowledged mutation to complete that proves that the value was overwritten. */
   readonly overwrittenBy: Operation;
-  /** The value that this mutation wrote; null if it deleted. The read missed it. */
+  /** The value that `overwrittenBy` wrote and the read missed, or null for a deletion. */
   readonly newerValue: Json;
   /** Nanoseconds from the completion of `overwrittenBy` to the invocation of the read. */
   readonly staleByNs: number;
 }
 
 /**
- * Finds reads that are provably stale, in the history of one register. It only looks at values that
- * were written once, or at the initial value if nobody wrote it again. Every read that it reports
- * is stale, but it may miss some.
+ * Finds provably stale reads in the history of one register. Only values that were written once are
+ * considered, and the initial value if it was never written. Every reported read is stale, but some
+ * stale reads may be missed.
  *
- * The history is not linearizable, so not everything in it can be trusted. These are the only
+ * The history is not linearizable, so it cannot be fully trusted. The analysis makes only two
  * assumptions about the store:
  *
- * - A mutation takes effect at most at one instant, after its invocation. An acknowledged one did
- *   take effect, before its completion. A CAS only takes effect if the state is the value that it
- *   expects.
- * - A read returns a state that the object had at some instant before the read completed. That
- *   state may be old, but it is neither made up nor from the future.
+ * - A mutation takes effect at most once, atomically, after its invocation. An acknowledged
+ *   mutation took effect before its completion. A CAS takes effect only if the state is its
+ *   expected value.
+ * - A read returns a state that the object had at some time before the read completed. That state
+ *   may be old, but it is neither fabricated nor from the future.
  *
- * So a value `v` that was written once was the state for one stretch of time, from the effect of
- * its write to the next effect. Let `t` be the earliest completion among the write and the reads of
- * `v`. The stretch had begun by `t`, because even a stale read shows that `v` had been written. The
- * stretch is over by the completion of any of these:
+ * So a value `v` that was written once was the state for one interval, its *lifetime*, from the
+ * effect of its write to the next effect. Let `t` be the earliest completion among the write and
+ * the reads of `v`. The lifetime had begun by `t`, because even a stale read proves that `v` had
+ * been written. It has ended by the completion of any of these operations:
  *
  * - An acknowledged mutation that was invoked after `t`. It took effect after `v` was written, and
- *   left another value.
+ *   wrote another value.
  * - An acknowledged CAS that expects `v`.
  * - An acknowledged CAS that expects another value `u`, if `u` was written once, by a CAS that
  *   expects `v` or a later value in such a chain. The state was `u`, so that CAS had taken effect,
  *   even if it crashed.
  *
- * A read of `v` that began after such a completion is stale. A read of another value does not show
- * that `v` is over, even if it began after `t`: it may itself be stale, with a value from before
- * `v`. A crashed mutation whose value was read would show it. It is not used, so that every claim
- * can say when the newer value had been acknowledged.
+ * A read of `v` that was invoked after such a completion is stale. A read of another value does not
+ * prove that the lifetime has ended, even if it was invoked after `t`: it may itself be stale, with
+ * a value older than `v`. A crashed mutation whose value was read would prove it, but is not used,
+ * so that every report can state when the newer value was acknowledged.
  *
- * A linearizable history meets both assumptions, with the instants of any legal order, and none of
- * its reads returns a value whose stretch is over. So each claim refutes the history by itself,
- * together with the operations that it relies on.
+ * A linearizable history satisfies both assumptions, with the linearization points of any legal
+ * order, and none of its reads returns a value whose lifetime has ended. So each stale read,
+ * together with the operations that prove it, refutes the history on its own.
  *
- * @param history - of one object; well formed operations, ordered by invocation
- * @returns the stale reads by completion; empty when the effect of some operation depends on the
- *   state
+ * @param history - the well-formed operations of one object, in invocation order
+ * @returns the stale reads in completion order; empty if an operation's effect depends on the state
  */
 export function findStaleReads(
   history: Table | readonly Operation[],
@@ -71,7 +69,7 @@ export function findStaleReads(
   const operation = (row: number): Operation =>
     history instanceof Table
       ? table.operation(row)
-      : defined(history[row], 'rows are those of the operations');
+      : defined(history[row], 'the operation of a row');
   const stretches = stretchesOf(table, overwrites, values.id(model.initial));
   return staleRows(table, overwrites, stretches).map(([row, by]) => {
     const read = operation(row);
@@ -86,21 +84,18 @@ export function findStaleReads(
   });
 }
 
-/**
- * The different values, each of which was the state for one stretch of time if it was written once.
- * They are numbered by their first writes.
- */
+/** The distinct values, numbered by first write. A value that was written once has one lifetime. */
 interface Stretches {
   readonly count: number;
-  /** For each row: the stretch of the value that it writes, or proves to be written; or NONE. */
+  /** The value that each row writes or proves to be written, or NONE. */
   readonly shown: Int32Array;
-  /** For each operation: the stretch of the value that a CAS expects; else NONE. */
+  /** The value that each CAS expects, or NONE for other rows. */
   readonly expected: Int32Array;
-  /** For each stretch: the row of the first write; NONE for the initial value. */
+  /** The row of the first write of each value, or NONE for the initial value. */
   readonly writer: Int32Array;
   /**
-   * For each stretch: 1 if the value was written only once, or is the initial one and was never
-   * written. Only then anything is known about it.
+   * 1 for each value that was written once, and for the initial value if it was never written. Only
+   * those values are analysed.
    */
   readonly isUnique: Uint8Array;
 }
@@ -128,15 +123,15 @@ function stretchesOf(table: Table, overwrites: Overwrites, initial: number): Str
     const stretch = stretches.get(id);
     if (isReadOnly[row] === 0) expected[row] = stretch;
     if (isReadOnly[row] === 0 || stretch === NONE || isUnique[stretch] === 0) continue;
-    // If nobody had begun to write the value when the read completed, then the read proves nothing:
-    // its result is made up or from the future.
+    // A read that completed before the write of its value was invoked proves nothing: its result is
+    // fabricated or from the future.
     const begun = stretch === INITIAL ? NONE : (invoke[writer[stretch] as number] as number);
     if (begun < (returns[row] as number)) shown[row] = stretch;
   }
   return { count: stretches.size, shown, expected, writer, isUnique };
 }
 
-/** The stale reads by completion, each with the mutation that overwrote its value. */
+/** Returns the stale reads in completion order, each with the mutation that overwrote its value. */
 function staleRows(
   table: Table,
   { isReadOnly }: Overwrites,
@@ -160,7 +155,7 @@ function staleRows(
   return found;
 }
 
-/** For each row and the end: the acknowledged mutation from there on that returned first. */
+/** Returns, for each row and the end, the first acknowledged mutation to return from there on. */
 function firstCompletions({ size, return: returns }: Table, isReadOnly: Uint8Array): Int32Array {
   const firstFrom = new Int32Array(size + 1);
   let first = NONE;
@@ -174,13 +169,13 @@ function firstCompletions({ size, return: returns }: Table, isReadOnly: Uint8Arr
 }
 
 interface Ends {
-  /** For each stretch: the first row invoked after it had certainly begun; NONE without any. */
+  /** For each value: the first row invoked after its lifetime had certainly begun, or NONE. */
   readonly invokedSince: Int32Array;
-  /** For each stretch: the first completed CAS that shows that it is over; NONE without any. */
+  /** For each value: the first completed CAS that proves that it was overwritten, or NONE. */
   readonly endedBy: Int32Array;
 }
 
-/** Finds when stretches had begun and when they were over, in one pass over the completions. */
+/** Bounds the start and the end of each value's lifetime, in one pass over the completions. */
 function endsOf(table: Table, stretches: Stretches): Ends {
   const { events } = table;
   const { count, shown, expected, writer, isUnique } = stretches;
@@ -197,10 +192,10 @@ function endsOf(table: Table, stretches: Stretches): Ends {
     const row = event >>> 1;
     const begun = shown[row] as number;
     if (begun !== NONE && invokedSince[begun] === NONE) invokedSince[begun] = invoked;
-    // An acknowledged CAS ends the stretch of the value that it expects. It also shows that all
-    // earlier stretches in the chain of CAS that led there are over. If a stretch already has an
-    // end, an earlier completion has handled the rest of the chain. A chain that returns to this
-    // operation is impossible in any store, so it stops there.
+    // An acknowledged CAS ends the lifetime of its expected value, and of all earlier values in the
+    // CAS chain that led there. If a lifetime already has an end, an earlier completion has handled
+    // the rest of the chain. No store can produce a chain that returns to this operation, so the
+    // loop stops there.
     let over = expected[row] as number;
     while (over !== NONE && isUnique[over] === 1 && endedBy[over] === NONE) {
       const before = writer[over] as number;
@@ -212,7 +207,7 @@ function endsOf(table: Table, stretches: Stretches): Ends {
   return { invokedSince, endedBy };
 }
 
-/** Of two rows, the one that completed first. NONE when both are NONE. */
+/** Returns the row that completed first, or NONE if both are NONE. */
 function earlier(returns: Int32Array, a: number, b: number): number {
   if (a === NONE || b === NONE) return a === NONE ? b : a;
   return (returns[a] as number) <= (returns[b] as number) ? a : b;

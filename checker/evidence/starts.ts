@@ -14,57 +14,55 @@ import { traceCuts } from './trace-cuts.ts';
 import { Weakening } from './weakening.ts';
 
 /**
- * How many of the last events are searched for cuts: few at first, because late cuts are better. (A
- * cut is a point where the state is certain.)
+ * The numbers of final events that are searched for cuts (points where the state is certain). Small
+ * windows come first, because late cuts give smaller counterexamples.
  */
 const WINDOWS = [256, 2_048, 16_384, Infinity] as const;
-/** The share of the remaining effort that the search for cuts may use. */
+/** The share of the remaining work budget that the search for cuts may use. */
 const CUTS_SHARE = 0.4;
-/** A cut with the state that explains most is preferred if it is at most this many events away. */
+/** A cut with the preferred state is tried first if it is fewer than this many events away. */
 const NEAR = 200;
 
-/** What is known about a refutation. */
+/** The known facts about a violation, which guide the search for a counterexample. */
 export interface Known extends Pick<Refuted, 'conflict'> {
-  /** The rank of a completion up to which no legal order exists. */
+  /** The rank of a completion that ends a non-linearizable prefix. */
   readonly byRank: number;
-  /** The stale read that no order can explain, if that is the violation. */
+  /** The stale read, if the violation is one. */
   readonly stale: StaleRead | undefined;
-  /**
-   * The state that would explain the operation without a place. A cut with this state helps most.
-   */
+  /** The state that the failing operation requires. A cut with this state is the most useful. */
   readonly wanted: Json | undefined;
 }
 
-/** Where the search for a counterexample begins: an illegal history, and suspected operations. */
+/** A starting point for minimization: an illegal history and its candidate operations. */
 export interface Start {
   readonly weakening: Weakening;
-  /** The operations whose outcomes may count, as rows. The preferred ones come first. */
+  /** The rows of the operations that may keep their outcomes, in order of preference. */
   readonly pool: number[];
-  /** True if they are already known to refute. Otherwise this must be checked first. */
+  /** True if the pool is known to refute the history. Otherwise that must be checked first. */
   readonly isKnown: boolean;
   /**
-   * Only present if it begins in the middle of the history: the state there, and the ids of the
-   * operations that the checker added to lead to that state.
+   * Present only if the history starts at a cut: the state there, and the ids of the synthetic
+   * operations that establish it.
    */
   readonly before?: {
     readonly state: Json;
-    /** The position of the last event before the beginning. */
+    /** The position of the last event before the cut. */
     readonly position: number;
     readonly ownIds: ReadonlySet<number>;
   };
 }
 
-/** Finds all starting points of one kind. */
+/** A strategy that finds starting points for minimization. */
 export type Stage = (effort: Effort) => Generator<Slice, Iterable<Start>>;
 
 /**
- * The kinds of starting points, from the cheapest to the one that always works:
+ * Returns the strategies for finding starting points, from the cheapest to the fallback:
  *
- * - The operations that surround a stale read.
+ * - The operations around a stale read.
  * - The conflict that the engine reported.
  * - The history after a cut. This helps if values repeat: any write of a value may then explain a
- *   read of it, so a counterexample that starts at the beginning would keep almost everything.
- * - Everything that had completed.
+ *   read of it, so a counterexample from the start of the history would keep almost everything.
+ * - All completed operations.
  */
 export function stagesOf(table: Table, model: Model, known: Known): readonly Stage[] {
   const { conflict, stale, byRank } = known;
@@ -82,7 +80,7 @@ export function stagesOf(table: Table, model: Model, known: Known): readonly Sta
   if (conflict !== undefined && conflict.length > 0) {
     fromWhole(() => conflict.filter((row) => table.isCompleted(row)), false);
   }
-  // A state of kubernetes holds all earlier operations, so a cut would sum up nothing.
+  // A kubernetes state contains all earlier operations, so a cut would summarize nothing.
   for (const window of model === kubernetes ? [] : WINDOWS) {
     const first = Math.max(0, byRank + 1 - window);
     stages.push(function* (effort) {
@@ -96,7 +94,9 @@ export function stagesOf(table: Table, model: Model, known: Known): readonly Sta
   return stages;
 }
 
-/** The history after each cut, latest first; but nearby cuts that explain most come before all. */
+/**
+ * Yields the history after each cut: nearby cuts with the preferred state first, then latest first.
+ */
 function* startsBehind(
   cuts: readonly Cut[],
   table: Table,
@@ -114,7 +114,7 @@ function* startsBehind(
       if (rest === undefined) continue;
       const isOwn = (row: number): boolean => rest.ownIds.has(rest.table.id(row));
       const rows = completedBy(rest.table, undefined).filter((row) => !rest.isWeak(row));
-      // Use the operations that the checker added only if nothing else helps.
+      // Synthetic operations have the lowest preference.
       const pool = [...rows.filter((row) => !isOwn(row)), ...rows.filter(isOwn)];
       const position = positionOf(table, cut.rank - 1);
       const before = { state: cut.state, position, ownIds: rest.ownIds };
@@ -130,7 +130,9 @@ function positionOf(table: Table, rank: number): number {
   return ((event & 1) === 1 ? returns : invoke)[event >>> 1] as number;
 }
 
-/** The stale read, the mutation that overwrote its value, and all that wrote or saw the value. */
+/**
+ * Returns the stale read, the overwriting mutation, and the operations that wrote or saw the value.
+ */
 function aroundStale({ table, overwrites }: Weakening, stale: StaleRead): number[] {
   const rows = [stale.read, stale.overwrittenBy].map(({ id }) => table.rowOf(id) ?? -1);
   if (overwrites === undefined) return rows;
@@ -142,12 +144,12 @@ function aroundStale({ table, overwrites }: Weakening, stale: StaleRead): number
     if (produces[row] !== value && requires[row] !== value) continue;
     if ((table.return[row] as number) < end && !rows.includes(row)) around.push(row);
   }
-  // Writes come first, because they explain most.
+  // Writes come first, because they explain the violation best.
   around.sort((a, b) => Number(produces[b] === value) - Number(produces[a] === value) || a - b);
   return [...rows, ...around];
 }
 
-/** All operations that had completed by a rank, latest first. */
+/** Returns the operations that had completed by a rank, latest first. */
 function completedBy(table: Table, byRank: number | undefined): number[] {
   const { events } = table;
   const rows: number[] = [];

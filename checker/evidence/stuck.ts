@@ -18,22 +18,20 @@ import { REPLAYED_PER_SLICE } from './verify-witness.ts';
 import { asOpen, prefixOf } from './weakening.ts';
 import { WholeHistory } from './whole-history.ts';
 
-/** List at most this many overlapping operations, because nobody would read more. */
+/** The maximum number of concurrent operations that a verdict lists. */
 const CANDIDATES_MAX = 50;
-/**
- * In longer histories do not look for what only illustrates: other last states, unwritten values.
- */
+/** Past this many events, optional details are skipped: other final states and unwritten values. */
 const ENDS_EVENTS_MAX = 40_000;
 
 /**
  * Finds where a history stops being linearizable. Every prefix of a linearizable history is
- * linearizable. So there is a first completion after which no legal order exists, and bisection
- * finds it. The operation that completed there is the one without a place. The result does not
- * depend on how an engine searches.
+ * linearizable, so there is a first completion after which no legal order exists, and bisection
+ * finds it. The operation that completes there is the *stuck* operation. The result does not depend
+ * on an engine's search order.
  *
- * @param table - the history of one object, which is not linearizable
- * @param refuted - what the engine knows about the place; if it knows it exactly, nothing is
- *   decided again
+ * @param table - the non-linearizable history of one object
+ * @param refuted - the engine's bounds on the location. If they are exact, no prefix is decided
+ *   again.
  */
 export function* explainStuck(
   table: Table,
@@ -54,13 +52,14 @@ export function* explainStuck(
     const prefix = prefixOf(table, endOf(completions, count), model);
     return { prefix, decided: yield* effort.decide(prefix, model) };
   }
-  // Invariant: the history is linearizable after `low` completions, see `order`, not after `high`.
+  // Invariant: the first `low` completions are linearizable (see `order`), the first `high` are
+  // not.
   let high = provedBy === undefined ? completions.length : completions.indexOf(provedBy) + 1;
   const proven = completions.findLastIndex((rank) => rank < provenRank) + 1;
   let low = Math.min(proven, high - 1);
   let order: Order | undefined;
-  // If the engine has a proof of its own, that is usually the first violation, so try just before
-  // it. Otherwise double the prefix each time, because longer prefixes cost more.
+  // An engine's own refutation usually ends at the first violation, so try just before it.
+  // Otherwise double the prefix each time, because longer prefixes cost more.
   let middle = provedBy === undefined ? low + 1 : high - 1;
   while (high - low > 1) {
     const { prefix, decided } = yield* decidePrefix(middle);
@@ -78,7 +77,7 @@ export function* explainStuck(
     if (middle <= low) middle = (low + high) >>> 1;
   }
   if (order === undefined && low > 0) {
-    // These operations are known to be linearizable, but their order is still missing.
+    // This prefix is known to be linearizable, but its order is still missing.
     const { prefix, decided } = yield* decidePrefix(low);
     if (decided.type === 'linearizable') order = { table: prefix, rows: decided.order };
   }
@@ -87,10 +86,10 @@ export function* explainStuck(
   return yield* describe({ table, row, order, states, isExact: true, model, effort });
 }
 
-/** What an engine knows about where the history stops being linearizable. */
+/** An engine's bounds on where the history stops being linearizable. */
 type Place = Pick<Refuted, 'byRank' | 'orderBefore' | 'provenRank'>;
 
-/** A legal order: rows of a table, which may hold only a part of the history. */
+/** A legal order, as rows of a table that may hold only a prefix of the history. */
 interface Order {
   readonly table: Table;
   readonly rows: Int32Array;
@@ -105,16 +104,19 @@ function completionRanks(table: Table): Int32Array {
   return ranks;
 }
 
-/** The first rank after this many completions. */
+/** Returns the rank that follows the first `count` completions. */
 function endOf(completions: Int32Array, count: number): number {
-  return defined(completions[count - 1], 'a history without completions is linearizable') + 1;
+  return defined(completions[count - 1], 'a completion, which every non-linearizable history has') + 1;
 }
 
 function rowOf(table: Table, completions: Int32Array, count: number): number {
   return (table.events[endOf(completions, count) - 1] as number) >>> 1;
 }
 
-/** States after legal orders of all but the last completion, as far as a short search goes. */
+/**
+ * Returns the final states of the legal orders before the last completion that a short search
+ * finds.
+ */
 function* lastStates(
   table: Table,
   end: number,
@@ -125,7 +127,7 @@ function* lastStates(
   const prefix = prefixOf(table, end, model);
   const problem = compile(prefix, model);
   const search = new Search(problem, { isLookingAhead: false });
-  // This only illustrates, so it must cost little. Steps are slowest if states have to be computed.
+  // These states are only illustrative, so the search is short. Computed states make steps slowest.
   const steps = problem.values === undefined ? 50 : 2_000;
   for (let slice = 0; slice < 5; slice++) {
     if (search.advance(steps) !== undefined || budget.now() > budget.deadlineNs) break;
@@ -143,7 +145,7 @@ function* lastStates(
 
 function* describe(parts: {
   readonly table: Table;
-  /** The row of the operation without a place. Operations that complete later count as pending. */
+  /** The row of the stuck operation. Operations that complete later count as pending. */
   readonly row: number;
   readonly order: Order | undefined;
   readonly states: readonly Json[];
@@ -153,14 +155,14 @@ function* describe(parts: {
 }): Generator<Slice, Stuck> {
   const { table, row, isExact, model, effort } = parts;
   const operation = table.operation(row);
-  const say = new Phrases(table.columns);
+  const phrases = new Phrases(table.columns);
   const reached = parts.order && (yield* effort.complete(replay(parts.order, model)));
   const order = reached === undefined ? undefined : parts.order;
   const state = reached === undefined ? model.initial : reached;
-  // Without an order, the state is only known if nothing had completed before.
+  // Without an order, the state is known only if no operation had completed earlier.
   const isKnown = order !== undefined || isFirstCompletion(table, row);
   const reject = (each: Operation): string | undefined =>
-    isKnown && !effort.isOverdue ? rejection(state, each, model, say) : undefined;
+    isKnown && !effort.isOverdue ? rejection(state, each, model, phrases) : undefined;
   const rows = order?.rows ?? new Int32Array(0);
   const states = [state, ...parts.states].filter(
     (each, i, all) => all.findIndex((other) => sameJson(each, other)) === i,
@@ -175,7 +177,7 @@ function* describe(parts: {
     rejection: reject(operation),
     states,
     candidates: yield* candidates({ table, row, order, model, reject }),
-    note: noteOn(table, row, model, say),
+    note: noteOn(table, row, model, phrases),
   };
 }
 
@@ -183,7 +185,7 @@ function isFirstCompletion(table: Table, row: number): boolean {
   return table.events.findIndex((event) => (event & 1) === 1) === table.return[row];
 }
 
-/** Operations that overlapped the one without a place. Later completions count as pending. */
+/** Returns the operations concurrent with the stuck one. Later completions count as pending. */
 function* candidates(parts: {
   readonly table: Table;
   readonly row: number;
@@ -215,8 +217,10 @@ function* candidates(parts: {
   return found;
 }
 
-/** A reason that needs no search: the value was never written, or only after it was seen. */
-function noteOn(table: Table, row: number, model: Model, say: Phrases): string | undefined {
+/**
+ * Returns a reason that needs no search: the value was never written, or only after it was read.
+ */
+function noteOn(table: Table, row: number, model: Model, phrases: Phrases): string | undefined {
   const cursor = new Cursor(table.columns);
   const required = model.overwrite?.(cursor.at(row))?.requires;
   if (required === undefined || sameJson(required, model.initial)) return undefined;
@@ -225,7 +229,7 @@ function noteOn(table: Table, row: number, model: Model, say: Phrases): string |
   for (let each = 0; each < table.size && (table.invoke[each] as number) < end; each++) {
     if (model.isReadOnly(cursor.at(each))) continue;
     const effect = model.overwrite?.(cursor);
-    // If the effect of a mutation depends on the state, it may have produced the value.
+    // A mutation whose effect depends on the state may have produced the value.
     if (effect === undefined) return undefined;
     if (effect.produces !== undefined && sameJson(effect.produces, required)) return undefined;
   }
@@ -234,26 +238,26 @@ function noteOn(table: Table, row: number, model: Model, say: Phrases): string |
     { until: table.columns.return[row] as number },
   );
   return refused.length > 0
-    ? onlyRefused(refused, say, show(required))
-    : `nobody had begun to write ${show(required)} by then`;
+    ? onlyRefused(refused, phrases, show(required))
+    : `no write of ${show(required)} had been invoked by then`;
 }
 
 function rejection(
   state: Json,
   operation: Operation,
   model: Model,
-  say: Phrases,
+  phrases: Phrases,
 ): string | undefined {
   return model.step(state, operation) === REJECTED
-    ? say.ofModel(model.explainRejection(state, operation), model)
+    ? phrases.ofModel(model.explainRejection(state, operation), model)
     : undefined;
 }
 
-/** The state after a legal order. */
+/** Returns the state after a legal order. */
 function* replay({ table, rows }: Order, model: Model): Generator<Slice, Json> {
   const cursor = new Cursor(table.columns);
   if (model.overwrite !== undefined) {
-    // If the effect of every operation is independent of the state, the last write determines it.
+    // If no effect depends on the state, the last write determines the state.
     for (let i = rows.length - 1; i >= 0; i--) {
       const effect = model.overwrite(cursor.at(rows[i] as number));
       if (effect === undefined) break;
@@ -269,7 +273,6 @@ function* replay({ table, rows }: Order, model: Model): Generator<Slice, Json> {
   return object.state();
 }
 
-/** Converts rows to the ids of their operations. */
 export function idsOf(table: Table, rows: Int32Array): Int32Array {
   return rows.map((row) => table.id(row));
 }

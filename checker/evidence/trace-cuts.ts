@@ -4,28 +4,28 @@ import { Configurations, type Cut } from './configurations.ts';
 import type { Effort } from './effort.ts';
 import type { EffectStates } from './effect-states.ts';
 
-/** Only this many of the latest cuts are kept. */
+/** The maximum number of cuts to keep. The latest are kept. */
 const KEPT = 64;
-/** Objects with more states than this are only followed from the beginning of their history. */
+/**
+ * An object with more states or effects than this is tracked only from the start of its history.
+ */
 const STATES_MAX = 64;
 const EFFECTS_MAX = 256;
 
-/** The part of a history in which to look for cuts. */
+/** An inclusive range of event ranks in which to look for cuts. */
 export interface Stretch {
-  /** The rank of its first event. */
   readonly first: number;
-  /** The rank of its last event. */
   readonly last: number;
 }
 
 /**
- * Finds cuts: points where the state is the same in every possible course of events. For this it
- * follows all possible configurations, event by event (see `Configurations`). If it begins in the
- * middle of the history, it starts from all possible states and knows nothing about pending
- * operations. This allows more than what can really have happened, so the cuts are still right.
+ * Finds cuts: points at which the state is the same in every possible execution. It tracks all
+ * possible configurations event by event (see `ConfigurationTracker`). If it starts mid-history, it
+ * assumes every state and knows nothing about the pending operations. That over-approximates the
+ * real executions, so the cuts are still sound.
  *
- * @returns the latest cuts, in order. None when there are too many configurations, or the effort is
- *   used up
+ * @returns the latest cuts found, in order. The scan ends early if there are too many
+ *   configurations or the budget runs out.
  */
 export function* traceCuts(
   table: Table,
@@ -51,7 +51,6 @@ export function* traceCuts(
   return cuts;
 }
 
-/** Follows everything that can have happened, event by event. */
 class Trace {
   readonly #table: Table;
   readonly #states: EffectStates;
@@ -64,7 +63,7 @@ class Trace {
     this.#configurations = new Configurations(states);
   }
 
-  /** Handles an event. @returns false when too many situations are possible, or none */
+  /** Handles an event. Returns false if too many configurations are possible, or none. */
   follow(event: number): boolean {
     this.#hasCompleted = (event & 1) === 1;
     return this.#hasCompleted
@@ -73,8 +72,8 @@ class Trace {
   }
 
   /**
-   * The cut at this point: if the last event was a completion, and the state is the same in all
-   * possible situations. @param rank - of the next event
+   * Returns the cut before the event at `rank`, if the last event was a completion and all
+   * configurations agree on the state.
    */
   cut(rank: number): Cut | undefined {
     if (!this.#hasCompleted) return undefined;
@@ -90,7 +89,9 @@ class Trace {
     return true;
   }
 
-  /** @returns false when there are too many states or pending operations to follow */
+  /**
+   * Starts mid-history. Returns false if there are too many states or pending operations to track.
+   */
   beginInTheMiddle(first: number): boolean {
     if (!this.#states.close(STATES_MAX, EFFECTS_MAX)) return false;
     const { invoke, return: returns, size } = this.#table;

@@ -4,18 +4,18 @@ import type { Model } from '../models/model.ts';
 import { replayOf } from '../models/replay.ts';
 import { Cursor, Table } from '../history/table.ts';
 
-/** Few, because one operation takes long if the state is large. */
+/** The number of operations replayed between yields. It is low because large states are slow. */
 export const REPLAYED_PER_SLICE = 256;
 
 /**
- * Checks a witness, which is a supposed legal order, by replaying it. The order must contain every
- * completed operation exactly once and every crashed one at most once. Real time must allow it, and
- * the model must accept every result. This shares no code with the engines except the model.
+ * Verifies a witness (a claimed legal order) by replaying it. The order must contain every
+ * completed operation exactly once and every crashed one at most once, it must respect real time,
+ * and the model must accept every result. The verifier shares no code with the engines except the
+ * model.
  *
  * @param history - all operations of one object
- * @param order - ids of operations
- * @returns what is wrong with the witness; undefined when it proves that the history is
- *   linearizable
+ * @param order - operation ids
+ * @returns a description of the defect, or undefined if the witness proves linearizability
  */
 export function verifyWitness(
   history: Table | readonly Operation[],
@@ -26,7 +26,7 @@ export function verifyWitness(
   return finish(verifyInSlices(table, model, order));
 }
 
-/** Like `verifyWitness`, for a caller that has a deadline or other things to do. */
+/** Like `verifyWitness`, but yields periodically so that the caller can enforce a deadline. */
 export function* verifyInSlices(
   table: Table,
   model: Model,
@@ -40,22 +40,22 @@ export function* verifyInSlices(
   const place = (id: number): string | undefined => {
     const row = table.rowOf(id, near);
     if (row === undefined || placed[row] === 1) {
-      return `operation ${id} is unknown, or stands there twice`;
+      return `operation ${id} is unknown or appears twice in the witness`;
     }
     placed[row] = 1;
     near = row;
     operation.at(row);
-    // No operation before this one may have begun after it returned.
+    // No earlier operation of the order may have been invoked after this one returned.
     if (operation.return < latestInvoke) {
-      return `operation ${id} returned before an operation began that stands before it`;
+      return `operation ${id} violates real-time order: it returned before an earlier operation of ` + 'the witness was invoked';
     }
     latestInvoke = Math.max(latestInvoke, operation.invoke);
     if (!object.apply(operation)) {
-      return `operation ${id} is rejected: ${model.explainRejection(object.state(), operation)}`;
+      return `operation ${id} is rejected by the model: ${model.explainRejection(object.state(), operation)}`;
     }
     return undefined;
   };
-  // The runtime optimizes a loop later if it is in a generator.
+  // The loop is in a plain function, because V8 optimizes loops in generators later.
   const placeSlice = (from: number): string | undefined => {
     const to = Math.min(order.length, from + REPLAYED_PER_SLICE);
     let wrong: string | undefined;
@@ -68,5 +68,5 @@ export function* verifyInSlices(
     if (wrong !== undefined) return wrong;
   }
   const missing = placed.findIndex((isPlaced, row) => isPlaced === 0 && table.isCompleted(row));
-  return missing < 0 ? undefined : `operation ${table.id(missing)} completed and is missing`;
+  return missing < 0 ? undefined : `operation ${table.id(missing)} completed but is missing from the witness`;
 }

@@ -6,18 +6,17 @@ import { Cursor, NEVER, Table } from '../history/table.ts';
 import { madeInside, mattersInside } from './matters.ts';
 
 /**
- * A history in which only some operations are *strong*: their outcomes count as recorded. All
- * others are *weak*: their outcomes count as unknown. So a weak read vanishes, and a weak mutation
- * may take effect once, at any time after its invocation, or never. This only allows more orders:
- * every legal order of the history is still legal once its weak reads are removed, because reads
- * change nothing.
+ * A history in which only some operations are *strong*, that is, keep their recorded outcomes. All
+ * others are *weak*, with unknown outcomes: a weak read is dropped, and a weak mutation may take
+ * effect once, at any time after its invocation, or never. Weakening only adds legal orders: every
+ * legal order of the history stays legal without its weak reads, because reads change nothing.
  */
 export class Weakening {
   readonly table: Table;
   readonly model: Model;
   readonly #overwrites: Overwrites | undefined;
   readonly #isReadOnly: Uint8Array;
-  /** Marks the rows found so far; only used within one call. */
+  /** Scratch space that marks the rows selected during one call. */
   readonly #isTaken: Uint8Array;
   #producers: Producers | undefined;
 
@@ -30,15 +29,14 @@ export class Weakening {
   }
 
   /**
-   * Finds the weak mutations that an order of the strong operations can depend on. All others can
-   * be removed from any legal order:
+   * Returns the ascending rows of the weak mutations that an order of the strong operations can
+   * depend on. All others can be removed from any legal order:
    *
-   * - A mutation that was invoked after all strong operations had returned comes after all of them,
-   *   so it can be cut off.
-   * - For mutations invoked earlier, the reasons are at `#closed` and at `mattersInside`.
+   * - A mutation invoked after all strong operations returned follows them all, so it can be cut
+   *   off.
+   * - For mutations invoked earlier, see `#relevantWrites` and `findRelevantMutations`.
    *
-   * @param strong - rows of completed operations, ascending
-   * @returns rows, ascending
+   * @param strong - ascending rows of completed operations
    */
   mattering(strong: readonly number[]): number[] {
     let end = -1;
@@ -54,8 +52,8 @@ export class Weakening {
   }
 
   /**
-   * Of the weak operations that matter, finds those that could have produced what a strong one saw.
-   * A sentence that nobody else did so relies on them.
+   * Returns the relevant weak operations that could have produced a value that a strong one saw. An
+   * explanation needs them to claim that no other operation wrote the value.
    */
   direct(strong: readonly number[], weak: readonly number[]): readonly number[] {
     const overwrites = this.#overwrites;
@@ -65,12 +63,14 @@ export class Weakening {
     return weak.filter((row) => required.has(overwrites.produces[row] as number));
   }
 
-  /** What each row requires and produces; undefined if an effect depends on the state. */
+  /**
+   * The value that each row requires and produces, or undefined if an effect depends on the state.
+   */
   get overwrites(): Overwrites | undefined {
     return this.#overwrites;
   }
 
-  /** The history of these operations only, with the outcomes of the weak ones unknown. */
+  /** Returns the history of only these operations, with unknown outcomes for the weak ones. */
   tableOf(strong: readonly number[], weak: readonly number[]): Table {
     const rows = [...strong, ...weak].sort((a, b) => a - b);
     for (const row of weak) this.#isTaken[row] = 1;
@@ -80,12 +80,10 @@ export class Weakening {
   }
 
   /**
-   * Makes a smaller history, for when no other operations will be strong any more. This only works
-   * if the effect of every operation is independent of the state: then fewer strong operations
-   * never make more weak ones matter.
-   *
-   * @returns the smaller history and its rows in this one; undefined when it would not be much
-   *   smaller
+   * Returns a smaller history, and its rows in this one, for use once no further operation can
+   * become strong. This requires that no effect depends on the state: then removing strong
+   * operations never makes more weak ones relevant. Returns undefined if the history would not
+   * shrink by half.
    */
   narrowed(
     strong: readonly number[],
@@ -98,10 +96,9 @@ export class Weakening {
   }
 
   /**
-   * Finds the weak mutations that can matter if the effect of every operation is independent of the
-   * state. These produce a state that a strong operation requires, or may end one that a strong
-   * operation forbids. What they require themselves is then required too, and so on backwards.
-   * `usefulCrashed` in engines/problem.ts works the same way and has the proof.
+   * Finds the relevant weak mutations if no effect depends on the state: those that produce a state
+   * that a strong operation requires, or may end a state that it forbids. Their own requirements
+   * are added transitively. `findRelevantCrashed` in engines/wgl/problem.ts has the proof.
    */
   #closed(strong: readonly number[], end: number): number[] {
     const { requires, forbids, produces, isReadOnly } = this.#overwrites as Overwrites;
@@ -180,13 +177,13 @@ function readOnlyRows(table: Table, model: Model): Uint8Array {
   return isReadOnly;
 }
 
-/** The same operation with an unknown outcome. */
+/** Returns a copy of the operation with an unknown outcome. */
 export function asOpen(operation: Operation): Operation {
   const unknown = { outcome: 'info', output: null, applied: true } as const;
   return { ...operation, ...unknown, return: Infinity, returnTime: Infinity };
 }
 
-/** The history up to a rank; what completes later is pending. @param end - first rank after it */
+/** Returns the history before the rank `end`. Operations that complete later are pending. */
 export function prefixOf(table: Table, end: number, model: Model): Table {
   const cursor = new Cursor(table.columns);
   const rows: number[] = [];

@@ -5,24 +5,21 @@ import { asOpen } from './weakening.ts';
 import { ABSENT, Cursor, type Columns, type Table } from '../history/table.ts';
 
 /**
- * Everything that happened to an object. A counterexample leaves out irrelevant operations, so
- * statements about all operations ("nobody had …") are checked here.
+ * The complete history of an object. A counterexample omits irrelevant operations, so universal
+ * claims ("no write of 4 had been invoked") are checked against this history.
  */
 export class WholeHistory {
   readonly #columns: Columns;
   readonly #model: Model;
 
-  /** @param table - the history of one object */
   constructor(table: Table, model: Model) {
     this.#columns = table.columns;
     this.#model = model;
   }
 
   /**
-   * All operations that may have happened, in the order of their invocations. It is always the same
-   * object, which changes.
-   *
-   * @param until - a position; only operations that began before it
+   * Yields the operations invoked before the position `until` that may have taken effect, in
+   * invocation order. The same cursor object is reused for all of them.
    */
   *begun(until: number): Generator<Cursor> {
     const { size, invoke } = this.#columns;
@@ -31,11 +28,10 @@ export class WholeHistory {
   }
 
   /**
-   * Finds operations that certainly did not happen, according to the recorder: they failed or were
-   * not applied.
+   * Returns the failed or unapplied operations that were invoked in the position range [from,
+   * until).
    *
-   * @param isMeant - decides which ones to return; it sees them with an unknown outcome
-   * @param from - a position; only operations that began there or later, but before `until`
+   * @param matches - a filter, which sees each operation with an unknown outcome
    */
   refused(
     isMeant: (operation: Operation) => boolean,
@@ -53,7 +49,7 @@ export class WholeHistory {
       const at = refused.invoke[row] as number;
       if (at < from) continue;
       if (at >= until) break;
-      // The model has not yet checked that this operation is well formed.
+      // Failed operations have not been validated against the model yet.
       const isKnown = this.#model.malformed(cursor.at(row)) === undefined;
       if (isKnown && isMeant(cursor)) found.push(cursor.copy());
     }

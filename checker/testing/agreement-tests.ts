@@ -7,10 +7,10 @@ import { runs } from './runs.ts';
 
 const SMALL = runs(20_000);
 const LARGER = runs(2_000);
-/** Half a minute of work, for a machine with much else to do. */
+/** A test takes up to half a minute. The limit allows for a heavily loaded machine. */
 const TIME_LIMIT_MS = 600_000;
 
-/** Engines that must have had their say on many of a model's histories, where they exist. */
+/** The specialised engines that must decide a substantial share of each model's histories. */
 const MADE_FOR: Readonly<Record<string, readonly EngineName[]>> = {
   register: ['zones'],
   'cas-register': ['zones'],
@@ -34,13 +34,11 @@ const MADE_FOR: Readonly<Record<string, readonly EngineName[]>> = {
   'overdraft-bank': [],
 };
 
-/**
- * Random histories of each model: brute force, every engine that applies and `auto` say the same.
- */
+/** Defines tests that brute force, every applicable engine and `auto` agree on random histories. */
 export function engineAgreement(models: readonly string[]): void {
   describe.each(models)('histories of %s', (model) => {
     test(
-      `every engine gives the verdict of brute force, on ${SMALL} small histories`,
+      `every engine agrees with brute force on ${SMALL} small histories`,
       () => {
         const met = nothingMet();
         fc.assert(
@@ -50,7 +48,7 @@ export function engineAgreement(models: readonly string[]): void {
           { numRuns: SMALL },
         );
         expect(met.valid).toBeGreaterThan(SMALL / 4);
-        // A little more than a fifth of some models: half of that is no matter of luck.
+        // For some models just over a fifth are invalid, so a tenth is a safe lower bound.
         expect(met.invalid).toBeGreaterThan(SMALL / 10);
         expect(met.crashed).toBeGreaterThan(SMALL / 5);
         const hasCas = ['cas-register', 'kv', 'lease-lock', 'txn-kv', 'lagging-register'].includes(
@@ -63,7 +61,7 @@ export function engineAgreement(models: readonly string[]): void {
     );
 
     test(
-      `all engines give the same verdict, on ${LARGER} larger histories`,
+      `all engines agree with each other on ${LARGER} larger histories`,
       () => {
         const met = nothingMet();
         fc.assert(
@@ -81,7 +79,9 @@ export function engineAgreement(models: readonly string[]): void {
   });
 }
 
-/** `auto` and the general search decided most; those made for the model a good part. */
+/**
+ * Asserts that `auto` and the general search decided most histories, and specialised engines some.
+ */
 function expectDecisions(model: string, met: Met, histories: number): void {
   expect(met.decided.get('auto')).toBeGreaterThan(histories * 0.8);
   expect(met.decided.get('wgl')).toBeGreaterThan(histories * 0.75);

@@ -12,17 +12,17 @@ import type { Budget, EngineName } from '../verdict.ts';
 import { isLinearizableByBruteForce } from './brute-force.ts';
 import { simulate, type SimulateOptions } from './simulate.ts';
 
-/** What a property met, so that a test can tell that it tested something. */
+/** Counts of the cases that a property test covered, to assert that the test is not vacuous. */
 export interface Met {
   valid: number;
   invalid: number;
   crashed: number;
   observed: number;
-  /** Decisions that a budget cut short. */
+  /** The number of decisions that exceeded their budget. */
   unknown: number;
-  /** Decisions per engine that applied, whatever it found. */
+  /** The number of verdicts per engine. */
   readonly decided: Map<EngineName | 'auto', number>;
-  /** Refutations with a conflict, with a rank: verified. */
+  /** The numbers of verified conflicts and of verified non-linearizable prefixes. */
   conflicts: number;
   ranks: number;
 }
@@ -36,7 +36,7 @@ export function modelNamed(name: string): Model {
   return defined(MODELS.get(name), 'a model');
 }
 
-/** Up to 7 operations: brute force says what is right. */
+/** Generates histories of up to 7 operations, which brute force can decide. */
 export function smallOptions(model: string): fc.Arbitrary<SimulateOptions> {
   return fc.record({
     model: fc.constant(model),
@@ -53,12 +53,10 @@ export function smallOptions(model: string): fc.Arbitrary<SimulateOptions> {
 }
 
 /**
- * 20 to 140 operations, many of them CAS where there are any: where a reduction that is nearly
- * right goes wrong.
+ * Generates histories of 20 to 140 operations, rich in CAS, to expose subtly unsound reductions.
  */
 export function largerOptions(model: string): fc.Arbitrary<SimulateOptions> {
-  // Where order is seen only by who takes or reads, a search gets nowhere unless that happens
-  // often.
+  // Only takes and reads reveal the order in these models, so the search needs many of them.
   const isOrdered = ['queue', 'stack', 'append-list'].includes(model);
   return fc.record({
     model: fc.constant(model),
@@ -75,10 +73,8 @@ export function largerOptions(model: string): fc.Arbitrary<SimulateOptions> {
 }
 
 /**
- * Checks every engine that applies, and `auto`, on one history: the verdict, its witness by replay,
- * its conflict and its rank by brute force.
- *
- * @returns what is wrong; undefined when all is well
+ * Checks every applicable engine and `auto` on one history: the verdict, the witness by replay, and
+ * the conflict and refuted prefix by brute force. Returns a description of the first error.
  */
 export function disagreement(
   options: SimulateOptions,
@@ -94,14 +90,14 @@ export function disagreement(
   let expected = isBrute ? isLinearizableByBruteForce(operations, model.name) : undefined;
   for (const [name, decision] of decisions(table, model, isBrute)) {
     if (decision.type === 'unknown') {
-      if (isBrute) return `${name}: unknown without a limit`;
+      if (isBrute) return `${name}: the verdict is unknown although the budget is unlimited`;
       met.unknown++;
       continue;
     }
     met.decided.set(name, (met.decided.get(name) ?? 0) + 1);
     const isValid = decision.type === 'linearizable';
     expected ??= isValid;
-    if (isValid !== expected) return `${name}: ${decision.type}, but linearizable is ${expected}`;
+    if (isValid !== expected) return `${name}: the verdict is ${decision.type}, but linearizable should be ${expected}`;
     const wrong = isValid
       ? verifyWitness(
           table,
@@ -131,7 +127,7 @@ function* decisions(
   yield ['auto', finish(decideTable(table, model, budget(isUnlimited)))];
 }
 
-/** Looks at the clock are the clock: what runs out of time does so on every machine. */
+/** Returns a budget whose clock counts its own reads, so that timeouts are deterministic. */
 function budget(isUnlimited: boolean): Budget {
   let looks = 0;
   const memoryBytesMax = isUnlimited ? Infinity : 2 ** 26;
@@ -147,14 +143,14 @@ function wrongRefutation(
   met: Met,
 ): string | undefined {
   if (conflict !== undefined) {
-    if (conflict.some((row) => !table.isCompleted(row))) return 'a crashed operation conflicts';
+    if (conflict.some((row) => !table.isCompleted(row))) return 'the conflict contains a crashed operation';
     const rest = weakened(table, model, (row) => conflict.includes(row));
     if (rest.length - conflict.length > WEAK_MAX) return undefined;
     met.conflicts++;
-    if (isLinearizableByBruteForce(rest, model.name)) return `${conflict.join()} do not conflict`;
+    if (isLinearizableByBruteForce(rest, model.name)) return `the conflict ${conflict.join()} does not refute the history`;
   }
   if (byRank !== undefined) {
-    if (((table.events[byRank] ?? 0) & 1) === 0) return `rank ${byRank} is no completion`;
+    if (((table.events[byRank] ?? 0) & 1) === 0) return `the refuting event ${byRank} is not a completion`;
     const prefix = table.select(
       [...table.invoke.keys()].filter((row) => (table.invoke[row] as number) < byRank),
     );
@@ -164,24 +160,21 @@ function wrongRefutation(
     if (rest.filter(({ outcome }) => outcome === 'info').length > WEAK_MAX) return undefined;
     met.ranks++;
     if (isLinearizableByBruteForce(rest, model.name)) {
-      return `the history up to rank ${byRank} is linearizable`;
+      return `the prefix up to event ${byRank} is linearizable`;
     }
   }
   return undefined;
 }
 
-/** With more that may happen at any time or never, there are too many orders to try. */
+/** The maximum number of operations with unknown outcomes that brute force can handle. */
 const WEAK_MAX = 6;
 
-/** Position in the whole history of a completion. */
+/** Returns the position in the whole history of the completion at `rank`. */
 function idAt(table: Table, rank: number): number {
   return table.columns.return[(table.events[rank] as number) >>> 1] as number;
 }
 
-/**
- * All but the strong ones weakened: what only reads vanishes, what changes something has an unknown
- * outcome.
- */
+/** Weakens all but the strong rows: reads are dropped, and mutations get an unknown outcome. */
 export function weakened(
   table: Table,
   model: Model,

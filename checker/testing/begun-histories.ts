@@ -7,26 +7,26 @@ import { mulberry32 } from './generate.ts';
 interface Call {
   readonly f: string;
   readonly inputs: readonly Json[];
-  /** What it may answer; absent: its input. */
+  /** The possible results. Defaults to the input. */
   readonly outputs?: readonly Json[];
-  /** It may have seen that a condition did not hold. */
+  /** True if the call has a condition and may report that it did not hold. */
   readonly isConditional?: boolean;
 }
 
 export interface BegunKind {
   readonly model: string;
   readonly calls: readonly Call[];
-  /** All that objects of such calls may have held, as far as it makes a difference. */
+  /** The initial states that these calls can distinguish. */
   readonly states: readonly Json[];
   readonly operations?: number;
 }
 
 const NOTHING = [null];
 const NUMBERS = [1, 2, 3];
-/** Those that begin, and some that take their places. */
+/** The ids of the initial processes and of their replacements after crashes. */
 const PROCESSES = [0, 1, 2, 3, 4, 5, 6, 7, 8];
 
-/** All lists of up to so many elements. */
+/** Returns all lists of up to `most` elements. */
 function lists(elements: readonly Json[], most: number): readonly (readonly Json[])[] {
   if (most === 0) return [[]];
   const shorter = lists(elements, most - 1);
@@ -55,7 +55,7 @@ const QUEUE = [
   { f: 'dequeue', inputs: NOTHING, outputs: [1, 2, null] },
 ];
 
-/** Each model that objects may begin with, with calls of few values. */
+/** The models that support an initial state, each with calls over a small set of values. */
 export const BEGUN_KINDS: readonly BegunKind[] = [
   {
     model: 'register',
@@ -248,12 +248,15 @@ export const BEGUN_KINDS: readonly BegunKind[] = [
   },
 ];
 
-/** Clients on an object that began somehow; of every other seed some answers are drawn at random. */
+/**
+ * Simulates clients of an object with a random initial state. For half of the seeds, some responses
+ * are random.
+ */
 export function begunHistory(kind: BegunKind, model: Model, seed: number): readonly Operation[] {
   const random = mulberry32(seed);
   const drawn = <T>(from: readonly T[]): T => {
     const one = from[Math.floor(random() * from.length)];
-    if (one === undefined) throw new Error('nothing to draw from');
+    if (one === undefined) throw new Error('cannot pick from an empty list');
     return one;
   };
   const isRight = random() < 0.5;
@@ -287,7 +290,7 @@ export function begunHistory(kind: BegunKind, model: Model, seed: number): reado
     const answer =
       possible.length === 0 || (!isRight && random() < 0.2) ? undefined : drawn(possible);
     const told = answer ?? drawn(answers);
-    // A client of a lock that is held waits, most often.
+    // A client of a held lock usually keeps waiting.
     if (answer === undefined && possible.length === 0 && random() < 0.9) return false;
     const next = model.step(state, told);
     if (next !== REJECTED) state = next;
@@ -340,14 +343,14 @@ export function begunHistory(kind: BegunKind, model: Model, seed: number): reado
   );
 }
 
-/** What leads a new object to a state. */
+/** Returns the operations that take a new object to `state`. */
 export function startOf(model: Model, state: Json): readonly Operation[] {
   const beginning = model.begins?.at(state, () => []);
-  if (typeof beginning !== 'object') throw new Error(`no beginning: ${beginning}`);
+  if (typeof beginning !== 'object') throw new Error(`the model cannot start in this state: ${beginning}`);
   return placed(beginning);
 }
 
-/** Operations before all of a history. */
+/** Returns the setup operations of an initial state, positioned before the history. */
 export function placed(beginning: Beginning): readonly Operation[] {
   return operationsOf(beginning, { key: undefined, invokeTime: 0 });
 }

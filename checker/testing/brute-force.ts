@@ -3,13 +3,12 @@ import type { Json, Operation } from '../history/history.ts';
 import { effectOf } from './effects.ts';
 
 /**
- * Tries every order of one object's history, with nothing shared with the engines or the models:
- * the judge of both in tests. Its only shortcut is not to try again from the same open operations
- * in the same state, so that histories of some dozens of operations by a few clients are within
- * reach.
+ * Decides linearizability by trying every order. As the test oracle, it shares no code with the
+ * engines or the models. Its only optimization is to memoize failed configurations, which makes a
+ * few dozen operations by a few clients feasible.
  *
- * @param operations - ordered by invocation
- * @param model - its name; one of the registers and kv, which their functions tell apart, when absent
+ * @param operations - the history of one object, in invocation order
+ * @param model - the model name. The default covers the registers and kv.
  */
 export function isLinearizableByBruteForce(
   operations: readonly Operation[],
@@ -20,10 +19,10 @@ export function isLinearizableByBruteForce(
 
 class Trial {
   readonly #operations: readonly Operation[];
-  /** Completed ones, by completion. */
+  /** The indexes of the completed operations, in completion order. */
   readonly #byReturn: readonly number[];
   readonly #isPlaced: Uint8Array;
-  /** The same as bits, for the memory. */
+  /** `#isPlaced` as a bit set, for the memoization key. */
   readonly #bits: Int32Array;
   readonly #dead = new Set<string>();
   readonly #initial: Json;
@@ -47,7 +46,7 @@ class Trial {
     return this.#canFinish(this.#initial, 0);
   }
 
-  /** @param returned - all before this place of `#byReturn` are placed */
+  /** @param returned - an index into `#byReturn` before which all operations are placed */
   #canFinish(state: Json, returned: number): boolean {
     if (this.#open === 0) return true;
     let first = returned;

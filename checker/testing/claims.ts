@@ -1,14 +1,14 @@
 import type { HistoryEvent, Json } from '../history/history.ts';
 
-/** An operation as its events tell it, whatever became of it. */
-interface Told {
+/** An operation as recorded in the events, with any outcome. */
+interface RecordedOp {
   readonly f: string;
   readonly process: number;
   readonly input: Json;
   readonly output: Json;
-  /** The time of its invocation, in milliseconds. */
+  /** The invocation time in milliseconds. */
   readonly begin: number;
-  /** Infinity: it is not known to have ended. */
+  /** The completion time in milliseconds, or Infinity if the outcome is unknown. */
   readonly end: number;
   readonly type: 'ok' | 'fail' | 'info';
   readonly applied: boolean;
@@ -16,101 +16,101 @@ interface Told {
   readonly servedBy: string | undefined;
 }
 
-type Check = (found: readonly string[], told: readonly Told[]) => boolean;
+type ClaimCheck = (found: readonly string[], ops: readonly RecordedOp[]) => boolean;
 
 const same = (a: Json | undefined, b: Json | undefined): boolean =>
   JSON.stringify(a) === JSON.stringify(b);
 
-/** A value as sentences show it. */
-const valueOf = (text: string): Json =>
+/** Parses a value as explanations print it. */
+const parseValue = (text: string): Json =>
   text === 'null (absent)' ? null : (JSON.parse(text) as Json);
 
-/** Of one object. */
-function toldBy(events: readonly HistoryEvent[]): readonly Told[] {
-  return events.flatMap((event, at): Told[] => {
+/** Pairs the events of one object into operations. */
+function pairEvents(events: readonly HistoryEvent[]): readonly RecordedOp[] {
+  return events.flatMap((event, at): RecordedOp[] => {
     const { type, process, f, value } = event;
     if (type !== 'invoke' || process === 'nemesis') return [];
     const after = events.slice(at + 1).find((each) => each.process === process);
     const begin = event.time / 1e6;
-    const asked = { f, process, input: value, begin, node: event.node, servedBy: after?.servedBy };
+    const invocation = { f, process, input: value, begin, node: event.node, servedBy: after?.servedBy };
     if (after === undefined || after.type === 'info' || after.type === 'invoke') {
-      return [{ ...asked, output: null, end: Infinity, type: 'info', applied: true }];
+      return [{ ...invocation, output: null, end: Infinity, type: 'info', applied: true }];
     }
     const { time, value: output, applied = true } = after;
-    return [{ ...asked, output, end: time / 1e6, type: after.type, applied }];
+    return [{ ...invocation, output, end: time / 1e6, type: after.type, applied }];
   });
 }
 
-/** What it would leave, where that is one value; undefined: nothing new. */
-function made({ f, input }: Told): Json | undefined {
+/** Returns the value that the operation writes or inserts, if any. */
+function written({ f, input }: RecordedOp): Json | undefined {
   if (f === 'cas') return (input as readonly Json[])[1];
   if (f === 'delete') return null;
   return ['write', 'put', 'enqueue', 'push', 'add', 'append'].includes(f) ? input : undefined;
 }
 
-/** What it saw, or found when it took effect. */
-function seen({ f, input, output }: Told): Json | undefined {
+/** Returns the value that the operation read, took or expected, if any. */
+function observed({ f, input, output }: RecordedOp): Json | undefined {
   if (f === 'cas') return (input as readonly Json[])[0];
   return ['read', 'get', 'dequeue', 'pop'].includes(f) ? output : undefined;
 }
 
-const isDone = ({ type, applied }: Told): boolean => type !== 'fail' && applied;
-const isAcknowledged = (each: Told): boolean => each.type === 'ok' && each.applied;
+const mayHaveApplied = ({ type, applied }: RecordedOp): boolean => type !== 'fail' && applied;
+const isAcknowledged = (each: RecordedOp): boolean => each.type === 'ok' && each.applied;
 const millisecond = (text: string): number => Math.round(Number(text) * 1000);
 
-const BY = String.raw`by process (\d+) at (\d+\.\d{3}) s`;
-const AT = String.raw`at (\d+\.\d{3}) s by process (\d+)`;
+const INVOKED_BY = String.raw`by process (\d+) at (\d+\.\d{3}) s`;
+const COMPLETED_AT = String.raw`at (\d+\.\d{3}) s by process (\d+)`;
 const OF_KEY = String.raw`(?: of key \S+)?`;
-const NAMED = String.raw`(\w+)${OF_KEY} ${BY}`;
+const OPERATION = String.raw`(\w+)${OF_KEY} ${INVOKED_BY}`;
 const GAP = String.raw`(?: \((\d+(?:\.\d+)?) (ms|s) earlier\))?`;
-const WHY = ': a dirty read, or a time-out that was recorded as a failure';
-const REFUSED = String.raw`(?:\((the first )?${BY}\))`;
+const CAUSES = ': either a dirty read, or a timeout that was recorded as a failure';
+const FIRST_FAILED = String.raw`(?:\((the first )?${INVOKED_BY}\))`;
 
-/** Who began it then, and what it was. */
-function named(told: readonly Told[], f: string, process: string, time: string): Told {
-  const found = told.find(
+/** Finds the operation that a process invoked at a time. */
+function findInvoked(ops: readonly RecordedOp[], f: string, process: string, time: string): RecordedOp {
+  const found = ops.find(
     (each) => each.f === f && each.process === Number(process) && each.begin === millisecond(time),
   );
-  if (found === undefined) throw new Error(`no ${f} by process ${process} began at ${time}`);
+  if (found === undefined) throw new Error(`process ${process} invoked no ${f} at ${time}`);
   return found;
 }
 
-/** Who completed then. */
-function answered(told: readonly Told[], time: string, process: string): Told {
-  const found = told.find(
+/** Finds the successful operation of a process that completed at a time. */
+function findCompleted(ops: readonly RecordedOp[], time: string, process: string): RecordedOp {
+  const found = ops.find(
     (each) => each.process === Number(process) && each.end === millisecond(time),
   );
-  if (found?.type !== 'ok') throw new Error(`process ${process} was not answered at ${time}`);
+  if (found?.type !== 'ok') throw new Error(`process ${process} received no response at ${time}`);
   return found;
 }
 
-function isGap(from: Told, to: Told, count: string, unit: string): boolean {
+function isGap(from: RecordedOp, to: RecordedOp, count: string, unit: string): boolean {
   const ms = to.begin - from.end;
   return count === '' || Math.abs(Number(count) * (unit === 's' ? 1000 : 1) - ms) <= ms / 100;
 }
 
-/** The subject: what is said of it in the beginning of a sentence. */
-const SUBJECT = String.raw`${NAMED} (?:(found it absent)|(returned|holds) (.+?)|(?:of (.+?) )?was acknowledged by (\d+\.\d{3}) s and expects (.+?))`;
+/** The start of an explanation: an operation and the value that it observed. */
+const SUBJECT = String.raw`${OPERATION} (?:(found no value)|(returned element|returned) (.+?)|(?:of (.+?) )?was acknowledged at (\d+\.\d{3}) s and expected (.+?))`;
 
 interface Subject {
-  readonly it: Told;
+  readonly it: RecordedOp;
   readonly value: Json;
 }
 
-function subjectOf(told: readonly Told[], groups: readonly string[]): Subject {
+function parseSubject(ops: readonly RecordedOp[], groups: readonly string[]): Subject {
   const [f = '', process = '', time = '', absent = '', verb = '', value = ''] = groups;
-  const it = named(told, f, process, time);
+  const it = findInvoked(ops, f, process, time);
   const [, , , , , , input = '', end = '', expected = ''] = groups;
-  if (it.type !== 'ok') throw new Error('nobody answered it');
-  if (absent !== '') return { it, value: must(it.output === null, null) };
+  if (it.type !== 'ok') throw new Error('the operation did not complete successfully');
+  if (absent !== '') return { it, value: assertResult(it.output === null, null) };
   if (expected !== '') {
-    const told = valueOf(expected);
-    const isSo = same(it.input, valueOf(input)) && it.end === millisecond(end);
-    return { it, value: must(isSo && same(seen(it), told), told) };
+    const stated = parseValue(expected);
+    const isTrue = same(it.input, parseValue(input)) && it.end === millisecond(end);
+    return { it, value: assertResult(isTrue && same(observed(it), stated), stated) };
   }
-  const its = valueOf(value);
-  const isSo = verb === 'holds' ? holds(it.output, its) : same(it.output, its);
-  return { it, value: must(isSo, its) };
+  const actual = parseValue(value);
+  const isTrue = verb === 'returned element' ? holds(it.output, actual) : same(it.output, actual);
+  return { it, value: assertResult(isTrue, actual) };
 }
 const SUBJECT_GROUPS = 9;
 
@@ -118,159 +118,163 @@ function holds(elements: Json, element: Json): boolean {
   return Array.isArray(elements) && elements.some((each) => same(each as Json, element));
 }
 
-function must<T>(isSo: boolean, value: T): T {
-  if (!isSo) throw new Error('the subject was not told that');
+function assertResult<T>(isTrue: boolean, value: T): T {
+  if (!isTrue) throw new Error('the operation did not return the stated result');
   return value;
 }
 
-/** Who failed, as the sentence has it: all of them and the first. */
-function isRefused(
-  told: readonly Told[],
+/**
+ * Verifies a clause about failed operations: which was the first, and whether there were several.
+ */
+function verifyFailedClause(
+  ops: readonly RecordedOp[],
   groups: readonly string[],
-  isMeant: (each: Told) => boolean,
+  matches: (each: RecordedOp) => boolean,
 ): boolean {
   const [several = '', process = '', time = ''] = groups;
-  const all = told.filter((each) => !isDone(each) && isMeant(each));
+  const all = ops.filter((each) => !mayHaveApplied(each) && matches(each));
   const [first] = all;
   const isFirst = first?.process === Number(process) && first.begin === millisecond(time);
   return isFirst && all.length > 1 === (several !== '');
 }
 
-const sum = (all: readonly Told[]): number =>
+const sum = (all: readonly RecordedOp[]): number =>
   all.reduce((total, { f, input }) => total + (f === 'read' ? 0 : Number(input)), 0);
 
 const accountName = (name: Json): string =>
   typeof name === 'string' ? name : JSON.stringify(name);
 
-/** By account, as a read tells them. */
-function balances({ output }: Told): ReadonlyMap<string, Json> {
+/** Returns the balance of each account that a read returned. */
+function balances({ output }: RecordedOp): ReadonlyMap<string, Json> {
   const pairs = Array.isArray(output)
     ? (output as readonly (readonly [Json, Json])[])
     : Object.entries(output ?? {});
   return new Map(pairs.map(([account, balance]) => [accountName(account), balance]));
 }
 
-/** Of all accounts; a read may tell nothing else. */
-const totalOf = (it: Told): number =>
+/** Returns the total of all accounts. A read may return only the total. */
+const totalOf = (it: RecordedOp): number =>
   typeof it.output === 'number'
     ? it.output
     : [...balances(it).values()].reduce<number>((total, each) => total + Number(each), 0);
 
-const accountOf = (text: string): string => accountName(valueOf(text));
+const accountOf = (text: string): string => accountName(parseValue(text));
 
-const LEFT = String.raw`all that happened before had left (.+?)`;
+const PRIOR_STATE = String.raw`earlier operations had ended in state (.+?)`;
+const FAILED = String.raw`(?:(?:a failed|an unapplied) \w+|(?:failed|unapplied) (?:\w+ )?operations)`;
+const UNCOUNTED = String.raw`(?:, not counting (\d+) that failed ${FIRST_FAILED}${CAUSES})?`;
 
-/** Each form that a sentence can have, and what must be so where it is said. */
-const FORMS: readonly (readonly [string, string, Check])[] = [
+/** Each form of explanation: actual name, actual pattern, and the check that actual claims are true. */
+const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   [
-    'nobody had written it',
-    `${SUBJECT}, but (?:${LEFT}, and )?nobody had begun to (?:delete it|\\w+ (?:it|.+?)) (by then|since)`,
-    (groups, told) => {
-      const { it, value } = subjectOf(told, groups);
+    'unwritten value',
+    `${SUBJECT}, but (?:${PRIOR_STATE}, and )?no (?:deletion|\\w+ of .+?) had been invoked (by then|since)`,
+    (groups, ops) => {
+      const { it, value } = parseSubject(ops, groups);
       const [left = '', when = ''] = groups.slice(SUBJECT_GROUPS);
-      const makers = told.filter((each) => each.begin < it.end && same(made(each), value));
+      const makers = ops.filter((each) => each.begin < it.end && same(written(each), value));
       if (when === 'by then') return makers.length === 0;
-      // Since when? It was so at some time before, and the state can have been that one then.
+      // "Since" has no stated time, so check that all writes were invoked before this operation and
+      // that the stated state is possible.
       const last = Math.max(-1, ...makers.map(({ begin }) => begin));
-      const state = left === 'absent' ? null : valueOf(left);
-      const isState = state === null || told.some((each) => same(made(each), state));
+      const state = left === 'absent' ? null : parseValue(left);
+      const isState = state === null || ops.some((each) => same(written(each), state));
       return last < it.begin && isState && !same(state, value);
     },
   ],
   [
-    'only a failed one had written it',
-    `${SUBJECT}, (?:which|but) only (?:an? \\w+|\\w+) that (?:failed|was not applied|were not applied) had \\w+(?: it)? ${REFUSED}${WHY}`,
-    (groups, told) => {
-      const { it, value } = subjectOf(told, groups);
-      const isMeant = (each: Told): boolean => each.begin < it.end && same(made(each), value);
-      const others = told.filter((each) => isDone(each) && isMeant(each));
-      return others.length === 0 && isRefused(told, groups.slice(SUBJECT_GROUPS), isMeant);
+    'only failed writes',
+    `${SUBJECT}, (?:which|but) only ${FAILED} had \\w+(?: it)? ${FIRST_FAILED}${CAUSES}`,
+    (groups, ops) => {
+      const { it, value } = parseSubject(ops, groups);
+      const matches = (each: RecordedOp): boolean => each.begin < it.end && same(written(each), value);
+      const others = ops.filter((each) => mayHaveApplied(each) && matches(each));
+      return others.length === 0 && verifyFailedClause(ops, groups.slice(SUBJECT_GROUPS), matches);
     },
   ],
   [
-    'only a failed one had written it since',
-    `${SUBJECT}, but ${LEFT}, and since then only (?:an? \\w+|\\w+) that (?:failed|was not applied|were not applied) had \\w+ (?:.+?) ${REFUSED}${WHY}`,
-    (groups, told) => {
-      const { it, value } = subjectOf(told, groups);
+    'only failed writes since the cut',
+    `${SUBJECT}, but ${PRIOR_STATE}, and since then only ${FAILED} had \\w+ (?:.+?) ${FIRST_FAILED}${CAUSES}`,
+    (groups, ops) => {
+      const { it, value } = parseSubject(ops, groups);
       const [, , process = '', time = ''] = groups.slice(SUBJECT_GROUPS);
-      const first = told.find(
+      const first = ops.find(
         (each) => each.begin === millisecond(time) && each.process === Number(process),
       );
-      if (first === undefined || isDone(first) || !same(made(first), value)) return false;
-      return !told.some(
+      if (first === undefined || mayHaveApplied(first) || !same(written(first), value)) return false;
+      return !ops.some(
         (each) =>
-          isDone(each) &&
+          mayHaveApplied(each) &&
           each.begin > first.begin &&
           each.begin < it.end &&
-          same(made(each), value),
+          same(written(each), value),
       );
     },
   ],
   [
-    'it was over',
-    `${SUBJECT}, but (?:(its deletion|.+?) had been (acknowledged|read)|(it had been found absent)) ${AT}${GAP}(?:; (.+?) had been there by (\\d+\\.\\d{3}) s already, when process (\\d+) was answered)?`,
-    (groups, told) => {
-      const { it, value } = subjectOf(told, groups);
+    'overwritten value',
+    `${SUBJECT}, but (?:(a deletion|.+?) had been (acknowledged|read)|(the value had been ` + `found absent)) ${COMPLETED_AT}${GAP}(?:; (.+?) had already been observed by (\\d+\\.\\d{3}) s, in ` + 'a response to process (\\d+))?',
+    (groups, ops) => {
+      const { it, value } = parseSubject(ops, groups);
       const [what = '', how = '', absent = '', time = '', process = '', gap = '', unit = ''] =
         groups.slice(SUBJECT_GROUPS);
       const [there = '', thereTime = '', thereProcess = ''] = groups.slice(SUBJECT_GROUPS + 7);
-      const other = answered(told, time, process);
-      const newer = absent !== '' || what === 'its deletion' ? null : valueOf(what);
-      const isSo = how === 'acknowledged' ? same(made(other), newer) : same(seen(other), newer);
+      const other = findCompleted(ops, time, process);
+      const newer = absent !== '' || what === 'a deletion' ? null : parseValue(what);
+      const isTrue = how === 'acknowledged' ? same(written(other), newer) : same(observed(other), newer);
       if (there !== '') {
-        const earlier = answered(told, thereTime, thereProcess);
-        if (!same(valueOf(there), value) || earlier.end > other.end) return false;
-        if (!same(seen(earlier), value) && !same(made(earlier), value)) return false;
+        const earlier = findCompleted(ops, thereTime, thereProcess);
+        if (!same(parseValue(there), value) || earlier.end > other.end) return false;
+        if (!same(observed(earlier), value) && !same(written(earlier), value)) return false;
       }
-      return isSo && other.end < it.begin && !same(newer, value) && isGap(other, it, gap, unit);
+      return isTrue && other.end < it.begin && !same(newer, value) && isGap(other, it, gap, unit);
     },
   ],
   [
-    'two found what was there once',
-    `${NAMED} of (.+?) was acknowledged by (\\d+\\.\\d{3}) s, and ${NAMED} of (.+?) was acknowledged by (\\d+\\.\\d{3}) s: both expect (.+?), which was there only once(?: since ${LEFT})?`,
-    (groups, told) => {
+    'double CAS',
+    `${OPERATION} of (.+?) was acknowledged at (\\d+\\.\\d{3}) s, and ${OPERATION} of (.+?) was ` + 'acknowledged at (\\d+\\.\\d{3}) s: both expected (.+?), but that value was present only ' + `once(?: since ${PRIOR_STATE})?`,
+    (groups, ops) => {
       const [f1 = '', p1 = '', t1 = '', , , f2 = '', p2 = '', t2 = ''] = groups;
-      const both = [named(told, f1, p1, t1), named(told, f2, p2, t2)];
+      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
       const [text = '', left = ''] = groups.slice(10);
-      const value = valueOf(text);
+      const value = parseValue(text);
       const until = Math.max(...both.map(({ end }) => end));
-      const makers = told.filter(
-        (each) => isDone(each) && each.begin < until && same(made(each), value),
+      const makers = ops.filter(
+        (each) => mayHaveApplied(each) && each.begin < until && same(written(each), value),
       );
-      const isSo = both.every((each) => isAcknowledged(each) && same(seen(each), value));
-      if (left === '') return isSo && makers.length + (value === null ? 1 : 0) === 1;
-      // Since when? Before one of the two was answered it was there for the last time, or came for it.
-      const state = left === 'absent' ? null : valueOf(left);
+      const isTrue = both.every((each) => isAcknowledged(each) && same(observed(each), value));
+      if (left === '') return isTrue && makers.length + (value === null ? 1 : 0) === 1;
+      // "Since" has no stated time, so count only the writes invoked after the first CAS completed.
+      const state = left === 'absent' ? null : parseValue(left);
       const later = makers.filter((each) => each.begin > Math.min(...both.map(({ end }) => end)));
-      return isSo && (same(state, value) ? later.length === 0 : later.length <= 1);
+      return isTrue && (same(state, value) ? later.length === 0 : later.length <= 1);
     },
   ],
   [
-    'it came out too often',
-    `(\\w+)${OF_KEY} returned (.+?) (${AT}(?: and ${AT})*), but (\\w+) of it had been asked for (once|\\d+ times) only(?:, beside (one|\\d+) that (?:failed) ${REFUSED}${WHY})?`,
-    (groups, told) => {
+    'duplicate take',
+    `(\\w+)${OF_KEY} returned (.+?) (${COMPLETED_AT}(?: and ${COMPLETED_AT})*), but (\\w+) of that value had been ` + `invoked only (once|\\d+ times)${UNCOUNTED}`,
+    (groups, ops) => {
       const [take = '', text = '', takers = ''] = groups;
-      const value = valueOf(text);
-      const takes = [...takers.matchAll(new RegExp(AT, 'g'))].map(([, time = '', process = '']) =>
-        answered(told, time, process),
+      const value = parseValue(text);
+      const takes = [...takers.matchAll(new RegExp(COMPLETED_AT, 'g'))].map(([, time = '', process = '']) =>
+        findCompleted(ops, time, process),
       );
       const [put = '', times = '', beside = ''] = groups.slice(7);
       const until = Math.max(...takes.map(({ end }) => end));
-      const isPut = (each: Told): boolean =>
+      const isPut = (each: RecordedOp): boolean =>
         each.f === put && each.begin < until && same(each.input, value);
-      const count = told.filter((each) => isDone(each) && isPut(each)).length;
-      const failed = told.filter((each) => !isDone(each) && isPut(each)).length;
-      const isBeside =
-        beside === '' ? failed === 0 : failed === (beside === 'one' ? 1 : Number(beside));
-      const said = times === 'once' ? 1 : Number.parseInt(times, 10);
+      const count = ops.filter((each) => mayHaveApplied(each) && isPut(each)).length;
+      const failed = ops.filter((each) => !mayHaveApplied(each) && isPut(each)).length;
+      
+      const stated = times === 'once' ? 1 : Number.parseInt(times, 10);
       const isTaken = takes.every((each) => each.f === take && same(each.output, value));
-      return isTaken && takes.length > said && said === count && isBeside;
+      return isTaken && takes.length > stated && stated === count && failed === Number(beside);
     },
   ],
   [
-    'it was not empty',
-    `${NAMED} found nothing, but (\\w+) of (.+?) had been acknowledged ${AT}${GAP}, and (nobody had begun to take it out by then|the only other that had begun by then did not get it|none of the (\\d+) others that had begun by then got it|only .+ can have taken it out by then ${REFUSED})`,
-    (groups, told) => {
+    'false empty',
+    `${OPERATION} found no element, but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}${GAP}, and ` + '(no other \\w+ can have removed that value by then|the only other \\w+ invoked by then ' + 'did not return that value|none of the (\\d+) other \\w+ invoked by then returned that ' + `value|only ${FAILED} can have removed that value by then ${FIRST_FAILED})`,
+    (groups, ops) => {
       const [
         f = '',
         p = '',
@@ -282,22 +286,22 @@ const FORMS: readonly (readonly [string, string, Check])[] = [
         gap = '',
         unit = '',
       ] = groups;
-      const empty = named(told, f, p, t);
-      const inside = answered(told, time, process);
-      const value = valueOf(text);
-      const takes = (each: Told): boolean =>
+      const empty = findInvoked(ops, f, p, t);
+      const inside = findCompleted(ops, time, process);
+      const value = parseValue(text);
+      const takes = (each: RecordedOp): boolean =>
         each.f === f && each !== empty && each.begin < empty.end;
-      const isOut = told.some(
-        (each) => takes(each) && isDone(each) && (each.type === 'info' || same(each.output, value)),
+      const isOut = ops.some(
+        (each) => takes(each) && mayHaveApplied(each) && (each.type === 'info' || same(each.output, value)),
       );
-      const isMeant = (each: Told): boolean => takes(each) && each.begin > inside.begin;
-      const failed = told.filter((each) => !isDone(each) && isMeant(each));
-      const [said = '', others = '', ...refused] = groups.slice(9);
-      // Whoever is counted had begun, whatever became of it.
-      const count = said.startsWith('nobody') ? 0 : others === '' ? 1 : Number(others);
-      const isSo = said.startsWith('only')
-        ? isRefused(told, refused, isMeant)
-        : failed.length === 0 && (count === 0 || told.filter(takes).length === count);
+      const matches = (each: RecordedOp): boolean => takes(each) && each.begin > inside.begin;
+      const failed = ops.filter((each) => !mayHaveApplied(each) && matches(each));
+      const [stated = '', others = '', ...failedGroups] = groups.slice(9);
+      // The count includes every invoked take, whatever actual outcome.
+      const count = stated.startsWith('no other') ? 0 : others === '' ? 1 : Number(others);
+      const isTrue = stated.startsWith('only')
+        ? verifyFailedClause(ops, failedGroups, matches)
+        : failed.length === 0 && (count === 0 || ops.filter(takes).length === count);
       return (
         empty.output === null &&
         inside.f === put &&
@@ -305,14 +309,14 @@ const FORMS: readonly (readonly [string, string, Check])[] = [
         inside.end < empty.begin &&
         isGap(inside, empty, gap, unit) &&
         !isOut &&
-        isSo
+        isTrue
       );
     },
   ],
   [
-    'out of order',
-    `${NAMED} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${AT}, before \\w+ of (.+?) began, and \\w+ returned it only ${AT}`,
-    (groups, told) => {
+    'reordered values',
+    `${OPERATION} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}, before \\w+ of ` + `(.+?) was invoked, and \\w+ returned the older value only later, ${COMPLETED_AT}`,
+    (groups, ops) => {
       const [
         f = '',
         p = '',
@@ -326,27 +330,27 @@ const FORMS: readonly (readonly [string, string, Check])[] = [
         lateTime = '',
         lateProcess = '',
       ] = groups;
-      const soon = named(told, f, p, t);
-      const older = answered(told, time, process);
-      const late = answered(told, lateTime, lateProcess);
-      const newer = told.filter(
-        (each) => isDone(each) && each.f === put && same(each.input, valueOf(first)),
+      const soon = findInvoked(ops, f, p, t);
+      const older = findCompleted(ops, time, process);
+      const late = findCompleted(ops, lateTime, lateProcess);
+      const newer = ops.filter(
+        (each) => mayHaveApplied(each) && each.f === put && same(each.input, parseValue(first)),
       );
       return (
-        same(soon.output, valueOf(first)) &&
+        same(soon.output, parseValue(first)) &&
         first === again &&
         older.f === put &&
-        same(older.input, valueOf(second)) &&
-        same(late.output, valueOf(second)) &&
+        same(older.input, parseValue(second)) &&
+        same(late.output, parseValue(second)) &&
         late.begin > soon.end &&
         newer.every((each) => each.begin > older.end)
       );
     },
   ],
   [
-    'left behind',
-    `${NAMED} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${AT}, before \\w+ of (.+?) began, and nobody had got it(?:: all (\\d+) others that had begun by then returned something else)?`,
-    (groups, told) => {
+    'skipped value',
+    `${OPERATION} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}, before \\w+ of ` + '(.+?) was invoked, and the older value had not been dequeued(?:: all other dequeues ' + 'invoked by then \\((\\d+)\\) returned different values)?',
+    (groups, ops) => {
       const [
         f = '',
         p = '',
@@ -359,15 +363,15 @@ const FORMS: readonly (readonly [string, string, Check])[] = [
         ,
         others = '0',
       ] = groups;
-      const late = named(told, f, p, t);
-      const older = answered(told, time, process);
-      const newer = told.filter(
-        (each) => isDone(each) && each.f === put && same(each.input, valueOf(text)),
+      const late = findInvoked(ops, f, p, t);
+      const older = findCompleted(ops, time, process);
+      const newer = ops.filter(
+        (each) => mayHaveApplied(each) && each.f === put && same(each.input, parseValue(text)),
       );
-      const rest = told.filter((each) => each.f === f && each !== late && each.begin < late.end);
+      const rest = ops.filter((each) => each.f === f && each !== late && each.begin < late.end);
       return (
-        same(late.output, valueOf(text)) &&
-        same(older.input, valueOf(left)) &&
+        same(late.output, parseValue(text)) &&
+        same(older.input, parseValue(left)) &&
         newer.every((each) => each.begin > older.end) &&
         rest.length === Number(others === '' ? 0 : others) &&
         rest.every(
@@ -377,28 +381,28 @@ const FORMS: readonly (readonly [string, string, Check])[] = [
     },
   ],
   [
-    'it holds one twice',
-    `${NAMED} holds (.+?) twice, but (\\w+) of it had been asked for once only(?:, beside (one|\\d+) that failed ${REFUSED}${WHY})?`,
-    (groups, told) => {
+    'duplicate element',
+    `${OPERATION} returned element (.+?) twice, but (\\w+) of that value had been invoked only once${UNCOUNTED}`,
+    (groups, ops) => {
       const [f = '', p = '', t = '', text = '', put = '', beside = ''] = groups;
-      const read = named(told, f, p, t);
-      const value = valueOf(text);
-      const isPut = (each: Told): boolean =>
+      const read = findInvoked(ops, f, p, t);
+      const value = parseValue(text);
+      const isPut = (each: RecordedOp): boolean =>
         each.f === put && each.begin < read.end && same(each.input, value);
       const times = (read.output as readonly Json[]).filter((each) => same(each, value)).length;
-      const failed = told.filter((each) => !isDone(each) && isPut(each)).length;
-      const said = beside === '' ? 0 : beside === 'one' ? 1 : Number(beside);
+      const failed = ops.filter((each) => !mayHaveApplied(each) && isPut(each)).length;
+      
       return (
         times > 1 &&
-        failed === said &&
-        told.filter((each) => isDone(each) && isPut(each)).length === 1
+        failed === Number(beside) &&
+        ops.filter((each) => mayHaveApplied(each) && isPut(each)).length === 1
       );
     },
   ],
   [
-    'it was lost',
-    `${NAMED} does not hold (.+?), but (?:(\\w+) of it had been acknowledged|it had been read) ${AT}${GAP}`,
-    (groups, told) => {
+    'lost element',
+    `${OPERATION} did not return element (.+?), but (?:(\\w+) of that value had been ` + `acknowledged|that value had been read) ${COMPLETED_AT}${GAP}`,
+    (groups, ops) => {
       const [
         f = '',
         p = '',
@@ -410,9 +414,9 @@ const FORMS: readonly (readonly [string, string, Check])[] = [
         gap = '',
         unit = '',
       ] = groups;
-      const read = named(told, f, p, t);
-      const before = answered(told, time, process);
-      const value = valueOf(text);
+      const read = findInvoked(ops, f, p, t);
+      const before = findCompleted(ops, time, process);
+      const value = parseValue(text);
       const was =
         put === '' ? holds(before.output, value) : before.f === put && same(before.input, value);
       return (
@@ -424,9 +428,9 @@ const FORMS: readonly (readonly [string, string, Check])[] = [
     },
   ],
   [
-    'the sum is too small',
-    `${NAMED} returned (-?\\d+), but (\\d+) additions? of (\\d+) in all had been acknowledged by then, the last ${AT}(?:, and it added (\\d+))?`,
-    (groups, told) => {
+    'sum too low',
+    `${OPERATION} returned (-?\\d+), but (\\d+) additions? totalling (\\d+) had been acknowledged ` + `earlier, the last ${COMPLETED_AT}(?:, and this operation added (\\d+))?`,
+    (groups, ops) => {
       const [
         f = '',
         p = '',
@@ -438,123 +442,123 @@ const FORMS: readonly (readonly [string, string, Check])[] = [
         process = '',
         own = '',
       ] = groups;
-      const it = named(told, f, p, t);
-      const before = told.filter(
+      const it = findInvoked(ops, f, p, t);
+      const before = ops.filter(
         (each) => isAcknowledged(each) && each.f !== 'read' && each.end < it.begin,
       );
-      const last = answered(told, time, process);
-      const its = f === 'read' ? 0 : Number(it.input);
+      const last = findCompleted(ops, time, process);
+      const actual = f === 'read' ? 0 : Number(it.input);
       return (
         it.output === Number(output) &&
         before.length === Number(count) &&
         sum(before) === Number(all) &&
         before.every((each) => each.end <= last.end) &&
-        its === Number(own) &&
-        Number(output) < sum(before) + its
+        actual === Number(own) &&
+        Number(output) < sum(before) + actual
       );
     },
   ],
   [
-    'the sum is too large',
-    `${NAMED} returned (-?\\d+), but (?:nothing|no more than (\\d+)) had been asked for by then(?:, by (\\d+) additions?)?(?:, beside (one|\\d+) that failed ${REFUSED}${WHY})?`,
-    (groups, told) => {
-      const [f = '', p = '', t = '', output = '', most = '', count = '', beside = ''] = groups;
-      const it = named(told, f, p, t);
-      const begun = told.filter((each) => each.f !== 'read' && each.begin < it.end);
-      const done = begun.filter((each) => isDone(each));
-      const failed = begun.filter((each) => !isDone(each) && Number(each.input) > 0);
-      const said = beside === '' ? 0 : beside === 'one' ? 1 : Number(beside);
+    'sum too high',
+    `${OPERATION} returned (-?\\d+), but (?:no addition|only (\\d+) additions? totalling (\\d+)) ` + `had been invoked by then${UNCOUNTED}`,
+    (groups, ops) => {
+      const [f = '', p = '', t = '', output = '', count = '', most = '', beside = ''] = groups;
+      const it = findInvoked(ops, f, p, t);
+      const invoked = ops.filter((each) => each.f !== 'read' && each.begin < it.end);
+      const done = invoked.filter((each) => mayHaveApplied(each));
+      const failed = invoked.filter((each) => !mayHaveApplied(each) && Number(each.input) > 0);
+      
       return (
         it.output === Number(output) &&
         sum(done) === Number(most) &&
         done.length === Number(count) &&
-        failed.length === said &&
+        failed.length === Number(beside) &&
         Number(output) > Number(most)
       );
     },
   ],
   [
-    'one sum for two',
-    `${NAMED} returned (-?\\d+), and so did ${NAMED}: one of them did not count`,
-    (groups, told) => {
+    'duplicate sum',
+    `${OPERATION} returned (-?\\d+), and so did ${OPERATION}: one increment was lost`,
+    (groups, ops) => {
       const [f1 = '', p1 = '', t1 = '', output = '', f2 = '', p2 = '', t2 = ''] = groups;
-      const both = [named(told, f1, p1, t1), named(told, f2, p2, t2)];
+      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
       return both[0] !== both[1] && both.every((each) => each.output === Number(output));
     },
   ],
   [
-    'a lock for two',
-    `${NAMED} succeeded, and so did ${NAMED}, but (?:nobody had begun to release it|only (?:an? \\w+|\\w+) that failed had begun ${REFUSED})`,
-    (groups, told) => {
-      const [f1 = '', p1 = '', t1 = '', f2 = '', p2 = '', t2 = '', ...refused] = groups;
-      const both = [named(told, f1, p1, t1), named(told, f2, p2, t2)];
+    'two lock holders',
+    `${OPERATION} succeeded, and so did ${OPERATION}, but (?:no release had been invoked|only ` + `${FAILED} had been invoked ${FIRST_FAILED})`,
+    (groups, ops) => {
+      const [f1 = '', p1 = '', t1 = '', f2 = '', p2 = '', t2 = '', ...failedGroups] = groups;
+      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
       const until = Math.max(...both.map(({ end }) => end));
-      const isMeant = (each: Told): boolean => each.f === 'release' && each.begin < until;
-      const isSo = refused[1] === '' ? !told.some(isMeant) : isRefused(told, refused, isMeant);
+      const matches = (each: RecordedOp): boolean => each.f === 'release' && each.begin < until;
+      const isTrue = failedGroups[1] === '' ? !ops.some(matches) : verifyFailedClause(ops, failedGroups, matches);
       return (
-        both.every(isAcknowledged) && isSo && !told.some((each) => isDone(each) && isMeant(each))
+        both.every(isAcknowledged) && isTrue && !ops.some((each) => mayHaveApplied(each) && matches(each))
       );
     },
   ],
   [
-    'released by nobody',
-    `${NAMED} was acknowledged, but (?:nobody had begun to acquire it by then|only (?:an? \\w+|\\w+) that failed had begun by then ${REFUSED})`,
-    (groups, told) => {
-      const [f = '', p = '', t = '', ...refused] = groups;
-      const it = named(told, f, p, t);
-      const isMeant = (each: Told): boolean => each.f === 'acquire' && each.begin < it.end;
-      const isSo = refused[1] === '' ? !told.some(isMeant) : isRefused(told, refused, isMeant);
-      return isAcknowledged(it) && isSo && !told.some((each) => isDone(each) && isMeant(each));
+    'release without acquire',
+    `${OPERATION} was acknowledged, but (?:no acquire had been invoked by then|only ${FAILED} had ` + `been invoked by then ${FIRST_FAILED})`,
+    (groups, ops) => {
+      const [f = '', p = '', t = '', ...failedGroups] = groups;
+      const it = findInvoked(ops, f, p, t);
+      const matches = (each: RecordedOp): boolean => each.f === 'acquire' && each.begin < it.end;
+      const isTrue = failedGroups[1] === '' ? !ops.some(matches) : verifyFailedClause(ops, failedGroups, matches);
+      return isAcknowledged(it) && isTrue && !ops.some((each) => mayHaveApplied(each) && matches(each));
     },
   ],
   [
-    'acquired while it was held',
-    `${NAMED} succeeded, but all that happened before had left the lock held(?: by process (\\d+))?.*?, and (?:nobody had begun to release it since|only (?:an? \\w+|\\w+) that failed had begun since ${REFUSED})`,
-    (groups, told) => {
+    'acquire while held',
+    `${OPERATION} succeeded, but earlier operations had left the lock held(?: by process ` + `(\\d+))?.*?, and (?:no release had been invoked since|only ${FAILED} had been invoked ` + `since ${FIRST_FAILED})`,
+    (groups, ops) => {
       const [f = '', p = '', t = '', owner = '', , refusedBy = '', refusedAt = ''] = groups;
-      const it = named(told, f, p, t);
-      const acquires = told.filter(
+      const it = findInvoked(ops, f, p, t);
+      const acquires = ops.filter(
         (each) =>
           each.f === 'acquire' &&
-          isDone(each) &&
+          mayHaveApplied(each) &&
           each !== it &&
           each.begin < it.end &&
           (owner === '' || each.process === Number(owner)),
       );
-      // There was somebody who had it, and nobody gave it back since.
-      const isSince = (since: Told): boolean => {
-        const releases = told.filter(
+      // Some process acquired the lock, and no release took effect after that.
+      const isSince = (since: RecordedOp): boolean => {
+        const releases = ops.filter(
           (each) => each.f === 'release' && each.begin > since.end && each.begin < it.end,
         );
-        const isSo =
+        const isTrue =
           refusedBy === '' || releases.some((each) => each.begin === millisecond(refusedAt));
-        return isSo && !releases.some(isDone);
+        return isTrue && !releases.some(mayHaveApplied);
       };
       return isAcknowledged(it) && acquires.some(isSince);
     },
   ],
   [
-    'a token for two',
-    `${NAMED} returned token (\\d+), and so did ${NAMED}`,
-    (groups, told) => {
+    'duplicate token',
+    `${OPERATION} returned token (\\d+), and so did ${OPERATION}`,
+    (groups, ops) => {
       const [f1 = '', p1 = '', t1 = '', token = '', f2 = '', p2 = '', t2 = ''] = groups;
-      const both = [named(told, f1, p1, t1), named(told, f2, p2, t2)];
+      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
       return both[0] !== both[1] && both.every((each) => each.output === Number(token));
     },
   ],
   [
-    'an id for two',
-    `${NAMED} returned (\\d+), and so did ${NAMED}`,
-    (groups, told) => {
+    'duplicate id',
+    `${OPERATION} returned (\\d+), and so did ${OPERATION}`,
+    (groups, ops) => {
       const [f1 = '', p1 = '', t1 = '', id = '', f2 = '', p2 = '', t2 = ''] = groups;
-      const both = [named(told, f1, p1, t1), named(told, f2, p2, t2)];
+      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
       return both[0] !== both[1] && both.every((each) => each.output === Number(id));
     },
   ],
   [
-    'a token that did not grow',
-    `${NAMED} returned token (\\d+), but (\\d+) had been given ${AT}${GAP}: tokens must grow`,
-    (groups, told) => {
+    'decreasing token',
+    `${OPERATION} returned token (\\d+), but token (\\d+) had been granted ${COMPLETED_AT}${GAP}: fencing ` + 'tokens must increase',
+    (groups, ops) => {
       const [
         f = '',
         p = '',
@@ -566,8 +570,8 @@ const FORMS: readonly (readonly [string, string, Check])[] = [
         gap = '',
         unit = '',
       ] = groups;
-      const it = named(told, f, p, t);
-      const other = answered(told, time, process);
+      const it = findInvoked(ops, f, p, t);
+      const other = findCompleted(ops, time, process);
       return (
         it.output === Number(token) &&
         other.output === Number(before) &&
@@ -578,118 +582,118 @@ const FORMS: readonly (readonly [string, string, Check])[] = [
     },
   ],
   [
-    'no state for it',
-    `${NAMED}: .+; ${LEFT}`,
-    (groups, told) => {
+    'rejected in the prior state',
+    `${OPERATION}: .+; ${PRIOR_STATE}`,
+    (groups, ops) => {
       const [f = '', p = '', t = ''] = groups;
-      return named(told, f, p, t).type === 'ok';
+      return findInvoked(ops, f, p, t).type === 'ok';
     },
   ],
   [
-    'only a failed transaction had written it there',
-    `${NAMED} found (.+?) in (.+?), which only (?:an? \\w+|\\w+) that (?:failed|was not applied|were not applied) had written ${REFUSED}${WHY}`,
-    (groups, told) => {
-      const [f = '', p = '', t = '', value = '', key = '', ...refused] = groups;
-      const it = named(told, f, p, t);
+    'aborted read',
+    `${OPERATION} read (.+?) from (.+?), which only ${FAILED} had written ${FIRST_FAILED}${CAUSES}`,
+    (groups, ops) => {
+      const [f = '', p = '', t = '', value = '', key = '', ...failedGroups] = groups;
+      const it = findInvoked(ops, f, p, t);
       const has = (parts: Json, word: string): boolean =>
-        holds(parts, [word, valueOf(key), valueOf(value)]);
-      const isMeant = (each: Told): boolean => each.begin < it.end && has(each.input, 'write');
-      const isWritten = told.some((each) => isDone(each) && isMeant(each));
-      return has(it.output, 'read') && !isWritten && isRefused(told, refused, isMeant);
+        holds(parts, [word, parseValue(key), parseValue(value)]);
+      const matches = (each: RecordedOp): boolean => each.begin < it.end && has(each.input, 'write');
+      const isWritten = ops.some((each) => mayHaveApplied(each) && matches(each));
+      return has(it.output, 'read') && !isWritten && verifyFailedClause(ops, failedGroups, matches);
     },
   ],
   [
-    'another total of accounts',
-    `${NAMED} found (-?\\d+) in all accounts, but they hold (-?\\d+) together(?:, as was read ${AT})?`,
-    (groups, told) => {
+    'wrong bank total',
+    `${OPERATION} returned a total of (-?\\d+), but the total must be (-?\\d+)(?:, as in the read ` + `completed ${COMPLETED_AT})?`,
+    (groups, ops) => {
       const [f = '', p = '', t = '', all = '', expected = '', time = '', process = ''] = groups;
-      const isKnown = time === '' || totalOf(answered(told, time, process)) === Number(expected);
-      return totalOf(named(told, f, p, t)) === Number(all) && all !== expected && isKnown;
+      const isKnown = time === '' || totalOf(findCompleted(ops, time, process)) === Number(expected);
+      return totalOf(findInvoked(ops, f, p, t)) === Number(all) && all !== expected && isKnown;
     },
   ],
   [
-    'an account that is overdrawn',
-    `${NAMED} found (-\\d+) in (.+?), which is overdrawn`,
-    (groups, told) => {
+    'overdrawn account',
+    `${OPERATION} returned the balance (-\\d+) for account (.+?), but overdrafts are not allowed`,
+    (groups, ops) => {
       const [f = '', p = '', t = '', balance = '', account = ''] = groups;
-      return balances(named(told, f, p, t)).get(accountOf(account)) === Number(balance);
+      return balances(findInvoked(ops, f, p, t)).get(accountOf(account)) === Number(balance);
     },
   ],
   [
-    'an account that came or went',
-    `${NAMED} (found an|did not find the) account (.+?), which was (?:not )?there (?:at first|${AT})`,
-    (groups, told) => {
+    'new or missing account',
+    `${OPERATION} (returned|did not return) account (.+?), which is (?:missing from|present in) ` + `(?:the initial balances|the read completed ${COMPLETED_AT})`,
+    (groups, ops) => {
       const [f = '', p = '', t = '', verb = '', account = '', time = '', process = ''] = groups;
       const name = accountOf(account);
-      const isFound = verb === 'found an';
-      const isKnown = time === '' || balances(answered(told, time, process)).has(name) === !isFound;
-      return balances(named(told, f, p, t)).has(name) === isFound && isKnown;
+      const isFound = verb === 'returned';
+      const isKnown = time === '' || balances(findCompleted(ops, time, process)).has(name) === !isFound;
+      return balances(findInvoked(ops, f, p, t)).has(name) === isFound && isKnown;
     },
   ],
   [
-    'another total',
-    `${NAMED} found .+, but (?:the \\d+ accounts hold \\d+ together: .*|no transaction would leave that there)`,
-    (groups, told) => {
+    'wrong transaction total',
+    `${OPERATION} read .+, but (?:the \\d+ accounts must total \\d+: .*|no transaction writes ` + 'that value to that key)',
+    (groups, ops) => {
       const [f = '', p = '', t = ''] = groups;
-      return named(told, f, p, t).type === 'ok';
+      return findInvoked(ops, f, p, t).type === 'ok';
     },
   ],
   [
-    'no order',
-    `(?:this operation${OF_KEY} fits nowhere|no order of these (\\d+) operations${OF_KEY} is legal): (.+)`,
-    ([count = '', list = ''], told) => {
+    'generic',
+    `(?:this operation|these (\\d+) operations)${OF_KEY} cannot be linearized: (.+)`,
+    ([count = '', list = ''], ops) => {
       const spans = [...list.matchAll(/ by process (\d+) \((\d+\.\d{3}) s to (\d+\.\d{3}) s\)/g)];
       const more = Number(/\), and (\d+) more/.exec(list)?.[1] ?? 0);
-      const areSo = spans.every(([, process = '', begin = '', end = '']) => {
-        const it = answered(told, end, process);
+      const areTrue = spans.every(([, process = '', begin = '', end = '']) => {
+        const it = findCompleted(ops, end, process);
         return it.begin === millisecond(begin);
       });
-      return areSo && spans.length + more === Number(count === '' ? 1 : count);
+      return areTrue && spans.length + more === Number(count === '' ? 1 : count);
     },
   ],
 ];
 
-const PATTERNS = FORMS.map(([name, pattern, check]) => ({
+const PATTERNS = EXPLANATION_FORMS.map(([name, pattern, check]) => ({
   name,
   pattern: new RegExp(`^${pattern}$`),
   check,
 }));
 
-/** Checks the nodes that a sentence names, and removes them from it. @throws if one is wrong */
-function withoutNodes(sentence: string, told: readonly Told[]): string {
-  const pattern = new RegExp(`(${BY}|${AT}) on (\\w+)(?: \\(served by (\\w+)\\))?`, 'g');
-  return sentence.replaceAll(pattern, (_, ...groups: readonly (string | undefined)[]) => {
+/** Verifies the node names in an explanation and removes them. Throws if one is wrong. */
+function stripNodes(text: string, ops: readonly RecordedOp[]): string {
+  const pattern = new RegExp(`(${INVOKED_BY}|${COMPLETED_AT}) on (\\w+)(?: \\(served by (\\w+)\\))?`, 'g');
+  return text.replaceAll(pattern, (_, ...groups: readonly (string | undefined)[]) => {
     const [mention = '', process, begin = '', end = '', endProcess = '', node, servedBy] = groups;
     const it =
       process === undefined
-        ? answered(told, end, endProcess)
-        : told.find((each) => each.begin === millisecond(begin));
+        ? findCompleted(ops, end, endProcess)
+        : ops.find((each) => each.begin === millisecond(begin));
     if (it?.node === node && (servedBy === undefined || it?.servedBy === servedBy)) return mention;
-    throw new Error(`the node is wrong (${mention}): ${sentence}`);
+    throw new Error(`the explanation names the wrong node (${mention}): ${text}`);
   });
 }
 
 /**
- * Reads a sentence as people would, and looks at the events whether it is so. It shares nothing with what
- * makes the sentences.
+ * Parses an explanation and verifies actual claims against the events. The verifier shares no code
+ * with the generator of explanations.
  *
- * @param events - on the object in question; their times are whole milliseconds, and increase strictly
- * @throws where it is not so, or says something that has no form here
+ * @param events - the events of one object, with strictly increasing whole-millisecond times
+ * @throws if a claim is false, or if the explanation has an unknown form
  */
-export function claimed(sentence: string, events: readonly HistoryEvent[]): void {
-  const told = toldBy(events);
-  const bare = withoutNodes(sentence, told);
+export function claimed(text: string, events: readonly HistoryEvent[]): void {
+  const ops = pairEvents(events);
+  const bare = stripNodes(text, ops);
   for (const { name, pattern, check } of PATTERNS) {
     const found = pattern.exec(bare);
     if (found === null) continue;
     const groups = Array.from(found.slice(1), (group: string | undefined) => group ?? '');
-    let why = 'it is not so';
+    let why = 'the explanation is false';
     try {
-      if (check(groups, told)) return;
+      if (check(groups, ops)) return;
     } catch (cause) {
       why = cause instanceof Error ? cause.message : String(cause);
     }
-    throw new Error(`${why} (${name}): ${sentence}`);
+    throw new Error(`${why} (${name}): ${text}`);
   }
-  throw new Error(`nobody knows what is said: ${sentence}`);
+  throw new Error(`the explanation matches no known form: ${text}`);
 }

@@ -10,46 +10,45 @@ import { BYTES_PER_ROW, pairValues, Refutation, type Pairs } from './pairs.ts';
 import type { Slice } from '../run.ts';
 
 /*
- * Decides FIFO queues of unique values in O(n), except for sorting the values that crashed dequeues
- * took (Henzinger, Sezgin & Vafeiadis 2013; the rest is proved here).
+ * Decides FIFO queues of unique values, with any crashed operations. The running time is O(n),
+ * except for sorting the values that crashed dequeues took (Henzinger, Sezgin & Vafeiadis 2013; the
+ * rest is proved here).
  *
- * Write a <₁ b if the put of a returned before the put of b was invoked, and a <₂ b if the same
- * holds for their takes. A value without a take counts as taken at the end of time, so a <₂ b for
- * every taken a and every b that was not taken, and never the other way. (Intervals are tightened,
- * see `Pairs`.)
+ * Write a <₁ b if the put (enqueue) of a returned before the put of b was invoked, and a <₂ b if
+ * the same holds for their takes (dequeues). A value without a take counts as taken at the end of
+ * time, so a <₂ b for every taken a and every untaken b, and never the reverse. (Intervals are
+ * tightened, see `ValuePairs`.)
  *
  * Claim: if no take found the queue empty, the history is linearizable iff there are no a and b
  * with a <₁ b <₂ a.
  *
- * Necessary: a legal order puts a before b, so it takes a first.
+ * Necessity: a legal order puts a before b, so it takes a first.
  *
- * Sufficient, first part: <₁ ∪ <₂ has no cycle. Both relations are interval orders: w < x and y < z
- * imply w < z or y < x. Take a shortest cycle. It never has two steps of one relation in a row, as
- * each is transitive, so it alternates. Length 2 is excluded by assumption. Otherwise it is a <₁ b
- * <₂ c <₁ d <₂ …, and then a <₁ d, which makes the cycle shorter, or c <₁ b, which with b <₂ c is
- * excluded. So there is a total order of the values that extends both relations.
+ * Sufficiency, step 1: <₁ ∪ <₂ is acyclic. Both relations are interval orders: w < x and y < z
+ * imply w < z or y < x. Consider a shortest cycle. Each relation is transitive, so the cycle
+ * alternates between them. Length 2 is excluded by assumption. Otherwise the cycle is a <₁ b <₂ c
+ * <₁ d <₂ …, and then either a <₁ d, which shortens it, or c <₁ b, which is excluded together with
+ * b <₂ c. So a total order of the values extends both relations.
  *
- * Second part: chain all puts in that order, chain all takes in that order, and place each value's
- * put before its take. Together with real time this has no cycle. A cycle would alternate between
- * chain steps and real-time steps. Two of its real-time steps w → x and y → z can be joined to w →
- * z or replaced by y → x (interval order again), so a shortest cycle has only one real-time step, w
- * → x, and returns along the chains from x to w. The chains can lead from put to put or from take
- * to take; then real time would contradict the order of the values. Or they lead from the put of c
- * to the take of d, where c is not after d; then take d → put c gives d <₁ c by tightening, a
- * contradiction.
+ * Step 2: chain all puts in that order, chain all takes in that order, and order each value's put
+ * before its take. The union with real time is acyclic. A cycle would alternate between chain edges
+ * and real-time edges. Two real-time edges w → x and y → z can be merged into w → z or replaced by
+ * y → x (interval order again), so a shortest cycle has only one real-time edge, w → x, and returns
+ * along the chains from x to w. If that path leads from put to put or from take to take, real time
+ * contradicts the order of the values. If it leads from the put of c to the take of d, where c is
+ * not after d, then take d → put c gives d <₁ c by tightening, a contradiction.
  *
- * So an order exists that extends the chains and real time. One such order places each operation at
- * the greatest invocation among the operations that precede it along the chains, itself included.
- * This is within the interval of each operation x: if that invocation, of y, came after the return
- * of x, then x → y in real time, but y before x along the chains.
+ * So an order exists that extends the chains and real time. One such order linearizes each
+ * operation at the latest invocation among itself and its predecessors along the chains. That point
+ * is within the interval of each operation x: if it were the invocation of y after the return of x,
+ * then x → y in real time, but y precedes x along the chains.
  *
- * Takes that found the queue empty only need open points, see `empties.ts`. For crashed takes see
- * `crashed-takes.ts`: if a crashed take invoked at i takes u, this removes a violation u <₁ b <₂ u
- * exactly when i is before the return of b's take. So the need of u is the least such return over
- * all b with u <₁ b. A crashed take creates no new violation, because it never returns.
+ * Takes that found the queue empty only need open points, see `empties.ts`. For crashed takes, see
+ * `crashed-takes.ts`: a crashed take of u, invoked at i, removes a violation u <₁ b <₂ u iff i
+ * precedes the return of b's take. So the need of u is the earliest such return over all b with u
+ * <₁ b. A crashed take creates no new violation, because it never returns.
  */
 
-/** Decides queues of unique values, with crashed operations of any kind. */
 export const queue: Engine = {
   name: 'queue',
   prepare(table: Table, model: Model) {
@@ -75,13 +74,13 @@ function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
   const placed = settleEmpties(pairs, refutation);
   if ('type' in placed) return placed;
   const isInTime = assignCrashedTakes(pairs, need, placed.rowAt);
-  assert(isInTime, 'enough crashed dequeues, or it is refuted');
+  assert(isInTime, 'an unrefuted history has enough crashed dequeues');
   yield 'running';
   if (budget.now() >= budget.deadlineNs) return { type: 'unknown', reason: 'time', provenRank: 0 };
   return { type: 'linearizable', order: orderOf(pairs, placed) };
 }
 
-/** For each value: the first return of a take whose value was put after this one. */
+/** Returns, for each value, the earliest return of a take of a value that was put after it. */
 function needsOf(pairs: Pairs): Int32Array {
   const { putInvoke, putReturn, takeReturn, valueOf, table } = pairs;
   const need = new Int32Array(pairs.size).fill(NEVER);
@@ -95,7 +94,7 @@ function needsOf(pairs: Pairs): Int32Array {
   return need;
 }
 
-/** Looks for a value that was taken too late: a later value had been taken before. */
+/** Reports a FIFO violation: a value that was taken only after a newer value had been taken. */
 function findOvertaken(pairs: Pairs, need: Int32Array, refutation: Refutation): void {
   const { putRow, takeRow, takeInvoke, takeReturn } = pairs;
   let first = NONE;
@@ -108,16 +107,15 @@ function findOvertaken(pairs: Pairs, need: Int32Array, refutation: Refutation): 
   }
   if (first === NONE) return;
   // The put of this value had returned and its take was not yet invoked, so neither interval was
-  // tightened. The other value was put later in any case, so its put is not part of the conflict.
+  // tightened. The newer value was put later in any case, so its put is not in the conflict.
   const overtaker = (pairs.table.events[need[first] as number] as number) >>> 1;
   const rows = [putRow[first] as number, overtaker, takeRow[first] as number];
   refutation.offer(takeReturn[first] as number, rows);
 }
 
 /**
- * Reports that too many values were overtaken and never returned: there are fewer crashed takes
- * that can have taken them. All completed takes that were invoked before are part of the conflict,
- * because each of them returned another value.
+ * Reports that more values were overtaken and never returned than crashed takes can have removed.
+ * The conflict includes all completed takes invoked earlier, because each returned another value.
  */
 function offerShortage(
   pairs: Pairs,
@@ -139,10 +137,10 @@ function offerShortage(
   );
 }
 
-/** An order in which values can enter and leave the queue, and the points where it is empty. */
+/** An order in which values can pass through the queue, and the points at which it is empty. */
 interface Sequence {
   readonly values: Int32Array;
-  /** For each of these points: how many values have been taken by then. */
+  /** The number of values taken by each of those points. */
   readonly takenBy: readonly number[];
   readonly points: readonly number[];
 }
@@ -150,20 +148,20 @@ interface Sequence {
 /**
  * Finds the total order of the values.
  *
- * Two readers walk through the events. The first passes invocations of puts, and waits at the
- * return of a put whose value has no place in the order yet. The second does the same with takes.
- * It also waits at points where the queue is empty, until every value taken so far has a place.
- * When both have passed a value, every smaller value has a place, so it comes next.
+ * Two cursors scan the events. The first passes invocations of puts, and waits at the return of a
+ * put whose value is not yet ordered. The second does the same for takes. It also waits at each
+ * point where the queue is empty, until every value taken so far is ordered. When both cursors have
+ * passed a value, every smaller value is ordered, so that value comes next.
  *
- * The readers are never both stuck. Suppose that the first waits for a. There are two cases:
+ * The cursors never deadlock. Suppose that the first waits for a. There are two cases:
  *
  * - The second waits for the take of b. It has passed b and the first has not, so a <₁ b. The first
  *   has passed a and the second has not, so b <₂ a. This is excluded.
- * - The second waits at a point, or at the end, where values without a take follow. It waits for
- *   some u that it has passed, and a <₁ u. So the put of a returned before that of u was invoked,
- *   hence before the point. But a is not taken by then, or it would have a place. So the point is
- *   not open, a contradiction. Or, at the end, u was assigned a crashed take; then a has the same
- *   need, and has a take too.
+ * - The second waits at an empty point, or at the end, where the values without a take follow. It
+ *   waits for some u that it has passed, and a <₁ u. So the put of a returned before the put of u
+ *   was invoked, hence before the point. But a is not taken by then, or it would be ordered. So the
+ *   point is not open, a contradiction. At the end, u may instead have been assigned a crashed
+ *   take; then a has the same need, and so has a take too.
  */
 function sequenceOf(pairs: Pairs, { rowAt }: EmptyPoints): Sequence {
   const { putInvoke, putReturn, takeInvoke, takeReturn, valueOf, table, size } = pairs;
@@ -191,7 +189,7 @@ function sequenceOf(pairs: Pairs, { rowAt }: EmptyPoints): Sequence {
       const value = valueOf[(events[takeReader] as number) >>> 1] as number;
       if (value !== NONE) {
         if (takeInvoke[value] === takeReader) {
-          // Count each take once: the reader sees this event again after it has waited here.
+          // The cursor sees this event again after waiting here, so count each take only once.
           if (((passed[value] as number) & 2) === 0) takesPassed++;
           if (passed[value] === 1) values[placed++] = value;
           passed[value] = (passed[value] as number) | 2;
@@ -213,11 +211,10 @@ function sequenceOf(pairs: Pairs, { rowAt }: EmptyPoints): Sequence {
       }
     }
   }
-  assert(placed === size, 'values of a queue without a conflict have an order');
+  assert(placed === size, 'the values of a conflict-free queue history can be ordered');
   return { values, takenBy, points };
 }
 
-/** The rows in a legal order. */
 function orderOf(pairs: Pairs, empty: EmptyPoints): Int32Array {
   const { putInvoke, takeInvoke, putRow, takeRow, table } = pairs;
   const { values, takenBy, points } = sequenceOf(pairs, empty);
@@ -230,8 +227,8 @@ function orderOf(pairs: Pairs, empty: EmptyPoints): Int32Array {
   for (let part = 0; part <= points.length; part++) {
     const point = points[part] ?? NEVER;
     const until = takenBy[part] ?? values.length;
-    // Merge puts and takes before this point by position, puts first: none follows its value's
-    // take.
+    // Merge the puts and takes before this point by position. Puts win ties, so that no put follows
+    // the take of its value.
     while (taking < until) {
       const value = values[taking] as number;
       let position = Math.max(takeAt, takeInvoke[value] as number);

@@ -1,18 +1,18 @@
 import { NONE } from '../numbering.ts';
 
 /**
- * A set of spans from which those that cover a given point can be taken one by one, in O(log n)
- * each. A span from b to e covers the points from b to e-1. At most one span begins at each point.
+ * A set of intervals [begin, end) that removes an interval covering a given point in O(log n). At
+ * most one interval begins at each point.
  */
 export class SpanTree {
   readonly #leaves: number;
-  /** For each node: the latest end of a span below it; 0 when none is left. */
+  /** The latest end of an interval in each node's subtree, or 0 if the subtree is empty. */
   readonly #latest: Int32Array;
 
-  /** @param ends - for each point the end of the span that begins there; 0 when none does */
+  /** @param ends - the end of the interval that begins at each point, or 0 if there is none */
   constructor(ends: Int32Array) {
     let leaves = 2;
-    // With more leaves than points, the loop in `takeCovering` never starts beyond the last one.
+    // With more leaves than points, the loop in `takeCovering` never starts past the last leaf.
     while (leaves <= ends.length) leaves *= 2;
     this.#leaves = leaves;
     this.#latest = new Int32Array(2 * leaves);
@@ -20,7 +20,7 @@ export class SpanTree {
     for (let node = leaves - 1; node > 0; node--) this.#renew(node);
   }
 
-  /** Removes a span that covers the point. @returns where it begins; -1 when there is none */
+  /** Removes an interval that covers the point. Returns its start, or -1 if there is none. */
   takeCovering(point: number): number {
     const latest = this.#latest;
     // Visit the subtrees that together make up the leaves from 0 to the point.

@@ -19,32 +19,32 @@ import { within, type Slice } from '../run.ts';
 import { gaveUp } from '../wgl/slots.ts';
 
 /*
- * Decides stacks of unique values in O(n log n) if no pop crashed:
+ * Decides stacks of unique values in O(n log n) if no pop crashed. For crashed pops, see
+ * `decideWithCrashedPops`.
  *
- * - A value is left out if its put and its take overlap. Both can happen at a common point, one
- *   right after the other, whatever the stack holds then.
+ * - A value is ignored if its put (push) and its take (pop) overlap. Both can be linearized back to
+ *   back at a common point, regardless of the stack's contents.
  * - Takes that found the stack empty only need open points, see `empties.ts`.
- * - The other values are decided by `peeling.ts`, which removes them one by one.
+ * - `peeling.ts` decides the other values by removing them one by one.
  *
- * The legal order is built from the bottom of the stack upwards, in the order in which values were
- * removed. It is a list of operations at points that never decrease. It begins with the takes that
- * found the stack empty. No value that is still to come is certainly inside at any of the points in
- * the list.
+ * The witness is built from the bottom of the stack upwards, in the order in which values were
+ * removed. It is a list of operations with non-decreasing linearization points, and starts out with
+ * the takes that found the stack empty. No value that remains to be inserted is certainly inside at
+ * any point in the list.
  *
  * So a value v fits between two neighbours in the list: the last operation before putReturn and the
- * first from takeInvoke on. Its put and its take are inserted there together, at their own points,
- * or at the point of a neighbour if that is nearer. (Such a point is within the operation's
- * interval as well, and just as good for all values still to come.) Every pair is inserted between
- * neighbours, so the pairs are nested, as in a stack.
+ * first from takeInvoke on. Its put and take are inserted there together, each at its own point, or
+ * at a neighbour's point if that is nearer. (Such a point is also within the operation's interval,
+ * and preserves the invariant for the remaining values.) Every pair is inserted between neighbours,
+ * so the pairs are nested, as a stack requires.
  */
 
-/** Memory per row, in bytes: `Pairs`, and the trees and lists of this engine. */
+/** The memory in bytes per row of `ValuePairs` and of this engine's trees and lists. */
 const BYTES_PER_ROW = 320;
 
-/** From this size on, one pass over the history is a slice of its own. */
+/** In a history with at least this many rows, the engine yields after every pass. */
 const ROWS_LONG = 50_000;
 
-/** Decides stacks of unique values; with crashed pops only most of them, see `decideCrashed`. */
 export const stack: Engine = {
   name: 'stack',
   prepare(table: Table, model: Model) {
@@ -75,23 +75,22 @@ function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
   return { type: 'linearizable', order: orderOf(pairs, empty, peeled) };
 }
 
-/** How many ways to assign values to crashed pops are tried. */
+/** The maximum number of assignments of values to crashed pops that are tried. */
 const ROUNDS = 16;
 
 /**
- * Tries to decide a history with crashed pops, in two ways:
+ * Tries to decide a history with crashed pops, from both sides:
  *
- * - To refute it. Leaving out crashed pops and the values that no completed pop returned keeps an
- *   order legal. So if the other values have no legal order, there is none at all. There is none
- *   either if too few pops crashed for the values that have to be gone (`crashed-takes.ts`). A
- *   value u has to be gone by a point where the stack is found empty. It also has to be gone before
- *   the pop of a value w below it returns. (w is below u if put(w) returned before the put of u was
- *   invoked and w's pop was invoked after u's push returned.)
- * - To find a legal order. Any choice of what the crashed pops took will do. The first choice is
- *   the values that have to be gone. If some values are then stuck, more of those without a pop are
- *   added.
+ * - Refutation. Omitting crashed pops and the values that no completed pop returned keeps an order
+ *   legal. So if the other values have no legal order, neither has the history. It also has none if
+ *   too few pops crashed for the values that must be gone (`crashed-takes.ts`). A value u must be
+ *   gone by any point at which the stack is found empty, and before the pop of a value w below it
+ *   returns. (w is below u if w's push returned before u's push was invoked, and w's pop was
+ *   invoked after u's push returned.)
+ * - Witness. Any assignment of values to crashed pops is acceptable. The first attempt assigns the
+ *   values that must be gone. If peeling then gets stuck, more unpopped values are assigned.
  *
- * @returns `unknown` for the reason `engine` when neither succeeds
+ * @returns `unknown` with the reason `engine` if neither succeeds
  */
 function* decideCrashed(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
   const { takeRow } = pairs;
@@ -102,7 +101,7 @@ function* decideCrashed(pairs: Pairs, budget: Budget): Generator<Slice, Decision
   return (yield* within(budget, assignPops(pairs)))?.result ?? gaveUp('time');
 }
 
-/** Decides a history whose completed pops have a legal order by themselves. */
+/** Decides a history whose completed pops have a legal order on their own. */
 function* assignPops(pairs: Pairs): Generator<Slice, Decision> {
   const need = needsOf(pairs);
   if (firstShortage(pairs, need) !== NONE) {
@@ -124,10 +123,8 @@ function* assignPops(pairs: Pairs): Generator<Slice, Decision> {
 }
 
 /**
- * Helps when no further value can be removed: finds one that only values without a pop prevent, and
- * requires that crashed pops take these in time.
- *
- * @returns false when there is no such value
+ * Unblocks peeling: finds a value that only unpopped values block, and requires crashed pops to
+ * remove those values in time. Returns false if there is no such value.
  */
 function* findNeeds(pairs: Pairs, stuck: Int32Array, need: Int32Array): Generator<Slice, boolean> {
   const { takeRow, takeReturn, putReturn } = pairs;
@@ -149,12 +146,12 @@ function at(numbers: Int32Array, index: number): number {
   return numbers[index] as number;
 }
 
-/** For each value that nobody popped: the first return of a pop of a value certainly below it. */
+/** Returns, for each unpopped value, the earliest return of a pop of a value certainly below it. */
 function needsOf(pairs: Pairs): Int32Array {
   const { putInvoke, putReturn, takeInvoke, takeReturn, takeRow, table, valueOf } = pairs;
   const need = new Int32Array(pairs.size).fill(NEVER);
   const points = table.events.length;
-  // For each rank at which a pop began: when it returned, if the push of its value had returned.
+  // Maps the invocation rank of a pop to its return, once the push of its value has returned.
   const returns = new MinimumTree(new Int32Array(points).fill(points));
   for (let rank = 0; rank < points; rank++) {
     const value = valueOf[at(table.events, rank) >>> 1] as number;
@@ -171,7 +168,7 @@ function needsOf(pairs: Pairs): Int32Array {
   return need;
 }
 
-/** The values that are certainly in the stack at some moment. */
+/** Returns the values that are certainly on the stack at some point. */
 function criticalValues({ putReturn, takeInvoke, size }: Pairs): Int32Array {
   const values = new Int32Array(size);
   let count = 0;
@@ -181,7 +178,7 @@ function criticalValues({ putReturn, takeInvoke, size }: Pairs): Int32Array {
   return values.subarray(0, count);
 }
 
-/** A growing order of operations, each with the moment at which it takes effect. */
+/** A linked list of operations, sorted by linearization point. */
 class Line {
   readonly #next: Int32Array;
   readonly #pointOf: Int32Array;
@@ -199,17 +196,13 @@ class Line {
     this.#points = new PointSet(points);
   }
 
-  /** The last row that takes effect before the bound; the head of the list when there is none. */
+  /** Returns the last row that is linearized before `bound`, or the list head if there is none. */
   lastBelow(bound: number): number {
     const point = this.#points.below(bound);
     return point < 0 ? this.#head : (this.#lastAt[point] as number);
   }
 
-  /**
-   * Inserts a row after another one.
-   *
-   * @param point - where to place it; adjusted so that it lies between the points of its neighbours
-   */
+  /** Inserts `row` after `before`. `point` is clamped to the points of the two neighbours. */
   insert(before: number, row: number, point: number): void {
     const behind = this.#next[before] as number;
     let at = Math.max(point, this.#pointOf[before] as number);
@@ -234,7 +227,6 @@ class Line {
   }
 }
 
-/** The rows in a legal order. */
 function orderOf(pairs: Pairs, { rowAt, nextRow }: EmptyPoints, peeled: Peeled): Int32Array {
   const { putRow, takeRow, putReturn, takeInvoke, table } = pairs;
   const line = new Line(table.size, table.events.length);
@@ -264,9 +256,9 @@ function orderOf(pairs: Pairs, { rowAt, nextRow }: EmptyPoints, peeled: Peeled):
 }
 
 /**
- * Reduces values without a legal order to a few that have none by themselves, by bisection. Each
- * round finds the shortest prefix of the remaining values, sorted by take, that has no legal order
- * together with the values already found. The last value of that prefix is needed.
+ * Shrinks a non-linearizable set of values to a small conflict by bisection. Each round finds the
+ * shortest prefix of the remaining values, sorted by take, that has no legal order together with
+ * the values found so far. The last value of that prefix is necessary.
  */
 function* refute(pairs: Pairs, stuck: Int32Array, budget: Budget): Generator<Slice, Decision> {
   const { takeReturn, takeRow, putRow, table } = pairs;
@@ -276,18 +268,19 @@ function* refute(pairs: Pairs, stuck: Int32Array, budget: Budget): Generator<Sli
   while (!isStuck && budget.now() < budget.deadlineNs) {
     let low = 0;
     let high = rest.length;
-    // Invariant: the whole rest has no legal order with the values found, the first `low` have one.
+    // Invariant: together with `needed`, the first `high` values are illegal and the first `low`
+    // are legal.
     while (low + 1 < high) {
       const middle = (low + high) >>> 1;
       const tried = yield* stuckOf(pairs, join(needed, rest.subarray(0, middle)));
       if (tried.length > 0) high = middle;
       else low = middle;
-      // In a long history each attempt takes long, however few values it has.
+      // In a long history every attempt is slow, even with few values.
       if (table.size < ROWS_LONG) continue;
       if (budget.now() >= budget.deadlineNs) break;
       yield 'running';
     }
-    assert(high > 0, 'what is stuck with the rest, and not without, needs one of it');
+    assert(high > 0, 'the conflict needs at least one of the remaining values');
     needed = join(needed, rest.subarray(high - 1, high));
     rest = rest.subarray(0, high - 1);
     isStuck = (yield* stuckOf(pairs, needed)).length > 0;
@@ -301,7 +294,7 @@ function* refute(pairs: Pairs, stuck: Int32Array, budget: Budget): Generator<Sli
     rows.push(takeRow[value] as number);
     latest = Math.max(latest, takeReturn[value] as number);
   }
-  // A value that nobody took also conflicts with all takes that could have taken it instead.
+  // A value that was never taken also conflicts with all takes that could have taken it.
   if (values.some((value) => takeRow[value] === NONE)) {
     for (const row of takersBefore(pairs, latest)) rows.push(row);
   }

@@ -4,35 +4,34 @@ import type { Problem } from './problem.ts';
 
 /**
  * Counts the crashed operations that a search has used. A *run* is a group of crashed operations
- * with the same effect, and a *pool* is what one counter counts.
+ * with the same effect, and a *pool* is a set of runs that share one counter.
  *
- * The exact count has one pool for each run and uses its operations in the order of their
- * invocations.
+ * Exact counting has one pool per run, and uses the operations of a run in invocation order.
  *
- * A loose count distinguishes fewer configurations, so that the search is faster. Runs share pools
- * there, and a run may be used as often as its pool has operations that were invoked. A run without
- * a pool may be used without limit once its first operation was invoked. Both allow more than
- * really happened, so if no order exists under a loose count, none exists at all.
+ * Relaxed counting distinguishes fewer configurations, so the search is faster. Runs share pools,
+ * and a run may be used as many times as its pool has invoked operations. A run without a pool may
+ * be used without limit once its first operation was invoked. Both rules over-approximate the
+ * history, so if no order exists under relaxed counting, none exists at all.
  */
 export class Crashed {
   readonly #problem: Problem;
   readonly #isExact: boolean;
   readonly #poolOf: Int32Array;
-  /** For each pool of crashed operations: when these were invoked, ascending. */
+  /** The ascending invocation ranks of the crashed operations in each pool. */
   readonly #invoked: readonly Int32Array[];
   readonly #usedOf: Int32Array;
   readonly #runOf: Int32Array;
   readonly #packing: Packing;
-  /** For each state: the runs that produce it from another required state, as linked lists. */
+  /** For each state: a linked list of the runs of CAS operations that produce it. */
   readonly #firstProducer: Int32Array;
   readonly #nextProducer: Int32Array;
-  /** How many crashed operations were used from each pool, packed into words. */
+  /** The number of crashed operations used from each pool, packed into 32-bit words. */
   readonly used: Int32Array;
   readonly runs: number;
 
   /**
-   * @param pools - for each run (crashed operations with the same effect) the number of the pool
-   *   that counts its uses, from 0; NONE if nothing counts them. By default each run has its own
+   * @param pools - the pool number of each run, or NONE if its uses are not counted. By default,
+   *   each run has its own pool.
    */
   constructor(problem: Problem, pools?: Int32Array) {
     const { crashedRuns, completed, size, invoke, values } = problem;
@@ -63,12 +62,12 @@ export class Crashed {
     }
   }
 
-  /** The first run of CAS operations that produce a state; NONE without any. */
+  /** Returns the first run of crashed CAS operations that produce a state, or NONE. */
   firstProducer(state: number): number {
     return this.#firstProducer[state] as number;
   }
 
-  /** The next run of CAS operations that produce the same state as this one; NONE without any. */
+  /** Returns the next run of crashed CAS operations that produce the same state, or NONE. */
   nextProducer(run: number): number {
     return this.#nextProducer[run] as number;
   }
@@ -82,7 +81,9 @@ export class Crashed {
     return this.#isExact;
   }
 
-  /** The next crashed operation to use of a run, if one was invoked before `rank`; else NONE. */
+  /**
+   * Returns the next unused crashed operation of a run if it was invoked before `rank`, or NONE.
+   */
   next(run: number, rank: number): number {
     const { crashedRuns, invoke } = this.#problem;
     const { first } = crashedRuns[run] as Problem['crashedRuns'][number];
@@ -114,12 +115,10 @@ export class Crashed {
   }
 
   /**
-   * A loose count may have used one crashed operation several times. This replaces each use by an
-   * operation of its own, as far as there are enough.
+   * Replaces each use of a crashed operation in `order`, in place, by a distinct operation of the
+   * same run. Under relaxed counting, an order may use one operation several times.
    *
-   * @param order - changed in place
-   * @returns the runs of which the order uses more operations than there are, or uses some before
-   *   they were invoked
+   * @returns the runs with too few operations, or with too few that were invoked in time
    */
   assign(order: Int32Array): readonly number[] {
     const { completed, crashedRuns, invoke, return: returns } = this.#problem;

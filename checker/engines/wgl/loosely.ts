@@ -3,35 +3,35 @@ import type { Problem } from './problem.ts';
 import { Search, type SearchResult } from './wgl.ts';
 
 /**
- * Decides histories with many crashed operations by counting their uses only as exactly as needed.
- * The exact count leads to far too many configurations, of which few make a difference.
+ * Decides histories with many crashed operations by abstraction refinement: it counts their uses
+ * only as precisely as necessary. Exact counting creates too many configurations, few of which
+ * matter.
  *
- * The first search counts nothing: each crashed operation can be used without limit (see
- * `Crashed`). If no order exists even so, none exists at all. If the order found uses no operation
- * too often, it is legal.
+ * The first search counts nothing, so each crashed operation can be used without limit (see
+ * `CrashedOperationCounter`). If no order exists even then, none exists at all. If the order found
+ * overuses no operation, it is legal.
  *
- * Otherwise the next searches count one state at a time: only the operations that produce this
- * state, for each state that was produced too often. A single number costs little, because of two
- * configurations that differ only in it the one with the smaller number makes the other
- * superfluous.
+ * Otherwise one search follows for each state that was produced too often, and counts only the
+ * operations that produce that state. A single counter is cheap, because of two configurations that
+ * differ only in the counter, the one with the lower count dominates the other.
  *
- * If this does not decide either, all these states are counted at once. Operations that are still
- * used too often are then counted too: first together with all others that produce the same state,
- * then by themselves. In the end everything is counted exactly, so every history is decided.
+ * If those searches are inconclusive too, all such states are counted at once. Operations that are
+ * still overused are then counted as well: first together with all others that produce the same
+ * state, then on their own. Eventually all counts are exact, so every history is decided.
  */
 export class LooseSearch {
   readonly #problem: Problem;
   readonly #memoryBytesMax: number;
   /** The state that each group of interchangeable crashed operations produces. */
   readonly #made: Int32Array;
-  /** How the uses of each group are counted: UNCOUNTED, TOGETHER with others, or ALONE. */
+  /** The counting mode of each group: UNCOUNTED, COUNTED_PER_STATE or COUNTED_PER_RUN. */
   readonly #how: Uint8Array;
-  /** States that are still to be counted alone; undefined before the first order was found. */
+  /** The states that still await a search of their own. Undefined until an order was found. */
   #singly: number[] | undefined;
   #search: Search;
   #rounds = 0;
 
-  /** @param problem - one in which the effect of every operation is independent of the state */
+  /** @param problem - a problem in which no operation's effect depends on the state */
   constructor(problem: Problem, memoryBytesMax: number) {
     this.#problem = problem;
     this.#memoryBytesMax = memoryBytesMax;
@@ -43,17 +43,16 @@ export class LooseSearch {
     this.#search = this.#begin(this.#how);
   }
 
-  /** Memory in use, in bytes. */
   get bytes(): number {
     return this.#search.bytes;
   }
 
-  /** How many searches were begun. Each counts crashed operations in another way. */
+  /** The number of searches started, each with a different way of counting crashed operations. */
   get rounds(): number {
     return this.#rounds;
   }
 
-  /** Continues for about this many steps. Undefined while there is no result yet. */
+  /** Runs about `steps` more steps. Returns undefined if there is no result yet. */
   advance(steps: number): SearchResult | undefined {
     const result = this.#search.advance(steps);
     if (result?.type !== 'overused') return result;
@@ -72,7 +71,7 @@ export class LooseSearch {
     for (const run of overused) {
       const made = this.#made[run] as number;
       if (this.#how[run] === UNCOUNTED && !together.has(made)) together.add(made);
-      // Only count groups that produce the same state apart once every state has had its turn.
+      // Count the groups of one state separately only after every state has had its own search.
       else if (this.#singly?.length === 0) this.#how[run] = ALONE;
     }
     for (const [run, made] of this.#made.entries()) {

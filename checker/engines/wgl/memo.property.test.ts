@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isAtMost, Memo, packing } from './memo.ts';
 
-test('isAtMost compares packed numbers as if each were compared by itself', () => {
+test('isAtMost on packed counters agrees with comparing each counter separately', () => {
   let atMost = 0;
   fc.assert(
     fc.property(
@@ -42,8 +42,7 @@ test('isAtMost compares packed numbers as if each were compared by itself', () =
   expect(atMost).toBeLessThan(4_500);
 });
 
-/** Small configurations. One is known as soon as one that dominates it was added. */
-test('Memo only takes a configuration for seen if it, or one that dominates it, was added', () => {
+test('the search cache reports a hit only if an equal or dominating configuration was added', () => {
   const seen = { known: 0, forgotten: 0 };
   fc.assert(
     fc.property(
@@ -69,8 +68,7 @@ test('Memo only takes a configuration for seen if it, or one that dominates it, 
               p === position && k === itsKey && (b & ~itsBurden) === 0 && u <= itsUsed,
           );
           if (!isNew) seen.known++;
-          // A forgotten configuration may count as new again, but one that was never added may not
-          // count as seen.
+          // An evicted configuration may count as new again, but a false hit is never allowed.
           expect([isDominated, isDominated && bytesMax === Infinity]).toContain(!isNew);
           added.push([position, itsKey, itsBurden, itsUsed]);
         }

@@ -1,29 +1,30 @@
-/** The search's present configuration, without its position and state. Lengths never change. */
+/** The current search configuration, without its position and state. The lengths are fixed. */
 export interface Configuration {
-  /** Two configurations can only be compared if these words are equal. */
+  /** Two configurations are comparable only if their keys are equal. */
   readonly key: Int32Array;
-  /** A set, as bits. Everything in it makes it harder to find a legal order for the rest. */
+  /** A bit set of constraints. Each set bit makes a legal continuation harder to find. */
   readonly burden: Int32Array;
-  /** Crashed operations used, packed for `isAtMost`. More of them make it harder to continue. */
+  /** The packed counts of used crashed operations. Higher counts leave fewer continuations. */
   readonly used: Int32Array;
-  /** The guard bits of `used`: one above each packed number. */
+  /** The guard bits of `used`, one above each packed count. */
   readonly guards: Int32Array;
 }
 
 /**
- * Remembers the configurations that led to no legal order, so that the search never tries them
- * again. Each has a position in the history up to which everything is placed, a state, and the
- * parts in `Configuration`.
+ * Lowe's memoization cache: stores the configurations that led to no legal order, so that the
+ * search does not revisit them. An entry consists of a position in the history up to which all
+ * operations are linearized, a state, and the fields of `Configuration`.
  *
- * Take two configurations with the same position, state and key. One *dominates* the other if its
- * burden is a subset of the other's and it has used at most as many crashed operations of each
- * kind. Every legal continuation of the other is then one of it too. So a dominated configuration
- * counts as seen, and a new one replaces an entry that it dominates.
+ * Of two configurations with the same position, state and key, one *dominates* the other if its
+ * constraints are a subset of the other's and it has used at most as many crashed operations of
+ * each kind. Every legal continuation of the dominated configuration is then legal for the
+ * dominating one. So a dominated configuration counts as visited, and a new configuration replaces
+ * an entry that it dominates.
  *
- * Entries are compared in full and never by their hash alone, because a false match could give a
- * wrong verdict. Forgetting an entry only costs time, so memory can be limited: there are two
- * generations of entries. An entry found in the older one is copied to the younger one. When the
- * younger one is full, the older one is cleared and they swap roles.
+ * Entries are compared in full, never by hash alone, because a false match could give a wrong
+ * verdict. Evicting an entry only costs time, so memory is bounded by keeping two generations. A
+ * hit in the old generation is copied to the young one. When the young generation is full, the old
+ * one is cleared and the two swap roles.
  */
 export class Memo {
   readonly #now: Configuration;
@@ -31,14 +32,14 @@ export class Memo {
   readonly #key: number;
   readonly #burden: number;
   readonly #used: number;
-  /** The layout of an entry, in words: `[next, hash, position, state, …key, …burden, …used]`. */
+  /** The size of an entry in words: `[next, hash, position, state, …key, …constraints, …used]`. */
   readonly #stride: number;
   #young: Generation;
   #old: Generation;
   #forgotten = 0;
   #compared = 0;
 
-  /** @param bytesMax - limit for both generations together; a few entries are always kept */
+  /** @param bytesMax - the limit for both generations together. A few entries are always kept. */
   constructor(configuration: Configuration, bytesMax: number) {
     this.#now = configuration;
     this.#key = configuration.key.length;
@@ -50,19 +51,16 @@ export class Memo {
     this.#old = new Generation(this.#stride);
   }
 
-  /** Memory in use, in bytes. */
   get bytes(): number {
     return this.#young.bytes + this.#old.bytes;
   }
 
-  /** How many entries were dropped to save memory. */
+  /** The number of entries evicted to save memory. */
   get forgotten(): number {
     return this.#forgotten;
   }
 
-  /**
-   * Remembers the present configuration. @returns false if it, or one that dominates it, was known
-   */
+  /** Adds the current configuration. Returns false if an entry already equals or dominates it. */
   add(position: number, state: number): boolean {
     const hash = this.#hash(position, state);
     const found = this.#find(this.#young, hash, position, state);
@@ -88,7 +86,7 @@ export class Memo {
     return true;
   }
 
-  /** How many words were compared since the last call, at most. */
+  /** Returns an upper bound on the number of words compared since the last call. */
   takeWork(): number {
     const work = this.#compared * this.#stride;
     this.#compared = 0;
@@ -102,10 +100,8 @@ export class Memo {
   }
 
   /**
-   * Looks for an entry that decides about the present configuration.
-   *
-   * @returns the offset of an entry that equals or dominates it; else minus the offset of an entry
-   *   that it dominates; 0 when there is neither
+   * Returns the offset of an entry that equals or dominates the current configuration, or else the
+   * negated offset of an entry that the configuration dominates, or else 0.
    */
   #find(generation: Generation, hash: number, position: number, state: number): number {
     const { arena } = generation;
@@ -121,7 +117,9 @@ export class Memo {
     return dominated;
   }
 
-  /** 1 if the entry equals or dominates the present configuration, -1 if it is dominated; or 0. */
+  /**
+   * Returns 1 if the entry equals or dominates the configuration, -1 if it is dominated, else 0.
+   */
   #compare(arena: Int32Array, entry: number): number {
     const { key, burden, used, guards } = this.#now;
     let at = entry;
@@ -156,10 +154,10 @@ export class Memo {
     return hash ^ (hash >>> 15);
   }
 
-  /** Makes room for one entry in the younger generation and links it to its hash. */
+  /** Allocates an entry in the young generation and links it into its hash bucket. */
   #allocate(hash: number): number {
     if (this.#young.isFull) {
-      // While an array grows, the old and the new one both take memory.
+      // While an array grows, both the old and the new copy occupy memory.
       const { bytes, bytesGrown } = this.#young;
       if (this.#old.bytes + bytes + bytesGrown <= this.#bytesMax && bytesGrown <= GROWN_MAX) {
         this.#young.grow();
@@ -174,12 +172,12 @@ export class Memo {
 }
 
 const HEADER = 4;
-/** Offsets in larger arrays would exceed 32 bits. */
+/** The maximum size of a generation in bytes. Offsets into a larger array would exceed 32 bits. */
 const GROWN_MAX = 0x7fff_ffff;
 const BYTES_MAX = 4 * GROWN_MAX;
 const ENTRIES_AT_FIRST = 16;
 
-/** A hash table of entries. They lie in one array and are linked by hash. */
+/** A chained hash table whose entries are stored in one array. */
 class Generation {
   readonly #stride: number;
   arena: Int32Array;
@@ -189,7 +187,7 @@ class Generation {
 
   constructor(stride: number) {
     this.#stride = stride;
-    // Offset 0 means that there is no entry, so the first entry begins later.
+    // Offset 0 stands for "no entry", so the first entry starts at `stride`.
     this.arena = new Int32Array((this.#capacity + 1) * stride);
     this.#table = new Int32Array(this.#capacity);
   }
@@ -240,24 +238,24 @@ class Generation {
 }
 
 /**
- * Compares packed numbers: true when each number in `a` is at most the one at the same place in
- * `b`. Above each number is a guard bit, which is 0. It is set in `b` before subtracting, and it
- * stays set exactly where the subtraction borrowed nothing.
+ * Returns true if each packed number in `a` is at most the corresponding number in `b`. Each number
+ * has a zero guard bit above it. The guard is set in `b` before subtracting, and stays set iff the
+ * subtraction did not borrow.
  */
 export function isAtMost(a: number, b: number, guards: number): boolean {
   return ((((b | guards) - a) | 0) & guards) === guards;
 }
 
-/** Says where each of several small numbers is stored in an array of words. */
+/** The layout of several small counters in an array of 32-bit words. */
 export interface Packing {
   readonly words: number;
   readonly wordOf: Int32Array;
-  /** For each number: what to add to its word to increase it by one. */
+  /** The amount to add to a counter's word to increment the counter. */
   readonly oneOf: Int32Array;
   readonly guards: Int32Array;
 }
 
-/** @param maxima - the greatest value of each number */
+/** @param maxima - the maximum value of each counter */
 export function packing(maxima: readonly number[]): Packing {
   const wordOf = new Int32Array(maxima.length);
   const oneOf = new Int32Array(maxima.length);

@@ -4,7 +4,7 @@ import { casRegister } from '../../models/register.ts';
 import { Table } from '../../history/table.ts';
 import { compile } from './problem.ts';
 
-/** Completed operations, one after the other. */
+/** Builds a sequential history of completed operations. */
 function sequence(of: readonly (readonly [f: string, input: Json, output: Json])[]): Operation[] {
   return of.map(([f, input, output], i) => ({
     id: 2 * i,
@@ -24,7 +24,7 @@ function sequence(of: readonly (readonly [f: string, input: Json, output: Json])
   }));
 }
 
-test('operations count as interchangeable only if they do the same, even among 300,000 values', () => {
+test('the search treats operations as interchangeable only if their effects are equal, even with 300,000 values', () => {
   const values = 300_000;
   const reads = Array.from({ length: values }, (_, i) => ['read', null, i] as const);
   const last = values - 1;

@@ -8,72 +8,68 @@ import { States, Transitions } from './states.ts';
 export { NEVER } from '../../history/table.ts';
 
 /**
- * The history of one object, prepared for the search. Its operations are numbered: first the
- * completed ones by invocation, then the crashed ones by class and invocation. Crashed reads are
- * left out, and so are crashed mutations that no legal order needs.
+ * The history of one object, compiled for the search. Completed operations are numbered first, by
+ * invocation, then crashed ones, by class and invocation. Crashed reads are omitted, and so are
+ * crashed mutations that no legal order needs.
  */
 export interface Problem {
   readonly model: Model;
   readonly table: Table;
-  /** The number of operations, without those that are left out. */
+  /** The number of operations, excluding omitted ones. */
   readonly size: number;
-  /** For each operation: its row in the table. */
+  /** The table row of each operation. */
   readonly rows: Int32Array;
   readonly completed: number;
-  /** For each operation: the rank of its invocation among the table's events. */
+  /** The invocation rank of each operation. */
   readonly invoke: Int32Array;
-  /** For each operation: the rank of its completion, NEVER when it crashed. */
+  /** The completion rank of each operation, or NEVER if it crashed. */
   readonly return: Int32Array;
   readonly isReadOnly: Uint8Array;
-  /** Operations of one class are interchangeable (`Model.effectKey`). */
+  /** The class of each operation. Operations of a class are interchangeable (`Model.effectKey`). */
   readonly classOf: Int32Array;
   readonly classes: number;
-  /** Crashed operations of one class form a run: the operations from `first` to before `end`. */
+  /** The index range [first, end) of the crashed operations of each class. */
   readonly crashedRuns: readonly { readonly first: number; readonly end: number }[];
   readonly initial: number;
-  /** The state after an operation; NONE when the operation is impossible in the given state. */
+  /** Returns the state after an operation, or NONE if the operation is illegal in `state`. */
   readonly transition: (state: number, operation: number) => number;
   /**
-   * 1 for a completed operation that commutes with every operation overlapping it
-   * (`Model.commutes`). So the search can place it before them. Undefined if the model does not say
-   * what commutes.
+   * 1 for each completed operation that commutes with all overlapping operations, so that the
+   * search can linearize it first. Undefined if the model does not define `commutes`.
    */
   readonly isFree: Uint8Array | undefined;
-  /**
-   * What the search needs to cut branches off early. Only present if the effect of every operation
-   * is independent of the state (`Model.overwrite`).
-   */
+  /** Data for pruning. Present only if no effect depends on the state (`Model.overwrite`). */
   readonly values: Demands | undefined;
-  /** Only present if the states are not known in advance, but found during the search. */
+  /** Present only if states are discovered during the search rather than known in advance. */
   readonly space: StateSpace | undefined;
 }
 
-/** The states found during the search, which take more and more memory. */
+/** The growing set of states that the search has discovered. */
 export interface StateSpace {
-  /** Memory in use, in bytes; an estimate. */
+  /** The estimated memory use in bytes. */
   readonly bytes: number;
-  /** The total size of the states that the model was asked about so far, in bytes. */
+  /** The total size in bytes of the states passed to the model so far. */
   readonly bytesVisited: number;
-  /** Forgets all states but these, and replaces them in the array by their new numbers. */
+  /** Discards all states except `live`, and writes their new numbers back into that array. */
   forgetAllBut(live: Int32Array): void;
 }
 
-/** The states that operations need and produce, by operation; only `crashedDemand` is by state. */
+/** The states that each operation requires, forbids and produces. */
 export interface Demands {
   /**
-   * For each operation: the only state in which it can happen, a state in which it cannot happen,
-   * and the state that it produces. NONE where there is no such state.
+   * For each operation: the only state in which it is legal, a state in which it is illegal, and
+   * the state that it produces. Each is NONE if there is no such state.
    */
   readonly requires: Int32Array;
   readonly forbids: Int32Array;
   readonly produces: Int32Array;
-  /** States are numbered from 0. State 0 stands for all that no operation requires or forbids. */
+  /** The number of states. State 0 represents all values that no operation requires or forbids. */
   readonly states: number;
-  /** For each state: 1 if a crashed operation can only happen in it. */
+  /** For each state: 1 if a crashed operation requires it. */
   readonly crashedDemand: Int32Array;
 }
 
-/** What each row of a table requires, forbids and produces, as ids of values, or NO_VALUE. */
+/** The value id that each row requires, forbids and produces, or NO_VALUE. */
 export interface Overwrites {
   readonly requires: Int32Array;
   readonly forbids: Int32Array;
@@ -81,10 +77,10 @@ export interface Overwrites {
   readonly isReadOnly: Uint8Array;
 }
 
-/** Differs from every id of a value. */
+/** A sentinel that differs from every value id. */
 export const NO_VALUE = 0x7fff_ffff;
 
-/** @returns undefined when the effect of some operation depends on the state */
+/** Collects the effect of each row. Returns undefined if an effect depends on the state. */
 export function overwritesOf(table: Table, model: Model): Overwrites | undefined {
   if (model.overwrite === undefined) return undefined;
   const { size, columns } = table;
@@ -105,12 +101,12 @@ export function overwritesOf(table: Table, model: Model): Overwrites | undefined
   return { requires, forbids, produces, isReadOnly };
 }
 
-/** Prepares the history of one object for the search. */
+/** Compiles the history of one object for the search. */
 export function compile(table: Table, model: Model): Problem {
   return finish(compileInSlices(table, model));
 }
 
-/** Like `compile`. It yields only for a large history. */
+/** Like `compileSearchProblem`, but yields periodically for a large history. */
 export function* compileInSlices(table: Table, model: Model): Generator<Slice, Problem> {
   const overwrites = overwritesOf(table, model);
   return overwrites === undefined
@@ -119,22 +115,20 @@ export function* compileInSlices(table: Table, model: Model): Generator<Slice, P
 }
 
 /**
- * Finds the crashed mutations that a legal order may need. A crashed mutation `c` can only matter
- * in two ways: it produces a state that another operation requires, or it ends a state that a
- * completed operation forbids.
+ * Returns the ascending rows of the crashed mutations that a legal order may need. A crashed
+ * mutation `c` can matter in only two ways: it produces a state that another operation requires, or
+ * it ends a state that a completed operation forbids.
  *
- * Proof that all others can be removed together: take a legal order and remove them. Consider the
- * time between a removed `c` and the next mutation. With `c` the state was `x`, which `c` had
- * produced; without it the state is `s`, the one before `c`.
+ * Proof that all others can be removed together: remove them from a legal order, and consider the
+ * interval between a removed `c` and the next mutation. With `c`, the state was `x`, which `c`
+ * produced. Without `c`, it is `s`, the state before `c`.
  *
- * - No operation there required `x`: by definition neither a completed one nor a crashed one that
- *   was kept requires it.
- * - No operation there forbids `s`. If `c` is a CAS, then `s` is the value that it expects, and `c`
- *   would have been kept if anybody forbade it. If `c` is a write, it would have been kept if
- *   anybody forbade any value.
- * - The next mutation produces the same state whatever the state was before.
- *
- * @returns their rows, ascending
+ * - No operation in the interval requires `x`: by definition, no completed operation and no
+ *   retained crashed operation does.
+ * - No operation in the interval forbids `s`. If `c` is a CAS, `s` is its expected value, and `c`
+ *   would have been retained if any operation forbade that value. If `c` is a write, it would have
+ *   been retained if any operation forbade any value.
+ * - The next mutation produces the same state regardless of the previous state.
  */
 export function usefulCrashed(table: Table, overwrites: Overwrites): readonly number[] {
   const { requires, forbids, produces, isReadOnly } = overwrites;
@@ -156,7 +150,7 @@ export function usefulCrashed(table: Table, overwrites: Overwrites): readonly nu
     }
   }
   const kept = new Set<number>();
-  // A kept CAS requires the state that it expects. So follow chains of CAS backwards.
+  // A retained CAS requires its expected state, so follow CAS chains backwards.
   const open = [...required];
   const keep = (row: number): void => {
     if (kept.has(row)) return;
@@ -183,12 +177,12 @@ function* compileOverwriting(
 ): Generator<Slice, Problem> {
   const { values } = table.columns;
   const completed = completedRows(table);
-  // A crashed CAS from a value to itself changes nothing, so it can be left out.
+  // A crashed CAS from a value to itself changes nothing, so it can be omitted.
   const crashed = usefulCrashed(table, overwrites).filter(
     (row) => overwrites.requires[row] !== overwrites.produces[row],
   );
   const size = completed.length + crashed.length;
-  // States that no operation requires or forbids are all treated alike, so they share the number 0.
+  // States that no operation requires or forbids are equivalent, so they share the number 0.
   const others = new Numbering([overwrites.requires, overwrites.forbids], NO_VALUE);
   for (const part of [completed, crashed]) {
     for (let i = 0; i < part.length; i++) {
@@ -204,8 +198,8 @@ function* compileOverwriting(
   const conditions = new Map<number, number>();
   const classNumbers = new Map<number, number>();
   const numbered = yield* number(table, completed, crashed, (row) => {
-    // Combine two numbers at a time. With hundreds of thousands of states, three numbers in one
-    // would exceed what a double holds exactly, and different operations would get one class.
+    // Combine two numbers at a time. With hundreds of thousands of states, three combined numbers
+    // would exceed the precision of a double, and different operations would share a class.
     const required = stateOf(overwrites.requires[row] as number) + 1;
     const forbidden = stateOf(overwrites.forbids[row] as number) + 1;
     const condition =
@@ -319,7 +313,8 @@ function* compileGeneric(table: Table, model: Model): Generator<Slice, Problem> 
 }
 
 /**
- * Ask the model about this many pairs. With more overlaps the search would not end in time anyway.
+ * The maximum number of overlapping pairs to test for commutativity. With more overlaps, the search
+ * would not finish in time anyway.
  */
 const PAIRS_MAX = 4_000_000;
 const PAIRS_PER_SLICE = 50_000;
@@ -420,7 +415,7 @@ function* number(
   return { ...common, invoke, return: returns };
 }
 
-/** The rows of the table that belong to these operations, in the same order. */
+/** Converts operation numbers to table rows. */
 export function rowsOf(problem: Problem, order: ArrayLike<number>): Int32Array {
   return Int32Array.from(order, (operation) => problem.rows[operation] as number);
 }

@@ -17,9 +17,7 @@ import { compile, rowsOf } from './problem.ts';
 import { wgl } from './search.ts';
 import { Search } from './wgl.ts';
 
-/**
- * Histories with many operations at once and few reads, so that the search has much to remember.
- */
+/** Generates highly concurrent histories with few reads, which fill the search cache. */
 function crowded(model: string): fc.Arbitrary<SimulateOptions> {
   const isRegister = model !== 'queue' && model !== 'multi-register';
   return fc.record({
@@ -54,8 +52,7 @@ function crashing(model: string, operations: number): fc.Arbitrary<SimulateOptio
 }
 
 /**
- * Makes some reads return what a crashed operation wrote: as often as it was written, or more
- * often.
+ * Makes some reads return the value of a crashed write, possibly more often than it was written.
  */
 function reread(operations: readonly Operation[], seed: number): readonly Operation[] {
   const random = mulberry32(seed);
@@ -75,10 +72,10 @@ function reread(operations: readonly Operation[], seed: number): readonly Operat
 
 const MODELS = ['register', 'cas-register', 'kv', 'queue', 'multi-register'] as const;
 
-describe.each(MODELS)('the search on %s histories', (name) => {
+describe.each(MODELS)('the general search on %s histories', (name) => {
   const model = modelNamed(name);
 
-  test('gives the same verdict when it has to forget configurations', () => {
+  test('the search gives the same verdict when it has to evict cached configurations', () => {
     const seen = { valid: 0, invalid: 0, forgotten: 0 };
     fc.assert(
       fc.property(crowded(name), (options) => {
@@ -104,7 +101,7 @@ describe.each(MODELS)('the search on %s histories', (name) => {
     expect(seen.forgotten).toBeGreaterThan(4);
   });
 
-  test('knows a legal order of everything that completed before the operation that blocks it', () => {
+  test('an unfinished search has a legal order of all operations that completed before the blocking one', () => {
     let cut = 0;
     fc.assert(
       fc.property(largerOptions(name), fc.nat(60), (options, steps) => {
@@ -119,7 +116,7 @@ describe.each(MODELS)('the search on %s histories', (name) => {
         const rank = problem.return[deepest.blocked] as number;
         const prefix = upTo(table, rank, (each) => model.isReadOnly(each));
         const ids = rowsOf(problem, deepest.order).map((row) => table.id(row));
-        // The order may also have reads that were pending there. They do not belong to the prefix.
+        // The order may also contain pending reads, which are not part of the prefix.
         const known = new Set(prefix.map(({ id }) => id));
         const witness = ids.filter((id) => known.has(id));
         expect(verifyWitness(Table.of(prefix), model, witness)).toBeUndefined();
@@ -130,17 +127,16 @@ describe.each(MODELS)('the search on %s histories', (name) => {
   });
 });
 
-/** Decides by the general search, without a limit. */
 function decideAlone(table: Table, model: Model): Decision {
   const limit = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
-  const work = defined(wgl.prepare(table, model), 'it applies to everything')(limit);
+  const work = defined(wgl.prepare(table, model), 'the general search, which supports every history')(limit);
   for (;;) {
     const step = work.next();
     if (step.done === true) return step.value;
   }
 }
 
-/** The operations that completed before a rank, and the mutations that were pending there. */
+/** Returns the operations completed before `rank` and the mutations pending at that point. */
 function upTo(
   table: Table,
   rank: number,
@@ -159,9 +155,9 @@ function upTo(
 }
 
 describe.each(['register', 'cas-register', 'kv'] as const)(
-  'LooseSearch on %s histories',
+  'the relaxed search on %s histories',
   (name) => {
-    test('gives the same verdict as counting crashed operations exactly', () => {
+    test('relaxed counting of crashed operations gives the same verdict as exact counting', () => {
       const model = modelNamed(name);
       const seen = { valid: 0, invalid: 0, refined: 0, alone: 0 };
       fc.assert(
@@ -192,14 +188,14 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
       expect(seen.valid).toBeGreaterThan(200);
       expect(seen.invalid).toBeGreaterThan(200);
       expect(seen.refined).toBeGreaterThan(30);
-      // In a register, all crashed writes that produce one state are interchangeable, so they are
-      // never counted apart.
+      // In a register, all crashed writes of one value are interchangeable, so they are never
+      // counted separately.
       expect(seen.alone).toBeGreaterThan(name === 'register' ? -1 : 0);
     });
   },
 );
 
-test('a read of a value that nobody wrote refutes the history by itself', () => {
+test('the search reports a read of a never-written value as a single-operation conflict', () => {
   let refuted = 0;
   fc.assert(
     fc.property(crashing('cas-register', 14), (drawn) => {
@@ -254,6 +250,6 @@ test('the search needs few steps to order many concurrent appends', () => {
   ] satisfies Operation[];
   const search = new Search(compile(Table.of(operations), kv));
   expect(search.advance(Infinity)?.type).toBe('linearizable');
-  // There are 479,001,600 orders of 12 appends, but only 4,096 sets of appends that came too early.
+  // 12 appends have 479,001,600 orders, but only 4,096 subsets.
   expect(search.steps).toBeLessThan(50_000);
 });

@@ -7,16 +7,16 @@ import type { Table } from '../../history/table.ts';
 import type { Budget, UnknownReason } from '../../verdict.ts';
 import type { Decision, Engine } from '../decision.ts';
 
-/** The general search. It decides every history if it has enough time. */
+/** The general Wing-Gong-Lowe search. Given enough time, it decides every history. */
 export const wgl: Engine = {
   name: 'wgl',
   prepare: (table, model) => (budget) => decideBySearch(table, model, budget),
 };
 
 /**
- * The number of steps in which the search decides most legal histories, however long they are,
- * because it seldom has to backtrack. This counts steps and not time, so that the way to a verdict
- * does not depend on the machine.
+ * Returns the number of steps within which the search decides most linearizable histories, since
+ * those rarely need backtracking. Counting steps instead of time makes the strategy independent of
+ * the machine.
  */
 function luckySteps(operations: number): number {
   return LUCKY_STEPS + LUCKY_STEPS_PER_OPERATION * operations;
@@ -25,15 +25,15 @@ function luckySteps(operations: number): number {
 const LUCKY_STEPS = 10_000;
 const LUCKY_STEPS_PER_OPERATION = 2;
 
-/** Steps between two checks of the budget. They take a few milliseconds. */
+/** The number of steps between two budget checks: a few milliseconds of work. */
 const STEPS_PER_SLICE = 2_000;
-/** Steps are slower if each state has to be computed, so there are fewer in a slice. */
+/** The number of steps between two budget checks if the model must compute each state. */
 const STEPS_PER_SLICE_OF_STATES = 1_000;
 
 /**
- * Runs the search. If it is not done after its first slices and there are crashed operations, a
- * second search takes turns with it. The first one counts crashed operations exactly and is good at
- * finding legal orders. The second one counts them loosely and is good at showing that none exists.
+ * Runs the search. If it does not finish quickly and there are crashed operations, a second search
+ * alternates with it. The first counts crashed operations exactly and is good at finding witnesses.
+ * The second uses relaxed counting and is good at refuting.
  */
 function* decideBySearch(table: Table, model: Model, budget: Budget): Generator<Slice, Decision> {
   const problem = (yield* within(budget, compileInSlices(table, model)))?.result;
@@ -62,13 +62,12 @@ function decisionOf(problem: Problem, search: Search, result: SearchResult): Dec
   if (result.type === 'unknown') return gaveUp(problem, search, result.reason);
   const refuted = { type: 'not-linearizable' } as const;
   if (search.orphan !== undefined) {
-    // No operation produces the state that this one requires. So it refutes the history by itself.
+    // No operation produces the state that this one requires, so it refutes the history on its own.
     const row = problem.rows[search.orphan] as number;
     return { ...refuted, byRank: problem.return[search.orphan], conflict: [row] };
   }
-  // The first completion that refutes may be later than this rank. The search already knows the
-  // results of later completions, and these may rule out orders that the history up to an earlier
-  // completion still allows.
+  // The shortest non-linearizable prefix may end after this rank. The search uses the results of
+  // later completions, which may rule out orders that a shorter prefix still allows.
   const provenRank = provenBy(problem, search);
   return { ...refuted, byRank: undefined, conflict: undefined, provenRank };
 }
@@ -77,7 +76,7 @@ function gaveUp(problem: Problem, search: Search, reason: UnknownReason): Decisi
   return { type: 'unknown', reason, provenRank: provenBy(problem, search) };
 }
 
-/** The history is proven legal up to the return of the operation that no branch could place. */
+/** Returns the rank up to which the search has proven the history linearizable. */
 function provenBy(problem: Problem, search: Search): number {
   const { blocked } = search;
   return blocked === undefined ? 0 : (problem.return[blocked] as number);

@@ -2,40 +2,42 @@ import type { Table } from '../../history/table.ts';
 import type { Budget, UnknownReason } from '../../verdict.ts';
 import type { Decision, Refuted } from '../decision.ts';
 
-/** The slot of a crashed operation that is left out, because no other operation needs it. */
+/** The slot of a crashed operation that is omitted because no other operation needs it. */
 export const LEFT_OUT = -1;
 
-/** A slot for each operation. An order is legal exactly when its slots never decrease. */
+/**
+ * An assignment of slots to operations such that an order is legal iff its slots never decrease.
+ */
 export interface Slots {
-  /** For each operation: its slot, from 0; LEFT_OUT for crashed ones that nobody needs. */
+  /** The slot of each operation, from 0, or LEFT_OUT. */
   readonly slot: Int32Array;
-  /** For each operation: 1 if it may also have any later slot. */
+  /** 1 for each operation that may also take any later slot. */
   readonly isFlexible: Uint8Array;
-  /** The greatest slot of all operations. */
+  /** The highest slot in use. */
   readonly last: number;
 }
 
 export type Placed =
   | { readonly type: 'order'; readonly order: Int32Array }
-  /** `before` returned before `after` was invoked, but it belongs into a greater slot. */
+  /** `before` returned before `after` was invoked, but has a higher slot. */
   | { readonly type: 'violation'; readonly before: number; readonly after: number };
 
 /**
- * Finds an order that respects real time and in which slots never decrease. Linear time.
+ * Finds an order that respects real time and has non-decreasing slots, in linear time.
  *
- * Claim: such an order exists iff no operation returned before one with a smaller slot was invoked.
- * This is necessary, because the first stands before the other in every order. It is also
- * sufficient: sort by slot, and by invocation within a slot. Then no operation returned before one
- * that stands earlier was invoked: if its slot is greater, by assumption, and if the slots are
- * equal, because it was invoked later.
+ * Claim: such an order exists iff no operation returned before an operation with a lower slot was
+ * invoked. The condition is necessary, because the former precedes the latter in every order. It is
+ * also sufficient: sort by slot, and by invocation within a slot. Then no operation returned before
+ * an earlier operation of the order was invoked: by assumption if its slot is higher, and because
+ * it was invoked later if the slots are equal.
  *
- * A flexible operation may be moved to a greater slot. It gets the least one that is at least its
- * own and not less than those of all operations that returned before its invocation. So it breaks
- * no rule itself. It puts no new demands on later operations either: these must respect its own
- * slot anyway, and they must also respect the slots of all operations that returned before its
- * invocation, as these returned before theirs too.
+ * A flexible operation may move to a higher slot. It gets the maximum of its own slot and the slots
+ * of all operations that returned before its invocation, so it violates no constraint itself. It
+ * adds no constraint on later operations either: they must respect its original slot anyway, and
+ * also the slots of all operations that returned before its invocation, which returned before their
+ * invocations too.
  *
- * @param slots - the slots of flexible operations are changed in place
+ * @param slots - the slots of flexible operations are updated in place
  */
 export function placeInSlots(table: Table, slots: Slots): Placed {
   const { events } = table;
@@ -59,7 +61,7 @@ export function placeInSlots(table: Table, slots: Slots): Placed {
   return { type: 'order', order: sortBySlot(slots) };
 }
 
-/** Sorts rows by slot and invocation. Rows already are by invocation, so it only counts slots. */
+/** Sorts rows by slot with a stable counting sort, which preserves their invocation order. */
 function sortBySlot({ slot, last }: Slots): Int32Array {
   const begin = new Int32Array(last + 2);
   for (const its of slot) if (its !== LEFT_OUT) begin[its + 1] = (begin[its + 1] as number) + 1;
@@ -75,23 +77,23 @@ function sortBySlot({ slot, last }: Slots): Int32Array {
   return order;
 }
 
-/** @param conflict - rows of completed operations that refute the history by themselves */
+/** @param conflict - the rows of completed operations that refute the history on their own */
 export function refutedBy(table: Table, conflict: readonly number[]): Refuted {
-  // The refutation is certain once the last of them has completed: later invocations cannot help.
+  // The refuted prefix ends with the conflict's last completion: later invocations cannot help.
   let byRank = 0;
   for (const row of conflict) byRank = Math.max(byRank, table.return[row] as number);
   return { type: 'not-linearizable', byRank, conflict };
 }
 
-/** The answer of an engine that gave up before it had proven anything. */
+/** Returns the decision of an engine that gave up without proving any prefix. */
 export function gaveUp(reason: UnknownReason): Decision {
   return { type: 'unknown', reason, provenRank: 0 };
 }
 
-/** The most memory that a linear engine allocates per row, in bytes. */
+/** The maximum memory in bytes per row that a linear-time engine allocates. */
 const BYTES_PER_ROW = 96;
 
-/** Whether the budget allows the memory that a linear engine needs. */
+/** Returns true if the memory budget suffices for a linear-time engine. */
 export function hasRoom(table: Table, budget: Budget): boolean {
   return table.size * BYTES_PER_ROW <= budget.memoryBytesMax;
 }

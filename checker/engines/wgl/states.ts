@@ -2,18 +2,16 @@ import type { Json } from '../../history/history.ts';
 import { isArray, sameJson } from '../../history/json.ts';
 
 /**
- * Numbers the states of an object from 0. Two states get the same number exactly when they are
- * structurally equal. Strings are looked up directly. Other values are found by a hash of their
- * content, which avoids making and keeping a text for each.
- *
- * `Numbering` is for values that already have integer ids; states do not.
+ * Interns the states of an object as numbers from 0. Two states get the same number iff they are
+ * structurally equal. Strings are looked up directly, and other values by a content hash, which
+ * avoids serializing each state. Unlike the values in a `Numbering`, states have no integer ids.
  */
 export class States {
   readonly #strings = new Map<string, number>();
   readonly #values: Json[] = [];
   readonly #sizes: number[] = [];
   #hashes = new Int32Array(64);
-  /** Hash table: for each slot the number of a state + 1; 0 for a free slot. */
+  /** An open-addressing hash table. Each slot holds a state number + 1, or 0 if it is free. */
   #table = new Int32Array(128);
   #bytes = 0;
 
@@ -21,7 +19,7 @@ export class States {
     return this.#values.length;
   }
 
-  /** Memory in use, in bytes; an estimate. */
+  /** The estimated memory use in bytes. */
   get bytes(): number {
     return this.#bytes + 4 * (this.#hashes.length + this.#table.length);
   }
@@ -30,7 +28,7 @@ export class States {
     return this.#values[number] as Json;
   }
 
-  /** The size of one state, in bytes; an estimate. */
+  /** Returns the estimated size of a state in bytes. */
   bytesOf(number: number): number {
     return this.#sizes[number] as number;
   }
@@ -99,7 +97,7 @@ function hashOf(value: Json): number {
     for (const element of value) hash = mix(hash, hashOf(element));
     return hash;
   }
-  // The order of members does not matter, so their hashes are added.
+  // Member order is irrelevant, so the hashes of the members are summed.
   let sum = 0;
   for (const key of Object.keys(value)) {
     sum = (sum + mix(hashOf(key), hashOf(value[key] ?? null))) | 0;
@@ -124,12 +122,9 @@ function bytesOf(value: Json): number {
   return bytes;
 }
 
-/**
- * A cache of transitions: the state that follows from a state by an operation of a class. It is a
- * hash table with integer keys. Whatever it forgets is computed again.
- */
+/** A hash table that caches the next state for each state and operation class. */
 export class Transitions {
-  /** Each slot has three words, `[state + 1, class, next]`. The first is 0 for a free slot. */
+  /** Each slot has three words, `[state + 1, class, next]`. The first is 0 in a free slot. */
   #table = new Int32Array(3 * 256);
   #mask = 255;
   #entries = 0;
@@ -138,7 +133,7 @@ export class Transitions {
     return this.#table.length * 4;
   }
 
-  /** @returns the next state; undefined when it is not in the cache */
+  /** Returns the cached next state, or undefined on a cache miss. */
   get(state: number, itsClass: number): number | undefined {
     const table = this.#table;
     const at = this.#find(state, itsClass);

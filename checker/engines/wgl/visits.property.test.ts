@@ -28,7 +28,7 @@ const shapes = (model: Shape['model'], min: number, max: number): fc.Arbitrary<S
     damages: fc.integer({ min: 0, max: 3 }),
   });
 
-/** The history of a correct register, with some results of reads changed. */
+/** Generates the history of a correct register, then corrupts some read results. */
 function damaged({ damages, ...options }: Shape): readonly Operation[] {
   const result = pair(generateHistory(options));
   if (!result.ok) throw new Error(result.error.message);
@@ -46,11 +46,11 @@ function damaged({ damages, ...options }: Shape): readonly Operation[] {
 
 function find(table: Table, model: Shape['model']): Unexplained | undefined {
   const { initial, ...rest } = defined(MODELS.get(model), 'a model');
-  const overwrites = defined(overwritesOf(table, { initial, ...rest }), 'they overwrite');
+  const overwrites = defined(overwritesOf(table, { initial, ...rest }), 'the effects of register operations');
   return findUnexplained(table, overwrites, table.columns.values.id(initial));
 }
 
-/** The history up to and including a completion. Operations that complete later are pending. */
+/** Returns the prefix that ends with a completion. Operations that complete later are pending. */
 function upTo(table: Table, rank: number): readonly Operation[] {
   const end = table.operation((table.events[rank] as number) >>> 1).return;
   return table
@@ -63,8 +63,8 @@ function upTo(table: Table, rank: number): readonly Operation[] {
     });
 }
 
-describe.each(['register', 'cas-register', 'kv'] as const)('findUnexplained on a %s', (model) => {
-  test('only refutes histories that are illegal by brute force', () => {
+describe.each(['register', 'cas-register', 'kv'] as const)('the write-counting check on a %s', (model) => {
+  test('the write-counting check refutes only histories that brute force also rejects', () => {
     const seen = { valid: 0, refuted: 0, missed: 0, byCrashed: 0, conflicts: 0 };
     fc.assert(
       fc.property(shapes(model, 4, 16), (shape) => {
@@ -92,11 +92,11 @@ describe.each(['register', 'cas-register', 'kv'] as const)('findUnexplained on a
     expect(seen.refuted).toBeGreaterThan(runs(800));
     expect(seen.byCrashed).toBeGreaterThan(runs(200));
     expect(seen.conflicts).toBeGreaterThan(runs(20));
-    // The condition is not complete, but few illegal histories as small as these escape it.
+    // The check is incomplete, but it misses few illegal histories of this size.
     expect(seen.missed).toBeLessThan(seen.refuted);
   });
 
-  test('refutes at the same operation as a slow check of all pairs of operations', () => {
+  test('the write-counting check fails at the same operation as a quadratic reference implementation', () => {
     let found = 0;
     fc.assert(
       fc.property(shapes(model, 5, 60), (shape) => {
@@ -112,7 +112,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)('findUnexplained on a
     expect(found).toBeGreaterThan(120);
   });
 
-  test('only refutes longer histories that the general search finds illegal as well', () => {
+  test('the write-counting check refutes only longer histories that the general search also rejects', () => {
     const seen = { valid: 0, refuted: 0 };
     const known = defined(MODELS.get(model), 'a model');
     fc.assert(
@@ -132,7 +132,9 @@ describe.each(['register', 'cas-register', 'kv'] as const)('findUnexplained on a
   });
 });
 
-/** Makes all other outcomes unknown: mutations may or may not have happened, and reads vanish. */
+/**
+ * Makes all outcomes outside `strong` unknown: mutations become optional, and reads are dropped.
+ */
 function weak(table: Table, strong: readonly number[]): readonly Operation[] {
   return table.operations().flatMap((each, row): Operation[] => {
     if (strong.includes(row)) return [each];
@@ -141,9 +143,7 @@ function weak(table: Table, strong: readonly number[]): readonly Operation[] {
   });
 }
 
-/**
- * The index of the first operation to complete that needs one visit too many, by the definition.
- */
+/** Returns the index of the first operation that needs one write too many, from the definition. */
 function byDefinition(operations: readonly Operation[]): number | undefined {
   const makes = ({ f, input, applied }: Operation): Json | undefined => {
     if (f === 'cas') return applied ? ((input as readonly Json[])[1] ?? null) : undefined;

@@ -2,41 +2,40 @@ import { NEVER, type Table } from '../../history/table.ts';
 import { NONE, Numbering } from '../numbering.ts';
 import { NO_VALUE, type Overwrites } from './problem.ts';
 
-/** A conflict with more operations than this helps nobody to understand the violation. */
+/** The maximum size of a reported conflict. A larger one does not help to explain the violation. */
 const CONFLICT_MAX = 100;
 
-/** A completion by which there were too few writes to explain what was observed. */
+/** A prefix of the history with too few writes to explain the observed values. */
 export interface Unexplained {
-  /** The rank of the completion. The history up to and including it is not linearizable. */
+  /** The rank of the completion that ends the non-linearizable prefix. */
   readonly rank: number;
-  /**
-   * Completed operations that refute the history by themselves; undefined if there are too many.
-   */
+  /** Completed operations that refute the history on their own, or undefined if too many. */
   readonly conflict: readonly number[] | undefined;
 }
 
 /**
- * Counts visits: a condition that every legal history of a register meets, checked in linear time.
- * Values may be written any number of times.
+ * Checks a necessary condition for the linearizability of a register, in linear time, by counting
+ * visits. Values may be written any number of times.
  *
- * An operation that requires `v` happens while the state is `v`. Such a time is called a *visit* to
- * `v`. It begins with a mutation that produces `v`, or with the initial state. Let `later(p, v)` be
- * the first completion, among the operations invoked after `p`, of one that mutates or that
- * requires another value than `v`. A visit that had begun by `p` is over by then, since the state
- * was another one in between, or another mutation had produced it again.
+ * A *visit* to `v` is an interval in which the state is `v`. It begins with a mutation that
+ * produces `v`, or with the initial state. An operation that requires `v` takes effect during a
+ * visit to `v`. Let `later(p, v)` be the first completion of an operation that is invoked after `p`
+ * and that mutates or requires a value other than `v`. A visit that had begun by `p` has ended by
+ * then, because the state was different in between, or another mutation produced it again.
  *
- * - A completed mutation explains an operation `r` only if it was invoked before `r` completed, and
- *   if its visit was not over when `r` was invoked, that is, not later(its completion, v) <
- *   invocation of `r`. As `later` grows with `p`, only the mutation that completed last needs to be
- *   checked.
- * - If none explains `r`, then `r` is in a visit that a crashed mutation began, one invoked before
- *   `r` completed. Two such operations `r` and `s` are in different visits if later(completion of
- *   `r`, v) < invocation of `s`. In a sequence of operations each of which is in another visit than
- *   the one before, the k-th needs k crashed mutations that produce `v`, invoked before its
- *   completion. Choosing them greedily by completion gives the longest sequence, as `later` grows.
+ * - A completed mutation explains an operation `r` only if it was invoked before `r` completed and
+ *   its visit had not ended when `r` was invoked, that is, not later(its completion, v) <
+ *   invocation of `r`. Since `later` is monotone in `p`, only the mutation that completed last
+ *   needs to be checked.
+ * - If no completed mutation explains `r`, then `r` is in a visit begun by a crashed mutation that
+ *   was invoked before `r` completed. Two such operations `r` and `s` are in different visits if
+ *   later(completion of `r`, v) < invocation of `s`. In a sequence of operations that are each in a
+ *   different visit than their predecessor, the k-th needs k crashed mutations that produce `v` and
+ *   were invoked before its completion. Since `later` is monotone, choosing greedily by completion
+ *   gives the longest sequence.
  *
- * All this is known when `r` completes. Mutations that are still open then count as explanations,
- * just as if they had crashed. So the history up to that completion is refuted.
+ * All of this is known when `r` completes. Mutations that are pending then count as explanations,
+ * as if they had crashed. So the prefix that ends with that completion is refuted.
  */
 export function findUnexplained(
   table: Table,
@@ -46,16 +45,16 @@ export function findUnexplained(
   const { events, invoke, return: returns } = table;
   const { count, made, required } = numberValues(table, overwrites, initial);
   const later = new Later(table, overwrites, required);
-  // For each value: how many mutations are under way, and how many crashed, that produce it.
+  // The number of pending mutations and of crashed mutations that produce each value.
   const open = new Int32Array(count);
   const crashed = new Int32Array(count);
-  // Some operations prove that a value was written once more than those before them showed. For
-  // each value: the first row invoked after the last completion that produced it; the first row
-  // invoked after the last such operation; and how many such operations there were.
+  // An operation is a *new visit* if it proves one more write of its value than earlier operations
+  // did. For each value: the first row invoked after the last completed write; the first row
+  // invoked after the last new visit; and the number of new visits.
   const sinceMade = new Int32Array(count).fill(NONE);
   const sinceApart = new Int32Array(count).fill(NONE);
   const visits = new Int32Array(count);
-  // These operations, by completion. There are never more of them than crashed mutations.
+  // The new visits in completion order. They never outnumber the crashed mutations.
   const apartFrom: Apart[] = [];
   sinceMade[0] = 0;
   let invoked = 0;
@@ -97,11 +96,11 @@ export function findUnexplained(
   return undefined;
 }
 
-/** An operation that saw a value which only one more crashed mutation can have produced. */
+/** An operation whose observed value can only be explained by one more crashed mutation. */
 interface Apart {
   readonly row: number;
   readonly value: number;
-  /** Ranks of two completions: they prove that earlier writes of the value had been replaced. */
+  /** The ranks of two completions that prove that earlier writes of the value were overwritten. */
   readonly overBy: number;
   readonly apartBy: number;
 }
@@ -109,23 +108,21 @@ interface Apart {
 /**
  * Collects the operations that refute the history.
  *
- * @param those - operations on one value that each need another crashed mutation; one more than
- *   there were
+ * @param visits - the new visits to one value, which outnumber its crashed mutations by one
  */
 function conflictOf(
   table: Table,
   made: Int32Array,
-  those: readonly Apart[],
-): readonly number[] | undefined {
+  visits: Apart[]): number[] | undefined {
   const { events, invoke, return: returns, size } = table;
   const rows = new Set<number>();
-  for (const { row, overBy, apartBy } of those) {
+  for (const { row, overBy, apartBy } of visits) {
     rows.add(row);
     for (const rank of [overBy, apartBy]) {
       if (rank !== NONE) rows.add((events[rank] as number) >>> 1);
     }
   }
-  const last = those.at(-1);
+  const last = visits.at(-1);
   const end = last === undefined ? 0 : (returns[last.row] as number);
   for (let row = 0; row < size && (invoke[row] as number) < end; row++) {
     if (made[row] !== last?.value || returns[row] === NEVER) continue;
@@ -137,9 +134,9 @@ function conflictOf(
 
 interface Numbered {
   readonly count: number;
-  /** For each mutation: the number of the value it produces, 0 for the initial one. Or NONE. */
+  /** The number of the value that each row produces (0 is the initial value), or NONE. */
   readonly made: Int32Array;
-  /** For each row: the number of the value it requires, `count` if nobody produces it. Or NONE. */
+  /** The number of the value that each row requires (`count` if it is never produced), or NONE. */
   readonly required: Int32Array;
 }
 
@@ -163,13 +160,13 @@ function numberValues(table: Table, overwrites: Overwrites, initial: number): Nu
   return { count, made, required };
 }
 
-/** Finds the first completion, among operations from a row on, that shows a value to be gone. */
+/** Finds the first completion, from a given row on, that proves that a value was overwritten. */
 class Later {
-  /** For each operation, and for the end: the first completion of a mutation from that row on. */
+  /** The first completion of a mutation from each row on. The last entry is a sentinel. */
   readonly #mutation: Int32Array;
   /**
-   * For each operation: the first completion of a read from that row on; the value of that read;
-   * and the first completion of a read of any other value.
+   * From each row on: the first completion of a read, the value of that read, and the first
+   * completion of a read of any other value.
    */
   readonly #read: Int32Array;
   readonly #value: Int32Array;
@@ -207,7 +204,9 @@ class Later {
     }
   }
 
-  /** When a value is certainly gone that was the state when the row was invoked; or NEVER. */
+  /**
+   * Returns the rank by which a value that was the state when `row` was invoked is gone, or NEVER.
+   */
   than(row: number, value: number): number {
     const mutation = this.#mutation[row] as number;
     const read = (this.#value[row] === value ? this.#other[row] : this.#read[row]) as number;

@@ -6,89 +6,92 @@ import type { Demands, Problem } from './problem.ts';
 import { arrange, layout, visibleLater } from './window.ts';
 
 export type SearchResult =
-  /** A legal order of all completed operations and of the crashed ones that it needs. */
+  /** `order` is a legal order of all completed operations and the crashed ones that they need. */
   | { readonly type: 'linearizable'; readonly order: Int32Array }
   | { readonly type: 'not-linearizable' }
-  /** Only with a loose count of crashed operations: the order found uses too many of these runs. */
+  /**
+   * Under relaxed counting only: the order found uses too many crashed operations of these runs.
+   */
   | { readonly type: 'overused'; readonly runs: readonly number[] }
   | { readonly type: 'unknown'; readonly reason: UnknownReason };
 
 export interface SearchOptions {
   /**
-   * Use everything that is known about operations whose effect is independent of the state. This is
-   * the default. It refutes faster, but says less about where the history becomes illegal.
+   * Enables the pruning rules for operations whose effect does not depend on the state (default
+   * true). Pruning refutes faster, but gives less information about where the history fails.
    */
   readonly isLookingAhead?: boolean;
-  /** Do not count the uses of each crashed operation exactly: see the pools of `Crashed`. */
+  /** Enables relaxed counting of crashed operations, see the pools of `CrashedOperationCounter`. */
   readonly pools?: Int32Array;
-  /** Memory limit in bytes, kept as far as forgetting configurations can help. Default 512 MiB. */
+  /** The memory limit in bytes, enforced as far as cache eviction allows. Default 512 MiB. */
   readonly memoryBytesMax?: number;
 }
 
 /**
- * Depth first search for a linearization (Wing & Gong 1993), which remembers the configurations
- * that it has visited (Lowe 2017).
+ * A depth-first search for a linearization (Wing & Gong 1993) that caches visited configurations
+ * (Lowe 2017). To *place* an operation is to append it to the order.
  *
  * A configuration consists of:
  *
- * - a *position* in the events: the completion of an operation that is not placed yet, while
- *   everything that completed before is placed;
- * - the *open* operations: those that are pending there (invoked before, completing after) and not
- *   placed;
+ * - a *position* in the events: the completion of an unplaced operation, such that all operations
+ *   that completed earlier are placed;
+ * - the *open* operations: those that are pending at the position and unplaced;
  * - the state of the object;
- * - how many crashed operations of each kind were used.
+ * - the number of used crashed operations of each kind.
  *
- * Operations invoked after the position cannot come before the one that completes there. So this
- * describes the past completely, in as many bits as there are clients. A configuration is *alive*
- * if some legal order places everything that is left.
+ * Operations invoked after the position cannot precede the one that completes there. So a
+ * configuration describes the past completely, with one bit per client. A configuration is *alive*
+ * if some legal order places all remaining operations.
  *
- * Each of the following reductions skips steps, but never all good ones: from a configuration that
- * is alive, at least one step that is tried leads to another one that is alive.
+ * Each of the following reductions skips steps but preserves completeness: from an alive
+ * configuration, at least one step that is tried leads to another alive configuration.
  *
- * - *Reads are eager*: a read-only operation is placed as soon as it fits. Moving it to the front
+ * - *Eager reads*: a read-only operation is placed as soon as it is legal. Moving it to the front
  *   of a legal continuation changes no state, because the object is deterministic.
- * - *Free operations alone*: if an open operation commutes with all that overlap it
- *   (`Problem.isFree`), no other is tried. In a legal continuation it may come after some of these.
- *   It can be moved before them one by one, and nothing changes.
- * - *One of a class*: of interchangeable candidates only the one that returns first is tried, and
- *   crashed ones last. Suppose that a continuation begins with `b` and has `a` of the same class
- *   later (or never, if `a` crashed). Swap them. `a` may come now. `b` may take the place of `a`,
- *   because nothing invoked after `b` returned can stand before `a`, which returns earlier.
+ * - *Commuting operations*: if an open operation commutes with all overlapping operations, no other
+ *   step is tried. In a legal continuation it may follow some of them, and it can be swapped with
+ *   those one by one without any effect.
+ * - *Symmetry*: of interchangeable candidates, only the one that returns first is tried, and
+ *   crashed ones come last. Suppose that a continuation begins with `b` and places `a` of the same
+ *   class later (or never, if `a` crashed). Swap them. `a` may be placed now. `b` may take the
+ *   position of `a`, because no operation invoked after `b` returned can precede `a`, which returns
+ *   earlier.
  *
- * More is known if the effect of every operation is independent of the state. A write is *plain* if
- * it requires no state, unlike a CAS. A pending plain write is *fresh* as long as, since its
- * invocation, no plain write was placed and the state was never the one that it writes. A plain
- * write that is not fresh may be left out of what is still to be placed: it fits unseen right
- * before that other write, or in that state. `arrange` puts it there. So from here on, `alive`
- * means that some legal order places everything that is left, except perhaps some writes that are
- * not fresh.
+ * More reductions apply if no operation's effect depends on the state. A write is *blind* if it
+ * requires no state, unlike a CAS. A pending blind write is *fresh* if, since its invocation, no
+ * blind write was placed and the state never equalled its value. A blind write that is not fresh
+ * may be omitted from the remaining operations: it can take effect unobserved directly before that
+ * other write, or in that state, and `trailToOrder` inserts it there. From here on, *alive* means
+ * that some legal order places all remaining operations, except possibly some writes that are not
+ * fresh.
  *
- * - *Useful writes*: of the plain writes, only some are tried: the one at the position, those whose
- *   value an open operation requires, and all of them if an open operation forbids the state. Let a
- *   legal continuation begin with another write `w`, and let `m` be the next mutation in it. The
+ * - *Useful writes*: the only blind writes tried are the one at the position, those whose value an
+ *   open operation requires, and all of them if an open operation forbids the current state. Let a
+ *   legal continuation begin with another write `w`, and let `m` be its next mutation. The
  *   operations between them, and `m`, come no later than the operation at the position, so they are
- *   open now. None of them requires what `w` made or forbids the state, so they fit without `w`
- *   too. Hence `m` is not a CAS but a plain write, and `w` can be put unseen right before it. So
- *   the continuation without `w` begins with a step that is tried, or with another one like `w`.
- *   Placing the plain write `m` makes `w` one that may be left out. (There always is such an `m`:
- *   otherwise the operation at the position would be among those between, and would fit now.)
- * - *Crashed operations only when useful*: the same holds for crashed plain writes, and for a
- *   crashed CAS whose value nobody requires. Without it, everything else follows from the state
- *   before.
- * - *Returning unseen*: a plain write at the position that is not fresh may be left out. Nothing
- *   else is tried if nobody can see its value: no open operation, and none invoked later
- *   (`visibleLater`). If it writes the present state, it is placed instead, which costs nothing and
- *   makes other writes not fresh.
- * - *Look ahead*: steps after which some operation could never be placed are skipped, see
+ *   open now. None of them requires the value of `w` or forbids the current state, so they are
+ *   legal without `w` too. Hence `m` is a blind write rather than a CAS, and `w` can take effect
+ *   unobserved directly before it. So the continuation without `w` begins with a step that is
+ *   tried, or with another write like `w`. Placing `m` allows `w` to be omitted. (`m` always
+ *   exists: otherwise the operation at the position would be among those in between, and would be
+ *   legal now.)
+ * - *Useful crashed operations*: the same holds for crashed blind writes, and for a crashed CAS
+ *   whose value no operation requires. Without it, the rest of the continuation is legal from the
+ *   previous state.
+ * - *Unobserved return*: a blind write at the position that is not fresh may be omitted. No other
+ *   step is tried if no operation can observe its value, whether open or invoked later
+ *   (`findObservableWrites`). If it writes the current state, it is placed instead, which costs
+ *   nothing and ends the freshness of other writes.
+ * - *Lookahead*: steps after which some operation could never be placed are skipped, see
  *   `#isDeadEnd`.
  *
- * The search runs in slices, so that its caller can watch a clock, do other things, or give up.
+ * The search runs in slices, so that the caller can check the clock, run other tasks, or give up.
  */
 export class Search {
   readonly #problem: Problem;
   /** Undefined if the effect of some operation depends on the state. */
   readonly #values: Demands | undefined;
-  /** Whether plain writes may return without being placed, see *Returning unseen* above. */
+  /** Whether blind writes may return without being placed, see *Unobserved return* above. */
   readonly #isAbsorbing: boolean;
   readonly #isLookingAhead: boolean;
   readonly #memo: Memo;
@@ -99,34 +102,36 @@ export class Search {
   readonly #slotOf: Int32Array;
   readonly #isVisible: Uint8Array;
 
-  // The present configuration, and how the search got there.
+  // The current configuration.
   #position = 0;
   readonly #open: Int32Array;
   readonly #fresh: Int32Array;
   readonly #crashed: Crashed;
-  /** Pending reads and pending plain writes, as sets of bits. */
+  /** Bit sets of the pending reads and the pending blind writes. */
   readonly #reads: Int32Array;
   readonly #writes: Int32Array;
   readonly #key: Int32Array;
   readonly #burden: Int32Array;
-  /** The pending operation for each bit of these sets; meaningless where the bit is 0. */
+  /** The pending operation that each bit of the bit sets stands for. Stale where the bit is 0. */
   readonly #occupant: Int32Array;
-  /** The operations placed so far, in order. `~w` stands for a write `w` that returned unseen. */
+  /**
+   * The operations placed so far, in order. `~w` stands for a write `w` that returned unobserved.
+   */
   #trail: Int32Array;
   #trailLength = 0;
-  /** How many completed operations are not placed yet. */
+  /** The number of completed operations that are not placed yet. */
   #left: number;
   /**
-   * For each state, how many operations that are not placed yet: completed ones that require it,
-   * completed ones that forbid it, and all that produce it.
+   * For each state, the number of unplaced operations: completed ones that require it, completed
+   * ones that forbid it, and all that produce it.
    */
   readonly #demand: Int32Array;
   readonly #forbidden: Int32Array;
   readonly #supply: Int32Array;
 
-  // A stack with one frame for each configuration on the present path. The candidates of all frames
-  // are in a stack of their own. The layout of a frame is `[position, state, trail length, next
-  // candidate, candidates' begin and end, …open, …fresh]`.
+  // A stack with one frame per configuration on the current path: `[position, state, trail length,
+  // next candidate, candidates begin, candidates end, …open, …fresh]`. The candidates of all frames
+  // are on a separate stack.
   #frames: Int32Array;
   readonly #stride: number;
   #depth = 0;
@@ -135,7 +140,7 @@ export class Search {
   readonly #bestOfClass: Int32Array;
   readonly #stampOfClass: Int32Array;
   readonly #stampOfNeed: Int32Array;
-  /** Room for the states whose producers `#findNeeds` has yet to examine. */
+  /** The worklist of states whose producers `#findNeeds` has yet to examine. */
   readonly #needsFound: Int32Array;
   #stamp = 0;
 
@@ -143,16 +148,16 @@ export class Search {
   #orphan: number | undefined;
   #steps = 0;
   /**
-   * A step takes longer the more operations are pending or crashed. `#work` counts those that were
-   * examined, so that a slice of slow steps ends early.
+   * The number of operations examined in this slice. Steps are slower with many pending or crashed
+   * operations, and such a slice must end early.
    */
   #work = 0;
   #workEnd = WORK_AT_FIRST;
   readonly #workPerStep: number;
   readonly #ends = new Map<number, readonly number[]>();
 
-  // The furthest point that any branch has reached, and the order that led there. This order shares
-  // a prefix with the trail, so only the part that changed is copied.
+  // The furthest point that any branch has reached, and the order that led there. The order shares
+  // a prefix with the trail, so only the changed suffix is copied.
   #blocked: number = NONE;
   #blockedAt = -1;
   #deepest: Int32Array;
@@ -209,24 +214,24 @@ export class Search {
     }
   }
 
-  /** How many configurations were visited. */
+  /** The number of configurations visited. */
   get steps(): number {
     return this.#steps;
   }
 
-  /** Memory in use, in bytes. It may exceed the limit where forgetting does not help. */
+  /** The memory use in bytes. It may exceed the limit if eviction cannot free enough. */
   get bytes(): number {
     return this.#fixedBytes() + this.#memo.bytes + (this.#problem.space?.bytes ?? 0);
   }
 
-  /** How many configurations were forgotten to save memory. */
+  /** The number of configurations evicted from the cache to save memory. */
   get forgotten(): number {
     return this.#memo.forgotten;
   }
 
   /**
-   * Some orders of all completed operations except the last one to return, which did not fit after
-   * them. Each leads to another state. There are at most `ENDS_MAX`, even if more exist.
+   * Up to `FINAL_STATES_MAX` orders, each ending in a different state, of all completed operations
+   * except the last to return, which was illegal after them.
    */
   get ends(): Iterable<readonly number[]> {
     return this.#ends.values();
@@ -234,7 +239,7 @@ export class Search {
 
   /**
    * The completed operation that no branch of the search got past, and a longest order before it.
-   * That order contains everything that completed before that operation did.
+   * The order contains every operation that completed earlier.
    */
   get deepest(): { readonly blocked: number; readonly order: readonly number[] } | undefined {
     if (this.#blocked === NONE) return undefined;
@@ -242,20 +247,19 @@ export class Search {
     return { blocked: this.#blocked, order: [...order] };
   }
 
-  /** The operation of `deepest`, without the cost of its order. */
+  /** The blocking operation of `deepest`, without the cost of building the order. */
   get blocked(): number | undefined {
     return this.#blocked === NONE ? undefined : this.#blocked;
   }
 
-  /** An operation that requires a state which nothing produces: it refutes before any search. */
+  /**
+   * An operation that requires a state that is never produced, which refutes the history at once.
+   */
   get orphan(): number | undefined {
     return this.#orphan;
   }
 
-  /**
-   * Continues for about this many steps, or for fewer if they are slow. Undefined while there is no
-   * result yet.
-   */
+  /** Runs about `steps` more steps, or fewer if they are slow. Returns undefined if unfinished. */
   advance(steps: number): SearchResult | undefined {
     const { space } = this.#problem;
     const until = this.#steps + steps;
@@ -295,9 +299,8 @@ export class Search {
   }
 
   /**
-   * Enters a new configuration: places reads that fit, moves on to the next completion of an
-   * operation without a place, and prepares the steps to try from there, unless this configuration
-   * was seen before.
+   * Enters a new configuration: places the legal reads, advances to the next completion of an
+   * unplaced operation and, unless the configuration is cached, collects the steps to try.
    */
   #enter(state: number, isSameState = false): void {
     this.#steps++;
@@ -323,7 +326,9 @@ export class Search {
     this.#pushFrame(state, begin);
   }
 
-  /** In a new state: places pending reads that fit; pending writes of this state may go unseen. */
+  /**
+   * Places the pending reads that match a new state, and marks writes of that state as not fresh.
+   */
   #greet(state: number): void {
     const { isReadOnly } = this.#problem;
     for (let word = 0; word < this.#open.length; word++) {
@@ -341,7 +346,7 @@ export class Search {
     }
   }
 
-  /** Moves on to the next completion without a place. @returns the operation; NONE at the end */
+  /** Advances to the next completion of an unplaced operation. Returns it, or NONE at the end. */
   #goOn(state: number): number {
     const { isReadOnly } = this.#problem;
     const events = this.#events;
@@ -390,10 +395,10 @@ export class Search {
   }
 
   /**
-   * Prepares what the memory of configurations compares. An open read is a burden: whatever
-   * continues with it also continues without it. The same holds for a plain write that is fresh or
-   * already placed. An open write that is not fresh is better than both, since it may be placed or
-   * left out. For other mutations, being open is neither better nor worse.
+   * Computes the cache key and the constraint bits. An open read is a constraint: every
+   * continuation with it is also legal without it. So is a blind write that is fresh or already
+   * placed. An open write that is not fresh dominates both, because it may be placed or omitted.
+   * For other mutations, open and placed are incomparable.
    */
   #weigh(): void {
     const words = this.#open.length;
@@ -408,10 +413,9 @@ export class Search {
   }
 
   /**
-   * Saves a choice when a plain write returns whose value nobody can see. It is placed if it writes
-   * the present state, and otherwise left out for now, since it fits unseen somewhere before.
-   *
-   * @returns false if the search has to try it like other operations
+   * Avoids a branch when a blind write returns whose value no operation can observe. The write is
+   * placed if it writes the current state, and is otherwise omitted, because it can take effect
+   * unobserved earlier. Returns false if the search must branch on the write as usual.
    */
   #returnsUnseen(state: number, operation: number, word: number, bit: number): boolean {
     if (!this.#isPlain(operation) || ((this.#fresh[word] as number) & bit) !== 0) return false;
@@ -437,9 +441,9 @@ export class Search {
   }
 
   /**
-   * Replaces a state by 0 if no operation that is left requires or forbids it: all such states have
-   * the same future. This depends only on which completed operations are placed, since crashed ones
-   * always count as left. So equal configurations stay equal for the memory.
+   * Maps a state to 0 if no remaining operation requires or forbids it, because all such states
+   * have the same continuations. The result depends only on which completed operations are placed,
+   * since crashed ones always count as remaining. So equal configurations get equal cache keys.
    */
   #indistinguishable(state: number): number {
     const values = this.#values;
@@ -451,7 +455,7 @@ export class Search {
     return isKnown ? state : 0;
   }
 
-  /** Collects the mutations to try next: all possible ones, but only one of each class. */
+  /** Collects the mutations to try next: one legal mutation of each class. */
   #collect(state: number, blocked: number): void {
     const { isReadOnly, isFree, classOf, return: returns } = this.#problem;
     const firstReturn = returns[blocked] as number;
@@ -467,7 +471,7 @@ export class Search {
         if (isReadOnly[operation] === 1) continue;
         const isFitting = this.#fits(state, operation);
         if (isFree?.[operation] === 1) {
-          // A free operation that is impossible now will never be possible.
+          // A commuting operation that is illegal now will never become legal.
           this.#candidatesLength = begin;
           if (isFitting) this.#push(operation);
           return;
@@ -485,7 +489,9 @@ export class Search {
     }
   }
 
-  /** Gives up if the states need far too much memory. One step may compute thousands of them. */
+  /**
+   * Gives up if the states far exceed the memory limit. One step may compute thousands of states.
+   */
   #runsOutOfMemory(): boolean {
     const bytes = this.#problem.space?.bytes ?? 0;
     if (bytes <= Math.max(this.#memoryBytesMax, STATE_BYTES_ALWAYS)) return false;
@@ -493,10 +499,7 @@ export class Search {
     return true;
   }
 
-  /**
-   * Collects the mutations to try next, if the effect of every operation is independent of the
-   * state. These are only the useful ones, as explained above.
-   */
+  /** Collects the useful mutations (see the class comment) if no effect depends on the state. */
   #collectUseful(state: number, blocked: number): void {
     const { classOf, isReadOnly, return: returns } = this.#problem;
     const { requires, produces } = this.#values as Demands;
@@ -507,7 +510,8 @@ export class Search {
     const hasFresh = this.#hasFresh();
     let begin = this.#candidatesLength;
     const made = produces[blocked] as number;
-    // A write of the present state is better placed: that makes other writes not fresh.
+    // Placing a write of the current state is better, because it ends the freshness of other
+    // writes.
     const mayBeLeftOut =
       this.#isPlain(blocked) &&
       !this.#isFresh(blocked) &&
@@ -557,10 +561,8 @@ export class Search {
   }
 
   /**
-   * Marks the states that open operations require, and those that crashed operations need to
-   * produce them.
-   *
-   * @returns whether an open operation forbids the present state
+   * Marks the states that open operations require, and the states that crashed operations need to
+   * produce those. Returns true if an open operation forbids the current state.
    */
   #findNeeds(state: number, firstReturn: number, stamp: number): boolean {
     const { requires, forbids } = this.#values as Demands;
@@ -596,7 +598,9 @@ export class Search {
     return isLeaving;
   }
 
-  /** The state that the next operations to return need; NONE if it is the present one. */
+  /**
+   * Returns the state that the next operations to return require, or NONE if it is the current one.
+   */
   #nextRequired(state: number): number {
     const { requires } = this.#values as Demands;
     const end = Math.min(this.#events.length, this.#position + LOOK_AHEAD_EVENTS);
@@ -611,7 +615,7 @@ export class Search {
     return NONE;
   }
 
-  /** Whether an operation that returns later is not yet in the order. */
+  /** Returns true if an operation that returns after the position is not placed yet. */
   #isLeft(operation: number): boolean {
     const { invoke, return: returns } = this.#problem;
     const blocked = (this.#events[this.#position] as number) >>> 1;
@@ -627,7 +631,7 @@ export class Search {
     return (required === NONE || required === state) && values.forbids[operation] !== state;
   }
 
-  /** Whether it writes whatever the state is. Only for problems whose effects ignore the state. */
+  /** Returns true for an unconditional write. Valid only if no effect depends on the state. */
   #isPlain(operation: number): boolean {
     const { requires, produces } = this.#values as Demands;
     return requires[operation] === NONE && produces[operation] !== NONE;
@@ -651,8 +655,8 @@ export class Search {
   }
 
   /**
-   * Detects steps that lead nowhere. True if the step leaves a state that unplaced completed
-   * operations require, and nothing that is left can produce that state again.
+   * Returns true if the step leaves a state that unplaced completed operations require and that no
+   * remaining operation can produce again.
    */
   #isDeadEnd(state: number, operation: number): boolean {
     const { produces, requires } = this.#values as Demands;
@@ -662,17 +666,15 @@ export class Search {
     return demand > 0 && this.#supply[state] === 0;
   }
 
-  /**
-   * True if a write must not be left out: its value is required, and no other write can make it.
-   */
+  /** Returns true if a write must not be omitted, as the last producer of a required value. */
   #isLastSupply(state: number, operation: number): boolean {
     const made = (this.#values as Demands).produces[operation] as number;
     return made !== state && this.#demand[made] !== 0 && this.#supply[made] === 1;
   }
 
   /**
-   * False for a crashed operation that can be left out: nobody requires the state that it produces,
-   * and either it changes nothing or nobody forbids the state before it.
+   * Returns false for a crashed operation that can be omitted: it does not change the state, or no
+   * operation requires the new state or forbids the old one.
    */
   #isUseful(state: number, operation: number): boolean {
     const values = this.#values;
@@ -684,7 +686,7 @@ export class Search {
     );
   }
 
-  /** A completed operation that requires a state which nothing produces; NONE without any. */
+  /** Returns a completed operation that requires a state that is never produced, or NONE. */
   #findOrphan(): number {
     const { completed, initial } = this.#problem;
     const values = this.#values;
@@ -700,7 +702,7 @@ export class Search {
     if (!this.#isDeadEnd(state, operation)) this.#consider(operation, stamp);
   }
 
-  /** Adds a step to try. Of interchangeable operations only the one that returns first stays. */
+  /** Adds a candidate step. Of interchangeable operations, only the first to return is kept. */
   #consider(operation: number, stamp: number): void {
     const { classOf, return: returns } = this.#problem;
     const itsClass = classOf[operation] as number;
@@ -717,7 +719,7 @@ export class Search {
     }
   }
 
-  /** Tries no operation of this class, not even a crashed one. */
+  /** Excludes all operations of a class from the candidates, including crashed ones. */
   #dismiss(itsClass: number, stamp: number): void {
     if (this.#stampOfClass[itsClass] === stamp) return;
     this.#stampOfClass[itsClass] = stamp;
@@ -731,7 +733,7 @@ export class Search {
     this.#candidates[this.#candidatesLength++] = operation;
   }
 
-  /** Mostly an insertion sort, because there are few candidates. */
+  /** Sorts the candidates by return, normally with an insertion sort because there are few. */
   #sortByReturn(begin: number): void {
     const { return: returns } = this.#problem;
     const items = this.#candidates;
@@ -752,7 +754,7 @@ export class Search {
     }
   }
 
-  /** Puts a pending or a crashed operation next in the order. */
+  /** Appends a pending or crashed operation to the order. */
   #place(operation: number): void {
     this.#record(operation, operation);
     if (this.#isAbsorbing && this.#isPlain(operation)) this.#fresh.fill(0);
@@ -763,7 +765,7 @@ export class Search {
     this.#crashed.take(operation);
   }
 
-  /** Lets a pending write return before it has a place in the order. `arrange` finds one later. */
+  /** Lets a pending write return without being placed. `trailToOrder` inserts it later. */
   #leaveOut(operation: number): void {
     this.#record(operation, ~operation);
     this.#close(operation);
@@ -778,14 +780,14 @@ export class Search {
 
   #record(operation: number, entry: number): void {
     if (this.#trailLength === this.#trail.length) {
-      // If uses of crashed operations are not counted exactly, one may come several times.
+      // Under relaxed counting, a crashed operation may appear several times.
       this.#trail = enlarged(this.#trail);
       this.#deepest = enlarged(this.#deepest);
     }
     this.#trail[this.#trailLength++] = entry;
     const isCompleted = operation < this.#problem.completed;
     if (isCompleted) this.#left--;
-    // If their uses are not counted exactly, crashed operations are never used up.
+    // Under relaxed counting, crashed operations are never used up.
     if (isCompleted || this.#crashed.isExact) this.#count(operation, -1);
   }
 
@@ -808,14 +810,14 @@ export class Search {
     }
   }
 
-  /** Returns to an earlier configuration, to try another step from there. */
+  /** Backtracks to an earlier configuration, to try another step from there. */
   #restore(at: number): void {
     const frames = this.#frames;
     const position = frames[at + POSITION] as number;
     while (this.#position > position) {
       const event = this.#events[--this.#position] as number;
       const slot = this.#slotOf[event >>> 1] as number;
-      // Before its completion, the operation was pending and had its slot.
+      // Before its completion, the operation was pending and occupied its slot.
       if ((event & 1) === 1) this.#occupy(slot, event >>> 1);
       else this.#vacate(slot);
     }
@@ -840,7 +842,7 @@ export class Search {
     if (trailLength < this.#unchanged) this.#unchanged = trailLength;
   }
 
-  /** Counts an operation as left to place (1), or no longer (-1). */
+  /** Adds an operation to the counts of unplaced operations (1), or removes it (-1). */
   #count(operation: number, change: 1 | -1): void {
     const values = this.#values;
     if (values === undefined) return;
@@ -871,7 +873,7 @@ export class Search {
     this.#unchanged = this.#trailLength;
   }
 
-  /** When states need too much memory: forgets all states that are not on the present path. */
+  /** Discards the states that are not on the current path if the states use too much memory. */
   #forgetStates(): void {
     const { space } = this.#problem;
     if (space === undefined || space.bytes <= this.#spaceBytesMax) return;
@@ -885,11 +887,11 @@ export class Search {
     }
     this.#memo.clear();
     this.#ends.clear();
-    // Raise the limit if states on the path need most of it, or this would run again at once.
+    // Raise the limit if the path's own states use most of it, or the next check would evict again.
     this.#spaceBytesMax = Math.max(this.#memoryBytesMax / 4, 2 * space.bytes);
   }
 
-  /** Memory that does not depend on the number of remembered configurations, in bytes. */
+  /** Returns the memory in bytes that does not depend on the size of the cache. */
   #fixedBytes(): number {
     const perOperation = 4 * (4 + 1 + 2) + 1;
     return perOperation * this.#problem.size + 4 * (this.#frames.length + this.#candidates.length);
@@ -902,22 +904,22 @@ function enlarged(array: Int32Array): Int32Array {
   return larger;
 }
 
-/** A slice ends early if its steps take more work, or visit larger states, than this on average. */
+/** A slice ends early if its steps average more work, or larger states, than these limits. */
 const WORK_PER_STEP = 500;
 const STATE_BYTES_PER_STEP = 32_000;
-/** The work allowed for the first step, which the constructor takes. */
+/** The work limit of the first step, which runs in the constructor. */
 const WORK_AT_FIRST = 1_000_000;
-/** States of this size never end a step, whatever the memory limit is. */
+/** States of up to this many bytes in total never abort a step, regardless of the memory limit. */
 const STATE_BYTES_ALWAYS = 2 ** 24;
 const INSERTION_SORT_MAX = 256;
 
-/** The most orders with different last states that are kept as evidence. */
+/** The maximum number of orders with different final states that are kept as evidence. */
 export const ENDS_MAX = 8;
 
-/** How many events `#nextRequired` looks at: about as many as operations are pending. */
+/** The number of events that `#nextRequired` scans, roughly the number of pending operations. */
 const LOOK_AHEAD_EVENTS = 24;
 
-// What the numbers in a frame mean, by index.
+// The offsets of the fields of a stack frame.
 const POSITION = 0;
 const STATE = 1;
 const TRAIL = 2;

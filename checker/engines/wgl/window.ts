@@ -1,17 +1,19 @@
 import { NONE } from '../numbering.ts';
 import type { Problem } from './problem.ts';
 
-/** The events of the completed operations, and what is known about them before any search. */
+/** The events of the completed operations, with a bit position (slot) for each operation. */
 export interface Layout {
-  /** All events in order: 2·operation for an invocation, 2·operation+1 for a completion. */
+  /**
+   * The events in order, encoded as 2·operation for an invocation and 2·operation+1 for a
+   * completion.
+   */
   readonly events: Int32Array;
-  /** For each completed operation: a number that no overlapping operation has. */
+  /** The slot of each completed operation. Overlapping operations have different slots. */
   readonly slotOf: Int32Array;
-  /** How many numbers that takes: as many as operations were ever pending at once. */
+  /** The number of slots, which equals the maximum number of concurrent operations. */
   readonly slots: number;
 }
 
-/** Collects the events of completed operations in O(n). */
 export function layout({ table, rows, completed }: Problem): Layout {
   const operationOf = new Int32Array(table.size).fill(NONE);
   for (let i = 0; i < completed; i++) operationOf[rows[i] as number] = i;
@@ -32,13 +34,13 @@ export function layout({ table, rows, completed }: Problem): Layout {
 }
 
 /**
- * For each completed plain write `w`: 0 if no operation invoked after `w` returned can see its
- * value, 1 if one might. (A write is plain if it requires no state.)
+ * Returns, for each completed blind (unconditional) write `w`, 1 if an operation invoked after `w`
+ * returned might observe its value, and otherwise 0.
  *
- * An operation that sees `w` comes after `w` and before the next mutation. Let `h` be the first to
- * return of the mutations invoked after `w` returned. These all come after `w`, so an operation
- * that sees `w` comes before `h` or is `h`. Hence it was invoked before `h` returned. An operation
- * that forbids a value may also need `w`, to replace that value.
+ * An operation that observes `w` comes after `w` and before the next mutation. Let `h` be the first
+ * to return of the mutations invoked after `w` returned. They all follow `w`, so an operation that
+ * observes `w` precedes `h` or is `h`. Hence it was invoked before `h` returned. An operation that
+ * forbids a value may also need `w`, to replace that value.
  */
 export function visibleLater(problem: Problem, { events }: Layout): Uint8Array {
   const { completed, isReadOnly, values } = problem;
@@ -46,7 +48,8 @@ export function visibleLater(problem: Problem, { events }: Layout): Uint8Array {
   if (values === undefined) return isVisible;
   const { requires, forbids, produces, crashedDemand } = values;
   const never = events.length;
-  // Going backwards: where each value is next required, any is next forbidden, and `h` returns.
+  // The backward scan tracks where each value is next required, where any value is next forbidden,
+  // and where `h` returns.
   const nextRequired = new Int32Array(values.states).fill(never);
   let nextForbidden = never;
   let horizon = never;
@@ -71,14 +74,14 @@ export function visibleLater(problem: Problem, { events }: Layout): Uint8Array {
 }
 
 /**
- * Turns the trail of a search into an order of operations. An entry `~w` in the trail is a plain
- * write that returned without a place, because its value can go unseen. It fits right before
- * another plain write, or where the state already is what it writes.
+ * Converts the trail of a search into an order of operations. An entry `~w` is a blind write that
+ * returned without being placed, because its value can go unobserved. It is inserted directly
+ * before another blind write, or where the state already equals its value.
  *
- * `w` may stand at an earlier place if no operation after that place completed before `w` was
- * invoked. Operations before that place cause no problem: all were placed while `w` was pending, so
- * they were invoked before `w` returned. The latest such place is taken. There always is one,
- * because otherwise the search would not have let `w` return.
+ * `w` may be inserted at an earlier position if no operation after that position completed before
+ * `w` was invoked. The operations before that position are no obstacle: they were placed before `w`
+ * returned, so they were invoked before then. The latest suitable position is used. One always
+ * exists, or the search would not have let `w` return.
  */
 export function arrange(problem: Problem, trail: ArrayLike<number>): Int32Array {
   const { values, initial } = problem;
@@ -92,7 +95,7 @@ export function arrange(problem: Problem, trail: ArrayLike<number>): Int32Array 
   /** The writes to insert before each entry of the trail, as linked lists. */
   const first = new Int32Array(length + 1).fill(NONE);
   const following = new Int32Array(problem.size).fill(NONE);
-  /** The latest place so far with each state, and the latest before a plain write. */
+  /** The latest position so far with each state, and the latest position before a blind write. */
   const lastWithState = new Int32Array(values.states);
   let lastPlain = 0;
   let state = initial;

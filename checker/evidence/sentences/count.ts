@@ -6,23 +6,25 @@ import type { Scene } from '../sentence.ts';
 import type { WholeHistory } from '../whole-history.ts';
 
 /**
- * Explains a wrong result of a counter that only grows: less than the acknowledged additions, more
- * than all that were requested, or the same sum after two different additions.
+ * Explains a result of a grow-only counter that is below the sum of the acknowledged additions,
+ * above the sum of all invoked additions, or the same for two different increments.
  */
-export function countSentence({ strong, all, whole, say }: Scene): string | undefined {
+export function countSentence({ strong, all, whole, phrases }: Scene): string | undefined {
   if (all.some(({ f, input }) => f !== 'read' && Number(input) < 0)) return undefined;
   const tellers = strong.filter(({ f }) => f !== 'add');
-  return tooFew(tellers, whole, say) ?? tooMany(tellers, whole, say) ?? toldTwice(tellers, say);
+  return tooFew(tellers, whole, phrases) ?? tooMany(tellers, whole, phrases) ?? toldTwice(tellers, phrases);
 }
 
 interface Additions {
   readonly count: number;
   readonly sum: number;
-  /** The last of them to be acknowledged. */
+  /** The last of the additions to be acknowledged. */
   readonly last: Operation | undefined;
 }
 
-/** Adds up what began before a position and, if given, was acknowledged before another one. */
+/**
+ * Sums the additions invoked before `until` and, if given, acknowledged before `acknowledgedBy`.
+ */
 function additions(
   whole: WholeHistory,
   until: number,
@@ -47,16 +49,15 @@ function additionsOf(count: number): string {
 function tooFew(
   tellers: readonly Operation[],
   whole: WholeHistory,
-  say: Phrases,
+  phrases: Phrases,
 ): string | undefined {
   for (const one of tellers) {
     const { count, sum, last } = additions(whole, one.invoke, one.invoke);
     const own = one.f === 'read' ? 0 : Number(one.input);
     if (typeof one.output !== 'number' || sum + own <= one.output || last === undefined) continue;
-    const its = own === 0 ? '' : `, and it added ${own}`;
+    const its = own === 0 ? '' : `, and this operation added ${own}`;
     return (
-      `${say.named(one)} returned ${one.output}, but ${additionsOf(count)} of ${sum} in all had been ` +
-      `acknowledged by then, the last ${say.completedBy(last)}${its}`
+      `${phrases.named(one)} returned ${one.output}, but ${additionsOf(count)} totalling ${sum} ` + `had been acknowledged earlier, the last ${phrases.completedBy(last)}${its}`
     );
   }
   return undefined;
@@ -65,7 +66,7 @@ function tooFew(
 function tooMany(
   tellers: readonly Operation[],
   whole: WholeHistory,
-  say: Phrases,
+  phrases: Phrases,
 ): string | undefined {
   for (const one of tellers) {
     const { count, sum } = additions(whole, one.return);
@@ -73,25 +74,24 @@ function tooMany(
     const refused = whole.refused(({ f, input }) => f !== 'read' && Number(input) > 0, {
       until: one.return,
     });
-    const which = count === 0 ? 'nothing' : `no more than ${sum}`;
-    const how = count === 0 ? '' : `, by ${additionsOf(count)}`;
+    const which = count === 0 ? 'no addition' : `only ${additionsOf(count)} totalling ${sum}`;
+    
     return (
-      `${say.named(one)} returned ${one.output}, but ${which} had been asked for by then${how}` +
-      besideRefused(refused, say)
+      `${phrases.named(one)} returned ${one.output}, but ${which} had been invoked by then` +
+      besideRefused(refused, phrases)
     );
   }
   return undefined;
 }
 
-/** If something is added each time, no two `incr` can return the same sum. */
-function toldTwice(tellers: readonly Operation[], say: Phrases): string | undefined {
+/** Explains two increments by a positive amount that returned the same sum. */
+function toldTwice(tellers: readonly Operation[], phrases: Phrases): string | undefined {
   const incrs = tellers.filter(({ f, input }) => f === 'incr' && Number(input) > 0);
   for (const [i, one] of incrs.entries()) {
     const other = incrs.slice(i + 1).find(({ output }) => output === one.output);
     if (other === undefined) continue;
     return (
-      `${say.named(one)} returned ${show(one.output)}, and so did ${say.named(other)}: ` +
-      'one of them did not count'
+      `${phrases.named(one)} returned ${show(one.output)}, and so did ${phrases.named(other)}: one ` + 'increment was lost'
     );
   }
   return undefined;

@@ -3,13 +3,13 @@ import { thatFailed, who } from '../refused.ts';
 import type { Scene } from '../sentence.ts';
 
 /**
- * Explains an acquire that succeeded though the lock was held and nobody had begun to release it.
+ * Explains an acquire that succeeded although the lock was held and no release had been invoked.
  */
 export function heldSentence(
   scene: Scene,
   { state, position }: NonNullable<Scene['before']>,
 ): string | undefined {
-  const { model, strong, all, say } = scene;
+  const { model, strong, all, phrases } = scene;
   const [only, ...others] = strong;
   if (only === undefined || others.length > 0 || only.f !== 'acquire') return undefined;
   if (all.some(({ f }) => f === 'release')) return undefined;
@@ -19,29 +19,32 @@ export function heldSentence(
     when: ' since',
   });
   if (nobody === undefined) return undefined;
-  const left = say.ofModel(model.describeState(state), model);
-  return `${say.named(only)} succeeded, but all that happened before had left the lock ${left}, and ${nobody}`;
+  const left = phrases.ofModel(model.describeState(state), model);
+  return `${phrases.named(only)} succeeded, but earlier operations had left the lock ${left}, and ${nobody}`;
 }
 
-/** Explains a release of a lock that nobody had acquired, or two acquires without a release. */
+/** Explains a release of a lock that was never acquired, or two acquires without a release. */
 export function mutexSentence(scene: Scene): string | undefined {
-  const { strong, say } = scene;
+  const { strong, phrases } = scene;
   const [first, second, ...others] = strong;
   if (first === undefined || others.length > 0) return undefined;
   if (second === undefined) {
     if (first.f !== 'release') return undefined;
     const nobody = nobodyBegan(scene, 'acquire', { until: first.return, when: ' by then' });
-    return nobody && `${say.named(first)} was acknowledged, but ${nobody}`;
+    return nobody && `${phrases.named(first)} was acknowledged, but ${nobody}`;
   }
   if (first.f !== 'acquire' || second.f !== 'acquire') return undefined;
   const until = Math.max(first.return, second.return);
   const nobody = nobodyBegan(scene, 'release', { until, when: '' });
-  return nobody && `${say.named(first)} succeeded, and so did ${say.named(second)}, but ${nobody}`;
+  return nobody && `${phrases.named(first)} succeeded, and so did ${phrases.named(second)}, but ${nobody}`;
 }
 
-/** Says that nobody began this, or only operations that failed. @returns undefined if not so */
+/**
+ * Returns the clause that no `f` was invoked, or only failed ones. Returns undefined if that is
+ * false.
+ */
 function nobodyBegan(
-  { whole, say }: Scene,
+  { whole, phrases }: Scene,
   f: 'acquire' | 'release',
   range: { readonly from?: number | undefined; readonly until: number; readonly when: string },
 ): string | undefined {
@@ -50,6 +53,6 @@ function nobodyBegan(
   if (whole.begun(until).some((each) => isMeant(each) && each.invoke >= from)) return undefined;
   const refused = whole.refused(isMeant, { from, until });
   return refused.length === 0
-    ? `nobody had begun to ${f} it${when}`
-    : `only ${thatFailed(refused)} had begun${when}${who(refused, say)}`;
+    ? `no ${f} had been invoked${when}`
+    : `only ${thatFailed(refused)} had been invoked${when}${who(refused, phrases)}`;
 }

@@ -6,14 +6,16 @@ import type { Table } from '../../history/table.ts';
 import type { Counterexample } from '../../verdict.ts';
 import type { Phrases } from '../phrases.ts';
 
-/** Checking the rules takes quadratic time, so longer histories need a counterexample. */
+/** Checking the rules takes quadratic time, so a longer history needs a counterexample. */
 const OPERATIONS_MAX = 2_000;
 
-/** Names a broken rule of the model `kubernetes`: that of the counterexample, or else the first. */
+/**
+ * Explains the `kubernetes` rule that the counterexample violates, or else the first violated rule.
+ */
 export function revisionSentence(
   table: Table,
   counterexample: Counterexample | undefined,
-  say: Phrases,
+  phrases: Phrases,
 ): string | undefined {
   if (counterexample === undefined && table.size > OPERATIONS_MAX) return undefined;
   const all = table.operations().map(factsOf);
@@ -22,6 +24,6 @@ export function revisionSentence(
   if (breach === undefined) return undefined;
   return explain(breach, (who) => {
     const found = checked.find((one) => one === who);
-    return say.named(defined(found, 'a breach names checked operations').call);
+    return phrases.named(defined(found, 'an operation of the rule violation').call);
   });
 }

@@ -17,12 +17,9 @@ import { totalSentence } from './total.ts';
 import { txnSentence } from './txn.ts';
 
 /**
- * Explains what is wrong with a container, a collection, a lock or another object with a known
- * structure. For example, elements appear from nowhere, twice, too late, in a wrong order or not at
- * all; or two processes hold a lock.
- *
- * @returns undefined when the object has no such structure, or the counterexample shows something
- *   else
+ * Explains a violation in a container, collection, lock or other object with a known structure,
+ * such as a phantom, duplicated, reordered or lost element, or two holders of a lock. Returns
+ * undefined if no specific explanation applies.
  */
 export function structureSentence(scene: Scene): string | undefined {
   const structure = scene.model.structure ?? '';
@@ -45,7 +42,7 @@ function containerSentence(
   scene: Scene,
   { put, take }: { readonly put: string; readonly take: string },
 ): string | undefined {
-  const { strong, all, model, say } = scene;
+  const { strong, all, model, phrases } = scene;
   const byValue = Map.groupBy(
     all.filter(({ f }) => f === put),
     ({ input }) => canonicalJson(input),
@@ -59,24 +56,23 @@ function containerSentence(
     if (puts.length === 0) {
       const refused = refusedPuts(scene, put, value, one.return);
       return refused.length > 0
-        ? `${say.named(one)} returned ${show(value)}, which ${onlyRefused(refused, say)}`
-        : `${say.named(one)} returned ${show(value)}, but nobody had begun to ${put} it by then`;
+        ? `${phrases.named(one)} returned ${show(value)}, which ${onlyRefused(refused, phrases)}`
+        : `${phrases.named(one)} returned ${show(value)}, but no ${put} of that value had been invoked by then`;
     }
     const same = takes.filter(({ output }) => sameJson(output, value));
     if (same.length > puts.length) {
-      const takers = same.map((each) => say.completedBy(each)).join(' and ');
+      const takers = same.map((each) => phrases.completedBy(each)).join(' and ');
       const times = puts.length === 1 ? 'once' : `${puts.length} times`;
       const until = Math.max(...same.map((each) => each.return));
       return (
-        `${take}${ofTheKey(one)} returned ${show(value)} ${takers}, but ${put} of it had been asked for ` +
-        `${times} only${besideRefused(refusedPuts(scene, put, value, until), say)}`
+        `${take}${ofTheKey(one)} returned ${show(value)} ${takers}, but ${put} of that value ` + 'had been invoked only ' + `${times}${besideRefused(refusedPuts(scene, put, value, until), phrases)}`
       );
     }
   }
   const empty = takes.find(({ output }) => output === null);
   if (empty !== undefined) return notEmpty(scene, empty, put, take);
   if (model.structure !== 'queue') return undefined;
-  return outOfOrder(takes, putsOf, { put, take, say }) ?? leftBehind(scene, takes, putsOf, put);
+  return outOfOrder(takes, putsOf, { put, take, phrases }) ?? leftBehind(scene, takes, putsOf, put);
 }
 
 function countElements(elements: readonly Json[]): Tally {
@@ -94,9 +90,11 @@ function refusedPuts(
   return whole.refused(({ f, input }) => f === put && sameJson(input, value), { until });
 }
 
-/** Explains a take that found nothing, though a value was inside that no other take returned. */
+/**
+ * Explains a take that found the container empty although it held a value that no take returned.
+ */
 function notEmpty(
-  { strong, whole, say }: Scene,
+  { strong, whole, phrases }: Scene,
   empty: Operation,
   put: string,
   take: string,
@@ -118,25 +116,24 @@ function notEmpty(
   });
   const others =
     taken.length === 0
-      ? 'nobody had begun to take it out by then'
+      ? `no other ${take} can have removed that value by then`
       : taken.length === 1
-        ? 'the only other that had begun by then did not get it'
-        : `none of the ${taken.length} others that had begun by then got it`;
+        ? `the only other ${take} invoked by then did not return that value`
+        : `none of the ${taken.length} other ${take}s invoked by then returned that value`;
   const nobody =
     refused.length === 0
       ? others
-      : `only ${thatFailed(refused)} can have taken it out by then${who(refused, say)}`;
+      : `only ${thatFailed(refused)} can have removed that value by then${who(refused, phrases)}`;
   return (
-    `${say.named(empty)} found nothing, but ${put} of ${show(inside.input)} had been acknowledged ` +
-    `${say.completedBy(inside)}${say.earlier(inside, empty)}, and ${nobody}`
+    `${phrases.named(empty)} found no element, but ${put} of ${show(inside.input)} had been ` + `acknowledged ${phrases.completedBy(inside)}${phrases.earlier(inside, empty)}, and ${nobody}`
   );
 }
 
-/** Explains two values that left a queue in the wrong order. */
+/** Explains two values that were dequeued out of FIFO order. */
 function outOfOrder(
   takes: readonly Operation[],
   putsOf: (value: Json) => readonly Operation[],
-  { put, take, say }: { readonly put: string; readonly take: string; readonly say: Phrases },
+  { put, take, phrases }: { readonly put: string; readonly take: string; readonly phrases: Phrases },
 ): string | undefined {
   const pairs = takes.flatMap((one) => {
     const puts = putsOf(one.output);
@@ -146,18 +143,17 @@ function outOfOrder(
     for (const [soon, newer] of pairs) {
       if (soon.return >= late.invoke || older.return >= newer.invoke) continue;
       return (
-        `${say.named(soon)} returned ${show(soon.output)}, but ${put} of ${show(late.output)} had been ` +
-        `acknowledged ${say.completedBy(older)}, before ${put} of ${show(soon.output)} began, and ${take} returned it only ` +
-        say.completedBy(late)
+        `${phrases.named(soon)} returned ${show(soon.output)}, but ${put} of ${show(late.output)} ` + `had been acknowledged ${phrases.completedBy(older)}, before ${put} of ` + `${show(soon.output)} was invoked, and ${take} returned the older value only later, ` +
+        phrases.completedBy(late)
       );
     }
   }
   return undefined;
 }
 
-/** Explains a value that never left a queue, though a later one did and nobody else got it. */
+/** Explains a value that was never dequeued although a newer value was. */
 function leftBehind(
-  { strong, whole, say }: Scene,
+  { strong, whole, phrases }: Scene,
   takes: readonly Operation[],
   putsOf: (value: Json) => readonly Operation[],
   put: string,
@@ -179,9 +175,8 @@ function leftBehind(
     others++;
   }
   return (
-    `${say.named(late)} returned ${show(late.output)}, but ${put} of ${show(older.input)} had been acknowledged ` +
-    `${say.completedBy(older)}, before ${put} of ${show(late.output)} began, and nobody had got it` +
-    (others === 0 ? '' : `: all ${others} others that had begun by then returned something else`)
+    `${phrases.named(late)} returned ${show(late.output)}, but ${put} of ${show(older.input)} had ` + `been acknowledged ${phrases.completedBy(older)}, before ${put} of ${show(late.output)} was ` + 'invoked, and the older value had not been dequeued' +
+    (others === 0 ? '' : `: all other dequeues invoked by then (${others}) returned different values`)
   );
 }
 
@@ -189,7 +184,7 @@ function collectionSentence(
   scene: Scene,
   { put, read }: { readonly put: string; readonly read: string },
 ): string | undefined {
-  const { strong, all, say } = scene;
+  const { strong, all, phrases } = scene;
   const reads = strong.filter(({ f }) => f === read);
   const timesPut = countElements(all.filter(({ f }) => f === put).map(({ input }) => input));
   for (const one of reads) {
@@ -200,23 +195,23 @@ function collectionSentence(
       const isAgain = seen.get(element) > 0;
       seen.set(element, 1);
       if (puts > (isAgain ? 1 : 0)) continue;
-      const holds = `${say.named(one)} holds ${show(element)}`;
+      const holds = `${phrases.named(one)} returned element ${show(element)}`;
       const refused = refusedPuts(scene, put, element, one.return);
       if (puts === 0) {
         return refused.length > 0
-          ? `${holds}, which ${onlyRefused(refused, say)}`
-          : `${holds}, but nobody had begun to ${put} it by then`;
+          ? `${holds}, which ${onlyRefused(refused, phrases)}`
+          : `${holds}, but no ${put} of that value had been invoked by then`;
       }
-      const beside = besideRefused(refused, say);
-      return `${holds} twice, but ${put} of it had been asked for once only${beside}`;
+      const beside = besideRefused(refused, phrases);
+      return `${holds} twice, but ${put} of that value had been invoked only once${beside}`;
     }
-    const lost = lostBefore(one, { strong, put, reads: read, seen, say });
+    const lost = lostBefore(one, { strong, put, reads: read, seen, phrases });
     if (lost !== undefined) return lost;
   }
   return undefined;
 }
 
-/** Explains a read without an element that had certainly been added. */
+/** Explains a read that misses an element that had certainly been added. */
 function lostBefore(
   read: Operation,
   parts: {
@@ -225,34 +220,32 @@ function lostBefore(
     readonly reads: string;
     /** The elements that the read returned. */
     readonly seen: Tally;
-    readonly say: Phrases;
+    readonly phrases: Phrases;
   },
 ): string | undefined {
-  const { strong, put, reads, seen, say } = parts;
+  const { strong, put, reads, seen, phrases } = parts;
   for (const before of strong) {
     if (before.return >= read.invoke) continue;
-    const gap = say.earlier(before, read);
+    const gap = phrases.earlier(before, read);
     if (before.f === put && seen.get(before.input) === 0) {
       return (
-        `${say.named(read)} does not hold ${show(before.input)}, but ${put} of it had been acknowledged ` +
-        `${say.completedBy(before)}${gap}`
+        `${phrases.named(read)} did not return element ${show(before.input)}, but ${put} of that ` + `value had been acknowledged ${phrases.completedBy(before)}${gap}`
       );
     }
     if (before.f !== reads || !isArray(before.output)) continue;
     const missing = before.output.find((element) => seen.get(element) === 0);
     if (missing !== undefined) {
       return (
-        `${say.named(read)} does not hold ${show(missing)}, but it had been read ` +
-        `${say.completedBy(before)}${gap}`
+        `${phrases.named(read)} did not return element ${show(missing)}, but that value had been ` + `read ${phrases.completedBy(before)}${gap}`
       );
     }
   }
   return undefined;
 }
 
-/** Explains an id that two operations got. */
-function twiceSentence({ strong, say }: Scene): string | undefined {
+/** Explains an id that was returned to two operations. */
+function twiceSentence({ strong, phrases }: Scene): string | undefined {
   const [first, second, ...others] = strong;
   if (first === undefined || second === undefined || others.length > 0) return undefined;
-  return `${say.named(first)} returned ${show(first.output)}, and so did ${say.named(second)}`;
+  return `${phrases.named(first)} returned ${show(first.output)}, and so did ${phrases.named(second)}`;
 }

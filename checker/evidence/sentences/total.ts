@@ -5,11 +5,8 @@ import { show } from '../../models/register.ts';
 import { onlyRefused } from '../refused.ts';
 import type { Scene } from '../sentence.ts';
 
-/**
- * Explains a wrong read of accounts between which money is moved: a total that they never had, or a
- * balance that no transaction would leave.
- */
-export function totalSentence({ strong, all, before, whole, say }: Scene): string | undefined {
+/** Explains a transaction that read a wrong account total, or a balance that no transfer writes. */
+export function totalSentence({ strong, all, before, whole, phrases }: Scene): string | undefined {
   const [one, ...others] = strong;
   if (one === undefined || others.length > 0 || before !== undefined) return undefined;
   const accounts = accountsOf(all);
@@ -25,16 +22,15 @@ export function totalSentence({ strong, all, before, whole, say }: Scene): strin
       { until: one.return },
     );
     if (refused.length > 0) {
-      return `${say.named(one)} found ${show(value)} in ${show(key)}, which ${onlyRefused(refused, say)}`;
+      return `${phrases.named(one)} read ${show(value)} from ${show(key)}, which ${onlyRefused(refused, phrases)}`;
     }
-    return `${say.named(one)} found ${show(value)} in ${show(key)}, but no transaction would leave that there`;
+    return `${phrases.named(one)} read ${show(value)} from ${show(key)}, but no transaction writes that ` + 'value to that key';
   }
   const found = partsOf(one)
     .map(({ key, value }) => `${show(key)} ${value === null ? 'absent' : show(value)}`)
     .join(', ');
-  const seen = finding.sum === undefined ? found : `${finding.sum} in all (${found})`;
+  const seen = finding.sum === undefined ? found : `a total of ${finding.sum} (${found})`;
   return (
-    `${say.named(one)} found ${seen}, but the ${accounts.count} accounts hold ` +
-    `${accounts.total} together: every transaction opens all of them at once, or moves some from one to another`
+    `${phrases.named(one)} read ${seen}, but the ${accounts.count} accounts must total ` + `${accounts.total}: every update either opens all accounts or is a transfer between them`
   );
 }

@@ -4,8 +4,8 @@ import { show } from '../../models/register.ts';
 import { onlyRefused } from '../refused.ts';
 import type { Scene } from '../sentence.ts';
 
-/** Explains a transaction that read a value which only a failed transaction had written. */
-export function txnSentence({ strong, whole, say }: Scene): string | undefined {
+/** Explains a transaction that read a value that only a failed transaction had written. */
+export function txnSentence({ strong, whole, phrases }: Scene): string | undefined {
   const [one, ...others] = strong;
   if (one === undefined || others.length > 0) return undefined;
   const until = one.return;
@@ -16,12 +16,12 @@ export function txnSentence({ strong, whole, say }: Scene): string | undefined {
     const refused = whole.refused(isWriter, { until });
     if (refused.length === 0) continue;
     if (whole.begun(until).some((each) => each.applied && isWriter(each))) continue;
-    return `${say.named(one)} found ${show(value)} in ${show(key)}, which ${onlyRefused(refused, say)}`;
+    return `${phrases.named(one)} read ${show(value)} from ${show(key)}, which ${onlyRefused(refused, phrases)}`;
   }
   return undefined;
 }
 
-/** The registers and values in those parts of a transaction that begin with one of the words. */
+/** Returns the [key, value] pairs of the micro-operations whose function is one of `functions`. */
 function cellsOf(parts: Json, words: readonly Json[]): readonly (readonly [Json, Json])[] {
   if (!isArray(parts)) return [];
   return parts.flatMap((part) => {
