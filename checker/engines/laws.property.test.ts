@@ -86,7 +86,8 @@ function conflictIn(
   const decision = laws.prepare(Table.of(operations), modelNamed(model))?.(UNLIMITED).next();
   if (decision === undefined) return undefined;
   const { value } = decision;
-  if (typeof value === 'string' || value.type !== 'not-linearizable') throw new Error('the laws engine must return a refutation');
+  if (typeof value === 'string' || value.type !== 'not-linearizable')
+    throw new Error('the laws engine must return a refutation');
   return defined(value.conflict, 'the conflict of the refutation');
 }
 

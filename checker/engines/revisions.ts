@@ -26,7 +26,8 @@ export const revisions: Engine = {
 
 function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
   const all = table.operations().map(factsOf);
-  const rowOf = ({ call }: Recorded): number => defined(table.rowOf(call.id), 'the row of an operation');
+  const rowOf = ({ call }: Recorded): number =>
+    defined(table.rowOf(call.id), 'the row of an operation');
   let steps = 0;
   function* isOutOfTime(): Generator<Slice, boolean> {
     if (++steps % SLICE !== 0) return false;
@@ -49,7 +50,10 @@ function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
     if (breach !== undefined) return refutedBy(table, conflictOf(breach, all).map(rowOf));
     if (yield* isOutOfTime()) return gaveUp('time');
   }
-  return yield* defined(wgl.prepare(table, kubernetes), 'the general search, which supports every history')(budget);
+  return yield* defined(
+    wgl.prepare(table, kubernetes),
+    'the general search, which supports every history',
+  )(budget);
 }
 
 /**

@@ -163,14 +163,17 @@ function wrong(
   }
   const { conflict, byRank } = decision;
   if (conflict !== undefined) {
-    if (conflict.some((row) => !table.isCompleted(row))) return 'the conflict contains a crashed operation';
+    if (conflict.some((row) => !table.isCompleted(row)))
+      return 'the conflict contains a crashed operation';
     if (judge(weaken(table, new Set(conflict), model)) === true) {
       return `the conflict ${conflict.join(' ')} does not refute the history`;
     }
   }
   if (byRank === undefined) return undefined;
   if (((table.events[byRank] ?? 0) & 1) === 0) return 'the refuting event is not a completion';
-  return judge(prefix(table, byRank)) === true ? `the prefix up to event ${byRank} is linearizable` : undefined;
+  return judge(prefix(table, byRank)) === true
+    ? `the prefix up to event ${byRank} is linearizable`
+    : undefined;
 }
 
 /** Makes the outcome of every operation outside `strong` unknown. */

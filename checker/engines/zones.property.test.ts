@@ -167,7 +167,8 @@ function examine(operations: readonly Operation[], model: Model): Examined {
     conflict,
     mistake,
   });
-  if (decision === undefined || decision.type === 'unknown') return result('the engine did not decide the history');
+  if (decision === undefined || decision.type === 'unknown')
+    return result('the engine did not decide the history');
   if (decision.type === 'linearizable') {
     if (!isLinearizable) return result('the engine accepted a non-linearizable history');
     const ids = decision.order.map((row) => table.id(row));
@@ -188,7 +189,8 @@ function refutationMistake(
   const row = (table.events[byRank] as number) >>> 1;
   const { return: end } = table.operation(row);
   if (table.return[row] !== byRank) return 'the refuting event is not a completion';
-  if (isLinearizableByBruteForce(upTo(operations, end))) return 'the refuted prefix is linearizable';
+  if (isLinearizableByBruteForce(upTo(operations, end)))
+    return 'the refuted prefix is linearizable';
   const before = upTo(operations, end - 1);
   if (!isLinearizableByBruteForce(before)) return 'a shorter prefix is already non-linearizable';
   const order = defined(refuted.orderBefore, 'the order of the longest linearizable prefix')();
@@ -199,8 +201,10 @@ function refutationMistake(
   );
   if (problem !== undefined) return `invalid order of the longest linearizable prefix: ${problem}`;
   const { conflict } = refuted;
-  if (conflict === undefined || conflict.length > 4) return 'the conflict is missing or has more than 4 operations';
-  if (conflict.some((each) => (table.return[each] as number) > byRank)) return 'the conflict extends beyond the refuted prefix';
+  if (conflict === undefined || conflict.length > 4)
+    return 'the conflict is missing or has more than 4 operations';
+  if (conflict.some((each) => (table.return[each] as number) > byRank))
+    return 'the conflict extends beyond the refuted prefix';
   return isLinearizableByBruteForce(weakened(table, conflict).operations())
     ? 'the conflict does not refute the history'
     : undefined;
@@ -296,9 +300,11 @@ function partialMistake(operations: readonly Operation[], refuted: Refuted): str
   const table = Table.of(operations);
   const { byRank = 0, conflict } = refuted;
   const { return: end } = table.operation((table.events[byRank] as number) >>> 1);
-  if (isLinearizableByBruteForce(upTo(operations, end))) return 'the refuted prefix is linearizable';
+  if (isLinearizableByBruteForce(upTo(operations, end)))
+    return 'the refuted prefix is linearizable';
   if (conflict === undefined) return undefined;
-  if (conflict.some((each) => (table.return[each] as number) > byRank)) return 'the conflict extends beyond the refuted prefix';
+  if (conflict.some((each) => (table.return[each] as number) > byRank))
+    return 'the conflict extends beyond the refuted prefix';
   return isLinearizableByBruteForce(weakened(table, conflict).operations())
     ? 'the conflict does not refute the history'
     : undefined;
@@ -309,7 +315,8 @@ function longMistake(table: Table, model: Model, decision: Decision): string | u
   const isLinearizable = (part: Table): boolean =>
     new Search(compile(part, model)).advance(Infinity)?.type === 'linearizable';
   if (decision.type === 'unknown') return 'the engine did not decide the history';
-  if (isLinearizable(table) !== (decision.type === 'linearizable')) return 'the verdict differs from that of the general search';
+  if (isLinearizable(table) !== (decision.type === 'linearizable'))
+    return 'the verdict differs from that of the general search';
   if (decision.type === 'linearizable') {
     const ids = decision.order.map((row) => table.id(row));
     return verifyWitness(table, model, ids);

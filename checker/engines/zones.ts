@@ -296,7 +296,8 @@ class Pass {
       this.#neededBy[this.#root[chain] as number] as number;
     const overlap = [this.#endBy[earlier] as number, begunBy(later)];
     return earlier === INITIAL
-      ? sortUniqueRows(...overlap) : sortUniqueRows(...overlap, begunBy(earlier), this.#endBy[later] as number);
+      ? sortUniqueRows(...overlap)
+      : sortUniqueRows(...overlap, begunBy(earlier), this.#endBy[later] as number);
   }
 
   /**

@@ -38,7 +38,7 @@ export function* collectEvidence(
   const found = yield* findCounterexample(table, model, known, effort);
   yield 'running';
   const explanation = sentenceOf(found?.whole, stuck, model, table);
-return { stuck, counterexample: found?.counterexample, staleReads, sentence: explanation };
+  return { stuck, counterexample: found?.counterexample, staleReads, sentence: explanation };
 }
 
 function rankOf(table: Table, id: number): number | undefined {

@@ -197,7 +197,8 @@ test('a stale read among unique writes has a counterexample of at most 12 operat
         plant: { kind: 'stale-read', at: 0.7 },
       });
       const verdict = checkKey(operationsOf(events), register, UNLIMITED);
-      if (verdict.valid !== false) throw new Error(`seed ${seed}: the planted violation was not found`);
+      if (verdict.valid !== false)
+        throw new Error(`seed ${seed}: the planted violation was not found`);
       const counterexample = defined(verdict.counterexample, 'one');
       expect(expectMinimal(counterexample, register)).toBeLessThanOrEqual(12);
     }

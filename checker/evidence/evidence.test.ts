@@ -53,11 +53,7 @@ describe('verifyWitness', () => {
     ['an operation occurs twice', [0, 3, 2, 0], /twice/],
     ['an operation is unknown', [0, 3, 2, 99], /unknown/],
     ['the model rejects a result', [0, 2, 3], /operation 3 is rejected/],
-    [
-      'the order contradicts real time',
-      [2, 0, 3],
-      /real-time/,
-    ],
+    ['the order contradicts real time', [2, 0, 3], /real-time/],
   ])('witness verification rejects an order in which %s', (_, order, message) => {
     expect(verifyWitness(operations, register, order)).toMatch(message);
   });
@@ -212,7 +208,11 @@ describe('the explanation of a register violation', () => {
     expect(verdict).toMatchObject({
       valid: false,
       staleReads: [],
-      stuck: { operation: { id: 4 }, rejection: expect.stringMatching(/1.*2/) as string, isExact: true },
+      stuck: {
+        operation: { id: 4 },
+        rejection: expect.stringMatching(/1.*2/) as string,
+        isExact: true,
+      },
     });
   });
 });

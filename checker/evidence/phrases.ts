@@ -90,7 +90,7 @@ export class Phrases {
   }
 
   #at(position: number, time: number): string {
-if (position < 0) return AT_FIRST;
+    if (position < 0) return AT_FIRST;
     return `${this.#lines === undefined ? 'at' : 'in'} ${this.#moment(position, time)}`;
   }
 

@@ -21,7 +21,11 @@ export const WHY = ': either a dirty read, or a timeout that was recorded as a f
  * @param refused - the failed operations that could have written the value; not empty
  * @param what - the written value, if the explanation has not named it yet
  */
-export function onlyRefused(refused: readonly Operation[], phrases: Phrases, what?: string): string {
+export function onlyRefused(
+  refused: readonly Operation[],
+  phrases: Phrases,
+  what?: string,
+): string {
   const done = DONE[refused[0]?.f ?? ''] ?? 'written';
   return `only ${thatFailed(refused)} had ${done}${what === undefined ? '' : ` ${what}`}${who(refused, phrases)}${WHY}`;
 }

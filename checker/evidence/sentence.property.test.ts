@@ -35,7 +35,8 @@ function tell(model: string, seed: number): Told | undefined {
   const verdict = checkKey(history, defined(MODELS.get(model), 'a model'), UNLIMITED);
   if (verdict.valid !== false) return undefined;
   const { sentence, counterexample } = verdict;
-  if (counterexample === undefined) throw new Error(`seed ${seed}: the verdict has no counterexample`);
+  if (counterexample === undefined)
+    throw new Error(`seed ${seed}: the verdict has no counterexample`);
   const strong = counterexample.operations
     .filter(({ isWeak, isOwn }) => !isWeak && !isOwn)
     .map(({ operation }) => operation);
@@ -113,7 +114,9 @@ const nobodyWrote: Clause = ({ sentence, subject, model, history, counterexample
 };
 
 const phantom: Clause = ({ sentence, subject, history }) => {
-  const found = /but no (enqueue|push|add|append) of that value had been invoked by then$/.exec(sentence);
+  const found = /but no (enqueue|push|add|append) of that value had been invoked by then$/.exec(
+    sentence,
+  );
   if (found === null) return undefined;
   const value = JSON.parse(/returned (?:element )?(.+?), but/.exec(sentence)?.[1] ?? '') as Json;
   const makers = history.filter(
@@ -124,7 +127,9 @@ const phantom: Clause = ({ sentence, subject, history }) => {
 };
 
 const lost: Clause = ({ sentence, strong, subject }) => {
-  const found = /did not return element (.+?), but .*? at ([\d.]+ s) by process (\d+)/.exec(sentence);
+  const found = /did not return element (.+?), but .*? at ([\d.]+ s) by process (\d+)/.exec(
+    sentence,
+  );
   if (found === null) return undefined;
   const witness = completed(strong, found[2] ?? '', found[3] ?? '');
   const value = JSON.parse(found[1] ?? '') as Json;
@@ -167,7 +172,8 @@ const general: Clause = ({ sentence, strong }) => {
 /** Verifies explanations of a counter sum that is too low, too high or returned twice. */
 const counted: Clause = ({ sentence, strong, subject, history }) => {
   const fewer = /additions? totalling (\d+) had been acknowledged/.exec(sentence);
-  const more = /but (no addition|only \d+ additions? totalling (\d+)) had been invoked by then/.exec(sentence);
+  const more =
+    /but (no addition|only \d+ additions? totalling (\d+)) had been invoked by then/.exec(sentence);
   const adds = (each: readonly Operation[]): number =>
     each.reduce((sum, { f, input }) => sum + (f === 'read' ? 0 : Number(input)), 0);
   const own = subject.f === 'read' ? 0 : Number(subject.input);

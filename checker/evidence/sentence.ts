@@ -97,19 +97,14 @@ function generalSentence({ model, strong, all, own, before, phrases }: Scene): s
   });
   const more = strong.length - told.length;
   const rest = more > 0 ? `, and ${more} more` : '';
-  const from =
-    before === undefined
-      ? ''
-      : `; ${describePriorState(before.state, model, phrases)}`;
+  const from = before === undefined ? '' : `; ${describePriorState(before.state, model, phrases)}`;
 
   const others =
     weak === 0
       ? ''
-      : `; this holds regardless of whether and when ${weak} other ` + `operation${weak === 1 ? '' : 's'} took effect`;
-  const what =
-    strong.length === 1
-      ? 'this operation'
-      : `these ${strong.length} operations`;
+      : `; this holds regardless of whether and when ${weak} other ` +
+        `operation${weak === 1 ? '' : 's'} took effect`;
+  const what = strong.length === 1 ? 'this operation' : `these ${strong.length} operations`;
   return `${what}${key} cannot be linearized: ${told.join(', ')}${rest}${from}${others}`;
 }
 

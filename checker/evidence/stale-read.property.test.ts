@@ -38,7 +38,9 @@ describe('findStaleReads on a register with lagging replicas', () => {
         const named = findStaleReads(operations, casRegister);
         for (const { read, overwrittenBy } of named) {
           const index = defined(indexOf.get(overwrittenBy.id), 'the log index of an applied write');
-          expect(index).toBeGreaterThan(defined(seenBy.get(read.id), 'the log index that a completed read saw'));
+          expect(index).toBeGreaterThan(
+            defined(seenBy.get(read.id), 'the log index that a completed read saw'),
+          );
           expect(overwrittenBy.outcome).toBe('ok');
           expect(overwrittenBy.return).toBeLessThan(read.invoke);
         }

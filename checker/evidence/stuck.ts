@@ -106,7 +106,9 @@ function completionRanks(table: Table): Int32Array {
 
 /** Returns the rank that follows the first `count` completions. */
 function endOf(completions: Int32Array, count: number): number {
-  return defined(completions[count - 1], 'a completion, which every non-linearizable history has') + 1;
+  return (
+    defined(completions[count - 1], 'a completion, which every non-linearizable history has') + 1
+  );
 }
 
 function rowOf(table: Table, completions: Int32Array, count: number): number {

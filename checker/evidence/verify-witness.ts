@@ -47,7 +47,10 @@ export function* verifyInSlices(
     operation.at(row);
     // No earlier operation of the order may have been invoked after this one returned.
     if (operation.return < latestInvoke) {
-      return `operation ${id} violates real-time order: it returned before an earlier operation of ` + 'the witness was invoked';
+      return (
+        `operation ${id} violates real-time order: it returned before an earlier operation of ` +
+        'the witness was invoked'
+      );
     }
     latestInvoke = Math.max(latestInvoke, operation.invoke);
     if (!object.apply(operation)) {
@@ -68,5 +71,7 @@ export function* verifyInSlices(
     if (wrong !== undefined) return wrong;
   }
   const missing = placed.findIndex((isPlaced, row) => isPlaced === 0 && table.isCompleted(row));
-  return missing < 0 ? undefined : `operation ${table.id(missing)} completed but is missing from the witness`;
+  return missing < 0
+    ? undefined
+    : `operation ${table.id(missing)} completed but is missing from the witness`;
 }

@@ -97,7 +97,8 @@ export function disagreement(
     met.decided.set(name, (met.decided.get(name) ?? 0) + 1);
     const isValid = decision.type === 'linearizable';
     expected ??= isValid;
-    if (isValid !== expected) return `${name}: the verdict is ${decision.type}, but linearizable should be ${expected}`;
+    if (isValid !== expected)
+      return `${name}: the verdict is ${decision.type}, but linearizable should be ${expected}`;
     const wrong = isValid
       ? verifyWitness(
           table,
@@ -143,14 +144,17 @@ function wrongRefutation(
   met: Met,
 ): string | undefined {
   if (conflict !== undefined) {
-    if (conflict.some((row) => !table.isCompleted(row))) return 'the conflict contains a crashed operation';
+    if (conflict.some((row) => !table.isCompleted(row)))
+      return 'the conflict contains a crashed operation';
     const rest = weakened(table, model, (row) => conflict.includes(row));
     if (rest.length - conflict.length > WEAK_MAX) return undefined;
     met.conflicts++;
-    if (isLinearizableByBruteForce(rest, model.name)) return `the conflict ${conflict.join()} does not refute the history`;
+    if (isLinearizableByBruteForce(rest, model.name))
+      return `the conflict ${conflict.join()} does not refute the history`;
   }
   if (byRank !== undefined) {
-    if (((table.events[byRank] ?? 0) & 1) === 0) return `the refuting event ${byRank} is not a completion`;
+    if (((table.events[byRank] ?? 0) & 1) === 0)
+      return `the refuting event ${byRank} is not a completion`;
     const prefix = table.select(
       [...table.invoke.keys()].filter((row) => (table.invoke[row] as number) < byRank),
     );

@@ -346,7 +346,8 @@ export function begunHistory(kind: BegunKind, model: Model, seed: number): reado
 /** Returns the operations that take a new object to `state`. */
 export function startOf(model: Model, state: Json): readonly Operation[] {
   const beginning = model.begins?.at(state, () => []);
-  if (typeof beginning !== 'object') throw new Error(`the model cannot start in this state: ${beginning}`);
+  if (typeof beginning !== 'object')
+    throw new Error(`the model cannot start in this state: ${beginning}`);
   return placed(beginning);
 }
 

@@ -32,7 +32,14 @@ function pairEvents(events: readonly HistoryEvent[]): readonly RecordedOp[] {
     if (type !== 'invoke' || process === 'nemesis') return [];
     const after = events.slice(at + 1).find((each) => each.process === process);
     const begin = event.time / 1e6;
-    const invocation = { f, process, input: value, begin, node: event.node, servedBy: after?.servedBy };
+    const invocation = {
+      f,
+      process,
+      input: value,
+      begin,
+      node: event.node,
+      servedBy: after?.servedBy,
+    };
     if (after === undefined || after.type === 'info' || after.type === 'invoke') {
       return [{ ...invocation, output: null, end: Infinity, type: 'info', applied: true }];
     }
@@ -67,7 +74,12 @@ const CAUSES = ': either a dirty read, or a timeout that was recorded as a failu
 const FIRST_FAILED = String.raw`(?:\((the first )?${INVOKED_BY}\))`;
 
 /** Finds the operation that a process invoked at a time. */
-function findInvoked(ops: readonly RecordedOp[], f: string, process: string, time: string): RecordedOp {
+function findInvoked(
+  ops: readonly RecordedOp[],
+  f: string,
+  process: string,
+  time: string,
+): RecordedOp {
   const found = ops.find(
     (each) => each.f === f && each.process === Number(process) && each.begin === millisecond(time),
   );
@@ -187,7 +199,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `${SUBJECT}, (?:which|but) only ${FAILED} had \\w+(?: it)? ${FIRST_FAILED}${CAUSES}`,
     (groups, ops) => {
       const { it, value } = parseSubject(ops, groups);
-      const matches = (each: RecordedOp): boolean => each.begin < it.end && same(written(each), value);
+      const matches = (each: RecordedOp): boolean =>
+        each.begin < it.end && same(written(each), value);
       const others = ops.filter((each) => mayHaveApplied(each) && matches(each));
       return others.length === 0 && verifyFailedClause(ops, groups.slice(SUBJECT_GROUPS), matches);
     },
@@ -201,7 +214,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       const first = ops.find(
         (each) => each.begin === millisecond(time) && each.process === Number(process),
       );
-      if (first === undefined || mayHaveApplied(first) || !same(written(first), value)) return false;
+      if (first === undefined || mayHaveApplied(first) || !same(written(first), value))
+        return false;
       return !ops.some(
         (each) =>
           mayHaveApplied(each) &&
@@ -213,7 +227,9 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'overwritten value',
-    `${SUBJECT}, but (?:(a deletion|.+?) had been (acknowledged|read)|(the value had been ` + `found absent)) ${COMPLETED_AT}${GAP}(?:; (.+?) had already been observed by (\\d+\\.\\d{3}) s, in ` + 'a response to process (\\d+))?',
+    `${SUBJECT}, but (?:(a deletion|.+?) had been (acknowledged|read)|(the value had been ` +
+      `found absent)) ${COMPLETED_AT}${GAP}(?:; (.+?) had already been observed by (\\d+\\.\\d{3}) s, in ` +
+      'a response to process (\\d+))?',
     (groups, ops) => {
       const { it, value } = parseSubject(ops, groups);
       const [what = '', how = '', absent = '', time = '', process = '', gap = '', unit = ''] =
@@ -221,7 +237,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       const [there = '', thereTime = '', thereProcess = ''] = groups.slice(SUBJECT_GROUPS + 7);
       const other = findCompleted(ops, time, process);
       const newer = absent !== '' || what === 'a deletion' ? null : parseValue(what);
-      const isTrue = how === 'acknowledged' ? same(written(other), newer) : same(observed(other), newer);
+      const isTrue =
+        how === 'acknowledged' ? same(written(other), newer) : same(observed(other), newer);
       if (there !== '') {
         const earlier = findCompleted(ops, thereTime, thereProcess);
         if (!same(parseValue(there), value) || earlier.end > other.end) return false;
@@ -232,7 +249,9 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'double CAS',
-    `${OPERATION} of (.+?) was acknowledged at (\\d+\\.\\d{3}) s, and ${OPERATION} of (.+?) was ` + 'acknowledged at (\\d+\\.\\d{3}) s: both expected (.+?), but that value was present only ' + `once(?: since ${PRIOR_STATE})?`,
+    `${OPERATION} of (.+?) was acknowledged at (\\d+\\.\\d{3}) s, and ${OPERATION} of (.+?) was ` +
+      'acknowledged at (\\d+\\.\\d{3}) s: both expected (.+?), but that value was present only ' +
+      `once(?: since ${PRIOR_STATE})?`,
     (groups, ops) => {
       const [f1 = '', p1 = '', t1 = '', , , f2 = '', p2 = '', t2 = ''] = groups;
       const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
@@ -252,12 +271,13 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'duplicate take',
-    `(\\w+)${OF_KEY} returned (.+?) (${COMPLETED_AT}(?: and ${COMPLETED_AT})*), but (\\w+) of that value had been ` + `invoked only (once|\\d+ times)${UNCOUNTED}`,
+    `(\\w+)${OF_KEY} returned (.+?) (${COMPLETED_AT}(?: and ${COMPLETED_AT})*), but (\\w+) of that value had been ` +
+      `invoked only (once|\\d+ times)${UNCOUNTED}`,
     (groups, ops) => {
       const [take = '', text = '', takers = ''] = groups;
       const value = parseValue(text);
-      const takes = [...takers.matchAll(new RegExp(COMPLETED_AT, 'g'))].map(([, time = '', process = '']) =>
-        findCompleted(ops, time, process),
+      const takes = [...takers.matchAll(new RegExp(COMPLETED_AT, 'g'))].map(
+        ([, time = '', process = '']) => findCompleted(ops, time, process),
       );
       const [put = '', times = '', beside = ''] = groups.slice(7);
       const until = Math.max(...takes.map(({ end }) => end));
@@ -265,7 +285,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
         each.f === put && each.begin < until && same(each.input, value);
       const count = ops.filter((each) => mayHaveApplied(each) && isPut(each)).length;
       const failed = ops.filter((each) => !mayHaveApplied(each) && isPut(each)).length;
-      
+
       const stated = times === 'once' ? 1 : Number.parseInt(times, 10);
       const isTaken = takes.every((each) => each.f === take && same(each.output, value));
       return isTaken && takes.length > stated && stated === count && failed === Number(beside);
@@ -273,7 +293,10 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'false empty',
-    `${OPERATION} found no element, but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}${GAP}, and ` + '(no other \\w+ can have removed that value by then|the only other \\w+ invoked by then ' + 'did not return that value|none of the (\\d+) other \\w+ invoked by then returned that ' + `value|only ${FAILED} can have removed that value by then ${FIRST_FAILED})`,
+    `${OPERATION} found no element, but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}${GAP}, and ` +
+      '(no other \\w+ can have removed that value by then|the only other \\w+ invoked by then ' +
+      'did not return that value|none of the (\\d+) other \\w+ invoked by then returned that ' +
+      `value|only ${FAILED} can have removed that value by then ${FIRST_FAILED})`,
     (groups, ops) => {
       const [
         f = '',
@@ -292,7 +315,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       const takes = (each: RecordedOp): boolean =>
         each.f === f && each !== empty && each.begin < empty.end;
       const isOut = ops.some(
-        (each) => takes(each) && mayHaveApplied(each) && (each.type === 'info' || same(each.output, value)),
+        (each) =>
+          takes(each) && mayHaveApplied(each) && (each.type === 'info' || same(each.output, value)),
       );
       const matches = (each: RecordedOp): boolean => takes(each) && each.begin > inside.begin;
       const failed = ops.filter((each) => !mayHaveApplied(each) && matches(each));
@@ -315,7 +339,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'reordered values',
-    `${OPERATION} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}, before \\w+ of ` + `(.+?) was invoked, and \\w+ returned the older value only later, ${COMPLETED_AT}`,
+    `${OPERATION} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}, before \\w+ of ` +
+      `(.+?) was invoked, and \\w+ returned the older value only later, ${COMPLETED_AT}`,
     (groups, ops) => {
       const [
         f = '',
@@ -349,7 +374,9 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'skipped value',
-    `${OPERATION} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}, before \\w+ of ` + '(.+?) was invoked, and the older value had not been dequeued(?:: all other dequeues ' + 'invoked by then \\((\\d+)\\) returned different values)?',
+    `${OPERATION} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}, before \\w+ of ` +
+      '(.+?) was invoked, and the older value had not been dequeued(?:: all other dequeues ' +
+      'invoked by then \\((\\d+)\\) returned different values)?',
     (groups, ops) => {
       const [
         f = '',
@@ -391,7 +418,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
         each.f === put && each.begin < read.end && same(each.input, value);
       const times = (read.output as readonly Json[]).filter((each) => same(each, value)).length;
       const failed = ops.filter((each) => !mayHaveApplied(each) && isPut(each)).length;
-      
+
       return (
         times > 1 &&
         failed === Number(beside) &&
@@ -401,7 +428,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'lost element',
-    `${OPERATION} did not return element (.+?), but (?:(\\w+) of that value had been ` + `acknowledged|that value had been read) ${COMPLETED_AT}${GAP}`,
+    `${OPERATION} did not return element (.+?), but (?:(\\w+) of that value had been ` +
+      `acknowledged|that value had been read) ${COMPLETED_AT}${GAP}`,
     (groups, ops) => {
       const [
         f = '',
@@ -429,7 +457,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'sum too low',
-    `${OPERATION} returned (-?\\d+), but (\\d+) additions? totalling (\\d+) had been acknowledged ` + `earlier, the last ${COMPLETED_AT}(?:, and this operation added (\\d+))?`,
+    `${OPERATION} returned (-?\\d+), but (\\d+) additions? totalling (\\d+) had been acknowledged ` +
+      `earlier, the last ${COMPLETED_AT}(?:, and this operation added (\\d+))?`,
     (groups, ops) => {
       const [
         f = '',
@@ -460,14 +489,15 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'sum too high',
-    `${OPERATION} returned (-?\\d+), but (?:no addition|only (\\d+) additions? totalling (\\d+)) ` + `had been invoked by then${UNCOUNTED}`,
+    `${OPERATION} returned (-?\\d+), but (?:no addition|only (\\d+) additions? totalling (\\d+)) ` +
+      `had been invoked by then${UNCOUNTED}`,
     (groups, ops) => {
       const [f = '', p = '', t = '', output = '', count = '', most = '', beside = ''] = groups;
       const it = findInvoked(ops, f, p, t);
       const invoked = ops.filter((each) => each.f !== 'read' && each.begin < it.end);
       const done = invoked.filter((each) => mayHaveApplied(each));
       const failed = invoked.filter((each) => !mayHaveApplied(each) && Number(each.input) > 0);
-      
+
       return (
         it.output === Number(output) &&
         sum(done) === Number(most) &&
@@ -488,32 +518,46 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'two lock holders',
-    `${OPERATION} succeeded, and so did ${OPERATION}, but (?:no release had been invoked|only ` + `${FAILED} had been invoked ${FIRST_FAILED})`,
+    `${OPERATION} succeeded, and so did ${OPERATION}, but (?:no release had been invoked|only ` +
+      `${FAILED} had been invoked ${FIRST_FAILED})`,
     (groups, ops) => {
       const [f1 = '', p1 = '', t1 = '', f2 = '', p2 = '', t2 = '', ...failedGroups] = groups;
       const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
       const until = Math.max(...both.map(({ end }) => end));
       const matches = (each: RecordedOp): boolean => each.f === 'release' && each.begin < until;
-      const isTrue = failedGroups[1] === '' ? !ops.some(matches) : verifyFailedClause(ops, failedGroups, matches);
+      const isTrue =
+        failedGroups[1] === ''
+          ? !ops.some(matches)
+          : verifyFailedClause(ops, failedGroups, matches);
       return (
-        both.every(isAcknowledged) && isTrue && !ops.some((each) => mayHaveApplied(each) && matches(each))
+        both.every(isAcknowledged) &&
+        isTrue &&
+        !ops.some((each) => mayHaveApplied(each) && matches(each))
       );
     },
   ],
   [
     'release without acquire',
-    `${OPERATION} was acknowledged, but (?:no acquire had been invoked by then|only ${FAILED} had ` + `been invoked by then ${FIRST_FAILED})`,
+    `${OPERATION} was acknowledged, but (?:no acquire had been invoked by then|only ${FAILED} had ` +
+      `been invoked by then ${FIRST_FAILED})`,
     (groups, ops) => {
       const [f = '', p = '', t = '', ...failedGroups] = groups;
       const it = findInvoked(ops, f, p, t);
       const matches = (each: RecordedOp): boolean => each.f === 'acquire' && each.begin < it.end;
-      const isTrue = failedGroups[1] === '' ? !ops.some(matches) : verifyFailedClause(ops, failedGroups, matches);
-      return isAcknowledged(it) && isTrue && !ops.some((each) => mayHaveApplied(each) && matches(each));
+      const isTrue =
+        failedGroups[1] === ''
+          ? !ops.some(matches)
+          : verifyFailedClause(ops, failedGroups, matches);
+      return (
+        isAcknowledged(it) && isTrue && !ops.some((each) => mayHaveApplied(each) && matches(each))
+      );
     },
   ],
   [
     'acquire while held',
-    `${OPERATION} succeeded, but earlier operations had left the lock held(?: by process ` + `(\\d+))?.*?, and (?:no release had been invoked since|only ${FAILED} had been invoked ` + `since ${FIRST_FAILED})`,
+    `${OPERATION} succeeded, but earlier operations had left the lock held(?: by process ` +
+      `(\\d+))?.*?, and (?:no release had been invoked since|only ${FAILED} had been invoked ` +
+      `since ${FIRST_FAILED})`,
     (groups, ops) => {
       const [f = '', p = '', t = '', owner = '', , refusedBy = '', refusedAt = ''] = groups;
       const it = findInvoked(ops, f, p, t);
@@ -557,7 +601,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'decreasing token',
-    `${OPERATION} returned token (\\d+), but token (\\d+) had been granted ${COMPLETED_AT}${GAP}: fencing ` + 'tokens must increase',
+    `${OPERATION} returned token (\\d+), but token (\\d+) had been granted ${COMPLETED_AT}${GAP}: fencing ` +
+      'tokens must increase',
     (groups, ops) => {
       const [
         f = '',
@@ -597,17 +642,20 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       const it = findInvoked(ops, f, p, t);
       const has = (parts: Json, word: string): boolean =>
         holds(parts, [word, parseValue(key), parseValue(value)]);
-      const matches = (each: RecordedOp): boolean => each.begin < it.end && has(each.input, 'write');
+      const matches = (each: RecordedOp): boolean =>
+        each.begin < it.end && has(each.input, 'write');
       const isWritten = ops.some((each) => mayHaveApplied(each) && matches(each));
       return has(it.output, 'read') && !isWritten && verifyFailedClause(ops, failedGroups, matches);
     },
   ],
   [
     'wrong bank total',
-    `${OPERATION} returned a total of (-?\\d+), but the total must be (-?\\d+)(?:, as in the read ` + `completed ${COMPLETED_AT})?`,
+    `${OPERATION} returned a total of (-?\\d+), but the total must be (-?\\d+)(?:, as in the read ` +
+      `completed ${COMPLETED_AT})?`,
     (groups, ops) => {
       const [f = '', p = '', t = '', all = '', expected = '', time = '', process = ''] = groups;
-      const isKnown = time === '' || totalOf(findCompleted(ops, time, process)) === Number(expected);
+      const isKnown =
+        time === '' || totalOf(findCompleted(ops, time, process)) === Number(expected);
       return totalOf(findInvoked(ops, f, p, t)) === Number(all) && all !== expected && isKnown;
     },
   ],
@@ -621,18 +669,21 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'new or missing account',
-    `${OPERATION} (returned|did not return) account (.+?), which is (?:missing from|present in) ` + `(?:the initial balances|the read completed ${COMPLETED_AT})`,
+    `${OPERATION} (returned|did not return) account (.+?), which is (?:missing from|present in) ` +
+      `(?:the initial balances|the read completed ${COMPLETED_AT})`,
     (groups, ops) => {
       const [f = '', p = '', t = '', verb = '', account = '', time = '', process = ''] = groups;
       const name = accountOf(account);
       const isFound = verb === 'returned';
-      const isKnown = time === '' || balances(findCompleted(ops, time, process)).has(name) === !isFound;
+      const isKnown =
+        time === '' || balances(findCompleted(ops, time, process)).has(name) === !isFound;
       return balances(findInvoked(ops, f, p, t)).has(name) === isFound && isKnown;
     },
   ],
   [
     'wrong transaction total',
-    `${OPERATION} read .+, but (?:the \\d+ accounts must total \\d+: .*|no transaction writes ` + 'that value to that key)',
+    `${OPERATION} read .+, but (?:the \\d+ accounts must total \\d+: .*|no transaction writes ` +
+      'that value to that key)',
     (groups, ops) => {
       const [f = '', p = '', t = ''] = groups;
       return findInvoked(ops, f, p, t).type === 'ok';
@@ -661,7 +712,10 @@ const PATTERNS = EXPLANATION_FORMS.map(([name, pattern, check]) => ({
 
 /** Verifies the node names in an explanation and removes them. Throws if one is wrong. */
 function stripNodes(text: string, ops: readonly RecordedOp[]): string {
-  const pattern = new RegExp(`(${INVOKED_BY}|${COMPLETED_AT}) on (\\w+)(?: \\(served by (\\w+)\\))?`, 'g');
+  const pattern = new RegExp(
+    `(${INVOKED_BY}|${COMPLETED_AT}) on (\\w+)(?: \\(served by (\\w+)\\))?`,
+    'g',
+  );
   return text.replaceAll(pattern, (_, ...groups: readonly (string | undefined)[]) => {
     const [mention = '', process, begin = '', end = '', endProcess = '', node, servedBy] = groups;
     const it =

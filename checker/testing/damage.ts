@@ -2,9 +2,9 @@ import type { Json, Operation } from '../history/history.ts';
 import { nudgeEtcd } from './etcd-log.ts';
 import { nudgeNamespace } from './namespace.ts';
 
-/** Functions that may answer `applied: false`. */
+/** The functions that may respond with `applied: false`. */
 const CONDITIONAL = ['cas', 'delete', 'renew'];
-/** Functions whose result says something about the object. */
+/** The functions whose result depends on the state of the object. */
 const TELLING = [
   'read',
   'get',
@@ -17,22 +17,22 @@ const TELLING = [
   'generate',
   'list',
 ];
-/** What these may have returned: arguments of those. */
+/** For each reading function: the functions whose arguments it may return. */
 const SUPPLIES: Readonly<Record<string, readonly string[]>> = {
   read: ['write'],
   get: ['put'],
   dequeue: ['enqueue'],
   pop: ['push'],
 };
-/** Locks whose acquires return something. */
+/** The locks whose acquires return a fencing token. */
 const TOKEN_LOCKS = ['fenced-lock', 'lease-lock'];
-/** Of locks whose operations return nothing. */
+/** The opposite of each function of a lock without tokens. */
 const OPPOSITE: Readonly<Record<string, string>> = { acquire: 'release', release: 'acquire' };
 
 /**
- * Changes what some operations did or returned, in no particular way: another operation's result,
- * an older one, one that is nearly right, two operations exchanged, an observation turned round,
- * one operation struck out. The history stays well formed: who was busy when does not change.
+ * Corrupts random operations: substitutes another, older or slightly wrong result, swaps two
+ * operations, flips `applied`, or deletes an operation. The history stays well formed, because no
+ * interval changes.
  */
 export function damage(
   operations: readonly Operation[],
@@ -66,7 +66,7 @@ function change(operations: Operation[], model: string, random: () => number): v
   }
   const kind = random();
   const opposite = TOKEN_LOCKS.includes(model) ? undefined : OPPOSITE[chosen.f];
-  // Where it may be refused, it was; a refusal has no result that could be another.
+  // An unapplied operation has no result to corrupt, so its `applied` flag is flipped instead.
   const isTurned = CONDITIONAL.includes(chosen.f) || !chosen.applied;
   if (kind < 0.1) {
     exchange(operations, at, pick(completed) ?? at);
@@ -86,9 +86,9 @@ function change(operations: Operation[], model: string, random: () => number): v
 }
 
 /**
- * What others returned, or put there to be returned.
+ * Returns values that other operations returned or wrote.
  *
- * @param isOld - of those invoked before it only
+ * @param isOld - whether to consider only operations invoked before `chosen`
  */
 function resultsFor(
   chosen: Operation,
@@ -103,14 +103,13 @@ function resultsFor(
     });
 }
 
-/** Refused where it was not, and done where it was refused. */
 function turned(chosen: Operation): Operation {
   const applied = !chosen.applied;
   if (chosen.f === 'txn') return { ...chosen, applied, output: chosen.input };
   return chosen.f === 'acquire' ? { ...chosen, applied, output: 4 } : { ...chosen, applied };
 }
 
-/** Who did what when stays; what was done and what came back trade places. */
+/** Swaps the calls and results of two operations, and keeps their processes and times. */
 function exchange(operations: Operation[], a: number, b: number): void {
   const first = operations[a];
   const second = operations[b];
@@ -120,7 +119,7 @@ function exchange(operations: Operation[], a: number, b: number): void {
   operations[b] = { ...second, ...what(first) };
 }
 
-/** Money that went to another account, or nowhere, or an account that is missing. */
+/** Corrupts a bank read: moves money to another account, loses money, or drops an account. */
 function miscounted(output: Json, random: () => number): Json {
   if (typeof output === 'number') return output + 1;
   const balances = Object.entries(output as Readonly<Record<string, number>>);
@@ -133,7 +132,7 @@ function miscounted(output: Json, random: () => number): Json {
   );
 }
 
-/** Nearly the same. */
+/** Returns a slightly different value. */
 function nudge(value: Json, random: () => number): Json {
   const below = (bound: number): number => Math.floor(random() * bound);
   if (value === null) return null;
@@ -162,7 +161,9 @@ function nudge(value: Json, random: () => number): Json {
 
 type Micros = readonly (readonly [string, string, Json])[];
 
-/** The transaction with one of its reads, if there is one, returning what another read or wrote. */
+/**
+ * Returns the transaction's output with one read result replaced by another value from the history.
+ */
 function retold(
   chosen: Operation,
   operations: readonly Operation[],

@@ -1,17 +1,15 @@
 import type { Json, Operation } from '../history/history.ts';
 import { applyEtcd } from './etcd-log.ts';
 
-/** What an object does, written anew for brute force: nondeterministic where the object is. */
+/**
+ * The sequential specification of an object for brute force, independent of the checker's models.
+ */
 export interface Effect {
   readonly initial: Json;
-  /**
-   * Every state that the operation may lead to, with its result where that is known. None: it
-   * cannot happen here.
-   */
+  /** Returns every state that the operation may lead to, or none if it is illegal in `state`. */
   readonly apply: (state: Json, operation: Operation) => readonly Json[];
 }
 
-/** @param model - name of any model */
 export function effectOf(model: string): Effect {
   switch (model) {
     case 'register':
@@ -60,7 +58,7 @@ export function effectOf(model: string): Effect {
     case 'lagging-register':
       return {
         initial: [null],
-        // All that it ever held, the newest last.
+        // The state is the list of all values that the register has held, newest last.
         apply: (state, operation) => {
           const held = state as readonly Json[];
           if (operation.f === 'read') {
@@ -93,11 +91,11 @@ export function effectOf(model: string): Effect {
     case 'etcd':
       return { initial: { changes: [], leases: [] }, apply: applyEtcd };
     default:
-      throw new Error(`brute force does not know ${model}`);
+      throw new Error(`brute force does not support the model ${model}`);
   }
 }
 
-/** What was there at first is what the first read found, less all that had been moved by then. */
+/** The initial balances are those of the first read, with all earlier transfers undone. */
 function applyBank(
   state: Json,
   { f, input, output, outcome }: Operation,
@@ -177,7 +175,7 @@ function applyCell(state: Json, operation: Operation): readonly Json[] {
       return [fits ? to : state];
     }
     default:
-      throw new Error(`brute force does not know ${f}`);
+      throw new Error(`brute force does not support the function ${f}`);
   }
 }
 
@@ -185,7 +183,7 @@ function equals(a: Json, b: Json): boolean {
   return a === b || JSON.stringify(a) === JSON.stringify(b);
 }
 
-/** States are texts: `1;3;`, in order of text. */
+/** A state is a string of sorted elements, such as `1;3;`. */
 function applySet(state: Json, { f, input, output, outcome }: Operation): readonly Json[] {
   const has = (state as string).split(';').filter((each) => each !== '');
   const join = (each: readonly string[]): string =>
@@ -209,7 +207,7 @@ function applyList(state: Json, { f, input, output, outcome }: Operation): reado
   return ((output ?? []) as readonly Json[]).map(text).join('') === state ? [state] : [];
 }
 
-/** @param ends - of that many elements: where one is put, where one is taken */
+/** @param ends - returns the insertion and removal indexes for a given number of elements */
 function applyLine(
   state: Json,
   { f, input, output, outcome }: Operation,
@@ -228,13 +226,13 @@ function applyBag(state: Json, { f, input, output, outcome }: Operation): readon
   const elements = state as readonly Json[];
   if (f === 'enqueue') return [[...elements, input].sort((a, b) => Number(a) - Number(b))];
   if (outcome === 'ok' && output === null) return elements.length === 0 ? [state] : [];
-  // A crashed one may have taken any of them.
+  // A crashed dequeue may have taken any element.
   return elements.flatMap((element, at) =>
     outcome === 'info' || equals(element, output) ? [elements.toSpliced(at, 1)] : [],
   );
 }
 
-/** States: the owner's name once for each time that it holds the lock. */
+/** A state repeats the name of the owner once for each time that it holds the lock. */
 function applyReentrant(state: Json, { f, process }: Operation): readonly Json[] {
   const holds = state as string;
   const mine = `p${process} `;
@@ -243,7 +241,7 @@ function applyReentrant(state: Json, { f, process }: Operation): readonly Json[]
   return holds === '' ? [] : [holds.slice(mine.length)];
 }
 
-/** States: `7` free, `7 of 3` held, with the last token that is known. */
+/** A state is the last known token, with the owner if the lock is held: `7` or `7 of 3`. */
 function applyFenced(state: Json, operation: Operation): readonly Json[] {
   const { f, process, output, outcome } = operation;
   const [token, owner] = (state as string).split(' of ');
@@ -254,13 +252,16 @@ function applyFenced(state: Json, operation: Operation): readonly Json[] {
 }
 
 interface Lease {
-  /** Null: free. A token, or a text where it is not known: any that is greater than the last, then. */
+  /**
+   * The holder's token, or null if the lock is free. A string stands for an unknown token above
+   * `last`.
+   */
   readonly holder: number | string | null;
   readonly mayExpire: boolean;
   readonly last: number;
 }
 
-/** Time passes before any operation, so that a lock which may expire may have done so, or not. */
+/** Time passes before every operation, so a lease with a time limit may or may not have expired. */
 function applyLease(state: Json, operation: Operation): readonly Json[] {
   const lease = state as unknown as Lease;
   const expired = { ...lease, holder: null, mayExpire: false };
@@ -291,7 +292,10 @@ function applyInTime(lease: Lease, operation: Operation): readonly Lease[] {
   return canBeOther ? [lease] : [];
 }
 
-/** Comparisons are made of the state before; a crashed one does what it does. */
+/**
+ * Conditions are evaluated against the previous state. A crashed transaction has no result to
+ * check.
+ */
 function applyConditional(state: Json, operation: Operation): readonly Json[] {
   const { input, output, outcome, applied } = operation;
   const cells = JSON.parse(state as string) as Record<string, Json>;
@@ -323,7 +327,7 @@ function applyTransaction(state: Json, operation: Operation): readonly Json[] {
   for (const [f, key, value] of micros) {
     if (f === 'write') cells[key] = value;
     else if (outcome === 'ok' && key in cells && !equals(cells[key] ?? null, value)) return [];
-    // What nobody wrote yet may be told as null or as 0.
+    // A key that was never written may be read as null or as 0.
     else if (outcome === 'ok' && !(key in cells) && value !== null && value !== 0) return [];
   }
   const sorted = Object.entries(cells).toSorted(([a], [b]) => (a < b ? -1 : 1));

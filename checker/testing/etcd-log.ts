@@ -3,10 +3,12 @@ import type { Json, Operation } from '../history/history.ts';
 import { fieldsOf, listOf, textOf, type Fields } from '../history/json.ts';
 import type { Answer, Call, CorrectObject, Draw } from './objects.ts';
 
-/** What a key was made to hold at a revision; null: it was deleted. */
+/** The value that a key was set to at a revision, or null for a deletion. */
 type Change = readonly [revision: number, key: string, value: Json, lease: Json];
 
-/** etcd as the log of its changes: nothing is kept but what happened, and answers are looked up in it. */
+/**
+ * A reference implementation of etcd that stores only a change log and answers requests from it.
+ */
 export interface EtcdLog {
   readonly changes: readonly Change[];
   readonly leases: readonly Json[];
@@ -14,7 +16,7 @@ export interface EtcdLog {
 
 export const EMPTY_LOG: EtcdLog = { changes: [], leases: [] };
 
-/** The answer, and the log with what the call has changed. */
+/** Executes a request. Returns the response and the updated log. */
 export function callEtcd(
   log: EtcdLog,
   f: string,
@@ -117,15 +119,15 @@ export function drawEtcd({ random, below, value, readRate }: Draw): Call {
   };
 }
 
-/** For brute force. The result of a crashed call is unknown. */
+/** Applies an operation for brute force. The result of a crashed request is not checked. */
 export function applyEtcd(state: Json, operation: Operation): readonly Json[] {
   const { log, answer } = callEtcd(state as unknown as EtcdLog, operation.f, operation.input);
-  // The fields of an answer have no order.
+  // The order of a response's fields is irrelevant.
   const isSame = isDeepStrictEqual(answer, operation.output);
   return operation.outcome === 'info' || isSame ? [log as unknown as Json] : [];
 }
 
-/** An answer that is nearly right. */
+/** Returns a slightly wrong response. */
 export function nudgeEtcd(answer: Json, random: () => number): Json {
   const { revision, ...rest } = fieldsOf(answer);
   const [first, ...others] = listOf(rest['kvs']);

@@ -3,7 +3,7 @@ import type { HistoryEvent, Json } from '../history/history.ts';
 import { mulberry32 } from './generate.ts';
 import { simulateEvents } from './simulate.ts';
 
-/** Functions whose results depend on the state of the object. */
+/** The functions whose result depends on the state of the object. */
 const TELLING = ['read', 'get', 'incr', 'dequeue', 'pop', 'txn', 'generate'];
 
 type Random = () => number;
@@ -13,8 +13,7 @@ function pick<T>(random: Random, from: readonly T[]): T | undefined {
 }
 
 /**
- * Changes one event so that the history is wrong: its result becomes that of a similar operation,
- * or a success becomes a failure or the other way round.
+ * Corrupts one event: substitutes the result of a similar operation, or swaps success and failure.
  */
 function falsified(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
   const ended = events.filter(({ type }) => type === 'ok' || type === 'fail');
@@ -54,7 +53,10 @@ function falsified(events: readonly HistoryEvent[], random: Random): readonly Hi
   return change({ value: elements.toSpliced(at, random() < 0.5 ? 1 : 0, other ?? 1) });
 }
 
-/** A random history of one object or of three keys, with wrong results. Many are not linearizable. */
+/**
+ * Generates a history of one object or of three keys with corrupted results, often
+ * non-linearizable.
+ */
 export function falsifiedHistory(model: string, seed: number): readonly HistoryEvent[] {
   const random = mulberry32(seed);
   const count = seed % 4 === 0 ? 3 : 1;
@@ -82,7 +84,7 @@ export function falsifiedHistory(model: string, seed: number): readonly HistoryE
     const open = [...parts.keys()].filter((i) => (next[i] ?? 0) < (parts[i]?.length ?? 0));
     const i = pick(random, open);
     if (i === undefined) return merged;
-    const event = defined(parts[i]?.[next[i] ?? 0], 'there is more');
+    const event = defined(parts[i]?.[next[i] ?? 0], 'the next event of a key');
     next[i] = (next[i] ?? 0) + 1;
     merged.push({ ...event, index: merged.length, time: merged.length * 1_000_000 });
   }

@@ -2,35 +2,31 @@ import { defined } from '../assert.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
 
 export interface GenerateOptions {
-  /** The same options give the same history. */
   readonly seed: number;
   readonly model: 'register' | 'cas-register' | 'kv';
-  /** How many operations are invoked. */
+  /** The number of operations to invoke. */
   readonly operations: number;
   readonly processes: number;
-  /** 0 for one object without a key. */
+  /** The number of keys, or 0 for a single object without a key. */
   readonly keys?: number;
-  /** Share of operations that end `info`. */
+  /** The fraction of operations that end in `info`. */
   readonly crashRate?: number;
-  /** How many different values are written; each write has its own when absent. */
+  /** The number of distinct values to write. By default, every value is unique. */
   readonly values?: number;
-  /** Share of reads. */
+  /** The fraction of operations that are reads. */
   readonly readRate?: number;
-  /** True: a CAS that finds another value is observed (`ok`, `applied: false`); else it is `fail`. */
+  /** If true, a CAS mismatch is recorded as `ok` with `applied: false` instead of as `fail`. */
   readonly isCasObserved?: boolean;
-  /** kv only: whether strings are appended. */
+  /** Whether the kv model appends strings. */
   readonly hasAppends?: boolean;
-  /**
-   * A violation planted at about this share of the history: one read answers from before a write that
-   * was acknowledged; or one write is acknowledged and forgotten.
-   */
+  /** Plants a stale read or a lost write at about the fraction `at` of the history. */
   readonly plant?: { readonly kind: 'stale-read' | 'lost-write'; readonly at: number };
 }
 
 interface Version {
   readonly value: Json;
   readonly invoke: number;
-  /** Position of its writer's completion. */
+  /** The position of the writer's completion. */
   return: number;
 }
 
@@ -42,15 +38,15 @@ interface Store {
 interface Flight {
   readonly invoke: HistoryEvent;
   readonly store: Store;
-  /** Set once it took effect. */
+  /** The response, once the operation has taken effect. */
   answer:
     { readonly type: 'ok' | 'fail'; readonly value: Json; readonly applied?: boolean } | undefined;
   version: Version | undefined;
 }
 
 /**
- * Clients on a correct object, simulated: each operation takes effect at a random instant between its
- * invocation and its completion; crashed ones at any time after their invocation, or never.
+ * Simulates clients of a correct register. Each operation takes effect at a random point between
+ * its invocation and its completion. A crashed one takes effect at any later time, or never.
  */
 export function generateHistory(options: GenerateOptions): readonly HistoryEvent[] {
   return new Generation(options).run();
@@ -62,7 +58,7 @@ class Generation {
   readonly #events: HistoryEvent[] = [];
   readonly #stores: Store[];
   readonly #flights = new Map<number, Flight>();
-  /** Crashed, and still on the way. */
+  /** Crashed operations that may still take effect. */
   #ghosts: Flight[] = [];
   readonly #processes: number[];
   #time = 0;
@@ -126,10 +122,10 @@ class Generation {
     const f = defined(others[this.#below(others.length)], 'a function');
     if (f === 'delete') return { f, value: null };
     if (f !== 'cas') return { f, value: this.#value() };
-    // A CAS from a value of late has a chance.
+    // A CAS that expects a recent value is likely to succeed.
     const { versions } = defined(this.#stores[this.#below(this.#stores.length)], 'a store');
     const late = versions.slice(-3);
-    const from = defined(late[this.#below(late.length)], 'at least the initial value').value;
+    const from = defined(late[this.#below(late.length)], 'a recent version').value;
     return { f, value: [from, this.#value()] };
   }
 
@@ -142,7 +138,7 @@ class Generation {
   #takeEffect(flight: Flight): void {
     const { f, value } = flight.invoke;
     const { versions } = flight.store;
-    const state = defined(versions.at(-1), 'at least the initial value').value;
+    const state = defined(versions.at(-1), 'the current version').value;
     const set = (next: Json, answer: Json): void => {
       const isLost = this.#isDue('lost-write');
       flight.version = { value: next, invoke: flight.invoke.index, return: Infinity };
@@ -167,7 +163,7 @@ class Generation {
     }
   }
 
-  /** A version that was certainly overwritten before this read began, when one is to be planted. */
+  /** Returns a version that was overwritten before the read began, if a stale read is due. */
   #staleVersion(flight: Flight): Version | undefined {
     const { versions } = flight.store;
     const newer = versions.findLast((version) => version.return < flight.invoke.index);
@@ -176,7 +172,7 @@ class Generation {
     return older !== undefined && this.#isDue('stale-read') ? older : undefined;
   }
 
-  /** True once: at the first chance after the planned point. */
+  /** Returns true once, at the first opportunity after the planned point. */
   #isDue(kind: 'stale-read' | 'lost-write'): boolean {
     const { plant, operations } = this.#options;
     if (this.#isPlanted || plant?.kind !== kind) return false;
@@ -194,7 +190,7 @@ class Generation {
 
   #crash(slot: number, process: number, flight: Flight): void {
     const { f, value } = flight.invoke;
-    // Some never hear anything: their invocation stays without a completion.
+    // Some clients get no response at all, so their invocation has no completion event.
     if (this.#random() < 0.8) this.#record('info', process, f, flight.store.key, value);
     this.#flights.delete(process);
     this.#processes[slot] = process + this.#options.processes;
@@ -230,7 +226,7 @@ class Generation {
   }
 }
 
-/** A small seeded generator of numbers in [0, 1). */
+/** Returns a seeded pseudorandom generator of numbers in [0, 1). */
 export function mulberry32(seed: number): () => number {
   let state = seed >>> 0;
   return () => {

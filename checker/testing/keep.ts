@@ -3,7 +3,7 @@ import type { HistoryEvent } from '../history/history.ts';
 import { generateHistory, type GenerateOptions } from './generate.ts';
 import { eventsOf, simulate, type SimulateOptions } from './simulate.ts';
 
-/** A history kept under `testdata/`, and what it is. */
+/** A history that is stored under `testdata/`, with its expected verdict. */
 export interface KeptHistory {
   readonly file: string;
   readonly valid: boolean;
@@ -20,7 +20,9 @@ interface Generated {
   readonly options: GenerateOptions;
 }
 
-/** Registers, with what was planted. `lost-write` and few values are invalid by luck of the seed: kept so. */
+/**
+ * Register histories. The planted lost write is observable only with suitable seeds, so keep them.
+ */
 const GENERATED: readonly Generated[] = [
   { file: 'register-valid', valid: true, options: { ...small, seed: 1, model: 'register' } },
   {
@@ -66,7 +68,9 @@ const GENERATED: readonly Generated[] = [
   },
 ];
 
-/** Other models: correct ones, and ones with that many changed results, invalid by luck of the seed. */
+/**
+ * The seeds of the other models. Each seed is chosen so that two corrupted results are a violation.
+ */
 const SIMULATED: readonly (readonly [
   SimulateOptions['model'],
   number,
@@ -93,7 +97,7 @@ const SIMULATED: readonly (readonly [
   ['kubernetes', 25, {}],
 ];
 
-/** Small histories per model, at least one accepted and one rejected. */
+/** Small stored histories, with at least one valid and one invalid history per model. */
 export const KEPT: readonly KeptHistory[] = [
   ...GENERATED.map(({ file, valid, options }) => ({
     file,
@@ -114,7 +118,7 @@ export const KEPT: readonly KeptHistory[] = [
   ),
 ];
 
-/** The file's text: `vitest run checker -u` writes it anew. */
+/** Returns the contents of a fixture's file. `vitest run checker -u` regenerates the files. */
 export function keptText(kept: KeptHistory): string {
   return kept.events().map(writeJsonlLine).join('');
 }

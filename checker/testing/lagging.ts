@@ -3,25 +3,24 @@ import type { HistoryEvent, Json } from '../history/history.ts';
 import { mulberry32 } from './generate.ts';
 
 export interface LaggingOptions {
-  /** The same options give the same history. */
   readonly seed: number;
-  /** How many operations are invoked. */
+  /** The number of operations to invoke. */
   readonly operations: number;
   readonly processes: number;
-  /** Share of reads that a replica answers which lags behind. */
+  /** The fraction of reads that a lagging replica serves. */
   readonly staleRate: number;
-  /** Share of operations whose client hears nothing. */
+  /** The fraction of operations whose client gets no response. */
   readonly crashRate: number;
-  /** How many different values are written; Infinity: each write has its own. */
+  /** The number of distinct values to write, or Infinity for unique values. */
   readonly values: number;
 }
 
-/** A history, and what happened: known to the simulation, hidden from the checker. */
+/** A history with its ground truth, which the checker does not see. */
 export interface LaggingTruth {
   readonly events: readonly HistoryEvent[];
-  /** Place in the log of each mutation that took effect, by the position of its invocation. */
+  /** The log index of each mutation that took effect, keyed by its invocation position. */
   readonly indexOf: ReadonlyMap<number, number>;
-  /** How far in the log the answer of each read was, by the position of its invocation. */
+  /** The log index that each read saw, keyed by its invocation position. */
   readonly seenBy: ReadonlyMap<number, number>;
 }
 
@@ -33,9 +32,9 @@ interface Flight {
 }
 
 /**
- * Clients on a `cas-register` that keeps its promises but for reads: mutations go to one log, each at
- * a random instant between its invocation and its completion (crashed ones later, or never), while a
- * share of the reads is answered by replicas that have applied an older part of the log.
+ * Simulates clients of a `cas-register` with stale reads. Each mutation is appended to one log at a
+ * random point between its invocation and its completion (a crashed one later, or never). Some
+ * reads are served by replicas that have applied only a prefix of the log.
  */
 export function generateLagging(options: LaggingOptions): LaggingTruth {
   const random = mulberry32(options.seed);
@@ -45,7 +44,7 @@ export function generateLagging(options: LaggingOptions): LaggingTruth {
   const indexOf = new Map<number, number>();
   const seenBy = new Map<number, number>();
   const replicas = [0, 0];
-  /** How often each catches up. */
+  /** The probability per step that each replica catches up. */
   const rates = [0.1, 0.01];
   const flights = new Map<number, Flight>();
   const processes = Array.from({ length: options.processes }, (_, i) => i);
@@ -62,7 +61,7 @@ export function generateLagging(options: LaggingOptions): LaggingTruth {
   const invoke = (process: number): void => {
     invoked++;
     const f = defined((['read', 'read', 'write', 'cas'] as const)[below(4)], 'a function');
-    const from = defined(log[Math.max(0, log.length - 1 - below(2))], 'a value of late');
+    const from = defined(log[Math.max(0, log.length - 1 - below(2))], 'a recent value');
     const value = f === 'read' ? null : f === 'write' ? newValue() : [from, newValue()];
     flights.set(process, { id: record('invoke', process, f, value), f, value, answer: undefined });
   };
@@ -72,7 +71,7 @@ export function generateLagging(options: LaggingOptions): LaggingTruth {
       const isStale = random() < options.staleRate;
       const at = isStale ? defined(replicas[below(replicas.length)], 'a replica') : last;
       seenBy.set(flight.id, at);
-      flight.answer = { type: 'ok', value: defined(log[at], 'in the log') };
+      flight.answer = { type: 'ok', value: defined(log[at], 'a log entry') };
       return;
     }
     const pair = flight.f === 'cas' ? (flight.value as readonly [Json, Json]) : undefined;
@@ -108,7 +107,7 @@ export function generateLagging(options: LaggingOptions): LaggingTruth {
       if (random() < (rates[i] ?? 0)) replicas[i] = applied + below(log.length - applied);
     }
     if (ghosts.length > 0 && random() < 0.05) {
-      const ghost = defined(ghosts[below(ghosts.length)], 'one of them');
+      const ghost = defined(ghosts[below(ghosts.length)], 'a crashed operation');
       ghosts = ghosts.filter((each) => each !== ghost);
       if (random() < 0.7) takeEffect(ghost);
     }

@@ -3,7 +3,7 @@ import { fieldsOf } from '../history/json.ts';
 import type { Stored, WatchEvent, Write } from '../models/kubernetes/calls.ts';
 import type { Kind } from './objects.ts';
 
-/** What a `Namespace` can do wrong. */
+/** The bugs that can be injected into a `Namespace`. */
 export const NAMESPACE_FLAWS: readonly string[] = [
   'stale-list',
   'list-of-another-revision',
@@ -24,27 +24,29 @@ interface Done {
   readonly applied?: boolean;
 }
 
-/** A lease that expires lasts for so many calls. */
+/** The number of calls after which a lease with a time limit expires. */
 const LEASE_CALLS = 6;
 
-/** Kubernetes' objects as a log of changes. It shares no logic with the model. */
+/**
+ * A reference implementation of a Kubernetes namespace as a change log, independent of the model.
+ */
 export class Namespace {
   readonly #isDue: (flaw: string) => boolean;
   readonly #log: WatchEvent[] = [];
   readonly #ended = new Set<Json>();
-  /** Leases by the call at which they expire. */
+  /** The leases, keyed by the number of the call at which they expire. */
   readonly #expiries = new Map<number, string>();
   #revision = 1;
   #calls = 0;
 
-  /** @param isDue - whether the flaw of this name shows this time */
+  /** @param isDue - returns true if the named bug should trigger now */
   constructor(isDue: (flaw: string) => boolean) {
     this.#isDue = isDue;
   }
 
-  /** Undefined when the call names a lease that has ended. Nothing has happened then. */
+  /** Executes a request. Returns undefined, with no effect, if the request names an ended lease. */
   call(f: string, input: Json): Done | undefined {
-    // Other namespaces use up revisions too.
+    // Other namespaces consume revisions too.
     if (++this.#calls % 3 === 0) this.#revision++;
     const expired = this.#expiries.get(this.#calls);
     if (expired !== undefined) this.#end(expired);
@@ -92,7 +94,7 @@ export class Namespace {
     if (this.#isDue('event-invented')) {
       return [first, ...rest, { name: 'z', value: -1, mod: ++this.#revision, previous: 0 }];
     }
-    // A watch may lag.
+    // A watch may lag behind the current revision.
     const until = this.#revision - (this.#calls % 2);
     return [first, ...rest].filter(({ mod }) => mod <= until);
   }
@@ -123,7 +125,9 @@ export class Namespace {
   }
 }
 
-/** Random clients of one namespace. They guard with revisions and use leases of recent answers. */
+/**
+ * Simulates random clients of one namespace, which use revisions and leases from recent responses.
+ */
 export function namespaceKind(isDue: (flaw: string) => boolean = () => false): Kind {
   const namespace = new Namespace(isDue);
   const mods = new Map<Json | undefined, Json>();
@@ -154,7 +158,7 @@ export function namespaceKind(isDue: (flaw: string) => boolean = () => false): K
   };
 }
 
-/** An answer that is nearly right: it lacks its first event, or has an older revision. */
+/** Returns a slightly wrong response, which lacks its first event or has an older revision. */
 export function nudgeNamespace(answer: Json): Json {
   if (Array.isArray(answer)) return answer.slice(1);
   const { revision, ...rest } = fieldsOf(answer);

@@ -3,7 +3,7 @@ import type { Json } from '../history/history.ts';
 import { drawEtcd, etcdObject } from './etcd-log.ts';
 import { namespaceKind } from './namespace.ts';
 
-/** How a call on a correct object ended. */
+/** The response of a reference object to a call. */
 export interface Answer {
   readonly type: 'ok' | 'fail';
   readonly value: Json;
@@ -15,31 +15,31 @@ export interface Call {
   readonly value: Json;
 }
 
-/** A correct object, which clients of the simulation call; it shares nothing with the models. */
+/** A correct implementation that simulated clients call. It shares no code with the models. */
 export interface CorrectObject {
-  /** Takes effect now. Undefined: it would have to wait (for a lock). */
+  /** Applies a call atomically. Returns undefined if the call would block on a lock. */
   call(f: string, value: Json, process: number): Answer | undefined;
 }
 
-/** What clients draw their next call from. */
+/** The random choices from which a simulated client builds its next call. */
 export interface Draw {
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   readonly random: () => number;
-  /** How many different values are written; undefined: each its own. */
+  /** The number of distinct values to write, or undefined for unique values. */
   readonly values: number | undefined;
   readonly below: (bound: number) => number;
-  /** A value to write: one of few, or each its own. */
+  /** Returns a value to write. */
   readonly value: () => Json;
-  /** A value written of late, or null. */
+  /** Returns a recently written value, or null. */
   readonly recent: () => Json;
   readonly readRate: number;
   readonly isCasObserved: boolean;
-  /** kv only. */
+  /** Whether the kv model appends strings. */
   readonly hasAppends: boolean;
   readonly process: number;
 }
 
-/** A kind of object and what its clients do. */
+/** A reference object together with the generator of its clients' calls. */
 export interface Kind {
   make(isCasObserved: boolean): CorrectObject;
   draw(draw: Draw): Call;
@@ -90,7 +90,7 @@ function drawCell(functions: readonly string[], readF: string) {
   };
 }
 
-/** Elements in the order of their coming, of which `at` says which goes next. */
+/** Returns a factory for a container that removes the element at the index that `at` chooses. */
 function line(put: string, at: (elements: readonly Json[], draw: () => number) => number) {
   return (): CorrectObject => {
     const elements: Json[] = [];
@@ -139,7 +139,7 @@ function lock(hasOwner: boolean, isReentrant: boolean, hasTokens: boolean) {
   };
 }
 
-/** A client acquires and releases in turn, mostly. */
+/** Generates calls in which each client mostly alternates between acquire and release. */
 function drawLock(): (draw: Draw) => Call {
   const holds = new Set<number>();
   return ({ random, process }) => {
@@ -161,17 +161,17 @@ function sum(): CorrectObject {
   };
 }
 
-/** Of two or three values, all adds are of one size. */
+/** Generates counter calls. If `values` is 2 or 3, all additions have the same amount. */
 const drawSum =
   (least: number) =>
   ({ random, below, readRate, values }: Draw): Call => {
     if (random() < readRate) return read();
-    // Of a few values, clients are told what they made.
+    // Only those histories use `incr`, which returns the new sum.
     const f = values === 3 || (values === 2 && random() < 0.5) ? 'incr' : 'add';
     return { f, value: values === 2 || values === 3 ? 2 : least + below(4 - least) };
   };
 
-/** Three accounts; every fourth read asks for their sum alone. */
+/** A bank with three accounts. Every fourth read returns only the total. */
 const accounts = (least: number) => (): CorrectObject => {
   let reads = 0;
   const balances: Record<string, number> = { a: 3, b: 0, c: 4 };
@@ -197,13 +197,13 @@ function drawTransfer({ random, readRate, below }: Draw): Call {
   return { f: 'transfer', value };
 }
 
-/** Ids in no particular order. */
+/** Returns a generator of unique ids in scrambled order. */
 function generator(): CorrectObject {
   let given = 0;
   return { call: () => ok((++given * 7) % 1009) };
 }
 
-/** Several cells, called by transactions. */
+/** Returns a set of registers that are accessed by transactions. */
 function cells(): CorrectObject {
   const states = new Map<Json, Json>();
   return {
@@ -212,7 +212,7 @@ function cells(): CorrectObject {
       return ok(
         micros.map(([f, key, its]) => {
           if (f === 'write') states.set(key, its);
-          // Recorders begin with either; this one with both.
+          // Real clients report an unwritten key as null or as 0, so this object uses both.
           const untouched = key === 'y' ? 0 : null;
           return [f, key, f === 'write' ? its : (states.get(key) ?? untouched)];
         }),
@@ -229,7 +229,7 @@ function drawTransaction(draw: Draw): Call {
   return { f: 'txn', value: micros };
 }
 
-/** A lock by tokens: every third that asks finds that an expiring one has expired. */
+/** Returns a lease lock. A lease with a time limit expires at every third call. */
 function lease(isCasObserved: boolean): CorrectObject {
   let holder: number | undefined;
   let mayExpire = false;
@@ -256,7 +256,9 @@ function lease(isCasObserved: boolean): CorrectObject {
   };
 }
 
-/** Clients guess tokens, which grow by 1 to 3: of late ones some are right. */
+/**
+ * Generates lease calls. Clients guess among the tokens issued so far, so some guesses are right.
+ */
 function drawLease(): (draw: Draw) => Call {
   let acquires = 0;
   return ({ random, below, values }) => {
@@ -271,7 +273,7 @@ function drawLease(): (draw: Draw) => Call {
   };
 }
 
-/** A register that is counted up; every third read returns an older number. */
+/** Returns a register that counts upwards. Every third read returns an older value. */
 function lagging(isCasObserved: boolean): CorrectObject {
   let state = 0;
   let reads = 0;
@@ -291,14 +293,16 @@ function lagging(isCasObserved: boolean): CorrectObject {
   };
 }
 
-/** Nobody knows where it stands: all try the first steps. */
+/**
+ * Generates CAS calls for the first few increments, since clients do not know the current value.
+ */
 function drawCounting({ random, readRate, below }: Draw): Call {
   if (random() < readRate) return read();
   const from = below(3);
   return { f: 'cas', value: [from === 0 ? null : from, from + 1] };
 }
 
-/** Several cells, compared and changed by transactions. */
+/** Returns a key-value store with conditional transactions. */
 function store(isCasObserved: boolean): CorrectObject {
   const states = new Map<Json, Json>();
   return {
@@ -338,7 +342,7 @@ function elements(f: 'add' | 'append'): () => CorrectObject {
     return {
       call(called, value) {
         if (called !== f) {
-          // A set comes back in another order now and then.
+          // A set sometimes returns its elements in a different order.
           const isTurned = f === 'add' && inside.length % 2 === 1;
           return ok(isTurned ? inside.toReversed() : [...inside]);
         }
@@ -355,7 +359,7 @@ const drawElements =
   (draw: Draw): Call =>
     draw.random() < draw.readRate ? read() : { f, value: draw.value() };
 
-/** By model name. Made anew for each history: some clients remember what they did. */
+/** Returns the simulation of a model. Call it once per history, because some clients keep state. */
 export function kindOf(model: string, hasAppends: boolean): Kind {
   switch (model) {
     case 'register':
@@ -408,6 +412,6 @@ export function kindOf(model: string, hasAppends: boolean): Kind {
     case 'etcd':
       return { make: etcdObject, draw: drawEtcd };
     default:
-      throw new Error(`the simulation knows no ${model}`);
+      throw new Error(`the simulation does not support the model ${model}`);
   }
 }

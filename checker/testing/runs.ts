@@ -1,6 +1,5 @@
 /**
- * How many random histories a property is tried on. Every change is tried on a quarter of them; with
- * `GONG_RUNS=all` in the environment the tests take all.
+ * Scales the number of cases of a property test: a quarter by default, all with `GONG_RUNS=all`.
  */
 export function runs(all: number): number {
   return process.env['GONG_RUNS'] === 'all' ? all : Math.ceil(all / 4);

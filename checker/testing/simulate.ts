@@ -5,34 +5,30 @@ import { mulberry32 } from './generate.ts';
 import { kindOf, type Answer, type CorrectObject, type Kind } from './objects.ts';
 
 export interface SimulateOptions {
-  /** The same options give the same history. */
   readonly seed: number;
-  /** Name of any model. */
   readonly model: string;
-  /** How many operations are invoked. */
+  /** The number of operations to invoke. */
   readonly operations: number;
   readonly processes: number;
-  /** Share of operations that end `info`. */
+  /** The fraction of operations that end in `info`. */
   readonly crashRate?: number;
-  /** How many different values are written; each write has its own when absent. */
+  /** The number of distinct values to write. By default, every value is unique. */
   readonly values?: number;
-  /** Share of reads, dequeues, pops. */
+  /** The fraction of operations that are reads, dequeues or pops. */
   readonly readRate?: number;
-  /**
-   * True: a CAS that finds another value is observed (`ok`, `applied: false`); else it is `fail`.
-   */
+  /** If true, a CAS mismatch is recorded as `ok` with `applied: false` instead of as `fail`. */
   readonly isCasObserved?: boolean;
-  /** kv only: strings are appended, and there is no CAS. */
+  /** Whether the kv model appends strings instead of using CAS. */
   readonly hasAppends?: boolean;
   /**
-   * How many results are changed afterwards (`damage`): most such histories are not linearizable.
+   * The number of results to corrupt afterwards, which usually makes the history non-linearizable.
    */
   readonly changes?: number;
-  /** What clients do, where it is not what they usually do with the model. */
+  /** Overrides the default object and clients of the model. */
   readonly kind?: Kind;
 }
 
-/** Operations on one object of any model: simulated by `simulateEvents`, then damaged. */
+/** Simulates a history of one object of any model, then corrupts `changes` results. */
 export function simulate(options: SimulateOptions): readonly Operation[] {
   const paired = pair(simulateEvents(options));
   if (!paired.ok) throw new Error(`line ${paired.error.line}: ${paired.error.message}`);
@@ -46,14 +42,14 @@ interface Flight {
   readonly f: string;
   readonly value: Json;
   readonly process: number;
-  /** Set once it took effect. */
+  /** The response, once the call has taken effect. */
   answer: Answer | undefined;
 }
 
 /**
- * Clients on a correct object: each call takes effect at a random instant between its invocation
- * and its completion; a crashed one at any time after its invocation, or never. What waits for a
- * lock may give up.
+ * Simulates clients of a correct object. Each call takes effect at a random point between its
+ * invocation and its completion. A crashed call takes effect at any later time, or never. A call
+ * that waits for a lock may time out.
  */
 export function simulateEvents(options: SimulateOptions): readonly HistoryEvent[] {
   return new Simulation(options).run();
@@ -66,7 +62,7 @@ class Simulation {
   readonly #object: CorrectObject;
   readonly #events: HistoryEvent[] = [];
   readonly #flights = new Map<number, Flight>();
-  /** Crashed, and still on the way. */
+  /** Crashed calls that may still take effect. */
   readonly #ghosts: Flight[] = [];
   readonly #processes: number[];
   readonly #recent: Json[] = [];
@@ -95,7 +91,7 @@ class Simulation {
         this.#complete(flight, flight.answer);
       } else {
         flight.answer = this.#call(flight);
-        // It waits: now and then for too long.
+        // A blocked call sometimes times out.
         if (flight.answer === undefined && this.#random() < 0.2) {
           this.#complete(flight, { type: 'fail', value: flight.value });
         }
@@ -144,7 +140,7 @@ class Simulation {
 
   #crash(slot: number, flight: Flight): void {
     const { f, value, process } = flight;
-    // Some never hear anything: their invocation stays without a completion.
+    // Some clients get no response at all, so their invocation has no completion event.
     if (this.#random() < 0.8) this.#record('info', process, f, value);
     this.#flights.delete(process);
     this.#processes[slot] = process + this.#options.processes;
@@ -175,7 +171,7 @@ class Simulation {
   }
 }
 
-/** Operations back as a history; `fail`ed ones are not in it. */
+/** Converts operations back to events. Failed operations are not included. */
 export function eventsOf(operations: readonly Operation[]): readonly HistoryEvent[] {
   const events: Omit<HistoryEvent, 'index'>[] = [];
   for (const { process, f, input, output, outcome, applied, ...at } of operations) {

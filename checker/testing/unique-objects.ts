@@ -3,37 +3,37 @@ import { pair, type HistoryEvent, type Json, type Operation } from '../history/h
 import type { Structure } from '../models/model.ts';
 import { mulberry32 } from './generate.ts';
 
-/** Objects that histories can be made of here. */
+/** The object types that this generator supports. */
 export type ObjectKind = Extract<
   Structure,
   'queue' | 'bag' | 'stack' | 'mutex' | 'reentrant-mutex' | 'fenced-lock'
 >;
 
 export interface ObjectHistoryOptions {
-  /** The same options give the same history. */
   readonly seed: number;
   readonly kind: ObjectKind;
   readonly operations: number;
   readonly processes: number;
-  /** Share of operations that crash. */
+  /** The fraction of operations that crash. */
   readonly crashRate: number;
-  /** Results that are changed afterwards, or neighbouring events that change places. */
+  /** The number of results to corrupt, and of adjacent events to swap. */
   readonly damages: number;
-  /** Share of puts. */
+  /** The fraction of operations that insert a value. */
   readonly putRate?: number;
 }
 
-/** What an operation did, at the instant when it took effect. */
+/** The result of an operation at its linearization point. */
 interface Effect {
   readonly output: Json;
 }
 
-/** A correct object: undefined where the operation has to wait. */
+/** Applies a call to the simulated object. Returns undefined if the call would block. */
 type Apply = (f: string, input: Json, process: number) => Effect | undefined;
 
 /**
- * Clients on a correct object, simulated: each operation takes effect at a random instant between
- * its invocation and its completion, crashed ones at any time or never. Values are unique.
+ * Simulates clients of a container or lock with unique values. Each operation takes effect at a
+ * random point between its invocation and its completion; a crashed one at any later time, or
+ * never.
  */
 export function objectHistory(options: ObjectHistoryOptions): readonly Operation[] {
   const random = mulberry32(options.seed);
@@ -79,7 +79,7 @@ function simulate(
     if (flight === undefined) {
       if (invoked >= operations) continue;
       invoked++;
-      // Clients of a lock mostly release what they hold, and nothing else.
+      // Lock clients mostly release only a lock that they hold.
       const held = (holds.get(process) ?? 0) > 0;
       const lockRate = held ? 0.3 : kind === 'mutex' ? 0.6 : 0.95;
       const isPut = random() < (isLock(kind) ? lockRate : (options.putRate ?? 0.5));
@@ -119,7 +119,9 @@ function nameOf(kind: ObjectKind, isPut: boolean): string {
   return isPut ? 'enqueue' : 'dequeue';
 }
 
-/** A lock that is to be damaged now and then lets somebody in who should wait. */
+/**
+ * Creates the simulated object. With `damages`, a lock sometimes admits a client that should wait.
+ */
 function objectOf(
   { kind, damages }: ObjectHistoryOptions,
   random: () => number,
@@ -155,7 +157,7 @@ function objectOf(
   };
 }
 
-/** Events of different processes that change places with their neighbours. */
+/** Swaps adjacent events of different processes. */
 function damageOrder(
   events: HistoryEvent[],
   { damages, kind }: ObjectHistoryOptions,
@@ -172,7 +174,7 @@ function damageOrder(
   return events;
 }
 
-/** Results that are exchanged, or replaced. */
+/** Swaps or replaces the results of takes and of fenced acquires. */
 function damageResults(
   operations: readonly Operation[],
   { damages, kind }: ObjectHistoryOptions,

@@ -2,7 +2,7 @@ import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import type { Counterexample } from '../verdict.ts';
 
-/** An operation weakened: a read vanishes, a mutation may take effect once, later, or never. */
+/** Weakens an operation: a read is dropped, and a mutation gets an unknown outcome. */
 export function weaken(operation: Operation, model: Model): readonly Operation[] {
   if (model.isReadOnly(operation)) return [];
   const unknown = { outcome: 'info', output: null, applied: true } as const;
@@ -10,9 +10,9 @@ export function weaken(operation: Operation, model: Model): readonly Operation[]
 }
 
 /**
- * The history that a counterexample stands for.
+ * Returns the history that a counterexample represents.
  *
- * @param also - id of an operation that is weakened as well
+ * @param also - the id of one more operation to weaken
  */
 export function historyOf(
   { operations }: Counterexample,

@@ -43,7 +43,7 @@ function concurrent(all: readonly (readonly SmallStep[])[]): readonly SmallTrans
   }));
 }
 
-/** A cycle in which each transaction misses the append of the next one. */
+/** Builds a cycle in which each transaction misses the append of the next one. */
 function ring(length: number): readonly SmallTransaction[] {
   return concurrent(
     range(length, (i) => [
@@ -53,14 +53,14 @@ function ring(length: number): readonly SmallTransaction[] {
   );
 }
 
-test.each(OBJECTS)('%s: a small history is decided although the budget has ended', (objects) => {
+test.each(OBJECTS)('%s: the isolation checker decides a small history even if the budget has already ended', (objects) => {
   const history = historyOf(shortly(['ax1', 'ax2', 'rx1']), objects);
   const result = decide(history, 'strict-serializable', { slicesMax: 0 });
   expect(result).toMatchObject({ valid: false, strongest: ['strong-session-serializable'] });
   expect(result.unknownReasons).toBeUndefined();
 });
 
-test.each(OBJECTS)('%s: a stopped check ends soon and reports only what it proved', (objects) => {
+test.each(OBJECTS)('%s: a cancelled isolation check ends promptly and reports only proven verdicts', (objects) => {
   const aborted = shortly(['!az1', 'rz1']).map((its) => ({
     ...its,
     process: its.process + 1e6,
@@ -83,7 +83,7 @@ test.each(OBJECTS)('%s: a stopped check ends soon and reports only what it prove
   expect(verdicts).toEqual(new Set(['unknown false', 'true false']));
 });
 
-test('the requested level is decided before the searches for other levels use the budget', () => {
+test('the requested isolation level is decided before other levels use up the budget', () => {
   const load = { seed: 1, transactions: 6000, processes: 30, keys: 300, tail: 1 };
   const run = simulateDatabase('snapshot-isolation', load).map((its, i) => ({
     ...its,
@@ -95,14 +95,14 @@ test('the requested level is decided before the searches for other levels use th
   expect(levels['strict-serializable']).toBe(false);
 });
 
-test('a stronger level that is easy to prove decides a requested level that is hard', () => {
+test('an easy proof of a stronger isolation level decides a requested level that is hard to prove', () => {
   const run = drawAtomicRun(1, { transactions: 10_000, processes: 60, keys: 5 });
   const result = decide(historyOf(run, 'registers'), 'serializable', { slicesMax: 60 });
   expect(result).toMatchObject({ valid: true, strongest: ['strict-serializable'] });
   expect(result.slices).toBeLessThan(60);
 });
 
-test('a search that needs more than memoryBytesMax leaves its level unknown', () => {
+test('an isolation level is unknown if its search needs more than memoryBytesMax', () => {
   const run = drawAtomicRun(1, { transactions: 2000, processes: 30, keys: 5 });
   const history = historyOf(run, 'registers');
   expect(decide(history, 'serializable', { memoryBytesMax: 2 ** 24 }).valid).toBe(true);
@@ -116,7 +116,7 @@ test('a search that needs more than memoryBytesMax leaves its level unknown', ()
 test.each([
   ['many keys', (side: number, i: number): SmallStep => ['append', `${side}-${i}`, 1]],
   ['one key', (side: number, i: number): SmallStep => ['append', `${side}-29999`, i]],
-])('two transactions with 30,000 appends to %s take linear work, in slices', (_, append) => {
+])('checking two transactions with 30,000 appends to %s takes linear work and yields regularly', (_, append) => {
   const sides = range(2, (side): readonly SmallStep[] => [
     ...range(30_000, (i) => append(side, i)),
     ['r', `${1 - side}-29999`, []],
@@ -129,11 +129,11 @@ test.each([
   }
 });
 
-test('a proof in which 4,000 orders of writes rest on each other has a short description', () => {
+test('an anomaly whose proof chains 4,000 write orders has a short description', () => {
   const depth = 4000;
   const write = (key: string, value: number): SmallStep => ['append', key, value];
   const read = (key: string): SmallStep => ['r', key, [1]];
-  // The second write to each key follows the first, so it follows the reader of the first, too.
+  // The second write to each key follows the first, so it also follows the reader of the first.
   const firsts = range(depth + 1, (i) => [write(`k${i}`, 1), read(`k${i - 1}`)]);
   const seconds = range(depth, (i) => [
     read(`link${i}`),
@@ -150,14 +150,14 @@ test('a proof in which 4,000 orders of writes rest on each other has a short des
   expect(JSON.stringify(result).length).toBeLessThan(10_000);
 });
 
-test('the description of a very long cycle omits its middle', () => {
+test('the description of a very long dependency cycle omits its middle edges', () => {
   const [anomaly] = decide(historyOf(ring(5000), 'lists'), 'serializable').anomalies;
   expect(anomaly).toMatchObject({ name: 'G2-item', omittedEdges: 4800 });
   expect([anomaly?.edges.length, anomaly?.sentences.length]).toEqual([200, 200]);
   expect(anomaly?.sentences.at(-1)).toMatch(/before T1 appended/);
 });
 
-test('the sort of a meter is stable across its runs', () => {
+test('the incremental merge sort is stable across its sorted runs', () => {
   const below = drawing(1);
   const items = range(70_000, (index) => ({ index, rank: below(1000) }));
   const byRank = (a: { rank: number }, b: { rank: number }): number => a.rank - b.rank;

@@ -6,16 +6,18 @@ import { APPEND, COMMITTED, CRASHED, NEVER, UNREAD, type TransactionHistory } fr
 import { APPEND_TO, isRead, SINGLE, type StepBuffer, W } from './step-buffer.ts';
 import { VersionStore } from './versions.ts';
 
-/** A history of transactions, with the keys and values as they were recorded. */
+/** A transaction history that can also decode its original keys and values. */
 export interface RecordedTransactions extends TransactionHistory {
-  /** Decodes the values of the history, and encodes further ones. */
+  /** Decodes the value ids of the history, and encodes further values. */
   readonly values: Values;
   readonly keyAt: (key: number) => Json;
-  /** Whether a write is spelled `w` or `append`, as Elle spells it. Knossos spells it `write`. */
+  /** Whether a write is spelled `w` or `append`, as in Elle. Knossos spells it `write`. */
   readonly hasElleWrites: boolean;
 }
 
-/** Collects transactions as columns. Both readers use it, so they agree on what steps mean. */
+/**
+ * Builds a columnar transaction history. Both readers use it, so they interpret operations alike.
+ */
 export class TransactionBuilder {
   readonly #values: Values;
   readonly #columns = {
@@ -32,17 +34,17 @@ export class TransactionBuilder {
   };
   readonly appended: number[] = [];
   readonly #versions = new VersionStore();
-  /** The numbers of keys, by their ids. */
+  /** Maps the value id of each key to its key number. */
   readonly #keys = new Map<number, number>();
   #hasElleWrites = false;
-  /** Undefined until a step shows what the keys are. */
+  /** Undefined until an operation reveals whether the keys are registers or lists. */
   hasRegisters: boolean | undefined;
 
   constructor(values: Values) {
     this.#values = values;
   }
 
-  /** Adds a transaction, in the order of invocations. @returns its row, which `complete` takes */
+  /** Adds a transaction, in invocation order. Returns its row, to be passed to `complete`. */
   invoke(position: number, process: number, line: number): number {
     const columns = this.#columns;
     columns.invoke.push(position);
@@ -56,10 +58,8 @@ export class TransactionBuilder {
   }
 
   /**
-   * Sets the outcome and the steps of a transaction. The results of reads and the position count
-   * only for a committed transaction.
-   *
-   * @returns why the steps do not fit the history
+   * Sets the outcome and the operations of a transaction. Read results and the position are used
+   * only if it committed. Returns an error message if the operations are invalid.
    */
   complete(row: number, outcome: number, position: number, steps: StepBuffer): string | undefined {
     const { begin, complete, detail, end, key, version } = this.#columns;
@@ -87,7 +87,7 @@ export class TransactionBuilder {
     return undefined;
   }
 
-  /** Call it once, after all transactions were completed. */
+  /** Returns the history. Call it once, after `complete` was called for every transaction. */
   finish(events: number, nameOfProcess: (process: number) => string): RecordedTransactions {
     const columns = this.#columns;
     const values = this.#values;
@@ -122,7 +122,7 @@ export class TransactionBuilder {
   #write(verb: number, value: number): string | undefined {
     const isAppend = verb === APPEND_TO;
     if ((this.hasRegisters ??= !isAppend) === isAppend) return MIXED;
-    if (!isAppend && value === NULL) return 'a write has no value; nil means that a key is absent';
+    if (!isAppend && value === NULL) return 'a write has no value (nil is reserved for absent keys)';
     this.#hasElleWrites ||= isAppend || verb === W;
     this.#columns.version.push(APPEND);
     this.#columns.detail.push(this.appended.push(value) - 1);
@@ -155,7 +155,7 @@ export class TransactionBuilder {
 
 const MIXED = 'the history mixes lists and registers';
 
-/** A string keeps its quotes only if it would look like another value without them. */
+/** Formats a value. A string is quoted only if it would otherwise look like another value. */
 function nameOf(value: Json): string {
   if (value === null) return 'nil';
   const isBare = typeof value === 'string' && !/^(?:-?\d|["[{]|(?:true|false|nil|)$)/.test(value);

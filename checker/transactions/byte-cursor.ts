@@ -1,11 +1,11 @@
 import { NULL, type Values } from '../history/values.ts';
 
-/** The token is not one that the cursor reads. No id of `Values` is this large. */
+/** The result for a token that the cursor does not support. No value id is this large. */
 export const NO_VALUE = 0x7fff_ffff;
 
 const [RETURN, SPACE, QUOTE, COMMA, MINUS, ZERO] = [0x0d, 0x20, 0x22, 0x2c, 0x2d, 0x30];
 const [COLON, BACKSLASH, CLOSE_LIST] = [0x3a, 0x5c, 0x5d];
-/** A double holds every integer with this many digits. */
+/** A double represents every integer with this many digits exactly. */
 const DIGITS_MAX = 15;
 const TIME_DIGITS_MAX = 19;
 
@@ -14,18 +14,17 @@ function flagsOf(isSet: (character: string) => boolean): Uint8Array {
 }
 
 const IN_KEYWORD = flagsOf((character) => /[\w.*+!?<>=/-]/.test(character));
-/** The bytes that may follow a token. */
 const ENDS_TOKEN = flagsOf((character) => ' ,]}'.includes(character));
 
 /**
- * Reads the simplest tokens of JSON or of EDN from bytes: integers, ASCII strings without escapes,
- * keywords, booleans and null. A method that does not find its token leaves the cursor unchanged. No
- * token contains a newline, so the cursor never leaves its line.
+ * Reads simple JSON or EDN tokens from bytes: integers, ASCII strings without escapes, keywords,
+ * booleans and null. A method that does not find its token leaves the cursor unchanged. No token
+ * contains a newline, so the cursor never leaves its line.
  */
 export class ByteCursor {
   bytes: Uint8Array = new Uint8Array(0);
   at = 0;
-  /** The result of `digits`. */
+  /** The integer that `digits` read, split into billions and the remainder. */
   billions = 0;
   rest = 0;
   readonly #values: Values;
@@ -41,12 +40,12 @@ export class ByteCursor {
     this.#literalIds = [NULL, values.boolean(true), values.boolean(false)];
   }
 
-  /** A name as a token: a keyword in EDN, a string in JSON. */
+  /** Encodes a name as a token: a keyword in EDN, a string in JSON. */
   spell(name: string): Uint8Array {
     return new TextEncoder().encode(this.#isEdn ? `:${name}` : `"${name}"`);
   }
 
-  /** Skips these bytes if they come next. */
+  /** Skips `prefix` if it comes next. */
   prefix(prefix: Uint8Array): void {
     if (this.#startsWith(prefix)) this.at += prefix.length;
   }
@@ -59,7 +58,7 @@ export class ByteCursor {
     return true;
   }
 
-  /** @returns the index of the word that comes next, or -1 */
+  /** Consumes the next token if it is in the list. Returns its index, or -1. */
   oneOf(words: readonly Uint8Array[]): number {
     for (let i = 0; i < words.length; i++) if (this.word(words[i] as Uint8Array)) return i;
     return -1;
@@ -78,12 +77,12 @@ export class ByteCursor {
     return true;
   }
 
-  /** Between a field and its value. */
+  /** Consumes the separator between a field name and its value. */
   colon(): boolean {
     return this.#punctuation(COLON);
   }
 
-  /** Between two elements or fields. */
+  /** Consumes the separator between two elements or fields. */
   separator(): boolean {
     return this.#punctuation(COMMA);
   }
@@ -93,7 +92,7 @@ export class ByteCursor {
     if (this.bytes[this.at] === RETURN) this.at++;
   }
 
-  /** @returns the id of a value that is no collection, or NO_VALUE */
+  /** Reads a scalar value. Returns its id, or NO_VALUE. */
   atom(): number {
     const { bytes, at: start } = this;
     const first = bytes[start] as number;
@@ -117,16 +116,15 @@ export class ByteCursor {
   }
 
   /**
-   * Reads the atoms of a list that was opened, and its closing bracket.
-   *
-   * @returns the index after the last atom in `ids`, or -1
+   * Reads the scalars of an opened list into `ids`, and consumes the closing bracket. Returns the
+   * index after the last scalar, or -1.
    */
   atomsInto(ids: number[], offset: number): number {
     const { bytes } = this;
     const separator = this.#isEdn ? SPACE : COMMA;
     let count = offset;
     if (this.close(CLOSE_LIST)) return count;
-    // Most bytes of a history are small integers in lists, and those are their own ids.
+    // Fast path: most bytes of a history are small integers in lists, which are their own ids.
     let begin = this.at;
     for (let at = begin, number = 0; ; at++) {
       const byte = bytes[at] as number;
@@ -148,7 +146,7 @@ export class ByteCursor {
     return -1;
   }
 
-  /** Reads an integer without a sign into `billions` and `rest`. */
+  /** Reads an unsigned integer into `billions` and `rest`. */
   digits(): boolean {
     const { bytes, at: start } = this;
     const end = this.#digitsEnd(start, TIME_DIGITS_MAX);
@@ -175,7 +173,7 @@ export class ByteCursor {
     return this.#values.number(isNegative ? -number : number);
   }
 
-  /** @returns -1 unless the token consists of at most `max` digits without a leading zero */
+  /** Returns the end of a token of at most `max` digits without a leading zero, or -1. */
   #digitsEnd(start: number, max: number): number {
     const { bytes } = this;
     let end = start;
@@ -185,7 +183,7 @@ export class ByteCursor {
     return isCanonical && ENDS_TOKEN[bytes[end] as number] === 1 ? end : -1;
   }
 
-  /** In JSON the character is required. In EDN spaces and commas separate tokens. */
+  /** Consumes `character` in JSON. In EDN, any spaces and commas separate tokens. */
   #punctuation(character: number): boolean {
     const { bytes } = this;
     let at = this.#afterSpaces(this.at);

@@ -5,13 +5,13 @@ import { verifyCycle } from './verify-cycle.ts';
 
 interface Case {
   readonly name: string;
-  /** Run at the same time, each by a process of its own; see `shortly`. */
+  /** Concurrent transactions of different processes, in the notation of `parseTransactions`. */
   readonly transactions: readonly string[];
   readonly anomalies: readonly string[];
   readonly strongest: readonly Level[];
 }
 
-// The facts are those of Elle's tests (list_append_test.clj); where a verdict differs, it says why.
+// These cases come from Elle's tests (list_append_test.clj).
 const CASES: readonly Case[] = [
   {
     name: 'two transactions that append to two keys in opposite orders',
@@ -20,25 +20,25 @@ const CASES: readonly Case[] = [
     strongest: [],
   },
   {
-    name: 'an aborted append that was read',
+    name: 'a read of an aborted append',
     transactions: ['!ax1', 'rx1'],
     anomalies: ['G1a'],
     strongest: ['read-uncommitted'],
   },
   {
-    name: 'an append on top of an aborted one',
+    name: 'a committed append after an aborted one',
     transactions: ['!ax1', 'ax2', 'rx1,2'],
     anomalies: ['G1a', 'dirty-update'],
     strongest: ['read-uncommitted'],
   },
   {
-    name: 'half of a transaction that was read',
+    name: 'a read of an intermediate state',
     transactions: ['ax1 ax2', 'rx1'],
     anomalies: ['G1b', 'G-single'],
     strongest: ['read-uncommitted'],
   },
   {
-    name: 'two transactions that see each other',
+    name: "two transactions that see each other's appends",
     transactions: ['ax1 ry1', 'ax2 ay1', 'rx1,2 ry1'],
     anomalies: ['G1c'],
     strongest: ['read-uncommitted'],
@@ -50,49 +50,49 @@ const CASES: readonly Case[] = [
     strongest: ['read-committed'],
   },
   {
-    name: 'write skew, which snapshots allow',
+    name: 'write skew, which snapshot isolation allows',
     transactions: ['ax1 ry', 'ay1 rx'],
     anomalies: ['G2-item'],
     strongest: ['strong-snapshot-isolation'],
   },
   {
-    name: 'long fork: two readers see two appends in opposite orders',
+    name: 'a long fork, in which two readers see two appends in opposite orders',
     transactions: ['ax1', 'rx1 ry', 'ay1', 'ry1 rx'],
     anomalies: ['G-nonadjacent'],
     strongest: ['read-committed'],
   },
   {
-    name: 'a cycle in which two of three blind reads follow each other',
+    name: 'a cycle with three anti-dependencies, two of them adjacent',
     transactions: ['rx1 ry', 'ay1 rz', 'az1 at1', 'rt1 ru', 'au1 ax1'],
     anomalies: ['G2-item'],
     strongest: ['strong-snapshot-isolation'],
   },
   {
-    name: 'a lost update, though nobody read the result',
+    name: 'a lost update whose result is never read',
     transactions: ['ax1', 'rx1 ax2', 'rx1 ax3'],
     anomalies: ['lost-update', 'G2-item'],
     strongest: ['read-committed'],
   },
   {
-    name: 'one transaction that appends twice to what it has read',
+    name: 'a transaction that reads a list and then appends twice',
     transactions: ['rx ax1 ax2', 'rx1,2'],
     anomalies: [],
     strongest: ['strict-serializable'],
   },
   {
-    name: 'an append that its own transaction does not see',
+    name: 'a transaction that misses its own append',
     transactions: ['ax1', 'ax2 rx1', 'rx1,2'],
     anomalies: ['internal'],
     strongest: ['read-committed'],
   },
   {
-    name: 'an append that its own transaction sees too early',
+    name: 'a transaction that reads its own later append',
     transactions: ['rx1 ax1'],
     anomalies: ['internal'],
     strongest: ['read-uncommitted'],
   },
   {
-    name: 'a read of the future after a milder internal anomaly',
+    name: 'a future read after a milder internal anomaly',
     transactions: ['ay1 ry', 'rx1 ax1'],
     anomalies: ['internal'],
     strongest: ['read-uncommitted'],
@@ -116,44 +116,44 @@ const CASES: readonly Case[] = [
     strongest: ['read-uncommitted'],
   },
   {
-    name: 'reads that contradict each other',
+    name: 'two reads with incompatible orders',
     transactions: ['ax1', 'ax2', 'ax3', 'rx1,3', 'rx1,2,3'],
     anomalies: ['incompatible-order'],
     strongest: [],
   },
   {
-    name: 'an element that was read twice',
+    name: 'a read with a duplicate element',
     transactions: ['ax1', 'ax2', 'rx1,2,1'],
     anomalies: ['duplicate-elements'],
     strongest: [],
   },
   {
-    name: 'a value that nobody appended',
+    name: 'a read of a value that was never appended',
     transactions: ['ax1', 'rx1,7'],
     anomalies: ['unwritten-element'],
     strongest: [],
   },
   {
-    name: 'appends that nobody read come after those that were read',
+    name: 'unread appends, which must follow the appends that were read',
     transactions: ['ax1 ay1', 'ax2 ay2', 'ax3 ay3', 'rx1,2', 'ry2'],
     anomalies: ['G0', 'G-single'],
     strongest: [],
   },
   {
-    name: 'a crashed transaction that nobody saw',
+    name: 'a crashed transaction whose appends are never read',
     transactions: ['?ax1 ay1', 'rx ry'],
     anomalies: [],
     strongest: ['strict-serializable'],
   },
   {
-    name: 'a crashed transaction of which a reader saw only a part',
+    name: 'a partially visible crashed transaction',
     transactions: ['?ax1 ay1', 'rx1 ry'],
     anomalies: ['G-single'],
     strongest: ['read-committed'],
   },
 ];
 
-test.each(CASES)('$name', ({ transactions, anomalies, strongest }) => {
+test.each(CASES)('the isolation checker finds the expected anomalies for $name', ({ transactions, anomalies, strongest }) => {
   const text = linesOf(shortly(transactions, { isConcurrent: true }));
   const { history, verdict } = checkText(text);
   expect(verdict.anomalies.map(({ name }) => name)).toEqual(anomalies);
@@ -163,7 +163,7 @@ test.each(CASES)('$name', ({ transactions, anomalies, strongest }) => {
   }
 });
 
-test('a stale read breaks strict serializability, and serializability allows it', () => {
+test('a stale read violates strict serializability but not serializability', () => {
   const { verdict } = checkText(linesOf(shortly(['ax1', 'ax2', 'rx1', 'rx1,2'])));
   expect(verdict.strongest).toEqual(['strong-session-serializable']);
   expect(verdict.anomalies).toEqual([
@@ -174,7 +174,7 @@ test('a stale read breaks strict serializability, and serializability allows it'
   ]);
 });
 
-// https://github.com/jepsen-io/elle/issues/21 and 17: both were once missed by Elle.
+// Elle once missed both anomalies: https://github.com/jepsen-io/elle/issues/21 and 17.
 test.each([
   {
     name: 'G1c-process',
@@ -193,7 +193,7 @@ test.each([
       { process: 2, text: 'az1' },
     ],
   },
-])('a session that goes back in time is found: $name', ({ name, transactions }) => {
+])('the isolation checker detects the session anomaly $name', ({ name, transactions }) => {
   const plain = shortly(transactions.map(({ text }) => text));
   const small = plain.map((its, i) => ({ ...its, process: transactions[i]?.process ?? 0 }));
   const { verdict } = checkText(linesOf(small));
@@ -204,11 +204,11 @@ test.each([
   });
 });
 
-test('the verifier refuses a cycle that the history does not show', () => {
+test('the cycle verifier rejects edges that the history does not support', () => {
   const text = linesOf(shortly(['ax1 ry', 'ay1 rx'], { isConcurrent: true }));
   const { history, verdict } = checkText(text);
   const [first, second] = verdict.anomalies[0]?.cycle ?? [];
-  if (first === undefined || second === undefined) throw new Error('a cycle of two');
+  if (first === undefined || second === undefined) throw new Error('expected a cycle with two edges');
   expect(verifyCycle(history, [first, second])).toBeUndefined();
   expect(verifyCycle(history, [first])).toBe(first);
   const { from, to } = first;
@@ -218,13 +218,13 @@ test('the verifier refuses a cycle that the history does not show', () => {
   expect(verifyCycle(history, [seen, second])).toBe(seen);
 });
 
-test('a key with many appends that nobody read is judged in no time', () => {
+test('a key with 20,000 unread appends is checked without a quadratic blowup', () => {
   const appends = Array.from({ length: 20_000 }, (_, i) => `ax${i + 1}`);
   const { verdict } = checkText(linesOf(shortly(['rx', ...appends], { isConcurrent: true })));
   expect(verdict.strongest).toEqual(['strict-serializable']);
 });
 
-test('a session goes on after a crashed transaction of its process', () => {
+test('session order continues across a crashed transaction of the same process', () => {
   const small = shortly(['ax1', '?ay1', 'rx ry1']).map((its) => ({ ...its, process: 1 }));
   expect(checkText(linesOf(small)).verdict.strongest).toEqual(['serializable']);
 });

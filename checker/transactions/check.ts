@@ -12,27 +12,27 @@ import { type RepeatedValueError, WriteIndex } from './writes.ts';
 
 export type { TransactionOptions };
 
-/** What the transactions of a history allow. */
+/** The isolation levels that a transaction history satisfies, and its anomalies. */
 export interface TransactionVerdict {
-  /** For each level: whether the history keeps it. Undefined: the level is undecided. */
+  /** Whether the history satisfies each level, or undefined if the level is undecided. */
   readonly levels: Readonly<Record<Level, boolean | undefined>>;
-  /** For each undecided level: why it is undecided. Absent when all levels are decided. */
+  /** The reason for each undecided level. Absent if all levels are decided. */
   readonly unknownReasons?: Readonly<Partial<Record<Level, UnknownReason>>>;
-  /** The levels that the history keeps, without those that others of them include. */
+  /** The satisfied levels that no other satisfied level implies. */
   readonly strongest: readonly Level[];
-  /** One example of each kind that was found, the worst first. */
+  /** One example of each kind of anomaly found, the most severe first. */
   readonly anomalies: readonly Anomaly[];
-  /** How many transactions were committed, and how many have an unknown outcome or were aborted. */
+  /** The numbers of transactions that committed, have an unknown outcome, and aborted. */
   readonly committed: number;
   readonly crashed: number;
   readonly aborted: number;
 }
 
 /**
- * Finds out which isolation levels a history of transactions keeps. A level counts as broken
- * exactly when its definition is (Adya 1999 and Cerone and Gotsman 2018; see `RULES`).
+ * Decides which isolation levels a transaction history satisfies. A level is reported as violated
+ * iff its definition is (Adya 1999; Cerone and Gotsman 2018; see `LEVEL_RULES`).
  *
- * @returns an error where a value was written twice to a key: nobody knows then what reads saw
+ * @returns an error if a value was written to a key twice, because reads are then ambiguous
  */
 export function checkTransactions(
   history: TransactionHistory,
@@ -41,7 +41,7 @@ export function checkTransactions(
   return runTask(decideTransactions(history, new Budget(options), options.wanted));
 }
 
-/** `checkTransactions` as a task. */
+/** Like `checkTransactions`, but yields regularly. */
 export function* decideTransactions(
   history: TransactionHistory,
   budget: Budget,

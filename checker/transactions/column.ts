@@ -1,4 +1,4 @@
-/** Integers that grow at the end. */
+/** A growable array of 32-bit integers. */
 export class Column {
   #cells = new Int32Array(1 << 10);
   length = 0;
@@ -20,7 +20,7 @@ export class Column {
     return this.#cells[row] as number;
   }
 
-  /** All of them, without a copy. Pushing more may leave this view behind. */
+  /** Returns the values without copying. A later `push` may detach the view. */
   view(): Int32Array {
     return this.#cells.subarray(0, this.length);
   }

@@ -3,16 +3,16 @@ import { componentsOf, graphOf } from './graph.ts';
 import { NEVER, NO_PROCESS, type TransactionHistory } from './history.ts';
 import { type Meter, type Task } from './task.ts';
 
-/** The part of a graph that has cycles. Everything else allows every level. */
+/** The subgraph of the transactions that lie on cycles. The rest of the graph violates no level. */
 export interface Core {
   readonly edges: Edges;
-  /** The row of each of its transactions. */
+  /** The history row of each transaction in the subgraph. */
   readonly rows: readonly number[];
-  /** The number that each row has here; -1 for those outside. */
+  /** The node number of each history row in the subgraph, or -1. */
   readonly numbers: Int32Array;
 }
 
-/** @returns undefined where there is no cycle with two transactions */
+/** Extracts the cyclic subgraph. Returns undefined if no cycle has two or more transactions. */
 export function* coreOf(
   history: TransactionHistory,
   edges: Edges,
@@ -48,8 +48,8 @@ export function* coreOf(
 }
 
 /**
- * The real-time order usually contains the order within each process. It does not if a transaction
- * starts at the time at which the previous one of its process ends.
+ * Returns true if real-time order does not imply session order: if the history lacks real time, or
+ * a transaction starts exactly when the previous one of its process ends.
  */
 function needsSessions({
   size,
@@ -70,8 +70,9 @@ function needsSessions({
 }
 
 /**
- * Transactions of the core such that each cycle passes the beginning of one. Every cycle has an edge
- * against the order of completions, and few edges are such. Those that go furthest back come first.
+ * Returns start nodes for the cycle search, such that every cycle passes through the start of one.
+ * Every cycle has an edge that runs against completion order, and such edges are rare. The nodes
+ * whose edges go furthest back come first.
  */
 export function* suspectsOf(
   { edges, rows }: Core,
@@ -79,7 +80,10 @@ export function* suspectsOf(
   meter: Meter,
 ): Task<readonly number[]> {
   const { from, to, kind } = edges.columns();
-  /** Of a junction: the earliest completion behind it. `addMissed` adds its own edges first. */
+  /**
+   * The entry of a junction is the earliest completion among its successors. `addAntiDependencies`
+   * adds the outgoing edges of its junctions first.
+   */
   const ends = new Int32Array(edges.size).fill(NEVER);
   for (let i = 0; i < rows.length; i++) ends[i] = complete[rows[i] as number] as number;
   const lags = new Float64Array(rows.length).fill(-Infinity);

@@ -2,14 +2,14 @@ import { SESSION } from './edges.ts';
 import { INNER, type Graph } from './graph.ts';
 import { HEAVY, type Meter, type Task } from './task.ts';
 
-/** One edge of a cycle, between nodes of `Edges` that are transactions. */
+/** An edge of a cycle between two transaction nodes. */
 export interface Link {
   readonly from: number;
   readonly to: number;
   readonly kind: number;
 }
 
-/** The same cycle without the transactions that it only passes on its way through a session. */
+/** Merges each sequence of consecutive session edges of a cycle into one edge. */
 export function* withSessionsJoined<T extends Link>(
   cycle: readonly T[],
   meter: Meter,
@@ -27,16 +27,16 @@ export function* withSessionsJoined<T extends Link>(
   return links;
 }
 
-/** How many edges the search for a shorter cycle looks at. */
+/** The maximum number of edges that the search for a shorter cycle examines. */
 const EDGES_MAX = 30_000_000;
 
 /**
- * Looks for the cycle with the fewest transactions. After `EDGES_MAX` edges the best one counts.
+ * Finds the cycle with the fewest transactions, or the best one so far after `EDGES_MAX` edges.
  *
- * @param component - the number of the component of each node
- * @param transactions - nodes of `Edges` below are transactions
- * @param starts - each cycle passes the beginning of one of these transactions
- * @returns undefined when no cycle has two transactions
+ * @param component - the strongly connected component of each node
+ * @param transactions - the number of transaction nodes, which have the lowest numbers
+ * @param starts - transactions such that every cycle passes through the start of one
+ * @returns undefined if no cycle has two or more transactions
  */
 export function* shortestCycle(
   graph: Graph,
@@ -60,12 +60,12 @@ class Search {
   readonly #transactions: number;
   readonly #meter: Meter;
   readonly #distance: Int32Array;
-  /** The search that has set `distance`. */
+  /** The number of the search that last set each node's distance. */
   readonly #search: Int32Array;
-  /** The edge and the node by which a node was reached. */
+  /** The edge and the predecessor through which each node was reached. */
   readonly #edge: Int32Array;
   readonly #before: Int32Array;
-  /** How many edges were looked at so far. */
+  /** The number of edges examined so far. */
   looked = 0;
   #searches = 0;
 
@@ -80,17 +80,17 @@ class Search {
     this.#before = new Int32Array(graph.size);
   }
 
-  /** The shortest cycle through a node that has fewer than `limit` transactions. */
+  /** Returns the shortest cycle through `start` that has fewer than `limit` transactions. */
   *from(start: number, limit: number): Task<readonly Link[] | undefined> {
     const search = ++this.#searches;
     let reached = [start];
     for (let distance = 0; reached.length > 0 && distance < limit; distance++) {
       const frontier = { start, limit, distance, reached, further: [] };
-      // Steps that lead to no other transaction cost nothing: `reached` grows meanwhile.
+      // Edges that lead to no other transaction have length 0, so `reached` grows during this loop.
       for (let i = 0; i < reached.length; i++) {
         if (this.#meter.spend(HEAVY + this.#expand(reached[i] as number, frontier))) yield;
       }
-      // Nothing that is reached later makes it shorter.
+      // No node that is reached later can shorten the cycle.
       if (this.#search[start] === search && this.#distance[start] === distance + 1) {
         return yield* this.#links(start);
       }
@@ -99,7 +99,7 @@ class Search {
     return undefined;
   }
 
-  /** Follows the edges of a node. @returns their number */
+  /** Relaxes the outgoing edges of a node, and returns their number. */
   #expand(node: number, { start, limit, distance, reached, further }: Frontier): number {
     const { begin, to, kind, shift } = this.#graph;
     const search = this.#searches;
@@ -143,7 +143,7 @@ class Search {
   }
 }
 
-/** The nodes at one distance from `start`, and those at the next. */
+/** The nodes at the current distance from `start`, and those at the next distance. */
 interface Frontier {
   readonly start: number;
   readonly limit: number;

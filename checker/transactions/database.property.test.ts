@@ -6,11 +6,11 @@ import { OBJECTS } from './testing/small-history.ts';
 
 const CASES = OBJECTS.flatMap((objects) => LEVELS.map((level) => [objects, level] as const));
 
-test.each(CASES)('%s: a database that keeps %s is never accused of less', (objects, level) => {
+test.each(CASES)('%s: a simulated database that provides %s is never reported to violate that level', (objects, level) => {
   const broken = checkSimulated(level, objects, runs(80));
-  // Nor does it keep much more: what includes this level is broken now and then.
+  // The simulation is not much stronger than required: every stronger level is sometimes violated.
   const stronger = LEVELS.filter((its) => its !== level && includes(its, level));
-  // Histories that are repeatable reads are serializable.
+  // Without predicate reads, repeatable read implies serializability.
   const breakable = stronger.filter((its) => level !== 'repeatable-read' || its !== 'serializable');
   expect([...broken]).toEqual(expect.arrayContaining(breakable));
 });

@@ -7,31 +7,31 @@ import { Meter, type Task } from './task.ts';
 
 /** The result of dependency inference, on lists or on registers. */
 export interface Inference {
-  /** The part of the known dependencies that has cycles. */
+  /** The cyclic subgraph of the known dependencies. */
   readonly core: Core | undefined;
   readonly stepOf: StepOf;
   /** The number of transactions that take part in a search. */
   readonly searched: number;
-  /** Whether the cycles among the known dependencies can leave a level open. */
+  /** Returns true if cycle detection on the known dependencies may leave a level undecided. */
   readonly needsSearch: (level: Level) => boolean;
-  /** Decides such a level, or records why it could not. */
+  /** Decides such a level by searching for a write order, or records why it could not. */
   readonly search: (level: Level, limit: SearchLimit) => Task;
-  /** Adds examples on which no verdict depends. It runs last. */
+  /** Adds examples that no verdict depends on. It runs last. */
   readonly addExamples?: () => Task;
 }
 
-/** The short bound of a search. */
+/** The step limit of a short search: a base amount plus an amount per transaction. */
 const [STEPS_MIN, STEPS_PER_TRANSACTION] = [20_000_000, 2000];
-/** Without a budget from the caller, the wanted level gets so many times the short bound. */
+/** Without a caller's budget, the requested level gets this multiple of the short step limit. */
 const WANTED_FACTOR = 10;
 
 /**
- * Decides the wanted level first, with the whole budget, and the other levels with a short bound.
+ * Decides the requested level first, with the whole budget, and the others with a short search.
  *
  * A stronger level is often much easier to prove, because session order and real time leave fewer
- * orders of writes, and its proof also covers the wanted level. So the stronger levels take turns
- * with a long search for the wanted level. The remaining levels wait until that search has ended or
- * has exceeded the short bound.
+ * write orders, and its proof covers the requested level. So the stronger levels alternate with the
+ * long search for the requested level. The remaining levels wait until that search has ended or has
+ * exceeded the short step limit.
  */
 export function* decideLevels(context: Context, inference: Inference, wanted?: Level): Task {
   const { budget, findings, history } = context;
@@ -39,10 +39,11 @@ export function* decideLevels(context: Context, inference: Inference, wanted?: L
   const cycles = core && new CycleFinder(context, core, stepOf);
   const stepsMax = STEPS_MIN + STEPS_PER_TRANSACTION * inference.searched;
   const levels = LEVELS.filter((level) => history.lacksRealTime !== true || !needsRealTime(level));
-  // Nothing is read by a predicate, so the search for serializable also decides repeatable read.
+  // There are no predicate reads, so the search for serializable also decides repeatable read.
   const searched = levels.filter((level) => level !== 'repeatable-read').reverse();
   const goal = wanted === 'repeatable-read' ? 'serializable' : wanted;
-  // A level that needs missing real time can still be refuted by the levels that it includes.
+  // A level that needs missing real-time data can still be refuted through the levels that it
+  // implies.
   const first = goal && searched.find((level) => includes(goal, level));
   const others = searched.filter((level) => level !== first);
   const isStronger = (level: Level): boolean => first === undefined || includes(level, first);

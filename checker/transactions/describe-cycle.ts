@@ -5,19 +5,19 @@ import { CRASHED, type TransactionHistory } from './history.ts';
 import { classify, everydayName, fromMissed } from './names.ts';
 import { HEAVY, type Meter, type Task } from './task.ts';
 
-/** So many orders of writes are explained. The verifier replays all of them. */
+/** The maximum number of write orders to justify in a report. The verifier replays all of them. */
 const REASONS_MAX = 8;
 /** Descriptions omit the middle of longer cycles. The verifier replays all edges. */
 const [EDGES_MAX, REASON_EDGES_MAX] = [200, 12];
 
 type NameOf = (transaction: number) => string;
 
-/** The edges of a cycle that have a sentence: all of them, or the first and the last ones. */
+/** Returns the edges to describe: all of them, or the first and last ones of a long cycle. */
 export function describedEdges(cycle: readonly Step[], max: number = EDGES_MAX): readonly Step[] {
   return cycle.length <= max ? cycle : [...cycle.slice(0, max / 2), ...cycle.slice(-max / 2)];
 }
 
-/** Names a cycle and describes it, together with the cycles that prove its orders of writes. */
+/** Classifies and describes a cycle, together with the cycles that justify its write orders. */
 export function* describeCycle(
   history: TransactionHistory,
   steps: readonly Step[],
@@ -45,7 +45,7 @@ export function* describeCycle(
         );
         continue;
       }
-      const scope = each === cycle ? '' : 'within those cases, ';
+      const scope = each === cycle ? '' : 'in those alternative orders, ';
       const otherwise = describeInline(history, step.otherwise, nameOf);
       reasons.push(`${scope}${describeOrder(history, step)}: ${otherwise}`);
     }
@@ -58,7 +58,7 @@ export function* describeCycle(
   }
   const { name, refutes } = yield* classify([...cycles], meter);
   const knownAs = (yield* classify([cycle], meter)).name === name ? everydayName(cycle) : undefined;
-  // Read uncommitted allows reads of aborted appends, and those are no part of any order.
+  // Read uncommitted allows reads of aborted appends, which are not part of any order.
   const doubtful = name === 'G0' && cycle.find(({ from }) => history.outcome[from] === CRASHED);
   if (doubtful) reasons.push(describeDoubt(nameOf(doubtful.from)));
   return {
@@ -80,8 +80,8 @@ function describeOrder(
   const key = describeKey(history, step.key);
   const [before, after] = [step.before ?? 0, step.after].map((value) => history.nameOfValue(value));
   return history.hasRegisters === true
-    ? `${key} was ${before} before it was ${after}, or else this is a cycle`
-    : `nobody read ${before} or ${after} in ${key}. If ${after} was appended first, this is a cycle instead`;
+    ? `${before} was written to ${key} before ${after}, because the opposite order creates this cycle`
+    : `no transaction read ${before} or ${after} in ${key}. If ${after} was appended first, this cycle arises instead`;
 }
 
 function describeInline(
@@ -110,7 +110,7 @@ function sentenceOf(history: TransactionHistory, step: Step, nameOf: NameOf): st
     case 'write-write':
       return `${from} ${wrote(step.before)} ${describeKey(history, step.key)} before ${to} ${wrote(step.after)} it`;
     case 'write-read':
-      return `${from} ${wrote(step.before)} ${describeKey(history, step.key)}, and ${to} read that`;
+      return `${from} ${wrote(step.before)} ${describeKey(history, step.key)}, and ${to} read that value`;
     case 'read-write': {
       const seen = step.before === undefined ? 'nil' : nameOfValue(step.before);
       const read = describeKey(history, step.key) + (hasRegisters ? ` as ${seen}` : '');

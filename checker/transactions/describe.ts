@@ -8,11 +8,11 @@ import {
   valueAt,
 } from './history.ts';
 
-/** Longer lists and longer transactions are cut in the middle. */
+/** Longer lists and transactions are abbreviated in the middle. */
 const ELEMENTS_MAX = 12;
 const OPERATIONS_MAX = 40;
 
-/** A transaction in one line, such as `line 7, process 2: r x [1 2], append x 3`. */
+/** Formats a transaction on one line, such as `line 7, process 2: r x [1 2], append x 3`. */
 export function describeTransaction(history: TransactionHistory, row: number): string {
   const { begin, end, outcome, process } = history;
   const first = begin[row] as number;
@@ -25,12 +25,12 @@ export function describeTransaction(history: TransactionHistory, row: number): s
   return `${locationOf(history, row)}${by}: ${steps.join(', ')}${outcome[row] === COMMITTED ? '' : fate}`;
 }
 
-/** Where a transaction is recorded: `line 7`, or `client-1.jsonl:7` in merged logs. */
+/** Returns the location of a transaction: `line 7`, or `client-1.jsonl:7` in merged logs. */
 export function locationOf({ fileOf, line }: TransactionHistory, transaction: number): string {
   return `${fileOf === undefined ? 'line ' : `${fileOf(transaction)}:`}${line[transaction]}`;
 }
 
-/** A key in a sentence. A name that could be taken for a value or a transaction gets the word "key". */
+/** Formats a key, with the prefix "key" if its name looks like a value or a transaction. */
 export function describeKey({ nameOfKey }: TransactionHistory, key: number): string {
   const name = nameOfKey(key);
   return /^[-+\d"[({]|^(?:T\d+|nil)$/.test(name) ? `key ${name}` : name;
@@ -43,13 +43,13 @@ function describeOperation(history: TransactionHistory, row: number): string {
   return `${hasRegisters ? 'w' : 'append'} ${name} ${describeValue(history, row)}`;
 }
 
-/** The value that an operation wrote, or the last value that it read. */
+/** Formats the value that an operation wrote, or the last value that it read. */
 export function describeValue(history: TransactionHistory, row: number): string {
   const value = valueAt(history, row);
   return value === undefined ? 'nil' : history.nameOfValue(value);
 }
 
-/** The result of a read: a list, the value of a register, or `?` when it is unknown. */
+/** Formats the result of a read: a list, a register value, or `?` if it is unknown. */
 export function describeRead(history: TransactionHistory, row: number): string {
   const { detail, hasRegisters = false, version, versions } = history;
   const values = versions[version[row] as number]?.values;
@@ -66,10 +66,9 @@ export function describeList(
 }
 
 /**
- * Two reads of one key that contradict each other. One transaction may have made both.
+ * Describes two contradictory reads of one key, by two transactions or by one.
  *
  * @param owner - the transaction of each operation
- * @param why - why the reads contradict each other
  */
 export function describeReads(
   history: TransactionHistory,
@@ -88,14 +87,14 @@ export function describeReads(
 }
 
 /**
- * The reason why an anomaly in the order of appends does not break read uncommitted.
+ * Explains why an anomaly in the append order does not violate read uncommitted.
  *
- * @param subject - names a crashed transaction of which a read shows an append
+ * @param subject - the name of a crashed transaction whose append was read
  */
 export function describeDoubt(subject: string): string {
   return (
     `the outcome of ${subject} is unknown. If it aborted, a transaction read aborted data (G1a), ` +
-    'which also breaks read-committed'
+    'which also violates read-committed'
   );
 }
 

@@ -1,32 +1,32 @@
 import { HEAVY, type Meter, type Task } from './task.ts';
 
-/** The later transaction overwrote what the earlier one wrote. */
+/** The later transaction overwrote a value that the earlier one wrote. */
 export const WRITE_WRITE = 1;
-/** The later transaction read what the earlier one wrote. */
+/** The later transaction read a value that the earlier one wrote. */
 export const WRITE_READ = 2;
 /** The earlier transaction read a version that the later one overwrote: an anti-dependency. */
 export const READ_WRITE = 4;
-/** One process ran both, one after the other. */
+/** The same process ran both transactions, one after the other. */
 export const SESSION = 8;
-/** The earlier transaction had ended before the later one began. */
+/** The earlier transaction completed before the later one was invoked. */
 export const REAL_TIME = 16;
 
 /**
- * A graph over transactions, and over further nodes behind them that stand for many edges at once:
- * from each node before one to each node after it.
+ * The edge list of a dependency graph. Its nodes are transactions, followed by *junctions*:
+ * auxiliary nodes that stand for an edge from each predecessor to each successor.
  */
 export class Edges {
   #from: Int32Array;
   #to: Int32Array;
   #kind: Uint8Array;
-  /** Number of edges. */
+  /** The number of edges. */
   count = 0;
-  /** Nodes below are transactions. */
+  /** The number of transaction nodes, which have the lowest numbers. */
   readonly transactions: number;
-  /** Number of nodes. */
+  /** The number of nodes. */
   size: number;
 
-  /** @param expected - how many edges there will be; more are no problem */
+  /** @param expected - the initial edge capacity */
   constructor(transactions: number, expected: number = 1024) {
     this.transactions = transactions;
     this.size = transactions;
@@ -43,7 +43,9 @@ export class Edges {
     this.#kind[at] = kind;
   }
 
-  /** Adds an anti-dependency from each reader to each writer but itself, by few edges. */
+  /**
+   * Adds an anti-dependency from each reader to each other writer, with a linear number of edges.
+   */
   *addMissed(readers: readonly number[], writers: readonly number[], meter: Meter): Task {
     if (readers.length <= 2 || writers.length <= 2) {
       yield* meter.each(readers.length * writers.length, 1, (pair) => {
@@ -53,7 +55,8 @@ export class Edges {
       });
       return;
     }
-    // Junction `upTo + i` leads to the writers up to index i; `from - i` to those from index i on.
+    // Junction `upTo + i` leads to the writers up to index i, and `from - i` to those from index i
+    // on.
     const last = writers.length - 1;
     const upTo = this.size;
     const from = upTo + 2 * last + 1;
@@ -72,7 +75,7 @@ export class Edges {
     });
   }
 
-  /** A node that is no transaction. */
+  /** Adds a junction node and returns its number. */
   junction(): number {
     return this.size++;
   }

@@ -5,34 +5,35 @@ import { NULL, type Values } from '../history/values.ts';
 import { ByteCursor, NO_VALUE } from './byte-cursor.ts';
 import { isRead, SINGLE, StepBuffer, VERBS } from './step-buffer.ts';
 
-/** Indexes of `TYPES`. */
+/** Indexes into `TYPES`. */
 export const INVOKE = 0;
 export const OK = 1;
 export const INFO = 3;
 const TYPES = ['invoke', 'ok', 'fail', 'info'];
 
-/** The fields that the scanner reads. */
 const FIELDS = ['type', 'process', 'f', 'value', 'time', 'applied'];
 const [TYPE, PROCESS, F, VALUE, TIME, APPLIED] = [0, 1, 2, 3, 4, 5];
-/** EDN has no aliases, but the general reader also gives a meaning to these names. */
+/** EDN has no field aliases, but the general reader also interprets these names. */
 const OTHER_EDN_FIELDS = ['key', 'input', 'output', 'start', 'end'];
-/** One bit for each field detects duplicates. */
+/** The maximum number of fields. Duplicates are detected with one bit per field. */
 const FIELDS_MAX = 30;
 
 const [NEWLINE, OPEN_LIST, CLOSE_LIST, OPEN_MAP, CLOSE_MAP] = [0x0a, 0x5b, 0x5d, 0x7b, 0x7d];
 const JEPSEN_TAG = new TextEncoder().encode('#jepsen.history.Op');
 
 /**
- * Reads one event of a transaction from one line of JSON or EDN. `scan` reads the common spelling
- * straight from bytes, and `take` reads a line that was parsed. Both decline an event with a field
- * or a value that could mean anything else to the general reader.
+ * Reads one transaction event from a line of JSON or EDN. `scan` reads the common spelling directly
+ * from bytes, and `take` reads a parsed line. Both decline an event with a field or value that the
+ * general reader might interpret differently.
  */
 export class EventScanner {
   type: number = INVOKE;
-  /** An id of `Values`; NULL if the event names no process. */
+  /** The value id of the process, or NULL if the event names none. */
   process: number = NULL;
   isApplied = true;
-  /** The time as billions and the rest, which is exact for nanoseconds since 1970. -1: no time. */
+  /**
+   * The time as billions and remainder, which is exact for Unix nanoseconds. -1 if there is none.
+   */
   timeBillions = -1;
   timeRest = 0;
   steps: StepBuffer = new StepBuffer();
@@ -44,10 +45,10 @@ export class EventScanner {
   readonly #txn: Uint8Array;
   readonly #false: number;
   readonly #true: number;
-  /** `FIELDS`, followed by the fields without a meaning that were seen so far. */
+  /** `FIELDS`, followed by the ignored fields seen so far. */
   readonly #names = [...FIELDS];
   readonly #fields: Uint8Array[];
-  /** The fields of the previous line, in order: most lines repeat them. */
+  /** The field order of the previous line, which most lines repeat. */
   readonly #order = new Int32Array(FIELDS_MAX + 1);
 
   constructor(values: Values, isEdn: boolean) {
@@ -62,7 +63,7 @@ export class EventScanner {
     [this.#false, this.#true] = [values.boolean(false), values.boolean(true)];
   }
 
-  /** @returns where the next line begins; -1 if the line needs a parser. It must end with a newline */
+  /** Scans a newline-terminated line. Returns the start of the next, or -1 if it needs a parser. */
   scan(bytes: Uint8Array, start: number): number {
     const cursor = this.#cursor;
     cursor.bytes = bytes;
@@ -87,7 +88,7 @@ export class EventScanner {
     return this.type >= 0 && bytes[cursor.at] === NEWLINE ? cursor.at + 1 : -1;
   }
 
-  /** @returns false if the event needs the general reader */
+  /** Reads a parsed event. Returns false if the event needs the general reader. */
   take(event: Json): boolean {
     const fields = fieldsOf(event);
     const { type, process = null, f = 'txn', value = null, time = null, applied = true } = fields;
@@ -111,7 +112,7 @@ export class EventScanner {
     this.steps.clear();
   }
 
-  /** @returns false for a field that may change the event */
+  /** Registers a field name. Returns false if the field may change the meaning of the event. */
   #learn(name: string): boolean {
     if (this.#names.includes(name)) return true;
     if (this.#isEdn ? OTHER_EDN_FIELDS.includes(name) : decisiveMeaningOf(name) !== undefined) {
@@ -124,7 +125,7 @@ export class EventScanner {
     return true;
   }
 
-  /** The parsers return an integer above 2^53 as its digits. */
+  /** The parsers return an integer above 2^53 as a string of digits. */
   #takeTime(time: Json): boolean {
     if (time === null) return true;
     const digits = typeof time === 'number' || typeof time === 'string' ? String(time) : '';

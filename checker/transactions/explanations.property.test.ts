@@ -50,7 +50,7 @@ function drawAny(seed: number): Case {
   return { small: simulateDatabase(level, { seed, transactions: 60 }), setting: {} };
 }
 
-/** Proofs that are too long to be described completely. Random histories rarely have them. */
+/** Returns histories whose proofs are too long to describe in full, which are rare at random. */
 function longProofs(): readonly Case[] {
   const keys = 'abcdefghijklmn'.split('');
   const chain = keys.slice(1).map((key, i) => `r${keys[i]}1 w${key}1`);
@@ -61,7 +61,7 @@ function longProofs(): readonly Case[] {
   ].map((texts) => ({ small: together(texts.join(' | ')), setting: {} }));
 }
 
-test('every statement of every anomaly is true, and every form of statement occurs', () => {
+test('every statement in an anomaly explanation is true, and every form of statement is covered', () => {
   const seen = new Set<string>();
   const check = (drawn: Case, objects: Objects, seed: number): void => {
     for (const anomaly of anomaliesOf(drawn, objects, seed)) {
@@ -80,7 +80,7 @@ test('every statement of every anomaly is true, and every form of statement occu
   expect(FORMS.filter((form) => !seen.has(form))).toEqual([]);
 });
 
-test('the fact check rejects untrue and unknown statements', () => {
+test('the verifier of anomaly explanations rejects false and unknown statements', () => {
   const small = together('rx ay1 | ry ax1');
   const [anomaly] = anomaliesOf({ small, setting: {} }, 'lists') as [ReportedAnomaly];
   const check = (change: Partial<ReportedAnomaly>) => () =>
@@ -94,14 +94,14 @@ test('the fact check rejects untrue and unknown statements', () => {
 
 test.each([
   [
-    'a later read that misses an own append',
+    "a later read that misses the transaction's own append",
     'ax4 | ax5 rx4,5 rx4',
     ['T1 appended 5 to x and then read [4], which does not end with 5'],
   ],
   [
-    'a read that has both appends of a transaction, in the wrong order',
+    'a read with both appends of a transaction in the wrong order',
     'ax4 ax5 | rx5,4',
-    ['T1 appended 4 to x and then 5 to x, but reads show them the other way round'],
+    ['T1 appended 4 to x and then 5 to x, but reads show them in the opposite order'],
   ],
   [
     'two incompatible reads of one transaction',
@@ -109,21 +109,21 @@ test.each([
     ['T1 read x as [5] and also as [4]: neither is a prefix of the other (element 1 is 5 and 4)'],
   ],
   [
-    'a duplicate in a key that is a number',
+    'a duplicate element in a numeric key',
     'a77 | r77,7',
-    ['T1 read 7 in key 7 twice, though it was appended once'],
+    ['T1 read 7 in key 7 twice, although it was appended only once'],
   ],
   [
-    'a cycle on keys that are numbers',
+    'a cycle on numeric keys',
     'r1 a21 | r2 a12',
     ['T1 read key 1 before T2 appended 2 to it', 'T2 read key 2 before T1 appended 1 to it'],
   ],
-])('the explanation of %s', (_, text, sentences) => {
+])('the isolation checker explains %s', (_, text, sentences) => {
   const anomalies = anomaliesOf({ small: together(text), setting: {} }, 'lists');
   expect(anomalies.flatMap((anomaly) => anomaly.sentences)).toEqual(sentences);
 });
 
-test('unread appends without an order are explained by their key and the cycle in each order', () => {
+test('unread appends with no valid order are explained by the cycle that each order creates', () => {
   const small = together('ra ak5 ab1 | rb ak6 aa1');
   expect(anomaliesOf({ small, setting: {} }, 'lists')[0]).toMatchObject({
     name: 'no-append-order',
@@ -133,7 +133,7 @@ test('unread appends without an order are explained by their key and the cycle i
       'T2 appended 5 to k before T1 appended 6 to it',
     ],
     reasons: [
-      'nobody read 5 or 6 in k. If 6 was appended first, this is a cycle instead: ' +
+      'no transaction read 5 or 6 in k. If 6 was appended first, this cycle arises instead: ' +
         'T2 read a before T1 appended 1 to it; T1 appended 6 to k before T2 appended 5 to it',
     ],
   });

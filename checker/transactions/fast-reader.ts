@@ -12,39 +12,39 @@ const NEWLINE = 0x0a;
 
 interface Client {
   readonly session: number;
-  /** The row of its pending transaction, or -1. */
+  /** The row of the client's pending transaction, or -1. */
   row: number;
-  /** The steps of that invocation. */
+  /** The operations of the pending transaction. */
   steps: StepBuffer | undefined;
 }
 
 /**
- * Reads the usual log of transactions several times faster than the general reader: one event in
- * each line of JSON or EDN, with Elle's field names and times that never run backwards. It accepts
- * only input that it understands completely, and reports no errors. The caller must give a file that
- * it declines to the general reader, from the first byte.
+ * Reads the common form of a transaction log several times faster than the general reader: one JSON
+ * or EDN event per line, with Elle's field names and non-decreasing times. It accepts only input
+ * that it fully understands, and reports no errors. If it declines a file, the caller must pass the
+ * whole file to the general reader.
  */
 export class FastTransactionReader {
   readonly #values = new Values();
   readonly #builder = new TransactionBuilder(this.#values);
   readonly #nemesis = this.#values.id('nemesis');
   readonly #decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-  /** The first event shows whether the file is JSON or EDN. */
+  /** Created at the first event, which reveals whether the file is JSON or EDN. */
   #scanner: EventScanner | undefined;
   #isEdn = false;
-  /** The pieces of the line that has no newline yet. */
+  /** The chunks of the last line, whose newline has not arrived yet. */
   #partial: Uint8Array[] = [];
   #partialBytes = 0;
   #line = 1;
   #events = 0;
   #timeBillions: number | undefined;
   #timeRest = 0;
-  /** By the id of the process. */
+  /** The clients, keyed by the value id of their process. */
   readonly #clients = new Map<number, Client>();
   readonly #names: string[] = [];
   readonly #spareSteps: StepBuffer[] = [];
 
-  /** The piece may be reused after the call. @returns false if the reader declines the input */
+  /** Reads a chunk, which the caller may reuse afterwards. Returns false to decline the input. */
   push(piece: Uint8Array): boolean {
     const end = piece.lastIndexOf(NEWLINE) + 1;
     const begin = end > 0 && this.#partialBytes > 0 ? piece.indexOf(NEWLINE) + 1 : 0;
@@ -55,7 +55,7 @@ export class FastTransactionReader {
     return this.#partialBytes <= LINE_BYTES_MAX;
   }
 
-  /** Call it once, after the last piece. @returns undefined if the reader declines the input */
+  /** Returns the history, or undefined to decline the input. Call it once, after the last chunk. */
   finish(): RecordedTransactions | undefined {
     return this.#completePartial(Uint8Array.of(NEWLINE)) ? this.prefix() : undefined;
   }
@@ -109,7 +109,7 @@ export class FastTransactionReader {
       if (event === undefined) return true;
       return this.#scanner.take(event) && this.#add(this.#scanner);
     } catch (error) {
-      // The decoder throws a TypeError for bytes that are not UTF-8.
+      // The decoder throws a TypeError for invalid UTF-8.
       if (error instanceof EntryError || error instanceof TypeError) return false;
       throw error;
     }
@@ -139,7 +139,7 @@ export class FastTransactionReader {
     return this.#builder.complete(client.row, outcome, position, recorded) === undefined;
   }
 
-  /** Either all events of clients have times that do not decrease, or none has a time. */
+  /** Returns true if the times of client events do not decrease, or if no event has a time. */
   #isInOrder({ timeBillions: billions, timeRest: rest }: EventScanner): boolean {
     const before = this.#timeBillions ?? billions;
     const isLater = billions > before || (billions === before && rest >= this.#timeRest);
@@ -148,7 +148,7 @@ export class FastTransactionReader {
     return isLater && before < 0 === billions < 0;
   }
 
-  /** Declines names that the general reader may take for numbers. */
+  /** Adds a client. Declines process names that the general reader might parse as numbers. */
   #addClient(id: number): Client | undefined {
     const name = this.#values.value(id);
     const isPlain =

@@ -10,7 +10,7 @@ import { everydayName } from './names.ts';
 import { PATTERNS, PatternSearch } from './patterns.ts';
 import { HEAVY, type Task } from './task.ts';
 
-/** Finds the operations behind an edge between two rows of the history. */
+/** Finds the operations that cause an edge between two transactions. */
 export type StepOf = (link: Link) => Task<Step>;
 
 interface Partitioned {
@@ -23,19 +23,19 @@ interface Found {
   readonly anomaly: Anomaly;
 }
 
-/** Finds cycles among the dependencies that are known without a search, and adds them to the findings. */
+/** Finds cycles among the dependencies that are known without a search, and reports them. */
 export class CycleFinder {
   readonly #context: Context;
   readonly #core: Core;
   readonly #stepOf: StepOf;
   #suspects: readonly number[] | undefined;
-  /** The result of `check` for each level. */
+  /** The cached result of `check` for each level. */
   readonly #checked = new Map<Level, Found | undefined>();
-  /** The cycles that remain in the findings. */
+  /** The cycles that are retained as examples. */
   readonly #examples: Anomaly[] = [];
-  /** The anti-dependencies of those cycles, from reader to writer. */
+  /** The anti-dependencies of the retained cycles, from reader to writer. */
   readonly #missed = new Map<number, number>();
-  /** By kinds of edges. */
+  /** The cached graphs, keyed by their bit mask of edge kinds. */
   readonly #graphs = new Map<number, Partitioned>();
 
   constructor(context: Context, core: Core, stepOf: StepOf) {
@@ -44,7 +44,7 @@ export class CycleFinder {
     this.#stepOf = stepOf;
   }
 
-  /** Finds a shortest cycle that a level forbids. This search is complete. */
+  /** Finds a shortest cycle that a level forbids. The search is complete. */
   *check(level: Level): Task<Found | undefined> {
     if (this.#checked.has(level)) return this.#checked.get(level);
     const { meter } = this.#context;
@@ -61,10 +61,8 @@ export class CycleFinder {
   }
 
   /**
-   * Like `check`, but a cycle that breaks a weaker level also serves as the example for this one.
-   * Call it for the weakest level first.
-   *
-   * @returns whether the level forbids a cycle
+   * Like `check`, but reuses a cycle that violates a weaker level as the example. Call it for the
+   * weakest level first. Returns true if the level forbids a cycle.
    */
   *addExample(level: Level): Task<boolean> {
     if (this.#examples.some((cycle) => refutes(cycle, level))) {
@@ -77,7 +75,7 @@ export class CycleFinder {
     return found !== undefined;
   }
 
-  /** Adds an example of each further kind of cycle. No verdict depends on them. */
+  /** Adds an example of each remaining class of cycle. No verdict depends on these examples. */
   *addFurtherKinds(): Task {
     const { edges } = RULES.serializable;
     yield* this.#addKinds('', edges);
@@ -86,10 +84,12 @@ export class CycleFinder {
     yield* this.#addKinds('-realtime', edges | SESSION | REAL_TIME, edges | SESSION);
   }
 
-  /** @param fewer - the kinds of edges of the call before; a new cycle needs one beyond them */
+  /**
+   * @param fewer - the edge kinds of the previous call. A new cycle needs an edge of another kind.
+   */
   *#addKinds(suffix: string, kinds: number, fewer?: number): Task {
     const flow = (yield* this.#graph(RULES['strict-serializable'].edges & ~READ_WRITE)).component;
-    // Without a cycle, each node is a component of its own.
+    // In an acyclic graph, each node is its own component.
     const hasFlowCycle = !flow.includes(flow.length - 1);
     const suspects = yield* this.#findSuspects();
     for (const pattern of PATTERNS) {
@@ -116,7 +116,10 @@ export class CycleFinder {
     return knownAs === undefined || everydayName(yield* this.#steps(cycle)) === knownAs;
   }
 
-  /** False for a cycle of a known class among transactions that fewer edges already tie together. */
+  /**
+   * Returns false for a cycle of a known class whose transactions are already strongly connected
+   * without the additional edge kinds.
+   */
   *#isNews(name: string, cycle: readonly Link[], fewer: number): Task<boolean> {
     if (cycle.every(({ kind }) => (kind & fewer) !== 0)) return false;
     if (!this.#has(name)) return true;
@@ -151,7 +154,7 @@ export class CycleFinder {
     const { meter } = this.#context;
     const { rows } = this.#core;
     const links = yield* withSessionsJoined(cycle, meter);
-    // The earliest transaction comes first, wherever the search began.
+    // The earliest transaction comes first, wherever the search started.
     const first = links.reduce(
       (best, { from }, i) => (from < (links[best] as Link).from ? i : best),
       0,

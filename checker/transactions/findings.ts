@@ -3,16 +3,16 @@ import { includes, type Level } from './levels.ts';
 import { mildnessOf } from './names.ts';
 
 /**
- * Why a level is undecided.
+ * The reason why a level is undecided.
  *
  * - `stopped`: `isOver` returned true.
- * - `steps`: the search for an order of writes reached its limit of steps.
+ * - `steps`: the search for a write order reached its step limit.
  * - `memory`: that search needed more than `memoryBytesMax`.
- * - `no-real-time`: the level needs real time, which the history does not record.
+ * - `no-real-time`: the level needs real-time order, which the history does not record.
  */
 export type UnknownReason = 'stopped' | 'steps' | 'memory' | 'no-real-time';
 
-/** Everything that a check has proved so far. It is correct whenever the check is abandoned. */
+/** The results that an isolation check has proven so far. They stay valid if it is cancelled. */
 export class Findings {
   readonly #counted = new Map<string, { example: Anomaly; count: number }>();
   readonly #added = new Set<Anomaly>();
@@ -22,7 +22,7 @@ export class Findings {
   /**
    * Counts an anomaly that is not a cycle.
    *
-   * @param describe - is called only for the first anomaly of a name, or one that breaks a weaker level
+   * @param describe - called only for the first anomaly of a name, or for a more severe one
    */
   count(name: string, levels: readonly Level[], describe: () => Example): void {
     const known = this.#counted.get(name);
@@ -41,7 +41,7 @@ export class Findings {
     this.#added.delete(anomaly);
   }
 
-  /** Records the proof that the history satisfies a level, and therefore all that it includes. */
+  /** Records that the history satisfies a level, and therefore every level that it implies. */
   satisfy(level: Level): void {
     this.#satisfied.add(level);
   }
@@ -52,12 +52,14 @@ export class Findings {
     if (level === 'serializable') this.#unknownReasons.set('repeatable-read', reason);
   }
 
-  /** An open level without a recorded reason was not reached before the check was abandoned. */
+  /**
+   * An undecided level without a recorded reason was not reached before the check was cancelled.
+   */
   unknownReason(level: Level): UnknownReason {
     return this.#unknownReasons.get(level) ?? 'stopped';
   }
 
-  /** @returns undefined while nothing proves or refutes the level */
+  /** Returns whether the level is satisfied, or undefined if it is neither proven nor refuted. */
   verdict(level: Level): boolean | undefined {
     if (this.all.some((anomaly) => refutes(anomaly, level))) return false;
     return this.#satisfied.values().some((other) => includes(other, level)) || undefined;
@@ -72,7 +74,7 @@ export class Findings {
     return [...counted, ...this.#added];
   }
 
-  /** The best example of each name, the worst anomaly first. */
+  /** The best example of each anomaly name, the most severe first. */
   get examples(): readonly Anomaly[] {
     return [...Map.groupBy(this.all, ({ name }) => name).values()]
       .flatMap((same) => same.toSorted(byWorth).slice(0, 1))

@@ -7,16 +7,16 @@ import { ABORTED, COMMITTED, CRASHED, NO_PROCESS } from './history.ts';
 import type { TransactionError } from './reader.ts';
 import { APPEND_TO, isRead, StepBuffer } from './step-buffer.ts';
 
-/** An operation among the columns of those that may have happened, or of those that failed. */
+/** A reference to an operation, in the columns of either the possible or the failed operations. */
 interface Source {
   readonly columns: Columns;
   readonly row: number;
 }
 
-/** The transactions of a history that `openColumns` has read, whatever its format was. */
+/** Converts a history that `openColumns` has read, in any format, to transactions. */
 export function transactionsOf(
   read: Pick<ReadColumns, 'columns' | 'lines' | 'shape'> & {
-    /** For merged logs: the file of the event at a position. */
+    /** For merged logs: returns the file of the event at a position. */
     readonly fileOf?: (position: number) => string;
   },
 ): RecordedTransactions | (TransactionError & { readonly hasLists: boolean }) {
@@ -75,7 +75,7 @@ function outcomeOf({ columns, row }: Source, all: Columns): number {
   return columns.return[row] === NEVER ? CRASHED : COMMITTED;
 }
 
-/** All operations by invocation. */
+/** Returns all operations, including failed ones, in invocation order. */
 function inOrder(all: Columns): readonly Source[] {
   const sources: Source[] = [];
   for (const columns of all.refused === undefined ? [all] : [all, all.refused]) {
@@ -84,7 +84,10 @@ function inOrder(all: Columns): readonly Source[] {
   return sources.sort((a, b) => invokeOf(a) - invokeOf(b));
 }
 
-/** What the first write shows. A register may hold a list, so reads cannot decide it. */
+/**
+ * Infers the key type from the first write. Reads cannot decide it, since a register may hold a
+ * list.
+ */
 function writesRegisters(sources: readonly Source[], steps: StepBuffer): boolean | undefined {
   for (const { columns, row } of sources) {
     for (const id of [columns.output[row], columns.input[row]]) {
@@ -98,7 +101,7 @@ function writesRegisters(sources: readonly Source[], steps: StepBuffer): boolean
   return undefined;
 }
 
-/** Fills the buffer with the steps that count. @returns why the operation is no transaction */
+/** Decodes a transaction's operations into `steps`. Returns an error message if it is malformed. */
 function decode(
   { columns, row }: Source,
   outcome: number,
@@ -117,9 +120,9 @@ function decode(
   const name = columns.key[row] === ABSENT ? undefined : columns.keys[columns.key[row] as number];
   for (let i = 0; i < steps.used; i += 4) {
     if (outcome === COMMITTED && !hasResults && isRead(steps.numbers[i] as number)) {
-      return 'a committed transaction does not say what its reads returned';
+      return 'a committed transaction lacks the results of its reads';
     }
-    // Events with different keys belong to different databases, each with keys of its own.
+    // Events with different keys belong to independent databases, each with its own key space.
     if (name !== undefined) {
       steps.numbers[i + 1] = values.id([name, values.value(steps.numbers[i + 1] as number)]);
     }

@@ -1,30 +1,34 @@
 import { type Edges, READ_WRITE } from './edges.ts';
 import type { Meter, Task } from './task.ts';
 
-/** A graph in which the edges of each node stand together. */
+/** A directed graph in compressed sparse row form. */
 export interface Graph {
   readonly size: number;
-  /** Where the edges of each node begin; one more at the end. */
+  /** The index of the first edge of each node, with a final sentinel entry. */
   readonly begin: Int32Array;
   readonly to: Int32Array;
   readonly kind: Uint8Array;
-  /** `node >> shift` is the node of `Edges` behind a node: 1 in snapshot graphs, otherwise 0. */
+  /**
+   * `node >> shift` is the node number in the edge list. It is 1 in snapshot graphs, otherwise 0.
+   */
   readonly shift: number;
 }
 
-/** From the beginning of a transaction, when it takes its snapshot, to its commit. */
+/**
+ * The kind of the edge from the start of a transaction, when it takes its snapshot, to its commit.
+ */
 export const INNER = 0;
 
-/** @param kinds - the edges to take over */
+/** @param kinds - a bit mask of the edge kinds to include */
 export function graphOf(edges: Edges, kinds: number, meter: Meter): Task<Graph> {
   return build(edges.size, edges.columns(), meter, kinds);
 }
 
 /**
- * The graph of what snapshots ask for. Each transaction is two nodes, its beginning (`2 n`) and its
- * commit (`2 n + 1`). What it depends on was committed before it began; what it did not see was
- * committed after that. This graph has a cycle exactly when there is one without two neighbouring
- * anti-dependencies.
+ * Builds the graph for snapshot isolation. Each transaction has two nodes, its start (`2 n`) and
+ * its commit (`2 n + 1`). The transactions that it depends on committed before its start, and those
+ * that it did not see committed after its start. This graph has a cycle iff the dependency graph
+ * has one without two adjacent anti-dependencies.
  */
 export function* snapshotGraphOf(edges: Edges, kinds: number, meter: Meter): Task<Graph> {
   const { transactions, size } = edges;
@@ -52,7 +56,7 @@ export function* snapshotGraphOf(edges: Edges, kinds: number, meter: Meter): Tas
   return { ...graph, shift: 1 };
 }
 
-/** The same graph with each edge turned around. */
+/** Returns the graph with every edge reversed. */
 export function* reversed({ size, begin, to, kind, shift }: Graph, meter: Meter): Task<Graph> {
   const from = new Int32Array(to.length);
   yield* meter.each(size, 2, (node) => {
@@ -62,7 +66,7 @@ export function* reversed({ size, begin, to, kind, shift }: Graph, meter: Meter)
   return { ...(yield* build(size, { from: to, to: from, kind }, meter)), shift };
 }
 
-/** @param kinds - the edges to include; all when undefined */
+/** @param kinds - a bit mask of the edge kinds to include. Defaults to all. */
 function* build(
   size: number,
   edges: ReturnType<Edges['columns']>,
@@ -93,12 +97,15 @@ function* build(
 }
 
 /**
- * Numbers the strongly connected components: nodes that reach each other have the same number.
- * Tarjan 1972, without recursion. An edge leads to the same or a lower number.
+ * Numbers the strongly connected components (Tarjan 1972, without recursion). Every edge leads to a
+ * component with the same or a lower number.
  */
 export function* componentsOf({ size, begin, to }: Graph, meter: Meter): Task<Int32Array> {
   const component = new Int32Array(size).fill(-1);
-  /** When each node was first visited, from 1; then the earliest node that it reaches. */
+  /**
+   * The lowlink of each node: its visit number, from 1, and later the earliest node that it
+   * reaches.
+   */
   const low = new Int32Array(size);
   const next = begin.slice(0, size);
   const path = new Int32Array(size);
@@ -110,7 +117,7 @@ export function* componentsOf({ size, begin, to }: Graph, meter: Meter): Task<In
     open[opened++] = node;
     path[++depth] = node;
   };
-  // Each visit follows one edge or leaves one node.
+  // Each iteration follows one edge or leaves one node.
   yield* meter.each(size + to.length, 1, () => {
     if (depth < 0) {
       while (visited[root] !== 0) root++;

@@ -1,20 +1,20 @@
-/** How a transaction ended. */
+/** The outcome of a transaction that committed. */
 export const COMMITTED = 0;
-/** Nobody knows whether it happened. */
+/** The outcome of a transaction that may or may not have committed. */
 export const CRASHED = 1;
-/** It certainly did not happen. */
+/** The outcome of a transaction that certainly did not commit. */
 export const ABORTED = 2;
 
-/** The position of a completion that never came. */
+/** The completion position of a transaction that never completed. */
 export const NEVER = 0x7fff_ffff;
-/** A read whose result is unknown. */
+/** The version of a read whose result is unknown. */
 export const UNREAD = -1;
-/** The process of a transaction for which the history names none. */
+/** The process number of a transaction that names no process. */
 export const NO_PROCESS = -1;
 
 /**
- * A version of a list, as reads returned it. Reads that saw a beginning of the same version share
- * it, so that a million reads take little memory.
+ * A version of a list that reads returned. Reads of a prefix of a version share its storage, so
+ * that a million reads need little memory.
  */
 export interface Version {
   readonly key: number;
@@ -22,62 +22,61 @@ export interface Version {
 }
 
 /**
- * Transactions on lists or on registers, as columns. Rows of transactions are ordered by
- * invocation. Each owns the operations from `begin` to `end`.
+ * A columnar history of transactions on lists or on registers, in invocation order. Each
+ * transaction owns the operation rows in [begin, end).
  */
 export interface TransactionHistory {
   /**
-   * True: keys are registers. A write is then stored like an append, and a read like that of a list
-   * with one element, or with none for nil.
+   * True if the keys are registers. A write is then stored like an append, and a read like a read
+   * of a list with one element, or with none for nil.
    */
   readonly hasRegisters?: boolean;
   /**
-   * True: the history has completions only. The transactions of one process are in order, and
-   * nothing is known about the real-time order of different processes.
+   * True if the history has only completions. The transactions of each process are in order, but
+   * the real-time order across processes is unknown.
    */
   readonly lacksRealTime?: boolean;
   /**
-   * The initial state of keys that were not empty: the elements of a list, or the one value of a
-   * register. `unknown` stands for any state that no transaction of the history wrote.
+   * The initial state of the non-empty keys: the elements of a list, or the value of a register.
+   * `unknown` stands for any state that no transaction in the history wrote.
    */
   readonly initial?: ReadonlyMap<number, readonly number[] | 'unknown'>;
-  /** Number of transactions. */
+  /** The number of transactions. */
   readonly size: number;
-  /** Number of events, which are the positions that `invoke` and `complete` count. */
+  /** The number of events. `invoke` and `complete` hold event positions. */
   readonly events: number;
   readonly invoke: Int32Array;
-  /** NEVER when nobody knows the end. */
+  /** The completion position of each transaction, or NEVER if it is unknown. */
   readonly complete: Int32Array;
-  /** COMMITTED, CRASHED or ABORTED. */
+  /** The outcome of each transaction: COMMITTED, CRASHED or ABORTED. */
   readonly outcome: Int32Array;
-  /** Numbers of sessions, whose transactions ran in the order of their rows; NO_PROCESS for none. */
+  /** The session of each transaction, or NO_PROCESS. A session's transactions ran in row order. */
   readonly process: Int32Array;
-  /** The line of the invocation, from 1. */
+  /** The 1-based line of each transaction's invocation. */
   readonly line: Int32Array;
   readonly begin: Int32Array;
   readonly end: Int32Array;
-  /** Of operations: the number of a version for reads, UNREAD for reads without a result, APPEND. */
+  /** For each operation: the version that it read, UNREAD if the result is unknown, or APPEND. */
   readonly version: Int32Array;
-  /** Of operations: what was appended (an index into `appended`), or how many elements were read. */
+  /** For each operation: an index into `appended` for a write, or the number of elements read. */
   readonly detail: Int32Array;
   readonly key: Int32Array;
-  /** The values that were appended. */
   readonly appended: readonly number[];
   readonly versions: readonly Version[];
-  /** Number of keys. */
+  /** The number of keys. */
   readonly keys: number;
-  /** What a key, a value or a process is called in the history. */
+  /** Return the names that keys, values and processes have in the input file. */
   readonly nameOfKey: (key: number) => string;
   readonly nameOfValue: (value: number) => string;
   readonly nameOfProcess: (process: number) => string;
-  /** For merged logs: the file that contains the invocation of a transaction. */
+  /** For merged logs: returns the file that contains the invocation of a transaction. */
   readonly fileOf?: (transaction: number) => string;
 }
 
-/** In `version`: the operation is no read, but appends. */
+/** The `version` of an operation that appends or writes. */
 export const APPEND = -2;
 
-/** What an operation wrote, or the last value that it read. Undefined when it read nothing. */
+/** Returns the value that an operation wrote, or the last value that it read, if any. */
 export function valueAt(history: TransactionHistory, row: number): number | undefined {
   const [version, detail] = [history.version[row] as number, history.detail[row] as number];
   if (version === APPEND) return history.appended[detail];

@@ -1,4 +1,4 @@
-// What Gong's commands need for a file of transactions. Loading the whole checker takes longer than
+// The entry point for commands that check transactions. Loading the whole checker takes longer than
 // checking ten thousand transactions.
 export type { RecordedTransactions } from './builder.ts';
 export { FastTransactionReader } from './fast-reader.ts';

@@ -1,7 +1,7 @@
 import { plainName } from '../format/plain-name.ts';
 import { type Level, LEVELS } from './levels.ts';
 
-/** Other names of levels: Elle's and Adya's, and common short forms. */
+/** Alternative level names: those of Elle and Adya, and common abbreviations. */
 const ALIASES: Readonly<Record<Level, readonly string[]>> = {
   'read-uncommitted': ['PL-1'],
   'read-committed': ['PL-2'],
@@ -14,7 +14,7 @@ const ALIASES: Readonly<Record<Level, readonly string[]>> = {
   'strict-serializable': ['PL-SS', 'strong-serializable', 'strict-1SR', 'strong-1SR'],
 };
 
-/** The level that a name means, in any letter case and with any separators: `READ COMMITTED`. */
+/** Parses a level name, ignoring case and separators, as in `READ COMMITTED`. */
 export function levelCalled(name: string): Level | undefined {
   const plain = plainName(name).replace(/serializability$/, 'serializable');
   return LEVELS.find((level) => [level, ...ALIASES[level]].some((its) => plainName(its) === plain));

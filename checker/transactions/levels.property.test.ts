@@ -5,10 +5,10 @@ import { compareRandom } from './testing/cross-check.ts';
 import { OBJECTS } from './testing/small-history.ts';
 
 test.each(OBJECTS)(
-  '%s: a level is refuted exactly when no order and no schedule keeps it',
+  '%s: the verdict for every isolation level agrees with a brute-force search over orders and schedules',
   (objects) => {
     const strongest = compareRandom(objects, runs(5000));
-    // Histories of each kind were among them.
+    // Every distinguishable level was the strongest level of some history.
     expect(strongest).toEqual(new Set(LEVELS.filter((level) => level !== 'repeatable-read')));
   },
 );

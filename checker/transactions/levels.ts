@@ -1,6 +1,6 @@
 import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ, WRITE_WRITE } from './edges.ts';
 
-/** Isolation levels, each after those that it includes. */
+/** The isolation levels. Each is listed after the levels that it implies. */
 export const LEVELS = [
   'read-uncommitted',
   'read-committed',
@@ -15,28 +15,25 @@ export const LEVELS = [
 
 export type Level = (typeof LEVELS)[number];
 
-/** The weakest levels at which a transaction reads from one state of the database. */
+/** The weakest levels at which a transaction reads from a single state of the database. */
 export const SNAPSHOTS_AND_UP: readonly Level[] = ['snapshot-isolation', 'repeatable-read'];
 
-/** What a level forbids, as a graph. */
+/** The definition of an isolation level by the dependency cycles that it forbids. */
 interface Rule {
-  /** The levels that it includes directly. */
+  /** The levels that this level directly implies. */
   readonly includes: readonly Level[];
-  /** Kinds of edges that must not form a cycle. */
+  /** A bit mask of the edge kinds that must not form a cycle. */
   readonly edges: number;
   /**
-   * Only cycles count in which no two anti-dependencies follow each other. That is exactly what
-   * snapshots forbid (Cerone and Gotsman 2018, Analysing snapshot isolation, theorem 10).
+   * If true, only cycles without two adjacent anti-dependencies are forbidden. This characterizes
+   * snapshot isolation (Cerone and Gotsman 2018, Analysing snapshot isolation, theorem 10).
    */
   readonly isOfSnapshots?: boolean;
 }
 
 const DEPENDENCIES = WRITE_WRITE | WRITE_READ | READ_WRITE;
 
-/**
- * Nothing is read by a predicate. So histories that are repeatable reads (Adya's PL-2.99) are
- * serializable as well.
- */
+/** There are no predicate reads, so repeatable read (Adya's PL-2.99) implies serializability. */
 export const RULES: Readonly<Record<Level, Rule>> = {
   'read-uncommitted': { includes: [], edges: WRITE_WRITE },
   'read-committed': { includes: ['read-uncommitted'], edges: WRITE_WRITE | WRITE_READ },
@@ -71,7 +68,7 @@ export function needsRealTime(level: Level): boolean {
   return (RULES[level].edges & REAL_TIME) !== 0;
 }
 
-/** Whether `level` is `weaker`, or includes it. */
+/** Returns true if `level` equals or implies `weaker`. */
 export function includes(level: Level, weaker: Level): boolean {
   return level === weaker || RULES[level].includes.some((next) => includes(next, weaker));
 }

@@ -2,11 +2,13 @@ import type { Step } from './anomaly.ts';
 import type { Level } from './levels.ts';
 import { HEAVY, type Meter, type Task } from './task.ts';
 
-/** Classes of cycles, the worst first (Adya 1999; the further names are Elle's). */
+/** The classes of cycles, the most severe first (Adya 1999, with additional names from Elle). */
 const CLASSES = ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item'] as const;
 export type CycleClass = (typeof CLASSES)[number];
 
-/** Orders anomalies that break the same level: G1a and G1b, other anomalies without a cycle, cycles. */
+/**
+ * Orders anomalies that violate the same level: G1a and G1b, other acyclic anomalies, then cycles.
+ */
 export function mildnessOf(name: string): number {
   if (name === 'G1a' || name === 'G1b') return -2;
   return CLASSES.findIndex((its) => name.startsWith(its));
@@ -27,8 +29,8 @@ export function classOf(cycle: readonly Step[]): CycleClass {
 }
 
 /**
- * Names the anomaly of a history that has at least one of these cycles. Which one is unknown, so
- * the mildest counts.
+ * Classifies a history that has at least one of these cycles. It is unknown which, so the mildest
+ * class is reported.
  */
 export function* classify(
   cycles: readonly (readonly Step[])[],
@@ -60,7 +62,10 @@ export function* classify(
   };
 }
 
-/** The textbook cycles (Berenson et al. 1995), from an anti-dependency on, and their number of keys. */
+/**
+ * The textbook anomalies (Berenson et al. 1995), keyed by their edge types, starting at an
+ * anti-dependency, and their number of keys.
+ */
 const EVERYDAY_NAMES: ReadonlyMap<string, string> = new Map([
   ['read-write write-read 2', 'read skew'],
   ['read-write read-write 2', 'write skew'],
@@ -75,7 +80,7 @@ export function everydayName(cycle: readonly Step[]): string | undefined {
   return EVERYDAY_NAMES.get(`${types.join(' ')} ${keys.size}`);
 }
 
-/** The same cycle, beginning with its first anti-dependency if it has one. */
+/** Rotates a cycle to start at its first anti-dependency, if it has one. */
 export function fromMissed(cycle: readonly Step[]): readonly Step[] {
   const at = cycle.findIndex(({ type }) => type === 'read-write');
   return at <= 0 ? cycle : cycle.slice(at).concat(cycle.slice(0, at));

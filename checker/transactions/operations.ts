@@ -1,10 +1,10 @@
 import type { TransactionHistory } from './history.ts';
 import { HEAVY, type Meter, type Task } from './task.ts';
 
-/** `eachOperation` reports its work to the meter after so many operations. */
+/** The number of operations that are visited between two reports to the meter. */
 const BATCH = 64;
 
-/** Visits the operations of all transactions in order. It also yields within a large transaction. */
+/** Visits the operations of all transactions in order. It may yield within a large transaction. */
 export function* eachOperation(
   { size, begin, end }: TransactionHistory,
   meter: Meter,

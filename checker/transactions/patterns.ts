@@ -4,20 +4,20 @@ import type { Graph } from './graph.ts';
 import type { CycleClass } from './names.ts';
 import { HEAVY, type Meter, type Task } from './task.ts';
 
-/** A set of cycles, as an automaton that reads the kinds of their edges. It begins in state 0. */
+/** A class of cycles, as a finite automaton over their edge kinds. The start state is 0. */
 export interface Pattern {
   readonly name: CycleClass;
   readonly knownAs?: string;
-  /** For each state: kinds of edges, and the state that they lead to. */
+  /** The transitions of each state: a bit mask of edge kinds, and the next state. */
   readonly moves: readonly (readonly (readonly [kinds: number, next: number])[])[];
-  /** The state in which the cycle may close. */
+  /** The accepting state, in which the cycle may close. */
   readonly end: number;
 }
 
 const OVERWRITE = WRITE_WRITE | SESSION | REAL_TIME;
 const FLOW = OVERWRITE | WRITE_READ;
 
-/** These kinds of edges one after the other, and then any number of `more`. */
+/** Builds the automaton for the edge kinds `kinds` in order, followed by any number of `more`. */
 function sequence(kinds: readonly number[], more: number = 0): Pick<Pattern, 'moves' | 'end'> {
   const end = kinds.length;
   return { moves: [...kinds.map((its, i) => [[its, i + 1] as const]), [[more, end]]], end };
@@ -54,20 +54,20 @@ export const PATTERNS: readonly Pattern[] = [
   { name: 'G2-item', ...sequence([READ_WRITE, READ_WRITE], FLOW | READ_WRITE) },
 ];
 
-/** Most cycles are short, so the first round follows only so many paths from each transaction. */
+/** Most cycles are short, so the first round follows only this many paths from each transaction. */
 const NEARBY = 100;
-/** How many edges the first round looks at for each suspect, and at most. */
+/** The edge limit of the first round: per start node, and in total. */
 const [EDGES_PER_SUSPECT, NEARBY_EDGES_MAX] = [1000, 5_000_000];
-/** The second round follows all paths from the suspects, until it has looked at so many edges. */
+/** The edge limit of the second round, which follows all paths from the start nodes. */
 const FAR_EDGES_MAX = 100_000;
 /** Limits all work of a round, including edges that leave the component and rejected cycles. */
 const ROUND_STEPS_MAX = 100_000_000;
 
 export interface Query {
   readonly pattern: Pattern;
-  /** Where to look first. */
+  /** The transactions from which to search first. */
   readonly suspects: readonly number[];
-  /** Anti-dependencies that the cycle must not use: for a reader, the writer that it missed. */
+  /** The anti-dependencies that the cycle must not use, from reader to writer. */
   readonly avoided: ReadonlyMap<number, number>;
   readonly isWanted: (cycle: readonly Link[]) => Task<boolean>;
 }
@@ -75,14 +75,14 @@ export interface Query {
 interface Path {
   readonly node: number;
   readonly state: number;
-  /** Of its last edge. */
+  /** The kind of the path's last edge. */
   readonly kind: number;
   readonly before: Path | undefined;
 }
 
 /**
- * Looks for a cycle of a pattern that passes no transaction twice. That is NP-hard in general, so
- * this search may miss one. It only supplies examples: no verdict depends on it.
+ * Searches for a simple cycle that matches a pattern. The problem is NP-hard in general, so the
+ * search may miss a cycle. It only supplies examples, and no verdict depends on it.
  */
 export class PatternSearch {
   readonly #graph: Graph;
@@ -91,7 +91,7 @@ export class PatternSearch {
   readonly #meter: Meter;
   #looked = 0;
 
-  /** @param transactions - nodes below are transactions */
+  /** @param transactions - the number of transaction nodes, which have the lowest numbers */
   constructor(graph: Graph, component: Int32Array, transactions: number, meter: Meter) {
     this.#meter = meter;
     this.#graph = graph;
@@ -140,7 +140,7 @@ export class PatternSearch {
     return undefined;
   }
 
-  /** Adds the paths that continue `before` by one edge. @returns those that close a cycle */
+  /** Adds the paths that extend `before` by one edge. Returns those that close a cycle. */
   #extend(paths: Path[], before: Path, round: Round): readonly Path[] | undefined {
     const { pattern, avoided, edgesMax, seenFrom } = round;
     const { begin, to, kind: kinds } = this.#graph;
@@ -195,11 +195,11 @@ interface Round extends Query {
   readonly pathsMax: number;
   readonly edgesMax: number;
   readonly stepsMax: number;
-  /** For each node and state: the last start from which it was reached. */
+  /** For each node and automaton state: the last start node from which it was reached. */
   readonly seenFrom: Int32Array;
 }
 
-/** @returns -1 when the pattern allows no such edge in this state */
+/** Returns the next automaton state, or -1 if the pattern allows no such edge in this state. */
 function move({ moves }: Pattern, state: number, kind: number): number {
   for (const its of moves[state] ?? []) if ((its[0] & kind) !== 0) return its[1];
   return -1;

@@ -4,12 +4,12 @@ import { FastTransactionReader } from './fast-reader.ts';
 import { transactionsOf } from './from-columns.ts';
 import type { TransactionHistory } from './history.ts';
 
-/** Why a text is no history of transactions. */
+/** The reason why an input is not a valid transaction history. */
 export interface TransactionError {
-  /** From 1. */
+  /** The 1-based line number. */
   readonly line: number;
   readonly message: string;
-  /** For merged logs: the file that has the line. */
+  /** For merged logs: the file that contains the line. */
   readonly file?: string;
 }
 
@@ -21,9 +21,10 @@ type Result =
 const HEAD_BYTES = 1 << 16;
 
 /**
- * Reads transactions on lists or on registers, piece by piece. It understands events as JSON and as
- * EDN, such as `{:type :ok, :process 1, :value [[:append :x 1] [:r :x [1]]]}`, and the other formats
- * of `openColumns`. It keeps a copy of the input until `finish`, for input that the fast path declines.
+ * Reads transactions on lists or on registers, chunk by chunk. It supports JSON and EDN events,
+ * such as `{:type :ok, :process 1, :value [[:append :x 1] [:r :x
+ * [1]]]}`, and the other formats of `openColumns`. It keeps a copy of the input until `finish`, in
+ * case the fast path declines it.
  */
 export class TransactionReader {
   #fast: FastTransactionReader | undefined = new FastTransactionReader();
@@ -31,12 +32,12 @@ export class TransactionReader {
   /** The values that were appended or written. Complete after `finish`. */
   appended: readonly number[] = [];
 
-  /** False once the input has needed the general reader. */
+  /** True as long as the fast path has handled all input. */
   get isPlain(): boolean {
     return this.#fast !== undefined;
   }
 
-  /** @returns an error, after which nothing more may be pushed. Some errors show only in `finish` */
+  /** Reads a chunk. No chunk may follow an error. Some errors are reported only by `finish`. */
   push(piece: Uint8Array): TransactionError | undefined {
     this.#pieces.push(new Uint8Array(piece));
     if (this.#fast === undefined || this.#fast.push(piece)) return undefined;
@@ -45,7 +46,7 @@ export class TransactionReader {
     return read.ok ? undefined : read.error;
   }
 
-  /** Call it once, after the last piece. */
+  /** Returns the history. Call it once, after the last chunk. */
   finish(): Result {
     const history = this.#fast?.finish();
     if (history === undefined) this.#fast = undefined;

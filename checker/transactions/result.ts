@@ -11,75 +11,87 @@ import { Meter, runTask, type Task } from './task.ts';
 import { CycleVerifier } from './verify-cycle.ts';
 import type { RepeatedValueError } from './writes.ts';
 
-/** An edge of a cycle, for pictures. It leads to the `from` of the next edge. */
+/** An edge of a cycle, for diagrams. It leads to the `from` of the next edge. */
 export interface ReportedEdge {
   /** An index into `transactions`: 0 is T1. */
   readonly from: number;
   readonly type: Step['type'];
-  /** Null for edges by session and by real time. */
+  /** The key of the dependency, or null for a session or real-time edge. */
   readonly key: string | null;
 }
 
 /** One example of a kind of anomaly. */
 export interface ReportedAnomaly {
-  /** `G1a`, `G-single`, `lost-update` and so on, as Adya and Elle call it. */
+  /** The name used by Adya and Elle, such as `G1a`, `G-single` or `lost-update`. */
   readonly name: string;
-  /** The everyday name of this example, such as `read skew`, `write skew` or `long fork`. */
+  /** The common name of this example, such as `read skew`, `write skew` or `long fork`. */
   readonly knownAs: string | null;
-  /** The weakest levels that forbid it. */
+  /** The weakest levels that forbid the anomaly. */
   readonly breaks: readonly Level[];
-  /** Whether the level that was asked for allows it. */
+  /** Whether the requested level allows the anomaly. */
   readonly isAllowed: boolean;
-  /** T1, T2 and so on of the sentences: where they stand, and what they did. */
+  /**
+   * The location and operations of each transaction that the explanation calls T1, T2 and so on.
+   */
   readonly transactions: readonly string[];
-  /** For each of `transactions`: the line of its invocation, from 1. Older stored verdicts lack it. */
+  /**
+   * The 1-based invocation line of each of `transactions`. Older stored verdicts lack this field.
+   */
   readonly lines: readonly number[];
-  /** What happened, in order. */
+  /** The explanation, one statement per entry. */
   readonly sentences: readonly string[];
-  /** Why writes cannot have had another order, or what an unknown outcome means for the anomaly. */
+  /** Justifications of the order of writes, and notes on transactions with unknown outcomes. */
   readonly reasons: readonly string[];
-  /** One edge for each sentence; empty when the anomaly is no cycle. */
+  /** One edge per entry of `sentences`. Empty if the anomaly is not a cycle. */
   readonly edges: readonly ReportedEdge[];
-  /** For a very long cycle: how many edges are missing in the middle of `edges` and `sentences`. */
+  /**
+   * For a very long cycle: the number of edges omitted from the middle of `edges` and `sentences`.
+   */
   readonly omittedEdges?: number;
-  /** How many of this name were found; null for cycles, of which one of the shortest is told. */
+  /**
+   * The number of anomalies of this name. Null for cycles, of which one of the shortest is
+   * reported.
+   */
   readonly count: number | null;
 }
 
-/** Whether a history keeps a level, with the evidence. It is plain JSON. */
+/** The verdict for one isolation level, with its evidence. It is plain JSON. */
 export interface IsolationResult {
-  /** Whether the history keeps `isolation`. */
+  /** Whether the history satisfies `isolation`. */
   readonly valid: boolean | 'unknown';
-  /** The level that was asked for. */
+  /** The requested level. */
   readonly isolation: Level;
-  /** Each level, and whether the history keeps it. */
+  /** Whether the history satisfies each level. */
   readonly levels: Readonly<Record<Level, boolean | 'unknown'>>;
-  /** For each unknown level: why it is unknown. Absent when all levels are decided. */
+  /** The reason for each unknown level. Absent if all levels are decided. */
   readonly unknownReasons?: Readonly<Partial<Record<Level, UnknownReason>>>;
-  /** Those that it keeps, without the ones that others of them include. */
+  /** The satisfied levels that no other satisfied level implies. */
   readonly strongest: readonly Level[];
-  /** Those that `isolation` forbids, then those that it allows; in both groups the worst first. */
+  /** The anomalies that `isolation` forbids, then those that it allows, each most severe first. */
   readonly anomalies: readonly ReportedAnomaly[];
-  /** How many transactions were committed, have an unknown outcome, and were aborted. */
+  /** The numbers of transactions that committed, have an unknown outcome, and aborted. */
   readonly completed: number;
   readonly crashed: number;
   readonly failed: number;
-  /** Why the levels say less than usual, as when a part was judged. Reports show it in their place. */
+  /**
+   * A limitation of the verdict, such as a partial check. Reports show it instead of the levels.
+   */
   readonly caveat?: string;
 }
 
 export interface IsolationOptions extends TransactionOptions {
-  /** False: cycles are not replayed by `verifyCycle`. */
+  /** Whether cycles are replayed by `verifyCycle`. Defaults to true. */
   readonly isVerified?: boolean;
   /** Called between the search and the replay, for callers that time them. */
   readonly onDecided?: () => void;
 }
 
 /**
- * Judges transactions on lists or on registers by one level, and puts the evidence into words.
+ * Checks transactions on lists or on registers against one isolation level, and explains the
+ * anomalies.
  *
- * @returns an error when a value was written twice to a key
- * @throws CheckerBug when a cycle does not replay
+ * @returns an error if a value was written to a key twice
+ * @throws CheckerBug if a cycle fails verification
  */
 export function judgeIsolation(
   history: TransactionHistory,
@@ -90,9 +102,9 @@ export function judgeIsolation(
 }
 
 /**
- * `judgeIsolation` in slices of a few milliseconds, so that the caller can stay responsive.
- * `options.isOver` is polled after each slice. Once it returns true, the generator finishes within a
- * fixed number of slices, with the anomalies that it has found, and undecided levels are `unknown`.
+ * Like `judgeIsolation`, but yields every few milliseconds so that the caller stays responsive.
+ * `options.isOver` is polled after each slice. Once it returns true, the generator finishes within
+ * a fixed number of slices, with the anomalies found so far and with undecided levels `unknown`.
  */
 export function* decideIsolation(
   history: TransactionHistory,
@@ -104,7 +116,8 @@ export function* decideIsolation(
   const verdict = yield* decideTransactions(history, budget, wanted);
   if ('message' in verdict) return verdict;
   onDecided?.();
-  // The replay guards against bugs. When the budget cuts it short, the anomalies still count.
+  // The replay only guards against checker bugs, so the anomalies stand if the budget cuts it
+  // short.
   if (isVerified) yield* budget.run(verifyAll(history, verdict.anomalies));
   const { unknownReasons } = verdict;
   const levels = Object.fromEntries(
@@ -129,7 +142,7 @@ function* verifyAll(history: TransactionHistory, anomalies: readonly Anomaly[]):
   const verifier = new CycleVerifier(history, new Meter());
   for (const { name, cycle = [] } of anomalies) {
     if ((yield* verifier.verify(cycle)) === undefined) continue;
-    throw new CheckerBug(`the history does not show the cycle of ${name}`);
+    throw new CheckerBug(`the reported ${name} cycle failed verification against the history`);
   }
 }
 

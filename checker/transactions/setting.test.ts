@@ -15,7 +15,7 @@ function judge(history: TransactionHistory, level: Level = 'serializable'): Isol
 }
 
 test.each([[[0]], ['unknown']] as const)(
-  'a write skew on registers whose initial value is %j is described as recorded',
+  'a write skew on registers with the initial value %j is explained with the recorded values',
   (state) => {
     const setting = { initial: { x: state, y: state } };
     const result = judge(historyOf(together('rx0 wy1 | ry0 wx1'), 'registers', setting));
@@ -36,7 +36,7 @@ test.each([[[0]], ['unknown']] as const)(
 
 test.each([
   ['registers', [7], 'rx', 'T1 read x as nil, but its initial value is 7'],
-  ['registers', 'unknown', 'rx7 | rx', 'T1 read x as 7 and T2 as nil: nobody wrote either value'],
+  ['registers', 'unknown', 'rx7 | rx', 'T1 read x as 7 and T2 as nil: no transaction wrote either value'],
   ['lists', [7, 8], 'ax1 | rx1', 'as [1], which does not start with its initial state [7 8]'],
   ['lists', [7, 8], 'rx7,8 | rx7', 'as [7], which does not start with its initial state [7 8]'],
   [
@@ -77,7 +77,7 @@ test.each(OBJECTS)(
 );
 
 test.each(OBJECTS)(
-  '%s: without real time, only weaker levels decide the strict ones',
+  '%s: without real-time data, the strict levels are unknown unless a weaker level is violated',
   (objects) => {
     const check = (texts: readonly string[]): IsolationResult =>
       judge(historyOf(shortly(texts), objects, { lacksRealTime: true }), 'strict-serializable');
@@ -97,7 +97,7 @@ test.each(OBJECTS)(
   },
 );
 
-test('transactions of merged logs are located by file and line', () => {
+test('transactions from merged logs are identified by file and line', () => {
   const merged = (text: string): TransactionHistory => ({
     ...historyOf(together(text), 'lists'),
     fileOf: (transaction) => `client-${transaction}.edn`,

@@ -1,29 +1,29 @@
 import { canonicalJson } from '../history/json.ts';
 import { NULL, type Values } from '../history/values.ts';
 
-/** A verb is an index into this list. */
+/** The names of the micro-operations. A verb is an index into this list. */
 export const VERBS: readonly string[] = ['r', 'append', 'w', 'read', 'write'];
 const R = 0;
 export const APPEND_TO = 1;
 export const W = 2;
 const READ = 3;
 
-/** In the place of the length of a list: the step has a single value. */
+/** The list length that marks an operation with a scalar value. */
 export const SINGLE = -1;
 
 export function isRead(verb: number): boolean {
   return verb === R || verb === READ;
 }
 
-/** The steps of one event. Keys and values are ids of `Values`. Readers reuse the buffer. */
+/** A reusable buffer for the micro-operations of one event. Keys and values are value ids. */
 export class StepBuffer {
   /**
-   * Four numbers for each step: the verb, the key, and either a value and SINGLE, or the offset and
-   * the length of a list in `elements`.
+   * Four numbers per operation: the verb, the key, and either a value and SINGLE, or the offset and
+   * length of a list in `elements`.
    */
   readonly numbers: number[] = [];
   readonly elements: number[] = [];
-  /** How many entries of the two arrays are in use. */
+  /** The number of entries in use in each of the two arrays. */
   used = 0;
   elementsUsed = 0;
 
@@ -42,10 +42,10 @@ export class StepBuffer {
   }
 
   /**
-   * Replaces the content by the steps in a value.
+   * Replaces the contents with the operations in a value. Returns an error message if it is
+   * malformed.
    *
    * @param hasRegisters - true if a list that a read returned is the single value of a register
-   * @returns why the value is no list of steps
    */
   decode(values: Values, id: number, hasRegisters: boolean): string | undefined {
     this.clear();
@@ -57,11 +57,11 @@ export class StepBuffer {
       const word = values.value(parts?.[0] ?? step);
       const verb = typeof word === 'string' && parts !== undefined ? VERBS.indexOf(word) : -1;
       if (verb < 0 || parts === undefined) {
-        return `a transaction does ${canonicalJson(word).slice(0, 40)}, expected "append", "w" or "r"`;
+        return `unknown operation ${canonicalJson(word).slice(0, 40)} in a transaction, expected ` + '"append", "w" or "r"';
       }
       const key = parts[1];
       if (key === undefined) return 'an operation has no key';
-      if (parts.length > 3) return 'an operation has more than three parts';
+      if (parts.length > 3) return 'an operation has more than three elements, expected [function, key, value]';
       if (verb === APPEND_TO && parts.length < 3) return 'an append has no value';
       // `[:r x]` is short for `[:r x nil]`.
       const value = parts[2] ?? NULL;
@@ -75,7 +75,7 @@ export class StepBuffer {
     return undefined;
   }
 
-  /** Whether both buffers have the same steps, apart from the results of reads. */
+  /** Returns true if both buffers have the same operations, ignoring the results of reads. */
   hasRequestOf({ numbers, used }: StepBuffer): boolean {
     if (used !== this.used) return false;
     for (let i = 0; i < used; i += 4) {

@@ -3,9 +3,9 @@ export type Task<T = void> = Generator<void, T, void>;
 
 /** A step is roughly one visit of an edge: 10 to 100 ns, depending on the processor cache. */
 const STEPS_PER_SLICE = 250_000;
-/** The cost of visiting an item in a loop that allocates objects or uses hash tables. */
+/** The cost in steps of a loop iteration that allocates objects or uses hash tables. */
 export const HEAVY = 8;
-/** The built-in sort handles runs of this length without a pause. */
+/** The length of the runs that the built-in sort handles without yielding. */
 const RUN_LENGTH = 1 << 14;
 
 /** Counts the steps of a task and divides them into slices. The task yields after each slice. */
@@ -13,7 +13,7 @@ export class Meter {
   steps = 0;
   #sliceEnd = STEPS_PER_SLICE;
 
-  /** @returns true when a slice has ended; the caller must then yield */
+  /** Adds to the step count. Returns true if a slice has ended, and the caller must then yield. */
   spend(steps: number): boolean {
     this.steps += steps;
     if (this.steps < this.#sliceEnd) return false;
@@ -29,7 +29,7 @@ export class Meter {
     }
   }
 
-  /** A stable merge sort. */
+  /** Sorts with a stable merge sort that yields regularly. */
   *sort<T>(items: readonly T[], compare: (a: T, b: T) => number): Task<T[]> {
     const runs: T[][] = [];
     yield* this.each(Math.ceil(items.length / RUN_LENGTH), 0, (i) => {
@@ -64,7 +64,7 @@ export class Meter {
   }
 }
 
-/** Runs a task to its end without pauses. */
+/** Runs a task to completion without pausing. */
 export function runTask<T>(task: Task<T>): T {
   for (;;) {
     const step = task.next();

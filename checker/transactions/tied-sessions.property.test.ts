@@ -6,7 +6,7 @@ import { drawHistory } from './testing/draw-history.ts';
 import { linesOf, OBJECTS, readText, type SmallTransaction } from './testing/small-history.ts';
 import { verifyCycle } from './verify-cycle.ts';
 
-/** Each transaction starts at the time at which the previous one of its process ends. */
+/** Makes each transaction start exactly when the previous one of its process ends. */
 function tied(all: readonly SmallTransaction[]): readonly SmallTransaction[] {
   return all.map((its) => {
     const ends = all.filter(
@@ -18,7 +18,7 @@ function tied(all: readonly SmallTransaction[]): readonly SmallTransaction[] {
   });
 }
 
-test.each(OBJECTS)('%s: sessions of a table with tied times agree with brute force', (objects) => {
+test.each(OBJECTS)('%s: session levels agree with brute force when a transaction starts as its predecessor ends', (objects) => {
   let brokenBySession = 0;
   for (let seed = 0; seed < runs(4000); seed++) {
     const small = tied(drawHistory(seed));

@@ -2,7 +2,7 @@ import { type Edges, REAL_TIME, SESSION } from './edges.ts';
 import { NEVER, NO_PROCESS, type TransactionHistory } from './history.ts';
 import type { Meter, Task } from './task.ts';
 
-/** Adds the order within each process, and the real-time order where the history records it. */
+/** Adds the session edges, and the real-time edges if the history records real time. */
 export function* addTimeOrder(
   history: TransactionHistory,
   happened: Uint8Array,
@@ -14,8 +14,8 @@ export function* addTimeOrder(
 }
 
 /**
- * Adds who had ended before whom began. Each moment at which transactions begin after others have
- * ended is a junction, so that the number of edges stays linear.
+ * Adds the real-time edges. Each point at which transactions start after others have ended becomes
+ * a junction, which keeps the number of edges linear.
  */
 function* addRealTime(
   { size, events, invoke, complete }: TransactionHistory,
@@ -50,7 +50,7 @@ function* addRealTime(
   });
 }
 
-/** Adds which transaction came next in each process. */
+/** Adds an edge from each transaction to the next one of its process. */
 function* addSessions(
   { size, process, complete }: TransactionHistory,
   happened: Uint8Array,

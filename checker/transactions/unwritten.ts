@@ -5,7 +5,7 @@ import { WriteIndex } from './writes.ts';
 /** A value that a read returned, and that no transaction wrote to its key. */
 export interface Unwritten {
   readonly value: number;
-  /** Whether the twin of the value was written to the key. */
+  /** Whether an alternative spelling of the value was written to the key. */
   readonly hasTwin: boolean;
   /** Whether no written element precedes it in its list, so that it may be part of an initial state. */
   readonly isLeading: boolean;
@@ -14,9 +14,9 @@ export interface Unwritten {
 const FOUND_MAX = 10_000;
 
 /**
- * Finds up to 10,000 unwritten values. It returns none if `isOver` ends the search.
+ * Finds up to 10,000 values that were read but never written, or none if `isOver` ends the search.
  *
- * @param twinOf - another value that may be the same one in a different spelling
+ * @param twinOf - returns an alternative spelling of a value
  */
 export function* unwrittenValues(
   history: TransactionHistory,

@@ -12,22 +12,24 @@ import { HEAVY, Meter, runTask, type Task } from './task.ts';
 
 type Cycle = readonly Step[];
 type DataStep = Extract<Step, { readonly key: number }>;
-/** Transactions by the key and the value that they wrote. */
+/** The writing transaction of each key and value. */
 type Writers = ReadonlyMap<number, ReadonlyMap<number | undefined, number>>;
 
-/** Stands among the assumptions of a step that the history does not show. */
+/**
+ * The assumption recorded for an edge that the history does not support. It is never discharged.
+ */
 const UNTRUE = 'untrue';
 
-/** Replays a cycle from the history alone. @returns the first step that does not hold, if any */
+/** Verifies a cycle against the history alone. Returns the first invalid edge, if any. */
 export function verifyCycle(history: TransactionHistory, cycle: Cycle): Step | undefined {
   return runTask(new CycleVerifier(history, new Meter()).verify(cycle));
 }
 
-/** Replays cycles. It shares no index and no inference with the checker. */
+/** Verifies cycles against the history. It shares no index and no inference with the checker. */
 export class CycleVerifier {
   readonly #history: TransactionHistory;
   readonly #meter: Meter;
-  /** The crashed transactions of which a read shows a write. Computed on demand. */
+  /** The crashed transactions with a write that was read. Computed on demand. */
   #seenCrashed: ReadonlySet<number> | undefined;
   /** The writers of the keys whose initial state is unknown. Computed on demand. */
   #unknownKeyWriters: Writers | undefined;
@@ -41,10 +43,8 @@ export class CycleVerifier {
   }
 
   /**
-   * A step may assume an order of two writes. A cycle under the opposite order discharges that
-   * assumption. A step holds when no assumption remains.
-   *
-   * @returns the first step that does not hold, if any
+   * Returns the first invalid edge, if any. An edge may assume an order of two writes, and a cycle
+   * under the opposite order discharges that assumption. An edge is valid if no assumption remains.
    */
   *verify(cycle: Cycle): Task<Step | undefined> {
     const cycles = yield* this.#innermostFirst(cycle);
@@ -55,10 +55,10 @@ export class CycleVerifier {
         const isLinked = steps.at(i - 1)?.to === step.from && step.from !== step.to;
         const shown = isLinked && (yield* this.#shows(step));
         if (shown === false) all.add(UNTRUE);
-        if (shown === 'if ordered' && 'after' in step) {
+        if (shown === 'if-ordered' && 'after' in step) {
           const { key, before, after, otherwise = [] } = step;
           const opposite = `${key} ${after} ${before}`;
-          // A cycle that rests on itself has no entry yet.
+          // A cycle that depends on itself has no entry yet, and is invalid.
           const open =
             otherwise.length === 0
               ? [`${key} ${before} ${after}`]
@@ -76,7 +76,7 @@ export class CycleVerifier {
     return undefined;
   }
 
-  /** The cycle and all cycles that it rests on, each after those that it needs. */
+  /** Returns the cycle and all cycles that it depends on, dependencies first. */
   *#innermostFirst(root: Cycle): Task<readonly Cycle[]> {
     const ordered: Cycle[] = [];
     const entered = new Set([root]);
@@ -95,12 +95,12 @@ export class CycleVerifier {
     return ordered;
   }
 
-  *#shows(step: Step): Task<boolean | 'if ordered'> {
+  *#shows(step: Step): Task<boolean | 'if-ordered'> {
     const { complete, invoke, outcome, process, hasRegisters = false } = this.#history;
     const { from, to } = step;
     for (const transaction of [from, to]) {
       if (outcome[transaction] === COMMITTED) continue;
-      // A crashed transaction happened when somebody saw one of its writes.
+      // A crashed transaction committed if one of its writes was read.
       this.#seenCrashed ??= yield* this.#findSeenCrashed();
       if (!this.#seenCrashed.has(transaction)) return false;
     }
@@ -116,16 +116,17 @@ export class CycleVerifier {
     return yield* hasRegisters ? this.#showsOnRegister(step) : this.#showsOnList(step);
   }
 
-  *#showsOnRegister(step: DataStep): Task<boolean | 'if ordered'> {
+  *#showsOnRegister(step: DataStep): Task<boolean | 'if-ordered'> {
     const { from, to, key, before } = step;
     const findRead = (transaction: number): number | undefined =>
       this.#reads(transaction, key).find((row) => valueAt(this.#history, row) === before);
     if (step.type === 'write-read') return findRead(to) !== undefined;
     if (step.type === 'read-write' && findRead(from) === undefined) return false;
-    // The initial version is the first, and a transaction writes after the versions that it has read.
+    // The initial version comes first, and a transaction's write follows the versions that it has
+    // read.
     if (step.type === 'read-write' && (yield* this.#isInitial(key, before))) return true;
     if (before === undefined || this.#findWrite(to, key, before) >= 0) return false;
-    return (findRead(to) ?? Infinity) < this.#findWrite(to, key, step.after) || 'if ordered';
+    return (findRead(to) ?? Infinity) < this.#findWrite(to, key, step.after) || 'if-ordered';
   }
 
   *#isInitial(key: number, value: number | undefined): Task<boolean> {
@@ -138,10 +139,10 @@ export class CycleVerifier {
     return this.#unknownKeyWriters.get(key)?.has(value) !== true;
   }
 
-  *#showsOnList(step: DataStep): Task<boolean | 'if ordered'> {
+  *#showsOnList(step: DataStep): Task<boolean | 'if-ordered'> {
     const { detail, version } = this.#history;
     if (step.type === 'write-write') {
-      // Lists only grow: a read shows the first append, and the second does not stand before it.
+      // Lists only grow, so a read must contain the first append without the second before it.
       this.#versionsByKey ??= yield* this.#groupVersions();
       let isContradicted = false;
       for (const number of this.#versionsByKey.get(step.key) ?? []) {
@@ -150,7 +151,7 @@ export class CycleVerifier {
         if (at < (indexes.get(step.after) ?? Infinity)) return true;
         isContradicted ||= indexes.has(step.after);
       }
-      return !isContradicted && 'if ordered';
+      return !isContradicted && 'if-ordered';
     }
     const isSeen = step.type === 'write-read';
     const [reader, value] = isSeen ? [step.to, step.before] : [step.from, step.after];
@@ -214,7 +215,7 @@ export class CycleVerifier {
     return seen;
   }
 
-  /** @returns the row at which a transaction wrote the value to the key, or -1 */
+  /** Returns the row at which a transaction wrote the value to the key, or -1. */
   #findWrite(transaction: number, key: number, value: number | undefined): number {
     const { version } = this.#history;
     const isWrite = (row: number): boolean =>

@@ -4,19 +4,16 @@ interface Growing extends Version {
   readonly values: number[];
 }
 
-/** How many versions of a key that contradict each other are compared with a new one. */
+/** The maximum number of a key's incompatible versions that a new read is compared with. */
 const COMPARED_MAX = 8;
 
-/** Versions of lists that were read. One that begins another shares its memory. */
+/** Stores the list versions that were read. A prefix of another version shares its memory. */
 export class VersionStore {
   readonly all: Growing[] = [];
-  /** The numbers of the versions of each key. */
+  /** The version numbers of each key. */
   readonly #ofKey: number[][] = [];
 
-  /**
-   * @param elements - those that were read stand there from `begin` on
-   * @returns the number of a version that begins with them
-   */
+  /** Returns the number of a version that starts with the `length` elements from index `begin`. */
   place(key: number, elements: readonly number[], begin: number, length: number): number {
     const known = (this.#ofKey[key] ??= []);
     for (let i = 0; i < known.length && i < COMPARED_MAX; i++) {
@@ -33,7 +30,7 @@ export class VersionStore {
     return this.add(key, elements.slice(begin, begin + length));
   }
 
-  /** Like `place`, but shares nothing: for the value of a register. */
+  /** Adds a version without sharing, for the value of a register. */
   add(key: number, values: number[]): number {
     this.all.push({ key, values });
     return this.all.length - 1;

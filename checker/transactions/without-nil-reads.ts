@@ -1,10 +1,10 @@
 import type { TransactionHistory } from './history.ts';
 
-/** The history as Knossos reads it: a read of nil has no result, so it is left out. */
+/** Drops the reads of nil, following Knossos, for which such a read has no result. */
 export function withoutNilReads(history: TransactionHistory): TransactionHistory {
   const { version, detail, key } = history;
   const isRetained = (row: number): boolean => (version[row] as number) < 0 || detail[row] !== 0;
-  /** The new number of each row, with one more entry at the end. */
+  /** The new number of each row, with a final sentinel entry. */
   const moved = new Int32Array(version.length + 1);
   for (let row = 0; row < version.length; row++) {
     moved[row + 1] = (moved[row] as number) + Number(isRetained(row));

@@ -14,13 +14,13 @@ export interface RepeatedValueError extends TransactionError {
   readonly file?: string;
 }
 
-/** All writes or appends of a history, by key and by value. */
+/** An index of all writes or appends in a history, by key and value. */
 export class WriteIndex {
-  /** The transaction of each operation; -1 for rows that belong to none. */
+  /** The transaction of each operation, or -1 for an unused row. */
   readonly owner: Int32Array;
-  /** Where the writes to each key start in `rows`, with one more entry at the end. */
+  /** The index in `rows` of the first write to each key, with a final sentinel entry. */
   readonly begin: Int32Array;
-  /** The rows of the writes, by key and then in the order of the transactions. */
+  /** The rows of the writes, sorted by key and then by transaction. */
   readonly rows: Int32Array;
   /** A hash table for each key, with two slots per write. A slot holds a row plus one, or 0. */
   readonly #slots: Int32Array;
@@ -70,13 +70,16 @@ export class WriteIndex {
     return error ?? (yield* index.#findRewrittenInitial()) ?? index;
   }
 
-  /** @returns the row that wrote a value to a key, or -1 */
+  /** Returns the row that wrote a value to a key, or -1. */
   find(key: number, value: number): number {
     if (this.begin[key] === this.begin[key + 1]) return -1;
     return (this.#slots[this.#slotOf(key, value)] as number) - 1;
   }
 
-  /** The slot that holds the value, or the free slot where it belongs. The key must have a write. */
+  /**
+   * Returns the slot that holds the value, or the free slot where it belongs. The key must have a
+   * write.
+   */
   #slotOf(key: number, value: number): number {
     const { appended, detail } = this.#history;
     const first = 2 * (this.begin[key] as number);
@@ -105,7 +108,7 @@ export class WriteIndex {
     for (const { key, values } of rewrites.size === 0 ? [] : versions) {
       for (const value of values) {
         const row = this.find(key, value);
-        if (rewrites.has(row)) return this.#error(row, 'although it was there initially');
+        if (rewrites.has(row)) return this.#error(row, 'although the initial state already contains it');
         if (this.#meter.spend(HEAVY)) yield;
       }
     }
@@ -115,17 +118,16 @@ export class WriteIndex {
   #error(row: number, repetition: string): RepeatedValueError {
     const { fileOf, hasRegisters = false, key, line, nameOfValue } = this.#history;
     const transaction = this.owner[row] as number;
-    const [written, write] = hasRegisters ? ['written', 'write'] : ['appended', 'one'];
+    const [written, write] = hasRegisters ? ['written', 'write'] : ['appended', 'append'];
     const value = nameOfValue(valueAt(this.#history, row) as number);
     const message =
-      `${value} is ${written} to ${describeKey(this.#history, key[row] as number)} ${repetition}: ` +
-      `each value may be ${written} to a key only once, or nobody knows which ${write} a read saw`;
+      `${value} is ${written} to ${describeKey(this.#history, key[row] as number)} ` + `${repetition}: each value may be ${written} to a key only once, so that a read ` + `identifies the ${write} that it saw`;
     const file = fileOf && { file: fileOf(transaction) };
     return { kind: 'repeated-value', ...file, line: line[transaction] as number, message };
   }
 }
 
-/** Returns the error with which the isolation checker would refuse a history, in linear time. */
+/** Returns the error with which the isolation checker would reject a history, in linear time. */
 export function findRepeatedWrite(history: TransactionHistory): RepeatedValueError | undefined {
   const index = runTask(WriteIndex.build(history, new Meter()));
   return index instanceof WriteIndex ? undefined : index;

@@ -96,7 +96,10 @@ export function settleEmpties(pairs: Pairs, refutation: Refutation): EmptyPoints
     refutation.offer(byRank, rows);
   }
   if (refutation.found !== undefined) return refutation.found;
-  assert(typeof certain === 'object', 'every empty take of an unrefuted history has a linearization point');
+  assert(
+    typeof certain === 'object',
+    'every empty take of an unrefuted history has a linearization point',
+  );
   if (pairs.crashedTakes.length === 0 || pairs.empties.length === 0) return certain;
   closePoints(pairs, counts);
   const placed = placeEmpties(pairs, counts);

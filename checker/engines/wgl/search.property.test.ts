@@ -129,7 +129,10 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
 
 function decideAlone(table: Table, model: Model): Decision {
   const limit = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
-  const work = defined(wgl.prepare(table, model), 'the general search, which supports every history')(limit);
+  const work = defined(
+    wgl.prepare(table, model),
+    'the general search, which supports every history',
+  )(limit);
   for (;;) {
     const step = work.next();
     if (step.done === true) return step.value;

@@ -46,7 +46,10 @@ function damaged({ damages, ...options }: Shape): readonly Operation[] {
 
 function find(table: Table, model: Shape['model']): Unexplained | undefined {
   const { initial, ...rest } = defined(MODELS.get(model), 'a model');
-  const overwrites = defined(overwritesOf(table, { initial, ...rest }), 'the effects of register operations');
+  const overwrites = defined(
+    overwritesOf(table, { initial, ...rest }),
+    'the effects of register operations',
+  );
   return findUnexplained(table, overwrites, table.columns.values.id(initial));
 }
 
@@ -63,74 +66,77 @@ function upTo(table: Table, rank: number): readonly Operation[] {
     });
 }
 
-describe.each(['register', 'cas-register', 'kv'] as const)('the write-counting check on a %s', (model) => {
-  test('the write-counting check refutes only histories that brute force also rejects', () => {
-    const seen = { valid: 0, refuted: 0, missed: 0, byCrashed: 0, conflicts: 0 };
-    fc.assert(
-      fc.property(shapes(model, 4, 16), (shape) => {
-        const operations = damaged(shape);
-        const table = Table.of(operations);
-        const found = find(table, model);
-        const judged = found === undefined ? operations : upTo(table, found.rank);
-        const isLinearizable = isLinearizableByBruteForce(judged);
-        expect(found !== undefined && isLinearizable).toBe(false);
-        const conflict = found?.conflict;
-        expect(conflict !== undefined && isLinearizableByBruteForce(weak(table, conflict))).toBe(
-          false,
-        );
-        if (conflict !== undefined && conflict.length > 2) seen.conflicts++;
-        if (isLinearizable) seen.valid++;
-        else if (found === undefined) seen.missed++;
-        else {
-          seen.refuted++;
-          if (judged.some((each) => each.outcome === 'info')) seen.byCrashed++;
-        }
-      }),
-      { numRuns: runs(8_000) },
-    );
-    expect(seen.valid).toBeGreaterThan(runs(2_000));
-    expect(seen.refuted).toBeGreaterThan(runs(800));
-    expect(seen.byCrashed).toBeGreaterThan(runs(200));
-    expect(seen.conflicts).toBeGreaterThan(runs(20));
-    // The check is incomplete, but it misses few illegal histories of this size.
-    expect(seen.missed).toBeLessThan(seen.refuted);
-  });
+describe.each(['register', 'cas-register', 'kv'] as const)(
+  'the write-counting check on a %s',
+  (model) => {
+    test('the write-counting check refutes only histories that brute force also rejects', () => {
+      const seen = { valid: 0, refuted: 0, missed: 0, byCrashed: 0, conflicts: 0 };
+      fc.assert(
+        fc.property(shapes(model, 4, 16), (shape) => {
+          const operations = damaged(shape);
+          const table = Table.of(operations);
+          const found = find(table, model);
+          const judged = found === undefined ? operations : upTo(table, found.rank);
+          const isLinearizable = isLinearizableByBruteForce(judged);
+          expect(found !== undefined && isLinearizable).toBe(false);
+          const conflict = found?.conflict;
+          expect(conflict !== undefined && isLinearizableByBruteForce(weak(table, conflict))).toBe(
+            false,
+          );
+          if (conflict !== undefined && conflict.length > 2) seen.conflicts++;
+          if (isLinearizable) seen.valid++;
+          else if (found === undefined) seen.missed++;
+          else {
+            seen.refuted++;
+            if (judged.some((each) => each.outcome === 'info')) seen.byCrashed++;
+          }
+        }),
+        { numRuns: runs(8_000) },
+      );
+      expect(seen.valid).toBeGreaterThan(runs(2_000));
+      expect(seen.refuted).toBeGreaterThan(runs(800));
+      expect(seen.byCrashed).toBeGreaterThan(runs(200));
+      expect(seen.conflicts).toBeGreaterThan(runs(20));
+      // The check is incomplete, but it misses few illegal histories of this size.
+      expect(seen.missed).toBeLessThan(seen.refuted);
+    });
 
-  test('the write-counting check fails at the same operation as a quadratic reference implementation', () => {
-    let found = 0;
-    fc.assert(
-      fc.property(shapes(model, 5, 60), (shape) => {
-        const operations = damaged(shape);
-        const table = Table.of(operations);
-        const rank = find(table, model)?.rank;
-        const at = rank === undefined ? undefined : (table.events[rank] as number) >>> 1;
-        expect(at).toBe(byDefinition(operations));
-        if (at !== undefined) found++;
-      }),
-      { numRuns: 1_000 },
-    );
-    expect(found).toBeGreaterThan(120);
-  });
+    test('the write-counting check fails at the same operation as a quadratic reference implementation', () => {
+      let found = 0;
+      fc.assert(
+        fc.property(shapes(model, 5, 60), (shape) => {
+          const operations = damaged(shape);
+          const table = Table.of(operations);
+          const rank = find(table, model)?.rank;
+          const at = rank === undefined ? undefined : (table.events[rank] as number) >>> 1;
+          expect(at).toBe(byDefinition(operations));
+          if (at !== undefined) found++;
+        }),
+        { numRuns: 1_000 },
+      );
+      expect(found).toBeGreaterThan(120);
+    });
 
-  test('the write-counting check refutes only longer histories that the general search also rejects', () => {
-    const seen = { valid: 0, refuted: 0 };
-    const known = defined(MODELS.get(model), 'a model');
-    fc.assert(
-      fc.property(shapes(model, 20, 80), (shape) => {
-        const table = Table.of(damaged(shape));
-        const found = find(table, model);
-        const search = new Search(compile(table, known));
-        const isLinearizable = search.advance(200_000)?.type === 'linearizable';
-        expect(found !== undefined && isLinearizable).toBe(false);
-        if (isLinearizable) seen.valid++;
-        else if (found !== undefined) seen.refuted++;
-      }),
-      { numRuns: 1_000 },
-    );
-    expect(seen.valid).toBeGreaterThan(200);
-    expect(seen.refuted).toBeGreaterThan(100);
-  });
-});
+    test('the write-counting check refutes only longer histories that the general search also rejects', () => {
+      const seen = { valid: 0, refuted: 0 };
+      const known = defined(MODELS.get(model), 'a model');
+      fc.assert(
+        fc.property(shapes(model, 20, 80), (shape) => {
+          const table = Table.of(damaged(shape));
+          const found = find(table, model);
+          const search = new Search(compile(table, known));
+          const isLinearizable = search.advance(200_000)?.type === 'linearizable';
+          expect(found !== undefined && isLinearizable).toBe(false);
+          if (isLinearizable) seen.valid++;
+          else if (found !== undefined) seen.refuted++;
+        }),
+        { numRuns: 1_000 },
+      );
+      expect(seen.valid).toBeGreaterThan(200);
+      expect(seen.refuted).toBeGreaterThan(100);
+    });
+  },
+);
 
 /**
  * Makes all outcomes outside `strong` unknown: mutations become optional, and reads are dropped.

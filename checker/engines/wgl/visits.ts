@@ -110,10 +110,7 @@ interface Apart {
  *
  * @param visits - the new visits to one value, which outnumber its crashed mutations by one
  */
-function conflictOf(
-  table: Table,
-  made: Int32Array,
-  visits: Apart[]): number[] | undefined {
+function conflictOf(table: Table, made: Int32Array, visits: Apart[]): number[] | undefined {
   const { events, invoke, return: returns, size } = table;
   const rows = new Set<number>();
   for (const { row, overBy, apartBy } of visits) {

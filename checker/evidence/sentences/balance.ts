@@ -14,7 +14,9 @@ export function balanceSentence({ model, strong, before, phrases }: Scene): stri
   if (finding === undefined) return undefined;
   // A negative process id marks the synthetic read that declares the initial balances.
   const isTold = first.process < 0;
-  const since = isTold ? 'the initial balances' : `the read completed ${phrases.completedBy(first)}`;
+  const since = isTold
+    ? 'the initial balances'
+    : `the read completed ${phrases.completedBy(first)}`;
   if (finding.type === 'total') {
     return (
       `${phrases.named(read)} returned a total of ${finding.sum}, but the total must be ${finding.expected}` +
@@ -22,7 +24,10 @@ export function balanceSentence({ model, strong, before, phrases }: Scene): stri
     );
   }
   if (finding.type === 'overdrawn') {
-    return `${phrases.named(read)} returned the balance ${show(finding.balance)} for account ` + `${show(finding.account)}, but overdrafts are not allowed`;
+    return (
+      `${phrases.named(read)} returned the balance ${show(finding.balance)} for account ` +
+      `${show(finding.account)}, but overdrafts are not allowed`
+    );
   }
   return finding.isNew
     ? `${phrases.named(read)} returned account ${show(finding.account)}, which is missing from ${since}`

@@ -12,7 +12,11 @@ import type { WholeHistory } from '../whole-history.ts';
 export function countSentence({ strong, all, whole, phrases }: Scene): string | undefined {
   if (all.some(({ f, input }) => f !== 'read' && Number(input) < 0)) return undefined;
   const tellers = strong.filter(({ f }) => f !== 'add');
-  return tooFew(tellers, whole, phrases) ?? tooMany(tellers, whole, phrases) ?? toldTwice(tellers, phrases);
+  return (
+    tooFew(tellers, whole, phrases) ??
+    tooMany(tellers, whole, phrases) ??
+    toldTwice(tellers, phrases)
+  );
 }
 
 interface Additions {
@@ -57,7 +61,8 @@ function tooFew(
     if (typeof one.output !== 'number' || sum + own <= one.output || last === undefined) continue;
     const its = own === 0 ? '' : `, and this operation added ${own}`;
     return (
-      `${phrases.named(one)} returned ${one.output}, but ${additionsOf(count)} totalling ${sum} ` + `had been acknowledged earlier, the last ${phrases.completedBy(last)}${its}`
+      `${phrases.named(one)} returned ${one.output}, but ${additionsOf(count)} totalling ${sum} ` +
+      `had been acknowledged earlier, the last ${phrases.completedBy(last)}${its}`
     );
   }
   return undefined;
@@ -75,7 +80,7 @@ function tooMany(
       until: one.return,
     });
     const which = count === 0 ? 'no addition' : `only ${additionsOf(count)} totalling ${sum}`;
-    
+
     return (
       `${phrases.named(one)} returned ${one.output}, but ${which} had been invoked by then` +
       besideRefused(refused, phrases)
@@ -91,7 +96,8 @@ function toldTwice(tellers: readonly Operation[], phrases: Phrases): string | un
     const other = incrs.slice(i + 1).find(({ output }) => output === one.output);
     if (other === undefined) continue;
     return (
-      `${phrases.named(one)} returned ${show(one.output)}, and so did ${phrases.named(other)}: one ` + 'increment was lost'
+      `${phrases.named(one)} returned ${show(one.output)}, and so did ${phrases.named(other)}: one ` +
+      'increment was lost'
     );
   }
   return undefined;

@@ -36,7 +36,10 @@ export function mutexSentence(scene: Scene): string | undefined {
   if (first.f !== 'acquire' || second.f !== 'acquire') return undefined;
   const until = Math.max(first.return, second.return);
   const nobody = nobodyBegan(scene, 'release', { until, when: '' });
-  return nobody && `${phrases.named(first)} succeeded, and so did ${phrases.named(second)}, but ${nobody}`;
+  return (
+    nobody &&
+    `${phrases.named(first)} succeeded, and so did ${phrases.named(second)}, but ${nobody}`
+  );
 }
 
 /**

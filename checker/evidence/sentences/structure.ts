@@ -65,7 +65,9 @@ function containerSentence(
       const times = puts.length === 1 ? 'once' : `${puts.length} times`;
       const until = Math.max(...same.map((each) => each.return));
       return (
-        `${take}${ofTheKey(one)} returned ${show(value)} ${takers}, but ${put} of that value ` + 'had been invoked only ' + `${times}${besideRefused(refusedPuts(scene, put, value, until), phrases)}`
+        `${take}${ofTheKey(one)} returned ${show(value)} ${takers}, but ${put} of that value ` +
+        'had been invoked only ' +
+        `${times}${besideRefused(refusedPuts(scene, put, value, until), phrases)}`
       );
     }
   }
@@ -125,7 +127,8 @@ function notEmpty(
       ? others
       : `only ${thatFailed(refused)} can have removed that value by then${who(refused, phrases)}`;
   return (
-    `${phrases.named(empty)} found no element, but ${put} of ${show(inside.input)} had been ` + `acknowledged ${phrases.completedBy(inside)}${phrases.earlier(inside, empty)}, and ${nobody}`
+    `${phrases.named(empty)} found no element, but ${put} of ${show(inside.input)} had been ` +
+    `acknowledged ${phrases.completedBy(inside)}${phrases.earlier(inside, empty)}, and ${nobody}`
   );
 }
 
@@ -133,7 +136,11 @@ function notEmpty(
 function outOfOrder(
   takes: readonly Operation[],
   putsOf: (value: Json) => readonly Operation[],
-  { put, take, phrases }: { readonly put: string; readonly take: string; readonly phrases: Phrases },
+  {
+    put,
+    take,
+    phrases,
+  }: { readonly put: string; readonly take: string; readonly phrases: Phrases },
 ): string | undefined {
   const pairs = takes.flatMap((one) => {
     const puts = putsOf(one.output);
@@ -143,7 +150,9 @@ function outOfOrder(
     for (const [soon, newer] of pairs) {
       if (soon.return >= late.invoke || older.return >= newer.invoke) continue;
       return (
-        `${phrases.named(soon)} returned ${show(soon.output)}, but ${put} of ${show(late.output)} ` + `had been acknowledged ${phrases.completedBy(older)}, before ${put} of ` + `${show(soon.output)} was invoked, and ${take} returned the older value only later, ` +
+        `${phrases.named(soon)} returned ${show(soon.output)}, but ${put} of ${show(late.output)} ` +
+        `had been acknowledged ${phrases.completedBy(older)}, before ${put} of ` +
+        `${show(soon.output)} was invoked, and ${take} returned the older value only later, ` +
         phrases.completedBy(late)
       );
     }
@@ -175,8 +184,12 @@ function leftBehind(
     others++;
   }
   return (
-    `${phrases.named(late)} returned ${show(late.output)}, but ${put} of ${show(older.input)} had ` + `been acknowledged ${phrases.completedBy(older)}, before ${put} of ${show(late.output)} was ` + 'invoked, and the older value had not been dequeued' +
-    (others === 0 ? '' : `: all other dequeues invoked by then (${others}) returned different values`)
+    `${phrases.named(late)} returned ${show(late.output)}, but ${put} of ${show(older.input)} had ` +
+    `been acknowledged ${phrases.completedBy(older)}, before ${put} of ${show(late.output)} was ` +
+    'invoked, and the older value had not been dequeued' +
+    (others === 0
+      ? ''
+      : `: all other dequeues invoked by then (${others}) returned different values`)
   );
 }
 
@@ -229,14 +242,16 @@ function lostBefore(
     const gap = phrases.earlier(before, read);
     if (before.f === put && seen.get(before.input) === 0) {
       return (
-        `${phrases.named(read)} did not return element ${show(before.input)}, but ${put} of that ` + `value had been acknowledged ${phrases.completedBy(before)}${gap}`
+        `${phrases.named(read)} did not return element ${show(before.input)}, but ${put} of that ` +
+        `value had been acknowledged ${phrases.completedBy(before)}${gap}`
       );
     }
     if (before.f !== reads || !isArray(before.output)) continue;
     const missing = before.output.find((element) => seen.get(element) === 0);
     if (missing !== undefined) {
       return (
-        `${phrases.named(read)} did not return element ${show(missing)}, but that value had been ` + `read ${phrases.completedBy(before)}${gap}`
+        `${phrases.named(read)} did not return element ${show(missing)}, but that value had been ` +
+        `read ${phrases.completedBy(before)}${gap}`
       );
     }
   }

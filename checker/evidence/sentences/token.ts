@@ -4,7 +4,14 @@ import { describePriorState, type Phrases } from '../phrases.ts';
 import type { Scene } from '../sentence.ts';
 
 /** Explains a lease lock violation: an invalid fencing token, or tokens that did not increase. */
-export function tokenSentence({ model, strong, all, own, before, phrases }: Scene): string | undefined {
+export function tokenSentence({
+  model,
+  strong,
+  all,
+  own,
+  before,
+  phrases,
+}: Scene): string | undefined {
   const [first] = strong;
   if (first === undefined) return undefined;
   const grown = notGrown(strong, phrases);
@@ -12,7 +19,7 @@ export function tokenSentence({ model, strong, all, own, before, phrases }: Scen
   if (before !== undefined) {
     if (all.length > 1 + own.length) return undefined;
     const why = model.explainRejection(before.state, first);
-    
+
     return `${phrases.named(first)}: ${why}; ${describePriorState(before.state, model, phrases)}`;
   }
   return undefined;
@@ -31,7 +38,9 @@ function notGrown(strong: readonly Operation[], phrases: Phrases): string | unde
     );
     if (late === undefined) continue;
     return (
-      `${phrases.named(late)} returned token ${show(late.output)}, but token ${show(one.output)} ` + `had been granted ${phrases.completedBy(one)}${phrases.earlier(one, late)}: fencing tokens must ` + 'increase'
+      `${phrases.named(late)} returned token ${show(late.output)}, but token ${show(one.output)} ` +
+      `had been granted ${phrases.completedBy(one)}${phrases.earlier(one, late)}: fencing tokens must ` +
+      'increase'
     );
   }
   return undefined;

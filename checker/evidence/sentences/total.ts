@@ -24,13 +24,17 @@ export function totalSentence({ strong, all, before, whole, phrases }: Scene): s
     if (refused.length > 0) {
       return `${phrases.named(one)} read ${show(value)} from ${show(key)}, which ${onlyRefused(refused, phrases)}`;
     }
-    return `${phrases.named(one)} read ${show(value)} from ${show(key)}, but no transaction writes that ` + 'value to that key';
+    return (
+      `${phrases.named(one)} read ${show(value)} from ${show(key)}, but no transaction writes that ` +
+      'value to that key'
+    );
   }
   const found = partsOf(one)
     .map(({ key, value }) => `${show(key)} ${value === null ? 'absent' : show(value)}`)
     .join(', ');
   const seen = finding.sum === undefined ? found : `a total of ${finding.sum} (${found})`;
   return (
-    `${phrases.named(one)} read ${seen}, but the ${accounts.count} accounts must total ` + `${accounts.total}: every update either opens all accounts or is a transfer between them`
+    `${phrases.named(one)} read ${seen}, but the ${accounts.count} accounts must total ` +
+    `${accounts.total}: every update either opens all accounts or is a transfer between them`
   );
 }

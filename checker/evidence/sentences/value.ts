@@ -112,9 +112,7 @@ function spentTwice(
     ({ operation }) => `${phrases.named(operation)} ${phrases.result(operation)}`,
   );
   const since =
-    before === undefined
-      ? ''
-      : ` since ${describePriorState(before.state, model, phrases)}`;
+    before === undefined ? '' : ` since ${describePriorState(before.state, model, phrases)}`;
   return `${first}, and ${second}: both expected ${show(value)}, but that value was present only once${since}`;
 }
 
@@ -169,7 +167,8 @@ function overAlready(
   const gap = phrases.earlier(witness.operation, act.operation);
   const before =
     isSeenFirst && !leaves(witness, value, times)
-      ? `; ${show(value)} had already been observed by ${phrases.completion(seen.operation)}, in a ` + `response to ${phrases.process(seen.operation.process)}`
+      ? `; ${show(value)} had already been observed by ${phrases.completion(seen.operation)}, in a ` +
+        `response to ${phrases.process(seen.operation.process)}`
       : '';
   return `${told(act, value, phrases)}, but ${newer(witness, phrases)}${gap}${before}`;
 }
@@ -183,7 +182,8 @@ function differs({ effect }: Act, value: Json): boolean {
 function newer({ operation, effect }: Act, phrases: Phrases): string {
   const { produces, requires = null } = effect;
   if (produces === undefined) {
-    const was = requires === null ? 'the value had been found absent' : `${show(requires)} had been read`;
+    const was =
+      requires === null ? 'the value had been found absent' : `${show(requires)} had been read`;
     return `${was} ${phrases.completedBy(operation)}`;
   }
   const what = produces === null ? 'a deletion' : show(produces);

@@ -2,5 +2,5 @@ import { checkModel } from '../../index.ts';
 import { model } from '../../models/examples/bank-account.ts';
 
 const calls = [{ f: 'deposit', input: 5 }, { f: 'withdraw', input: 3 }, { f: 'balance' }];
-// Nothing, or what is wrong: a hash that disagrees with `equal`, a step that changes its argument …
+// Prints the problems found, if any, such as a hash that disagrees with `equal`.
 console.log(checkModel(model, calls));

@@ -1,6 +1,6 @@
 import { checkHistory, MODELS, pair, type HistoryEvent } from '../../index.ts';
 
-// Process 1 writes 1, then 2. Process 2 reads after that, and gets what was there before.
+// Process 1 writes 1, then 2. Process 2 then reads the stale value 1.
 const events: readonly HistoryEvent[] = [
   { index: 0, time: 10, type: 'invoke', process: 1, f: 'write', value: 1 },
   { index: 1, time: 20, type: 'ok', process: 1, f: 'write', value: 1 },
@@ -11,7 +11,7 @@ const events: readonly HistoryEvent[] = [
 ];
 const history = pair(events);
 const model = MODELS.get('register');
-if (!history.ok || model === undefined) throw new Error('no history');
+if (!history.ok || model === undefined) throw new Error('invalid history or unknown model');
 const now = (): number => performance.now() * 1e6;
 const budget = { now, deadlineNs: now() + 10e9, memoryBytesMax: 2 ** 30 };
 const { valid, keys } = checkHistory(history.history.operations, model, budget);

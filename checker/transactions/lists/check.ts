@@ -17,7 +17,7 @@ import { orderAppends, type Orders } from './orders.ts';
 import { stepOf } from './steps.ts';
 import { decideUncommitted } from './uncommitted.ts';
 
-/** Infers dependencies on lists. Reads show the order of all appends but those that nobody read. */
+/** Infers dependencies on lists. Reads reveal the order of all appends except the unread ones. */
 export function* inferLists(context: Context, writes: WriteIndex): Task<Inference> {
   const { budget, findings, history, meter } = context;
   const orders = yield* orderAppends(context, writes);
@@ -38,7 +38,8 @@ export function* inferLists(context: Context, writes: WriteIndex): Task<Inferenc
       if (level === 'read-uncommitted') {
         return hasSeenCrashed && findings.verdict('read-committed') === false;
       }
-      // Any serial order also orders the unread appends. But with snapshots they must not overlap.
+      // Any serial order also orders the unread appends, but under snapshots their writers must not
+      // overlap.
       return problem !== undefined && RULES[level].isOfSnapshots === true;
     },
     *search(level, limit) {
@@ -59,7 +60,7 @@ export function* inferLists(context: Context, writes: WriteIndex): Task<Inferenc
   };
 }
 
-/** The unread appends of the core's transactions, for each key that has several. */
+/** Builds the search problem for the keys with several unread appends in the cyclic subgraph. */
 function* findUnordered(
   { history, meter }: Context,
   { edges, numbers, rows: transactions }: Core,

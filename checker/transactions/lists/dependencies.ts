@@ -8,9 +8,8 @@ import { HEAVY, type Meter, type Task } from '../task.ts';
 import type { Orders } from './orders.ts';
 
 /**
- * Finds out which transactions depend on which, and what goes wrong without any cycle: reads of what
- * was aborted (G1a) or was not final (G1b), lost updates, and transactions that contradict
- * themselves.
+ * Adds the dependencies between list transactions, and reports the anomalies that are not cycles:
+ * aborted reads (G1a), intermediate reads (G1b), lost updates and internal inconsistencies.
  */
 export function addDependencies(context: Context, orders: Orders, edges: Edges): Task {
   return new Dependencies(context, orders, edges).run();
@@ -22,15 +21,18 @@ class Dependencies {
   readonly #meter: Meter;
   readonly #orders: Orders;
   readonly #edges: Edges;
-  /** For an append: the next append of its transaction to the same key; 0 when there is none. */
+  /** For each append: the next append of its transaction to the same key, or 0. */
   readonly #nextAppend: Int32Array;
-  /** By key, what the current transaction has done there; valid where `visited` says so. */
+  /**
+   * The current transaction's accesses to each key. Valid only where `#visited` is that
+   * transaction.
+   */
   readonly #visited: Int32Array;
   readonly #lastAppend: Int32Array;
   readonly #longestRead: Int32Array;
-  /** By position in all orders: the read of exactly what is before it, which an append followed. */
+  /** For each list prefix: the last read of exactly that prefix whose transaction then appended. */
   readonly #updater: Int32Array;
-  /** The transactions that read all that is known of a key, by key. */
+  /** For each key: the transactions that read its longest known version. */
   readonly #lastReaders = new Map<number, number[]>();
 
   constructor(context: Context, orders: Orders, edges: Edges) {
@@ -59,7 +61,7 @@ class Dependencies {
     yield* this.#addUnread();
   }
 
-  /** A transaction sees its own appends, all of them, and none that it makes later. */
+  /** Checks that a transaction sees all its earlier appends and none of its later ones. */
   #checkInternal(transaction: number, row: number): void {
     const { position } = this.#orders;
     const key = this.#history.key[row] as number;
@@ -78,7 +80,7 @@ class Dependencies {
       if (before >= 0) this.#succeeds(before, row);
       this.#lastAppend[key] = row;
     } else if (at >= 0) {
-      // The last that it sees is its own last append.
+      // The read must end with the transaction's own last append.
       const own = before < 0 ? at - 1 : (position[before] as number);
       if (own !== at - 1 || (before >= 0 && own < 0)) this.#reportMissedAppend(row, before);
       else if (before < 0 && most >= 0 && at !== most) this.#reportChangedList(row);
@@ -86,7 +88,7 @@ class Dependencies {
     }
   }
 
-  /** One transaction appended twice to a key: both must take effect, in this order. */
+  /** Checks that two appends of one transaction to a key both took effect, in program order. */
   #succeeds(before: number, after: number): void {
     const { position } = this.#orders;
     this.#nextAppend[before] = after;
@@ -101,21 +103,21 @@ class Dependencies {
       reasons: isCrashed ? [describeDoubt('T1')] : [],
       sentences: [
         `T1 appended ${this.#describe(before)} and then ${this.#describe(after)}, but reads show ` +
-          (first < 0 ? 'only the second' : 'them the other way round'),
+          (first < 0 ? 'only the second' : 'them in the opposite order'),
       ],
     }));
   }
 
-  /** A transaction that has read a key appends to it. */
+  /** Records an append after a read of the same key, and detects lost updates. */
   #update(key: number, read: number): void {
     const { detail, version } = this.#history;
     const { begin, owner, position } = this.#orders;
-    // Each key has one place more than appends: for those who read all of them.
+    // Each key has one more prefix than appends, so the key number is added as an offset.
     const place = (begin[key] as number) + key + (position[read] as number);
     const other = this.#updater[place] as number;
     this.#updater[place] = read;
     if (other < 0) return;
-    // Positions leave out aborted appends, in which the two reads may differ.
+    // Positions exclude aborted appends, in which the two reads may differ.
     const isIdentical = version[other] === version[read] && detail[other] === detail[read];
     if (!isIdentical && (this.#abortedIn(other) >= 0 || this.#abortedIn(read) >= 0)) return;
     this.#context.findings.count('lost-update', SNAPSHOTS_AND_UP, () => ({
@@ -126,7 +128,7 @@ class Dependencies {
     }));
   }
 
-  /** The append at an index of `order` overwrote the version before it. */
+  /** Adds the write-write edge that leads to the append at an index of `order`. */
   #addOverwrite(index: number): void {
     const { order, owner, position } = this.#orders;
     const row = order[index] as number;
@@ -163,8 +165,8 @@ class Dependencies {
   }
 
   /**
-   * What nobody read was appended after all that was read. So it overwrote that, and whoever read a
-   * key to its end did not see it.
+   * Adds the edges of unread appends. They follow all appends that were read, so they overwrote the
+   * last version, and the readers of that version did not see them.
    */
   *#addUnread(): Task {
     const { begin, order, owner, unread } = this.#orders;
@@ -184,7 +186,7 @@ class Dependencies {
     }
   }
 
-  /** The first append of an aborted transaction that a read shows, or -1. */
+  /** Returns the first aborted append that a read contains, or -1. */
   #abortedIn(read: number): number {
     const { detail, version } = this.#history;
     const aborted = this.#orders.aborted.get(version[read] as number);
@@ -201,12 +203,12 @@ class Dependencies {
     }));
   }
 
-  /** A read ends with an append that is not the last of its transaction. */
+  /** Reports G1b for a read that ends with an append that is not the last of its transaction. */
   #checkIntermediate(read: number, append: number): void {
     const { owner, position } = this.#orders;
     const next = this.#nextAppend[append] as number;
     const at = position[next] as number;
-    // A read that shows both appends has them in the wrong order, which `succeeds` reports.
+    // A read with both appends has them in the wrong order, which `#checkAppendOrder` reports.
     if (at >= 0 && at < (position[read] as number)) return;
     this.#context.findings.count('G1b', ['read-committed'], () => ({
       transactions: [owner[read] as number, owner[append] as number],
@@ -217,11 +219,11 @@ class Dependencies {
     }));
   }
 
-  /** What is not yet written is not committed either. */
+  /** A value that is not yet written is not committed either, so this violates read committed. */
   #reportFutureRead(append: number): void {
     this.#context.findings.count('internal', ['read-committed'], () => ({
       transactions: [this.#orders.owner[append] as number],
-      sentences: [`T1 read ${this.#describe(append, 'in')} before it appended that`],
+      sentences: [`T1 read ${this.#describe(append, 'in')} before appending that value itself`],
     }));
   }
 
@@ -243,7 +245,7 @@ class Dependencies {
     }));
   }
 
-  /** An append, such as "5 to x" or "5 in x". */
+  /** Formats an append, such as "5 to x" or "5 in x". */
   #describe(row: number, where: 'to' | 'in' = 'to'): string {
     return `${describeValue(this.#history, row)} ${where} ${this.#describeKeyOf(row)}`;
   }

@@ -11,28 +11,30 @@ import { ABORTED, COMMITTED, CRASHED, type Version } from '../history.ts';
 import { HEAVY, type Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 
-/** In which order appends took effect, as far as reads show it. */
+/** The order in which appends took effect, as far as reads reveal it. */
 export interface Orders {
   /** The transaction of each operation. */
   readonly owner: Int32Array;
-  /** Where the appends to each key begin in `order`; one more at the end. */
+  /** The index in `order` of the first append to each key, with a final sentinel entry. */
   readonly begin: Int32Array;
-  /** Appends that were read, as rows of operations, key by key. */
+  /** The rows of the appends that were read, grouped by key. */
   readonly order: Int32Array;
   /**
-   * Of an append: its position among those to its key, or -1 when nobody read it. Of a read: how
-   * many appends it saw after the initial elements, or -1 when that is unknown.
+   * For an append: its position in the list of its key, or -1 if it was never read. For a read: the
+   * number of appends that it saw after the initial elements, or -1 if that is unknown.
    */
   readonly position: Int32Array;
-  /** 1 for transactions that happened: they were committed, or somebody saw what they appended. */
+  /**
+   * 1 for each transaction that took effect: it committed, or it crashed and an append was read.
+   */
   readonly happened: Uint8Array;
-  /** Appends that nobody read, of transactions that happened, by key and then by transaction. */
+  /** The unread appends of the transactions that took effect, by key and then by transaction. */
   readonly unread: ReadonlyMap<number, readonly number[]>;
-  /** The first append of an aborted transaction in each version that has one. */
+  /** The first aborted append in each version that has one. */
   readonly aborted: ReadonlyMap<number, { readonly at: number; readonly row: number }>;
 }
 
-/** Finds out in which order appends took effect, and what no order explains. */
+/** Infers the order of the appends, and reports the reads that no order explains. */
 export function orderAppends(context: Context, writes: WriteIndex): Task<Orders> {
   return new Ordering(context, writes).run();
 }
@@ -44,13 +46,13 @@ class Ordering {
   readonly #happened: Uint8Array;
   readonly #begin: Int32Array;
   readonly #order: Int32Array;
-  /** How many appends that took effect the first elements of a version are; absent where all are. */
+  /** For versions with aborted appends: the number of effective appends in each prefix. */
   readonly #effective = new Map<number, Int32Array>();
   readonly #aborted = new Map<number, { readonly at: number; readonly row: number }>();
   readonly #isBroken: Uint8Array;
-  /** For the keys of `history.initial` that were read. */
+  /** The initial states of the keys in `history.initial` that were read. */
   readonly #initial = new Map<number, InitialState>();
-  /** The last version in which an append was found. */
+  /** The last version in which each append was found, to detect duplicates. */
   readonly #seenIn: Int32Array;
 
   constructor(context: Context, writes: WriteIndex) {
@@ -137,7 +139,7 @@ class Ordering {
     this.#begin[key + 1] = begin + rows.length;
   }
 
-  /** An unknown initial state is the prefix of the first version that nobody appended. */
+  /** An unknown initial state is inferred as the unwritten prefix of the first version. */
   #findInitial(key: number, version: number): InitialState {
     const given = this.#context.history.initial?.get(key) ?? [];
     const initial =
@@ -154,7 +156,9 @@ class Ordering {
     return end < 0 ? values : values.slice(0, end);
   }
 
-  /** A version that is too short passes here. Each read of it is reported later. */
+  /**
+   * Returns true if a version agrees with the initial state. Too-short reads are reported later.
+   */
   #startsWith({ key, values }: Scan, { values: initial, shownBy }: InitialState): boolean {
     const common = Math.min(values.length, initial.length);
     this.#context.meter.steps += common;
@@ -163,7 +167,7 @@ class Ordering {
     return shownBy === undefined || next === undefined || this.#writes.find(key, next) >= 0;
   }
 
-  /** Finds the appends behind the elements of a version from `first` to before `end`. */
+  /** Finds the appends of the elements of a version in the range [first, end). */
   #scan(scan: Scan, first: number, end: number): void {
     const { outcome } = this.#context.history;
     const { key, version, values, rows } = scan;
@@ -224,7 +228,7 @@ class Ordering {
     return unread;
   }
 
-  /** The row of a read that returned all of a version. */
+  /** Returns the row of a read that returned the whole version. */
   #readOf(version: number): number {
     const { version: versions, detail } = this.#context.history;
     let found = -1;
@@ -307,17 +311,17 @@ class Ordering {
   }
 }
 
-/** The scan of a version reports its work to the meter after so many elements. */
+/** The number of elements that are scanned between two reports to the meter. */
 const BATCH = 1024;
 
 const REJECTIONS = {
-  'unwritten-element': 'which nobody had appended',
-  'duplicate-elements': 'twice, though it was appended once',
+  'unwritten-element': 'although no transaction appended it',
+  'duplicate-elements': 'twice, although it was appended only once',
 } as const;
 
 interface InitialState {
   readonly values: readonly number[];
-  /** When the state was not given: the version from which it was inferred. */
+  /** The version from which the state was inferred, if it was not given. */
   readonly shownBy?: number;
 }
 
@@ -328,12 +332,12 @@ interface Scan {
   readonly key: number;
   readonly version: number;
   readonly values: readonly number[];
-  /** The appends behind the values, without those of aborted transactions. */
+  /** The appends of the values, excluding aborted ones. */
   readonly rows: number[];
   /** The last aborted append that no committed append follows so far, or -1. */
   dirty: number;
-  /** False when no order of appends explains the version. */
+  /** False if no order of appends explains the version. */
   isValid: boolean;
-  /** For each length of a prefix: how many of `rows` it contains. Absent while nothing was aborted. */
+  /** The number of `rows` in each prefix. Absent until an aborted append is found. */
   effective?: Int32Array;
 }

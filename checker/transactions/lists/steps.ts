@@ -8,7 +8,7 @@ import { eachOperationOf } from '../operations.ts';
 import type { Task } from '../task.ts';
 import type { Orders } from './orders.ts';
 
-/** Finds the operations behind an edge, in time linear in the size of its two transactions. */
+/** Finds the operations that cause an edge, in time linear in the size of its two transactions. */
 export function* stepOf(context: Context, orders: Orders, link: Link): Task<Step> {
   const { from, to, kind } = link;
   if (kind === SESSION) return { type: 'session', from, to };
@@ -17,7 +17,7 @@ export function* stepOf(context: Context, orders: Orders, link: Link): Task<Step
   const valueOf = (row: number): number => valueAt(history, row) as number;
   if (kind === WRITE_READ) {
     const append = yield* findSeenAppend(context, orders, link);
-    assert(append >= 0, 'a read is behind each write-read edge');
+    assert(append >= 0, 'every write-read edge has a read');
     const key = history.key[append] as number;
     return { type: 'write-read', from, to, key, before: valueOf(append) };
   }
@@ -28,7 +28,7 @@ export function* stepOf(context: Context, orders: Orders, link: Link): Task<Step
     : { type: 'write-write', ...step, before: valueOf(first) };
 }
 
-/** The first append of `from` with which a read of `to` ends. */
+/** Returns the first append of `from` with which a read of `to` ends. */
 function* findSeenAppend(
   { history, meter }: Context,
   { begin, order, owner, position }: Orders,
@@ -44,14 +44,14 @@ function* findSeenAppend(
   return first;
 }
 
-/** The first read or append of `from` that an append of `to` follows, and the first such append. */
+/** Returns the first read or append of `from` that an append of `to` follows, and that append. */
 function* findLaterAppend(
   { history, meter }: Context,
   { position }: Orders,
   { from, to, kind }: Link,
 ): Task<readonly [number, number]> {
   const { key, version } = history;
-  // An append that nobody read comes after all others.
+  // An unread append comes after all others.
   const rankOf = (append: number): number =>
     position[append] === -1 ? Infinity : (position[append] as number);
   const lastRanks = new Map<number, number>();
@@ -66,7 +66,7 @@ function* findLaterAppend(
     if (first >= 0 || at < 0 || (version[row] === APPEND) === (kind === READ_WRITE)) return;
     if ((lastRanks.get(key[row] as number) ?? -1) >= at) first = row;
   });
-  assert(first >= 0, `no operations are behind an edge of kind ${kind}`);
+  assert(first >= 0, `no operations cause this edge of kind ${kind}`);
   yield* eachOperationOf(history, to, meter, (row) => {
     if (second >= 0 || version[row] !== APPEND || key[row] !== key[first]) return;
     if (rankOf(row) >= (position[first] as number)) second = row;

@@ -12,11 +12,11 @@ import { orderAppends } from './orders.ts';
 import { stepOf } from './steps.ts';
 
 /**
- * Decides read uncommitted for a history in which reads show appends of crashed transactions.
+ * Decides read uncommitted for a history in which appends of crashed transactions were read.
  *
- * From read committed on, such a transaction must have committed. Read uncommitted allows reads of
- * aborted appends and leaves them out of the order. So the level holds exactly when it holds with all
- * crashed transactions aborted.
+ * At read committed and above, such a transaction must have committed. Read uncommitted allows
+ * reads of aborted appends and excludes them from the order. So the level holds iff it holds with
+ * all crashed transactions aborted.
  */
 export function* decideUncommitted(original: Context, writes: WriteIndex): Task {
   const outcome = original.history.outcome.map((its) => (its === CRASHED ? ABORTED : its));

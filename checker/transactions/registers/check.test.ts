@@ -9,7 +9,7 @@ import { verifyCycle } from '../verify-cycle.ts';
 
 const together = (texts: string) => shortly(texts.split(' | '), { isConcurrent: true });
 
-test.each(OBJECTS)('%s: each anomaly that read committed allows is named', (objects) => {
+test.each(OBJECTS)('%s: the isolation checker names each anomaly that read committed allows', (objects) => {
   const lostUpdate = 'ra aa1 | ra aa2 | ra1,2';
   const readSkew = 'ab1 ac1 | ab2 ac2 | rb1 rc1,2';
   const writeSkew = 'rd ae1 | re ad1';
@@ -32,28 +32,28 @@ test.each([
   ['rx1 wx1', ['internal']],
   ['?wx1 wy1 | rx ry', []],
   ['?wx1 wy1 | rx1 ry', ['G-single']],
-])('%s shows %j', (texts, names) => {
+])('the register history %s has the anomalies %j', (texts, names) => {
   expect(agreed(together(texts), 'registers').anomalies.map(({ name }) => name)).toEqual(names);
 });
 
 test.each([
-  ['a read of its own later write', 'wx1 rx2 wx2', 'internal', ['read-uncommitted']],
-  ['two overwrites of what was read', 'wa5 rb6 wb7 | wb6 ra5 wa8', 'G0', []],
-  ['writes to one key that alternate', 'rx1 wx2 | wx1 rx2 wx3', 'G0', []],
+  ['a transaction that reads its own later write', 'wx1 rx2 wx2', 'internal', ['read-uncommitted']],
+  ["two transactions that overwrite each other's values", 'wa5 rb6 wb7 | wb6 ra5 wa8', 'G0', []],
+  ['alternating writes to one key', 'rx1 wx2 | wx1 rx2 wx3', 'G0', []],
   ['an overwrite of the first of two values read', 'wa1 rb1 rb2 wb3 | wb1 ra1 wa2 | wb2', 'G0', []],
-  ['reads after the writes', 'wa5 wb7 rb6 | wb6 wa8 ra5', 'G1c', ['read-uncommitted']],
-])('%s', (_, texts, name, strongest) => {
+  ["two transactions that write and then read each other's values", 'wa5 wb7 rb6 | wb6 wa8 ra5', 'G1c', ['read-uncommitted']],
+])('the register checker classifies %s', (_, texts, name, strongest) => {
   const verdict = agreed(together(texts), 'registers');
   expect([verdict.anomalies[0]?.name, verdict.strongest]).toEqual([name, strongest]);
 });
 
-test('a stale read of a blind write comes with the reason for the order, which the verifier needs', () => {
+test('a stale read of a blind write is reported with the justification of the write order that the verifier needs', () => {
   const { history, verdict } = checkText(linesOf(shortly(['wx1', 'wx2', 'rx1']), 'registers'));
   expect(verdict.anomalies).toMatchObject([
     {
       name: 'G-single-realtime',
       sentences: ['T1 read x as 1 before T2 wrote 2 to it', 'T2 ended before T1 began'],
-      reasons: [expect.stringMatching(/^x was 1 before it was 2, .*T3 ended before T2 began/)],
+      reasons: [expect.stringMatching(/^1 was written to x before 2, .*T3 ended before T2 began/)],
     },
   ]);
   const [missed, ended] = defined(verdict.anomalies[0]?.cycle, 'a cycle') as [Step, Step];
@@ -65,13 +65,13 @@ test('a stale read of a blind write comes with the reason for the order, which t
   }
 });
 
-test('a read skew of blind writes is shown as one, though neither order of the writes is known', () => {
+test('a read skew over blind writes is reported as read skew although their order is unknown', () => {
   const [worst] = agreed(shortly(['wx1 wy1', 'wx2 wy2', 'rx1 ry2']), 'registers').anomalies;
   expect(worst).toMatchObject({ name: 'G-single', knownAs: 'read skew' });
 });
 
-test('a history is refuted though each single order of two writes is possible', () => {
-  // Both readers of x have seen both writers of y, and the other way round.
+test('the write-order search refutes a history although each pair of writes could be ordered on its own', () => {
+  // Both readers of x have seen both writers of y, and vice versa.
   const writers = 'wx1 wa1 | wx2 wb1 | wy1 wc1 | wy2 wd1';
   const readers = 'rx1 rc1 rd1 | rx2 rc1 rd1 | ry1 ra1 rb1 | ry2 ra1';
   expect(verified(together(`${writers} | ${readers}`), 'registers').strongest).toEqual([
@@ -82,7 +82,7 @@ test('a history is refuted though each single order of two writes is possible', 
   ]);
 });
 
-test('a long run with blind writes and crashes is decided; without budget it is unknown', () => {
+test('a long register history with blind writes and crashes is decided, and is unknown without a budget', () => {
   const run = drawAtomicRun(1, { transactions: 20_000, processes: 30, keys: 5 });
   const { history, verdict } = checkText(linesOf(run, 'registers'));
   expect(verdict.strongest).toEqual(['strict-serializable']);

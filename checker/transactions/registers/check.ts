@@ -14,14 +14,18 @@ import { examplesOf } from './examples.ts';
 import { replays } from './replay.ts';
 import { stepOf } from './steps.ts';
 
-/** When one of these levels is refuted without a search, a short one looks for its usual anomaly. */
+/**
+ * If one of these levels is refuted without a search, a short search looks for its typical anomaly.
+ */
 const USUAL = [
   ['snapshot-isolation', 'read skew'],
   ['serializable', 'write skew'],
 ] as const;
 const USUAL_STEPS_MAX = 5_000_000;
 
-/** Infers dependencies on registers. A level is kept when some order of the writes keeps it. */
+/**
+ * Infers dependencies on registers. A level is satisfied if some order of the writes satisfies it.
+ */
 export function* inferRegisters(context: Context, writes: WriteIndex): Task<Inference> {
   const { budget, findings, history, meter } = context;
   const edges = new Edges(history.size, history.key.length + 4 * history.size);
@@ -34,7 +38,7 @@ export function* inferRegisters(context: Context, writes: WriteIndex): Task<Infe
     core: yield* coreOf(history, edges, meter),
     stepOf: findStep,
     searched: history.size,
-    // Up to read committed, any order will do in which each write comes before its readers.
+    // Up to read committed, any order in which each write precedes its readers is sufficient.
     needsSearch: (level) => !includes('read-committed', level),
     *search(level, limit) {
       const ordered = yield* orderWrites(problem, level, limit, budget);
@@ -45,7 +49,7 @@ export function* inferRegisters(context: Context, writes: WriteIndex): Task<Infe
         }
       } else {
         const isReplayed = yield* replays(history, observed, ordered.schedule, meter);
-        assert(isReplayed, `the order for ${level} explains every read`);
+        assert(isReplayed, `the write order found for ${level} explains every read`);
         findings.satisfy(level);
       }
     },

@@ -8,20 +8,20 @@ import type { Write } from '../search/problem.ts';
 import { HEAVY, type Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 
-/** What reads of registers show. */
+/** The facts that the reads of registers reveal. */
 export interface Observed {
-  /** 1 for transactions that happened: they were committed, or somebody saw what they wrote. */
+  /** 1 for each transaction that took effect: it committed, or it crashed and a write was read. */
   readonly happened: Uint8Array;
-  /** By key, the last write of each transaction that happened. */
+  /** For each key: the last write of each transaction that took effect. */
   readonly groups: readonly (readonly Write[])[];
-  /** The initial value of a key, as given or as reads show it; undefined for nil. */
+  /** Returns the given or inferred initial value of a key, or undefined for nil. */
   readonly initialValueOf: (key: number) => number | undefined;
 }
 
 /**
- * Adds the dependencies that hold in every order of writes, and the anomalies that are no cycles.
- * Two things are certain about that order: the initial version comes first, and a transaction writes
- * after what it has read.
+ * Adds the dependencies that hold in every write order, and reports the anomalies that are not
+ * cycles. Two facts about the order are certain: the initial version comes first, and a
+ * transaction's write follows the versions that it has read.
  */
 export function addDependencies(
   context: Context,
@@ -36,23 +36,23 @@ const NOBODY = -1;
 
 interface Version extends Write {
   readonly readers: number[];
-  /** Those of the readers that then wrote the key. */
+  /** The readers that then wrote the key. */
   updaters: number[] | undefined;
-  /** False when its writer wrote the key again. */
+  /** False if the writing transaction wrote the key again. */
   readonly isFinal: boolean;
 }
 
 interface Register {
   readonly initial: Version;
-  /** Undefined for nil. `unknown` until the first read of a value that nobody wrote. */
+  /** Undefined for nil. An `unknown` value is replaced at the first read of an unwritten value. */
   initialValue: number | undefined | 'unknown';
-  /** The row of the read that showed an unknown initial value; otherwise -1. */
+  /** The row of the read that revealed an unknown initial value, or -1. */
   initialRead: number;
   /** The last transaction that accessed the register, and the version that it last read and wrote. */
   visitor: number;
   read: Version | undefined;
   own: Version | undefined;
-  /** The other transactions whose writes it has read since its own last write. */
+  /** The other transactions whose writes that transaction has read since its own last write. */
   sources: Source | undefined;
 }
 
@@ -71,9 +71,9 @@ class Dependencies {
   readonly #writes: WriteIndex;
   readonly #edges: Edges;
   readonly #registers: Register[] = [];
-  /** In the order of `WriteIndex.rows`. */
+  /** The written versions, in the order of `WriteIndex.rows`. */
   readonly #versions: Version[] = [];
-  /** For the row of a write: the index of its version. */
+  /** The index in `#versions` for the row of each write. */
   readonly #versionAt: Int32Array;
   readonly #happened: Uint8Array;
 
@@ -130,7 +130,7 @@ class Dependencies {
     return this.#versions[this.#versionAt[row] as number] as Version;
   }
 
-  /** @returns the writes to the key whose order matters */
+  /** Adds the anti-dependencies of a key. Returns the writes whose order matters. */
   *#addAntiDependencies(key: number): Task<readonly Write[]> {
     const { meter } = this.#context;
     const { begin } = this.#writes;
@@ -147,7 +147,7 @@ class Dependencies {
     yield* this.#edges.addMissed(initial.readers, writers, meter);
     for (const { readers, updaters } of group) {
       if (meter.spend(2)) yield;
-      // An updater is one of the readers, and misses nothing of its own.
+      // An updater is also a reader, but has no anti-dependency on itself.
       if (updaters && readers.length > 1) yield* this.#edges.addMissed(readers, updaters, meter);
     }
     if (meter.spend(HEAVY)) yield;
@@ -174,12 +174,12 @@ class Dependencies {
     const value = valueAt(this.#history, row);
     const write = value === undefined ? -1 : this.#writes.find(key, value);
     if (write > row && this.#writes.owner[write] === transaction) {
-      // What is not yet written is not committed either.
+      // A value that is not yet written is not committed either, so this violates read committed.
       this.#report(
         'internal',
         ['read-committed'],
         [transaction],
-        () => `T1 read ${this.#describe(this.#versionWrittenAt(write))} before it wrote that`,
+        () => `T1 read ${this.#describe(this.#versionWrittenAt(write))} before writing that value itself`,
       );
       return;
     }
@@ -195,13 +195,13 @@ class Dependencies {
     else this.#reportUnwritten(transaction, row, register);
   }
 
-  /** A read returned neither a written value nor the initial value. */
+  /** Reports a read that returned neither a written value nor the initial value. */
   #reportUnwritten(reader: number, row: number, { initial, initialRead }: Register): void {
     const history = this.#history;
     const read = (): string =>
       `T1 read ${describeKey(history, initial.key)} as ${describeValue(history, row)}`;
     if (initialRead >= 0) {
-      const why = 'nobody wrote either value, and a key has only one initial state';
+      const why = 'no transaction wrote either value, and a key has only one initial state';
       this.#context.findings.count('wrong-initial-state', ['read-uncommitted'], () =>
         describeReads(history, this.#writes.owner, [initialRead, row], why),
       );
@@ -217,7 +217,7 @@ class Dependencies {
         'unwritten-element',
         ['read-uncommitted'],
         [reader],
-        () => `${read()}, which nobody had written`,
+        () => `${read()}, which no transaction wrote`,
       );
     }
   }
@@ -253,14 +253,14 @@ class Dependencies {
     register.sources = { writer, next: register.sources };
   }
 
-  /** @param seen - differs from what the transaction last read or wrote here */
+  /** Describes a read of `seen`, which differs from what the transaction last read or wrote. */
   #contradiction({ own, read }: Register, seen: Version): string {
     const now = this.#describe(seen);
     if (own !== undefined) return `T1 wrote ${this.#describe(own)}, and then read ${now}`;
     return `T1 read ${this.#describe(read as Version)}, and then ${now}`;
   }
 
-  /** A transaction that has read a version writes its key. */
+  /** Records a write after a read of the same key, and detects dirty and lost updates. */
   #update(updater: number, seen: Version): void {
     if (seen.writer !== NOBODY && this.#history.outcome[seen.writer] === ABORTED) {
       this.#report(
@@ -291,7 +291,7 @@ class Dependencies {
     this.#context.findings.count(name, levels, () => ({ transactions, sentences: [sentence()] }));
   }
 
-  /** Such as "x as 5". */
+  /** Formats a version, such as "x as 5". */
   #describe(version: Version): string {
     return `${describeKey(this.#history, version.key)} as ${this.#valueOf(version)}`;
   }

@@ -8,12 +8,12 @@ import { toProof } from '../search/proof.ts';
 import { Meter, type Task } from '../task.ts';
 import { CycleVerifier } from '../verify-cycle.ts';
 
-/** Larger proofs are described as the search found them. */
+/** Only proofs with at most this many cycles are rearranged to find a clearer form. */
 const TURNED_CYCLES_MAX = 10;
-/** No further proof is examined after so many steps. */
+/** The number of steps after which no further proof is examined. */
 const STEPS_MAX = 5_000_000;
 
-/** Of several proofs against one level: the clearest, and those that have an everyday name. */
+/** Selects, from several proofs against one level, the clearest and those with a common name. */
 export function* examplesOf(
   { budget, history }: Context,
   proofs: readonly Cycle[],
@@ -43,7 +43,10 @@ function showsItsClass({ name, cycle = [] }: Anomaly): boolean {
   return mildnessOf(classOf(cycle)) === mildnessOf(name);
 }
 
-/** Both orders of two writes close a cycle, so either can come first, with the other as its reason. */
+/**
+ * Yields the inverted proofs. Both orders of two writes create a cycle, so either cycle can be the
+ * main one, with the other as its justification.
+ */
 function* turned(cycle: readonly Step[]): Generator<readonly Step[]> {
   for (const [i, step] of cycle.entries()) {
     if (!('otherwise' in step) || step.otherwise === undefined) continue;

@@ -6,8 +6,8 @@ import type { Observed } from './dependencies.ts';
 const NONE = -1;
 
 /**
- * Runs the transactions in the order that the search found. Each must read what was committed when
- * it began, and nobody else may write its keys until it commits.
+ * Verifies a schedule by executing it. Each transaction must read the values that were committed
+ * when it started, and no other transaction may write its keys until it commits.
  */
 export function* replays(
   history: TransactionHistory,
@@ -16,7 +16,8 @@ export function* replays(
   meter: Meter,
 ): Task<boolean> {
   const { begin, end, key: keys, outcome, version } = history;
-  // By key: the row of the committed write, the holder of the lock, and the row of its write.
+  // For each key: the row of the committed write, the lock holder, and the row of the holder's
+  // write.
   const committed = new Int32Array(history.keys).fill(NONE);
   const holder = new Int32Array(history.keys).fill(NONE);
   const pending = new Int32Array(history.keys);

@@ -9,7 +9,7 @@ import type { Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 import type { Observed } from './dependencies.ts';
 
-/** Finds the operations behind an edge that holds in every order of writes. */
+/** Finds the operations that cause an edge that holds in every write order. */
 export function* stepOf(
   context: Context,
   writes: WriteIndex,
@@ -20,7 +20,7 @@ export function* stepOf(
   if (kind === SESSION) return { type: 'session', from, to };
   if (kind === REAL_TIME) return { type: 'real-time', from, to };
   const { history, meter } = context;
-  /** The write whose value an operation wrote or read; -1 when nobody wrote it. */
+  /** Returns the write whose value an operation wrote or read, or -1 if there is none. */
   const sourceOf = (row: number): number => {
     const value = valueAt(history, row);
     return value === undefined ? -1 : writes.find(history.key[row] as number, value);
@@ -56,5 +56,5 @@ export function* stepOf(
         ? { type: 'read-write', from, to, key, before, after }
         : { type: 'write-write', from, to, key, before: before as number, after };
   });
-  return defined<Step>(step, `no operations are behind an edge of kind ${kind}`);
+  return defined<Step>(step, `no operations cause this edge of kind ${kind}`);
 }

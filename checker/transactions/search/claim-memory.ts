@@ -1,11 +1,13 @@
 import type { Claim } from './problem.ts';
 
-/** Estimated sizes. Each guess that a claim rests on also has an entry for it in a set. */
+/**
+ * Estimated sizes in bytes. Each guess that a claim depends on also has a set entry for the claim.
+ */
 const [CLAIM_BYTES, GUESS_BYTES, LINK_BYTES] = [400, 48, 64];
 
 /**
- * Estimates the memory of claims by reference counting. A claim stays in memory while it is in force
- * or while the cycle of another such claim contains it, so a long search can accumulate many.
+ * Estimates the memory of write-order claims by reference counting. A claim is live while it is
+ * active or while the cycle of a live claim contains it, so a long search can accumulate many.
  */
 export class ClaimMemory {
   bytes = 0;

@@ -9,35 +9,35 @@ import { Schedule } from './schedule.ts';
 
 export type Ordered =
   | { readonly type: 'found'; readonly schedule: Schedule }
-  /** Each cycle rests on no guess, so each proves that there is no order. */
+  /** No cycle depends on a guess, so each proves that no valid write order exists. */
   | { readonly type: 'refuted'; readonly cycles: readonly Cycle[] }
   | { readonly type: 'unknown'; readonly reason: UnknownReason };
 
-/** Each search has its own meter, because two searches can take turns. */
+/** Each search has its own meter, because two searches can be interleaved. */
 export interface SearchLimit {
   readonly meter: Meter;
-  /** The preparation of the search does not count. */
+  /** The step limit, excluding the preparation of the search. */
   readonly stepsMax: number;
 }
 
-/** A search gets so many steps even after the budget has ended. */
+/** The number of steps that a search may take even after the budget has ended. */
 const STEPS_MIN = 100_000;
-/** So many searches can share the memory of the budget. */
+/** The number of searches that can share the memory budget. */
 const CONCURRENT_SEARCHES = 2;
-/** After the first proof the search goes on a little, since others may be shorter. */
+/** The search continues briefly after the first proof, because another may be shorter. */
 const PROOFS_MAX = 200;
 const STEPS_AFTER_PROOF = 2_000_000;
 
 /**
- * Looks for an order of the writes to each key with which the history keeps a level. The problem is
- * NP-complete (Papadimitriou 1979), but real histories are close to the order of their completions.
+ * Searches for an order of the writes to each key under which the history satisfies a level. The
+ * problem is NP-complete (Papadimitriou 1979), but real write orders are close to completion order.
  *
- * The search starts from that order and repairs it. Where two neighbouring writes are not separated,
- * it claims an order for them: the only one that closes no cycle, or else a guess. When both close a
- * cycle, it reverses the newest guess that the cycles rest on, and keeps all unrelated guesses
- * (Ginsberg 1993, Dynamic backtracking).
+ * The search starts from completion order and repairs it. Where the schedule does not separate two
+ * adjacent writes, it adds a *claim* about their order: the only order that creates no cycle, or
+ * else a guess. If both orders create a cycle, it reverses the newest guess that the cycles depend
+ * on, and keeps all unrelated guesses (Ginsberg 1993, Dynamic backtracking).
  *
- * `found` only counts when the known edges have no cycle that the level forbids.
+ * `found` is meaningful only if the known edges have no cycle that the level forbids.
  */
 export function* orderWrites(
   problem: Problem,
@@ -54,7 +54,7 @@ interface Entry {
   readonly write: Write;
   readonly list: Entry[];
   at: number;
-  /** It waits to be compared with the entry before it. */
+  /** True if the entry is queued for comparison with its predecessor. */
   isWaiting: boolean;
 }
 
@@ -64,16 +64,16 @@ class Search {
   readonly #meter: Meter;
   readonly #budget: Budget;
   readonly #memory = new ClaimMemory();
-  /** The reading of the meter after the preparation. */
+  /** The step count of the meter after the preparation. */
   #firstStep = 0;
   #stepsMax: number;
-  /** By transaction. */
+  /** The entries of each transaction. */
   readonly #entries: (Entry[] | undefined)[] = [];
   #waiting: Entry[] = [];
-  /** By the number of a guess: the guess, then the claims that rest on it. */
+  /** For each guess number: the guess, followed by the claims that depend on it. */
   readonly #resting = new Map<number, Set<Claim>>();
   readonly #proofs: Cycle[] = [];
-  /** Writes for which a proof was found. The search leaves them alone. */
+  /** The writes that appear in a proof of a violation. The search skips them. */
   readonly #hopeless = new Set<Write>();
   #guesses = 0;
 
@@ -134,7 +134,7 @@ class Search {
     return steps >= this.#stepsMax ? 'steps' : undefined;
   }
 
-  /** The write before this one, when the schedule does not separate the two. */
+  /** Returns the previous write to the key if the schedule does not separate it from this one. */
   #obstacleOf({ write, list, at }: Entry): Write | undefined {
     const before = at === 0 ? undefined : list[at - 1]?.write;
     if (before === undefined || this.#schedule.separates(before, write)) return undefined;
@@ -157,7 +157,9 @@ class Search {
     yield* this.#add(likely);
   }
 
-  /** How much real time speaks against an order: stale reads are likelier than reordered writes. */
+  /**
+   * Rates how much real time contradicts an order. Stale reads are likelier than reordered writes.
+   */
   #doubt(first: Write, second: Write): number {
     const { invoke, complete } = this.#problem;
     const isLater = (its: number): boolean =>
@@ -166,8 +168,8 @@ class Search {
   }
 
   /**
-   * Adds a claim that follows from others. Where it closes a cycle, a guess was wrong. When a limit
-   * is exceeded, the claim is not added, and its entry keeps waiting.
+   * Adds a claim that follows from others. If it creates a cycle, a guess was wrong. If a limit is
+   * exceeded, the claim is not added and its entry stays queued.
    */
   *#insist(forced: Claim): Task {
     let claim = forced;
@@ -186,8 +188,8 @@ class Search {
         this.#stepsMax = Math.min(this.#stepsMax, steps + STEPS_AFTER_PROOF);
         return;
       }
-      const resting = defined(this.#resting.get(newest), 'a guess in force');
-      const guess = defined(resting.values().next().value, 'a guess rests on itself');
+      const resting = defined(this.#resting.get(newest), 'an active guess');
+      const guess = defined(resting.values().next().value, 'the guess among its own dependents');
       const refuted = claim;
       claim = this.#opposite(guess, cycle, guesses);
       this.#memory.release(refuted);
@@ -196,7 +198,7 @@ class Search {
     }
   }
 
-  /** @param guesses - those that `otherwise` rests on; `guess` is the newest of them */
+  /** @param guesses - the guesses that `otherwise` depends on, of which `guess` is the newest */
   #opposite(guess: Claim, otherwise: Cycle, guesses: readonly number[]): Claim {
     const { first: second, second: first } = guess;
     const claim = { first, second, otherwise, guesses: guesses.slice(0, -1), references: 0 };
@@ -213,7 +215,7 @@ class Search {
     return [...all].sort((a, b) => a - b);
   }
 
-  /** Takes back a guess and all claims that rest on it. */
+  /** Retracts a guess and all claims that depend on it. */
   *#retract(claims: ReadonlySet<Claim>): Task {
     for (const claim of claims) {
       this.#schedule.remove(claim);
@@ -237,7 +239,7 @@ class Search {
     }
   }
 
-  /** Moves an entry to its place. Each entry with a new neighbour before it is compared again. */
+  /** Moves an entry to its sorted position, and queues each entry that gets a new predecessor. */
   #sort(entry: Entry): void {
     const { list, write } = entry;
     const commit = this.#schedule.commitOf(write.writer);

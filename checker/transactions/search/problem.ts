@@ -6,17 +6,19 @@ export interface Write {
   readonly key: number;
   readonly value: number;
   readonly writer: number;
-  /** The other transactions that read it. */
+  /** The other transactions that read the value. */
   readonly readers: readonly number[];
 }
 
-/** Writes whose order is unknown, and all that is known about their transactions. */
+/** The input of the write-order search: the unordered writes and their known dependencies. */
 export interface Problem {
   /** The dependencies that hold in every order. */
   readonly edges: Edges;
   /** The writes of each key. */
   readonly groups: readonly (readonly Write[])[];
-  /** When each transaction began and ended. These only guide the search; `edges` constrains it. */
+  /**
+   * The start and end of each transaction. They only guide the search, while `edges` constrains it.
+   */
   readonly invoke: Int32Array;
   readonly complete: Int32Array;
 }
@@ -25,15 +27,15 @@ export interface Problem {
 export interface Claim {
   readonly first: Write;
   readonly second: Write;
-  /** The cycle that the opposite order would close. Undefined when the claim is a guess. */
+  /** The cycle that the opposite order would create, or undefined if the claim is a guess. */
   readonly otherwise: Cycle | undefined;
-  /** The numbers of the guesses that it rests on, ascending. A guess rests on itself. */
+  /** The ascending numbers of the guesses that the claim depends on. A guess depends on itself. */
   readonly guesses: readonly number[];
-  /** Maintained by `ClaimMemory`. */
+  /** The reference count, maintained by `ClaimMemory`. */
   references: number;
 }
 
-/** An edge, with the claim that it follows from unless it holds in every order. */
+/** An edge, with the claim that implies it unless it holds in every write order. */
 export interface ClaimedLink extends Link {
   readonly claim?: Claim | undefined;
 }

@@ -5,16 +5,16 @@ import type { StepOf } from '../find-cycles.ts';
 import { HEAVY, type Meter, type Task } from '../task.ts';
 import type { Cycle } from './problem.ts';
 
-/** A proof of the search as steps that `verifyCycle` can replay. */
+/** A refutation found by the search, as edges that `verifyCycle` can replay. */
 export interface Proof {
   readonly steps: readonly Step[];
-  /** The number of its cycles, including those that prove orders of writes. */
+  /** The number of cycles, including those that justify write orders. */
   readonly cycles: number;
 }
 
 /**
- * @param stepOf - finds the operations behind an edge that rests on no claim
- * @param rows - the row of each transaction of the search, when it covered a part of the history
+ * @param stepOf - finds the operations that cause an edge that depends on no claim
+ * @param rows - the history row of each transaction, if the search covered only a subgraph
  */
 export function* toProof(
   root: Cycle,

@@ -5,30 +5,30 @@ import { type Meter, type Task } from '../task.ts';
 import type { Claim, ClaimedLink, Cycle, Problem, Write } from './problem.ts';
 
 /**
- * An order of all transactions that follows the known edges and a changing set of claims. At levels
- * with snapshots, the beginning and the commit of a transaction are two nodes; otherwise one.
+ * A topological order of all transactions under the known edges and a changing set of claims. At
+ * snapshot levels, the start and the commit of a transaction are two nodes; otherwise they are one.
  *
- * Nodes start in the order of completion. A new claim moves nodes to earlier places, and touches
- * only the places between its ends (Marchetti-Spaccamela, Nanni and Rohnert 1996).
+ * Nodes start in completion order. A new claim moves nodes to earlier positions, and touches only
+ * the positions between its endpoints (Marchetti-Spaccamela, Nanni and Rohnert 1996).
  */
 export class Schedule {
-  /** For each node, the edges that lead to it. */
+  /** The reversed graph, which lists the incoming edges of each node. */
   readonly #graph: Graph;
   readonly #transactions: number;
-  /** 1 when each transaction is two nodes, otherwise 0. */
+  /** 1 if each transaction has two nodes, otherwise 0. */
   readonly #shift: number;
   readonly #meter: Meter;
   readonly #place: Int32Array;
   readonly #nodeAt: Int32Array;
-  /** The claims in force, by the writer of their second write. */
+  /** The active claims, indexed by the writer of their second write. */
   readonly #claims: (Claim[] | undefined)[] = [];
-  /** For each node: the last walk that reached it, and the edge by which it did. */
+  /** For each node: the last traversal that reached it, and the edge that it took. */
   readonly #walk: Float64Array;
   readonly #next: Int32Array;
   readonly #kind: Uint8Array;
   readonly #cause: (Claim | undefined)[] = [];
   #walks = 0;
-  /** The current walk: its end, the nodes that it has reached, and how many of them it has expanded. */
+  /** The current traversal: its target, the nodes reached, and the number of those expanded. */
   #end = 0;
   #guessLimit = Infinity;
   readonly #reached: Int32Array;
@@ -59,12 +59,12 @@ export class Schedule {
     return schedule;
   }
 
-  /** The number of places. */
+  /** The number of positions. */
   get length(): number {
     return this.#graph.size;
   }
 
-  /** The node of `Edges` at a place. It can be a junction. */
+  /** Returns the transaction or junction at a position. */
   transactionAt(place: number): number {
     return (this.#nodeAt[place] as number) >> this.#shift;
   }
@@ -77,7 +77,10 @@ export class Schedule {
     return this.#place[this.#commitNode(transaction)] as number;
   }
 
-  /** Whether `second` begins after `first` commits, and commits after its readers begin. */
+  /**
+   * Returns true if `second` starts after `first` commits, and commits after `first`'s readers
+   * start.
+   */
   separates(first: Write, second: Write): boolean {
     this.#meter.steps += 1 + first.readers.length;
     const commit = this.commitOf(second.writer);
@@ -87,7 +90,9 @@ export class Schedule {
     );
   }
 
-  /** The cycle that a claim would close. Of several, one that rests on the oldest guesses. */
+  /**
+   * Returns the cycle that a claim would create, preferring one that depends on the oldest guesses.
+   */
   *cycleOf(claim: Claim): Task<Cycle | undefined> {
     let best: Cycle | undefined;
     let guessLimit = Infinity;
@@ -108,9 +113,9 @@ export class Schedule {
   }
 
   /**
-   * Puts a claim in force. It must close no cycle.
+   * Activates a claim, which must not create a cycle.
    *
-   * @param onMoved - receives the transactions that moved to an earlier place, the earliest first
+   * @param onMoved - receives the transactions that moved to an earlier position, earliest first
    */
   *add(claim: Claim, onMoved: (transactions: readonly number[]) => Task): Task {
     const { writer } = claim.second;
@@ -122,7 +127,7 @@ export class Schedule {
     (this.#claims[writer] ??= []).push(claim);
   }
 
-  /** Nothing moves: the order follows the remaining edges as well. */
+  /** Deactivates a claim. No node moves, because the order still respects the remaining edges. */
   remove(claim: Claim): void {
     const { writer } = claim.second;
     this.#meter.steps += this.#claims[writer]?.length ?? 0;
@@ -138,7 +143,9 @@ export class Schedule {
     this.#nodeAt[at] = node;
   }
 
-  /** Places each transaction at its completion, or earlier where another one needs it. */
+  /**
+   * Orders the transactions by completion, moving each before the transactions that depend on it.
+   */
   *#arrange(complete: Int32Array): Task {
     const { begin, to, size } = this.#graph;
     const meter = this.#meter;
@@ -152,7 +159,7 @@ export class Schedule {
     );
     let placed = 0;
     const path: number[] = [];
-    // Each visit takes the next root, follows one edge or places one node.
+    // Each iteration takes the next root, follows one edge or positions one node.
     yield* meter.each(complete.length + to.length + size, 1, () => {
       const node = path.at(-1);
       if (node === undefined) {
@@ -172,7 +179,9 @@ export class Schedule {
     for (let node = 0; node < size; node++) if (isSeen[node] === 0) this.#put(node, placed++);
   }
 
-  /** Moves the nodes that the last walk reached in front of its end. @returns their transactions */
+  /**
+   * Moves the nodes that the last traversal reached before its target. Returns their transactions.
+   */
   #moveReached(): readonly number[] {
     const place = this.#place;
     const first = place[this.#end] as number;
@@ -196,8 +205,9 @@ export class Schedule {
   }
 
   /**
-   * Starts a walk to the nodes that stand behind `end` and that the claim needs before it. The walk
-   * stops when it finds `end` itself. It ignores claims that rest on guesses from `guessLimit` on.
+   * Starts a traversal of the nodes that are positioned after `end` but must precede it under the
+   * claim. It stops if it reaches `end` itself, and ignores claims that depend on guesses from
+   * `guessLimit` on.
    */
   #startWalk(claim: Claim, end: number, guessLimit: number): void {
     this.#walks++;
@@ -207,7 +217,7 @@ export class Schedule {
     this.#follow(claim, end);
   }
 
-  /** @returns true when the walk was suspended at the end of a slice */
+  /** Continues the traversal. Returns true if it was suspended at the end of a slice. */
   #continueWalk(): boolean {
     const { begin, to, kind } = this.#graph;
     const place = this.#place;
@@ -215,7 +225,7 @@ export class Schedule {
       const node = this.#reached[this.#expandedCount++] as number;
       for (let edge = begin[node] as number; edge < (begin[node + 1] as number); edge++) {
         const before = to[edge] as number;
-        // Where the known edges have a cycle, one of them points backwards. It is left out.
+        // If the known edges have a cycle, one of them points backwards and is ignored.
         if ((place[before] as number) < (place[node] as number)) {
           this.#reach(before, node, kind[edge] as number, undefined);
         }
@@ -233,7 +243,7 @@ export class Schedule {
     return false;
   }
 
-  /** Follows backwards the edges of a claim that end at a node. */
+  /** Follows, backwards, the edges of a claim that end at a node. */
   #follow(claim: Claim, node: number): void {
     const shift = this.#shift;
     const { first, second } = claim;
@@ -256,7 +266,7 @@ export class Schedule {
     this.#reached[this.#reachedCount++] = node;
   }
 
-  /** The cycle that the last walk found. Its last link is an edge of the new claim. */
+  /** Returns the cycle that the last traversal found. Its last edge belongs to the new claim. */
   #cycleFrom(end: number): Cycle {
     const links: ClaimedLink[] = [];
     let from = end >> this.#shift;

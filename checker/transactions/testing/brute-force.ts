@@ -3,15 +3,17 @@ import type { Objects, Setting, SmallStep, SmallTransaction } from './small-hist
 
 type Lists = ReadonlyMap<string, readonly number[]>;
 
-/** Without real time, these levels are broken with their session variant, and otherwise unknown. */
+/**
+ * Without real time, these levels are violated if their session variant is, and otherwise unknown.
+ */
 const WITHOUT_REAL_TIME: Partial<Record<Level, Level>> = {
   'strong-snapshot-isolation': 'strong-session-snapshot-isolation',
   'strict-serializable': 'strong-session-serializable',
 };
 
 /**
- * Tries all initial states, outcomes, orders and schedules of a small history, and finds which levels one of
- * them keeps.
+ * Decides every level of a small history by trying all initial states, outcomes, orders and
+ * schedules.
  */
 export function levelsByBruteForce(
   all: readonly SmallTransaction[],
@@ -31,7 +33,9 @@ export function levelsByBruteForce(
   return Object.fromEntries(verdicts);
 }
 
-/** Each crashed transaction either committed, and keeps `info`, or aborted. */
+/**
+ * Enumerates the outcomes: each crashed transaction either committed (and stays `info`) or aborted.
+ */
 function outcomes(all: readonly SmallTransaction[]): readonly (readonly SmallTransaction[])[] {
   let histories = [all];
   for (const [i, transaction] of all.entries()) {
@@ -42,7 +46,7 @@ function outcomes(all: readonly SmallTransaction[]): readonly (readonly SmallTra
   return histories;
 }
 
-/** An unknown state is empty, or a part of a read that no transaction wrote. */
+/** Enumerates the initial states. An unknown state is empty, or an unwritten prefix of a read. */
 function initialStates(
   all: readonly SmallTransaction[],
   objects: Objects,
@@ -63,7 +67,7 @@ function initialStates(
   return states;
 }
 
-/** Each read starts with the initial state. Without that state, the history starts from empty keys. */
+/** Returns the levels satisfied from an initial state, which is first stripped from every read. */
 function levelsFrom(
   initial: Lists,
   recorded: readonly SmallTransaction[],
@@ -108,7 +112,7 @@ function levelsFrom(
   return found;
 }
 
-/** A register shows only the last of the values that were written to it. */
+/** Returns the values that a read sees. A register shows only the last value written. */
 function shown(values: readonly number[], objects: Objects): readonly number[] {
   return objects === 'lists' ? values : values.slice(-1);
 }
@@ -119,8 +123,8 @@ function writtenBy(some: readonly SmallTransaction[]): ReadonlySet<string> {
 }
 
 /**
- * Each read of a register sees nil or a written value, and each write comes after the values of other
- * transactions that its transaction has read from the key. Aborted writes are no part of the order.
+ * Returns true if each register read sees nil or a written value, and each write follows the values
+ * of other transactions that its transaction read from the key. Aborted writes are not ordered.
  */
 function writesAfterReads(
   order: readonly SmallTransaction[],
@@ -137,14 +141,17 @@ function writesAfterReads(
   );
 }
 
-/** The values that a transaction writes to a key after one of its steps. */
+/** Returns the values that a transaction writes to a key from a given operation on. */
 function writtenAfter({ steps }: SmallTransaction, step: number, key: string): readonly number[] {
   return steps
     .slice(step)
     .flatMap(([f, its, value]) => (f === 'append' && its === key ? value : []));
 }
 
-/** Each read of a register sees nil, an earlier write of its own, or the last one of an earlier transaction. */
+/**
+ * Returns true if each register read sees nil, its own earlier write, or an earlier transaction's
+ * last.
+ */
 function readsCommittedValues(order: readonly SmallTransaction[]): boolean {
   const writes = appendsIn(order);
   return order.every((reader, at) =>
@@ -173,7 +180,7 @@ function* permutations<T>(all: readonly T[]): Generator<readonly T[]> {
   }
 }
 
-/** Runs a transaction on lists. @returns the lists after it; undefined when a read saw something else */
+/** Executes a transaction. Returns the resulting lists, or undefined if a read does not match. */
 function run(
   { steps, outcome }: SmallTransaction,
   before: Lists,
@@ -195,7 +202,7 @@ function isSerial(order: readonly SmallTransaction[], objects: Objects): boolean
   return lists !== undefined;
 }
 
-/** Who appended what, when all transactions append in this order. */
+/** Returns the appends to each key if the transactions execute in this order. */
 function appendsIn(
   order: readonly SmallTransaction[],
 ): Map<string, { readonly value: number; readonly by: SmallTransaction; isLast: boolean }[]> {
@@ -212,7 +219,7 @@ function appendsIn(
   return appends;
 }
 
-/** All reads see beginnings of one order of appends; what was aborted may be among it. */
+/** Returns true if all reads see prefixes of one append order, ignoring aborted appends. */
 function isUncommitted(order: readonly SmallTransaction[], aborted: ReadonlySet<string>): boolean {
   const appends = appendsIn(order);
   return order.every(({ steps, outcome }) =>
@@ -225,7 +232,9 @@ function isUncommitted(order: readonly SmallTransaction[], aborted: ReadonlySet<
   );
 }
 
-/** All reads see what was committed before, to the last append of a transaction, or their own past. */
+/**
+ * Returns true if all reads see only complete, earlier transactions and their own earlier appends.
+ */
 function isCommitted(order: readonly SmallTransaction[]): boolean {
   const appends = appendsIn(order);
   return order.every((reader, at) =>
@@ -242,8 +251,8 @@ function isCommitted(order: readonly SmallTransaction[]): boolean {
 }
 
 /**
- * Whether transactions can run on snapshots: each sees what was committed when it began, and of two
- * that append to the same key one was committed before the other began.
+ * Returns true if a snapshot isolation schedule exists: each transaction sees the state committed
+ * at its start, and two transactions that append to the same key do not overlap.
  */
 function hasSchedule(
   all: readonly SmallTransaction[],

@@ -18,7 +18,7 @@ import {
   type SmallTransaction,
 } from './small-history.ts';
 
-/** @throws Error when a cycle of the verdict does not replay */
+/** Checks a history, and throws if a reported cycle fails verification. */
 export function verified(
   small: readonly SmallTransaction[],
   objects: Objects,
@@ -31,10 +31,10 @@ export function verified(
   const wrong = verdict.anomalies.find(({ cycle = [] }) => verifyCycle(history, cycle));
   if (wrong === undefined) return verdict;
   const sentences = wrong.sentences.join('; ');
-  throw new Error(`${wrong.name} does not replay: ${sentences}\n${linesOf(small, objects)}`);
+  throw new Error(`the ${wrong.name} cycle failed verification: ${sentences}\n${linesOf(small, objects)}`);
 }
 
-/** @throws Error when the checker and brute force differ on any level */
+/** Checks a history, and throws if the checker and brute force disagree on any level. */
 export function agreed(
   small: readonly SmallTransaction[],
   objects: Objects,
@@ -46,19 +46,20 @@ export function agreed(
   const level = LEVELS.find((its) => verdict.levels[its] !== expected[its]);
   if (level === undefined) return verdict;
   throw new Error(
-    `${level} is ${verdict.levels[level]}, but not by brute force:\n` +
-      `${JSON.stringify({ ...setting, wanted })}\n${linesOf(small, objects)}`,
+    `${level} is ${verdict.levels[level]}, but brute force ` + `disagrees:\n${JSON.stringify({ ...setting, wanted })}\n${linesOf(small, objects)}`,
   );
 }
 
-/** A random small history. Every third has an initial state, and half of those lack real time. */
+/**
+ * Generates a small history. Every third has an initial state, and half of those lack real time.
+ */
 export function drawCase(seed: number): ReturnType<typeof drawSetting> {
   const rare = { 0: drawUnreadAppends, 24: drawBlindWrites }[seed % 25];
   const small = (rare ?? (seed % 5 === 3 ? drawDirtyHistory : drawHistory))(seed);
   return seed % 3 === 2 ? drawSetting(seed, small) : { small, setting: {} };
 }
 
-/** Compares random small histories with brute force. @returns each level that was the strongest of one */
+/** Compares random small histories with brute force. Returns the strongest levels that occurred. */
 export function compareRandom(objects: Objects, histories: number): ReadonlySet<Level> {
   const strongest = new Set<Level>();
   for (let seed = 0; seed < histories; seed++) {
@@ -71,10 +72,8 @@ export function compareRandom(objects: Objects, histories: number): ReadonlySet<
 }
 
 /**
- * Checks histories of a simulated database that keeps a level.
- *
- * @returns the levels that some history broke
- * @throws Error when a history is not found to keep the level
+ * Checks histories of a simulated database that provides a level, and throws if one is not found to
+ * satisfy it. Returns the levels that some history violated.
  */
 export function checkSimulated(
   level: Level,

@@ -5,17 +5,17 @@ import type { SmallStep, SmallTransaction } from './small-history.ts';
 interface Element {
   readonly value: number;
   readonly by: Running;
-  /** When it was committed; Infinity before. */
+  /** The commit time of the element, or Infinity while it is uncommitted. */
   commit: number;
 }
 
 interface Running {
   readonly process: number;
   readonly invoke: number;
-  /** The moment whose lists it sees, at levels with snapshots. */
+  /** The time of the transaction's snapshot, at levels that use snapshots. */
   readonly snapshot: number;
   readonly steps: SmallStep[];
-  /** How many steps are still to be done. */
+  /** The number of operations that remain. */
   left: number;
 }
 
@@ -24,15 +24,17 @@ interface Load {
   readonly transactions: number;
   readonly processes?: number;
   readonly keys?: number;
-  /** Reads return only so many last elements. 1 is enough for registers, and keeps long runs cheap. */
+  /**
+   * Reads return only this many final elements. 1 suffices for registers and keeps long runs cheap.
+   */
   readonly tail?: number;
-  /** Answers take time, so transactions do not complete in the order of their commits. */
+  /** If true, responses are delayed, so that completion order differs from commit order. */
   readonly hasDelays?: boolean;
 }
 
 /**
- * Transactions on a database that keeps a level, and not much more. Whoever appends to a key locks
- * it; whoever finds it locked is aborted.
+ * Simulates a database that provides a level and little more. An append locks its key, and a
+ * transaction that finds a key locked aborts.
  */
 export function simulateDatabase(
   level: Level,
@@ -44,7 +46,7 @@ export function simulateDatabase(
   );
   const running = new Map<number, Running>();
   const done: SmallTransaction[] = [];
-  /** The last moment that each session has seen. */
+  /** The latest time that each session has observed. */
   const seen = new Map<number, number>();
   const isUncommitted = level === 'read-uncommitted';
   const hasSnapshots = !isUncommitted && level !== 'read-committed';
@@ -63,7 +65,7 @@ export function simulateDatabase(
   };
   const isVisible = ({ by, commit }: Element, its: Running): boolean =>
     isUncommitted || by === its || (commit < Infinity && (!hasSnapshots || commit <= its.snapshot));
-  /** @returns false when the transaction must be aborted */
+  /** Executes the next operation. Returns false if the transaction must abort. */
   const step = (its: Running): boolean => {
     const key = `k${below(keys)}`;
     const list = lists.get(key) ?? [];
@@ -80,7 +82,7 @@ export function simulateDatabase(
     its.steps.push(['append', key, values]);
     return true;
   };
-  /** What was read must still be so at the commit, unless nothing was written. */
+  /** Validation: the reads must still be current at commit, unless the transaction is read-only. */
   const isValid = (its: Running): boolean =>
     !isSerializable ||
     its.steps.every(([f]) => f === 'r') ||
@@ -99,10 +101,10 @@ export function simulateDatabase(
     }
     const hasWritten = its.steps.some(([f]) => f === 'append');
     if (isCommitted) seen.set(its.process, hasWritten ? now : its.snapshot);
-    // What crashed counts as committed when somebody saw it: here it must have been.
+    // The checker treats an observed crashed transaction as committed, so it must have committed.
     const isCrashed = below(30) === 0 && (isCommitted || !isUncommitted);
     const outcome = isCrashed ? 'info' : isCommitted ? 'ok' : 'fail';
-    // After a crash the client is another process.
+    // After a crash, the client continues with a new process id.
     const { process, steps, invoke } = its;
     const name = process + processes * (names.get(process) ?? 0);
     if (isCrashed) names.set(process, ++crashes);

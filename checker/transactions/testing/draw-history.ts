@@ -1,6 +1,6 @@
 import type { Setting, SmallStep, SmallTransaction } from './small-history.ts';
 
-/** Whole numbers below a limit; the same seed gives the same ones (mulberry32). */
+/** Returns a seeded generator of integers below a limit. */
 export function drawing(seed: number): (limit: number) => number {
   let state = Math.imul(seed + 1, 0x9e3779b1);
   return (limit) => {
@@ -12,8 +12,8 @@ export function drawing(seed: number): (limit: number) => number {
 }
 
 /**
- * A history of up to four transactions on two keys. Reads return beginnings of one order of appends
- * to each key, mostly a likely one, and now and then something that cannot be.
+ * Generates up to four transactions on two keys. Reads mostly return plausible prefixes of one
+ * append order per key, and occasionally an impossible result.
  */
 export function drawHistory(seed: number): readonly SmallTransaction[] {
   const below = drawing(seed);
@@ -29,7 +29,7 @@ export function drawHistory(seed: number): readonly SmallTransaction[] {
       return { key, value, transaction };
     }),
   );
-  // Seldom another order than that of the transactions.
+  // The append order rarely differs from the transaction order.
   for (const list of Object.values(appends)) {
     const at = below(3 * list.length + 1);
     if (at + 1 < list.length) list.splice(at, 2, list[at + 1] ?? 0, list[at] ?? 0);
@@ -50,7 +50,7 @@ export function drawHistory(seed: number): readonly SmallTransaction[] {
         own[key] = list.indexOf(value) + 1;
         return ['append', key, value];
       }
-      // Mostly what a transaction may see: its own appends, or what others did.
+      // Most reads are plausible: they end with the transaction's own append, or are any prefix.
       const length = own[key] !== undefined && below(5) > 0 ? own[key] : below(list.length + 1);
       const seen = list.slice(0, length);
       if (below(60) === 0) seen.reverse();
@@ -74,8 +74,8 @@ export function drawHistory(seed: number): readonly SmallTransaction[] {
 }
 
 /**
- * Three or four transactions, of which many crash, with appends in a random order. Some reads lack an
- * element or swap two. Such histories are mostly near the limit of read uncommitted.
+ * Generates three or four transactions, many of them crashed, with appends in random order. Some
+ * reads lack an element or swap two. Most such histories are borderline for read uncommitted.
  */
 export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
   const below = drawing(seed);
@@ -104,8 +104,8 @@ export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
 }
 
 /**
- * Three to five concurrent transactions that read empty keys and append to others. Nobody reads an
- * append, so on lists the search decides snapshot isolation.
+ * Generates three to five concurrent transactions that read empty keys and append to others. No
+ * append is read, so on lists only the write-order search can decide snapshot isolation.
  */
 export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
   const below = drawing(seed);
@@ -126,8 +126,8 @@ export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
 }
 
 /**
- * Gives the keys of a history an initial state, given or unknown, and sometimes removes real time.
- * Most reads start with that state. Some lack a part of it or start with another one.
+ * Gives the keys of a history a known or unknown initial state, and sometimes removes real time.
+ * Most reads start with that state, but some lack part of it or start with another.
  */
 export function drawSetting(
   seed: number,
@@ -166,9 +166,8 @@ function shuffled(
 }
 
 /**
- * Five or six transactions on three keys, none of which reads a key that it writes.
- * Reads see what earlier ones wrote, but not always the newest. On registers, little about the
- * order of these writes is certain, so the search decides.
+ * Generates five or six transactions with blind writes to three keys. Reads see earlier writes, but
+ * not always the newest. On registers, the write order is mostly unknown, so the search decides.
  */
 export function drawBlindWrites(seed: number): readonly SmallTransaction[] {
   const below = drawing(seed);
@@ -191,8 +190,8 @@ export function drawBlindWrites(seed: number): readonly SmallTransaction[] {
 }
 
 /**
- * A strictly serializable history of registers in which no transaction conflicts, as in etcd: each
- * takes effect at one moment between its invocation and its completion. Some crash.
+ * Generates a strictly serializable register history without aborts, as in etcd: each transaction
+ * takes effect atomically between its invocation and its completion. Some transactions crash.
  */
 export function drawAtomicRun(
   seed: number,

@@ -5,15 +5,18 @@ import type { Level } from '../levels.ts';
 import { agreed } from './cross-check.ts';
 import { type Objects, shortly } from './small-history.ts';
 
-/** A history, and what Elle says about it. */
+/** A history with Elle's verdict. */
 export interface ElleCase {
   readonly objects: Objects;
-  /** In the notation of `shortly`. `|` stands between concurrent transactions, `>` between successive ones. */
+  /**
+   * The history in the notation of `parseTransactions`. `|` separates concurrent transactions, and
+   * `>` sequential ones.
+   */
   readonly history: string;
   readonly level: Level;
-  /** The anomaly for which Elle refuses the level, by Gong's name; `none` when it finds none. */
+  /** The anomaly for which Elle rejects the level, under Gong's name for it, or `none`. */
   readonly elle: string;
-  /** Present where Gong says something else. Brute force proves its verdict. */
+  /** The anomaly that Gong reports, if it differs. Brute force confirms Gong's verdict. */
   readonly gong?: string | undefined;
 }
 
@@ -68,9 +71,9 @@ const LISTS: readonly Row[] = [
   ['ax1 ax2 | rx1,2 ax3 rx1', SERIAL, 'internal'],
   ['ax1 ax2 ax4 | ax3 rx1,2,3,4', SERIAL, 'internal'],
   ['ax3 rx', SERIAL, 'internal'],
-  // The same contradiction under another name.
+  // Gong reports the same contradiction under another name.
   ['ax0 | ax1 | ax2 | rx1,2 ax3 rx0,2,3', SERIAL, 'internal', 'incompatible-order'],
-  // The two cases of elle#21: a cycle through a session, and reads of a transaction's own future.
+  // The two cases of elle#21: a cycle through a session, and reads of a transaction's later writes.
   ['rx1 ay1 > 2:ry1 > 2:ax1', SESSION, 'G1c-process'],
   ['ax0 | ax2 | rx0,1,2 ax1', SERIAL, 'future-read', 'internal'],
   ['ax1 rx0,1 ax0 ax3', SERIAL, 'future-read', 'internal'],
@@ -94,11 +97,11 @@ const REGISTERS: readonly Row[] = [
   ['wy1 | ry1 wx1 wy2 | rx1 ry1', SERIAL, 'G-single'],
   ['wx1 wy1 | rx1 ry1 | rx1 wy2 | ry1 wx2', SERIAL, 'G2-item'],
   ['wx0 > rx0 wx1 > rx0 wx2', SNAPSHOT, 'lost-update'],
-  // Nobody wrote 2. Elle's test notes that accepting the first of these is a bug.
+  // The value 2 is never written. Elle's test notes that accepting the first history is a bug.
   ['wx1 > rx2', STRICT, 'none', 'unwritten-element'],
   ['wx1 > rx2 > rx1', STRICT, 'cyclic-versions', 'unwritten-element'],
-  // Elle is told to assume that each key is sequentially consistent. Gong assumes nothing, so only
-  // levels with sessions are broken.
+  // Elle's tests assume that each key is sequentially consistent. Gong does not, so only the
+  // session levels are violated.
   ['0:wx1 > 0:wx2 > 0:rx1', SESSION, 'cyclic-versions', 'G-single-process'],
   ['0:wx1 wy2 > 1:wx2 wy1 > 0:rx2 > 1:ry2', SESSION, 'G0', 'G-single-process'],
 ];
@@ -112,7 +115,7 @@ export const ELLE_CASES: readonly ElleCase[] = [
   ...casesOf('registers', REGISTERS),
 ];
 
-/** Checks a case, and all its levels by brute force. @returns what is wrong, if anything */
+/** Checks a case, and all its levels against brute force. Describes the error if there is one. */
 export function mistakeIn({
   objects,
   history,

@@ -17,7 +17,7 @@ const MORE_ORDERS =
   /^the order of (?:1 more pair|(?!1 )\d+ more pairs) of writes follows in the same way$/;
 const MORE_EDGES = /^… \d+ more$/;
 
-/** All forms of statements, as `checkFacts` names them. */
+/** All forms of statements, as `checkFacts` returns them. */
 export const FORMS: readonly string[] = [
   ...[...EDGE_FORMS, ...ORDER_FORMS, ...DOUBT_FORMS, ...Object.values(ANOMALY_FORMS).flat()].map(
     ({ text }) => text,
@@ -26,7 +26,7 @@ export const FORMS: readonly string[] = [
   MORE_EDGES.source,
 ];
 
-/** A key that is a number must have the word "key" before it. */
+/** The pattern of each placeholder. A numeric key must have the prefix "key". */
 const PLACEHOLDERS = {
   k: '[a-z]\\w*|key \\d+',
   tu: 'T\\d+',
@@ -53,10 +53,10 @@ function must(holds: boolean, what: string): asserts holds {
 }
 
 /**
- * Checks every statement of an anomaly against the history.
+ * Verifies every statement of an anomaly against the history, and returns the forms of the
+ * statements.
  *
- * @returns the forms of its statements
- * @throws Error for a statement that is untrue or has an unknown form
+ * @throws Error if a statement is false or has an unknown form
  */
 export function checkFacts(
   anomaly: ReportedAnomaly,
@@ -68,7 +68,7 @@ export function checkFacts(
   const lines = events.toSorted((a, b) => a.at - b.at);
   const named = anomaly.lines.map((line) => {
     const transaction = lines[line - 1]?.its;
-    must(transaction !== undefined, `line ${line} is no invocation`);
+    must(transaction !== undefined, `line ${line} is not an invocation`);
     return transaction;
   });
   must(new Set(named).size === named.length, 'a transaction has two names');
@@ -90,7 +90,6 @@ function describe({ process, steps, outcome }: SmallTransaction, objects: Object
 interface Statement<F extends Form> {
   readonly form: F;
   readonly fields: Fields;
-  /** The name of the key, or null. */
   readonly key: string | null;
 }
 
@@ -98,7 +97,9 @@ class FactCheck {
   readonly #anomaly: ReportedAnomaly;
   readonly #scene: Scene;
   readonly #forms: string[] = [];
-  /** Orders of two writes: those that edges use, that need a reason, and that reasons prove or assume. */
+  /**
+   * The write orders that edges use, that need a justification, and that reasons prove or assume.
+   */
   readonly #used = new Set<string>();
   readonly #needed: string[] = [];
   readonly #proved = new Set<string>();
@@ -111,16 +112,16 @@ class FactCheck {
 
   run(): readonly string[] {
     const { count, edges, name, reasons, sentences } = this.#anomaly;
-    must((count === null) === edges.length > 0, 'exactly the cycles have no count');
+    must((count === null) === edges.length > 0, 'an anomaly must have a count iff it is not a cycle');
     if (edges.length > 0) this.#checkMainCycle();
     else for (const sentence of sentences) this.#check(sentence, ANOMALY_FORMS[name] ?? []);
     for (const reason of reasons) this.#checkReason(reason);
     if (this.#forms.includes(MORE_ORDERS.source)) return this.#forms;
     for (const order of this.#needed) {
-      must(this.#proved.has(order) || this.#assumed.has(order), `nothing shows ${order}`);
+      must(this.#proved.has(order) || this.#assumed.has(order), `no reason justifies the write order ${order}`);
     }
     if (this.#forms.includes(MORE_EDGES.source)) return this.#forms;
-    for (const order of this.#assumed) must(this.#used.has(order), `no edge uses ${order}`);
+    for (const order of this.#assumed) must(this.#used.has(order), `no edge uses the write order ${order}`);
     return this.#forms;
   }
 
@@ -131,16 +132,16 @@ class FactCheck {
       type: form.type,
       key,
     }));
-    must(JSON.stringify(drawn) === JSON.stringify(edges), 'the edges differ from the sentences');
+    must(JSON.stringify(drawn) === JSON.stringify(edges), 'the edges differ from the explanation');
     const types = edges.map(({ type }) => type);
     const shape = `${types.join(' ')} on ${new Set(edges.map(({ key }) => key)).size} keys`;
-    must(knownAs === null || SHAPES[knownAs] === shape, `${shape} is no ${knownAs}`);
-    // With several cycles, the name is that of the mildest.
-    must(reasons.length > 0 || name === nameOf(types), `the cycle is ${nameOf(types)}`);
+    must(knownAs === null || SHAPES[knownAs] === shape, `${shape} is not a ${knownAs}`);
+    // With several cycles, the anomaly is named after the mildest.
+    must(reasons.length > 0 || name === nameOf(types), `the cycle should be classified as ${nameOf(types)}`);
   }
 
-  #checkCycle(sentences: readonly string[]): readonly Statement<(typeof EDGE_FORMS)[number]>[] {
-    const parts = sentences.map((its) =>
+  #checkCycle(statements: readonly string[]): readonly Statement<(typeof EDGE_FORMS)[number]>[] {
+    const parts = statements.map((its) =>
       MORE_EDGES.test(its) ? undefined : this.#check(its, EDGE_FORMS),
     );
     for (const [i, edge] of parts.entries()) {
@@ -150,7 +151,7 @@ class FactCheck {
       }
       const { form, fields, key } = edge;
       const previous = parts.at(i - 1)?.fields.u ?? fields.t;
-      must(previous === fields.t && fields.t !== fields.u, `${sentences[i]} continues no cycle`);
+      must(previous === fields.t && fields.t !== fields.u, `this edge does not continue the cycle: ${statements[i]}`);
       const facts = new KeyFacts(this.#scene, key ?? '');
       must(facts.transaction(fields.t).outcome !== 'fail', `${fields.t} was aborted`);
       const order = `${key}: ${fields.a} < ${fields.b}`;

@@ -3,7 +3,7 @@ import { checkTransactions, type TransactionVerdict } from '../check.ts';
 import type { TransactionHistory } from '../history.ts';
 import { TransactionReader } from '../reader.ts';
 
-/** `['append', 'x', 1]` or `['r', 'x', [1]]`. */
+/** A micro-operation, such as `['append', 'x', 1]` or `['r', 'x', [1]]`. */
 export type SmallStep =
   | readonly ['append', key: string, value: number]
   | readonly ['r', key: string, values: readonly number[]];
@@ -12,7 +12,7 @@ export interface SmallTransaction {
   readonly process: number;
   readonly steps: readonly SmallStep[];
   readonly outcome: 'ok' | 'info' | 'fail';
-  /** Positions in the order of events. No two events have the same. */
+  /** The positions of the invocation and the completion. All event positions are distinct. */
   readonly invoke: number;
   readonly complete: number;
 }
@@ -21,8 +21,8 @@ export const OBJECTS = ['lists', 'registers'] as const;
 export type Objects = (typeof OBJECTS)[number];
 
 /**
- * The events as JSON lines. On registers, an append is a write and a read gets the last element. A
- * key that consists of digits becomes a number.
+ * Formats the events as JSON lines. On registers, an append becomes a write and a read returns the
+ * last element. A key that consists of digits becomes a number.
  */
 export function linesOf(
   transactions: readonly SmallTransaction[],
@@ -52,7 +52,7 @@ export interface Checked {
   readonly verdict: TransactionVerdict;
 }
 
-/** @throws Error when the text is no history of transactions */
+/** Parses a transaction history, and throws if it is malformed. */
 export function readText(text: string | Uint8Array): TransactionHistory {
   const reader = new TransactionReader();
   const error = reader.push(typeof text === 'string' ? new TextEncoder().encode(text) : text);
@@ -62,9 +62,9 @@ export function readText(text: string | Uint8Array): TransactionHistory {
   return read.history;
 }
 
-/** What is known about a history besides its transactions. */
+/** The facts about a history other than its transactions. */
 export interface Setting {
-  /** By the name of the key. A register has the last element of its list. */
+  /** The initial state of each key, by name. A register holds the last element of its list. */
   readonly initial?: Readonly<Record<string, readonly number[] | 'unknown'>>;
   readonly lacksRealTime?: boolean;
 }
@@ -79,13 +79,13 @@ export function historyOf(
   for (let key = 0; key < history.keys; key++) {
     const state = initial[history.nameOfKey(key)];
     if (state === undefined) continue;
-    // A small natural number is its own atom.
+    // A small natural number is its own value id.
     states.set(key, state === 'unknown' || objects === 'lists' ? state : state.slice(-1));
   }
   return { ...history, hasRegisters: objects === 'registers', initial: states, lacksRealTime };
 }
 
-/** Reads and checks a history. @throws Error when it is none */
+/** Parses and checks a history, and throws if it is malformed. */
 export function checkText(text: string | Uint8Array): Checked {
   const history = readText(text);
   const verdict = checkTransactions(history);
@@ -94,10 +94,10 @@ export function checkText(text: string | Uint8Array): Checked {
 }
 
 /**
- * Reads transactions one after the other, each by a process of its own: `ax1 rx1,2` appends 1 to x
- * and reads x as `[1 2]`. `!` before one means that it was aborted, `?` that nobody knows,
- * `2:` that process 2 ran it. `wx1` is the same as `ax1`, for histories of registers. With
- * `isConcurrent` all of them run at the same time.
+ * Parses transactions in a short notation: `ax1 rx1,2` appends 1 to x and reads x as `[1 2]`. The
+ * prefix `!` marks an aborted transaction, `?` an unknown outcome, and `2:` process 2. `wx1` equals
+ * `ax1`, for register histories. By default, each transaction has its own process, and they run
+ * sequentially unless `isConcurrent` is set.
  */
 export function shortly(
   texts: readonly string[],

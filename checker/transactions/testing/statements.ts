@@ -1,8 +1,10 @@
-// Every form of statement that an anomaly can contain, with the facts that it asserts. The facts are
-// checked against the transactions as the test drew them, without any code of the checker.
+// Every form of statement that an anomaly explanation can contain, with the facts that it asserts.
+// The facts are checked against the generated transactions, without any checker code.
 import type { Objects, Setting, SmallTransaction } from './small-history.ts';
 
-/** A read or a write. A read of a register has at most one value; unknown reads are left out. */
+/**
+ * A read or a write. A register read has at most one value. Reads with unknown results are omitted.
+ */
 interface Access {
   readonly isWrite: boolean;
   readonly values: readonly number[];
@@ -31,7 +33,7 @@ export class KeyFacts {
     return found;
   }
 
-  /** Whether a transaction has accesses that match, in this order. */
+  /** Returns true if a transaction has accesses that match the patterns, in order. */
   did(name: string, ...patterns: readonly Pattern[]): boolean {
     let matched = 0;
     for (const access of this.#accesses(this.transaction(name))) {
@@ -40,7 +42,7 @@ export class KeyFacts {
     return matched === patterns.length;
   }
 
-  /** The results of the reads of one transaction, or of all. */
+  /** Returns the read results of one transaction, or of all transactions. */
   reads(name?: string): readonly (readonly number[])[] {
     return (name === undefined ? this.#all : [this.transaction(name)])
       .flatMap((transaction) => this.#accesses(transaction))
@@ -53,7 +55,7 @@ export class KeyFacts {
       .flatMap(({ isWrite, values }) => (isWrite ? values : []));
   }
 
-  /** Whether a register can have had this value initially. */
+  /** Returns true if a register can have had this initial value. */
   isInitial(value: string): boolean {
     if (this.initial === 'unknown') return !this.writes().includes(Number(value));
     return value === String(this.initial[0] ?? 'nil');
@@ -70,7 +72,7 @@ export class KeyFacts {
 
 export interface Scene {
   readonly all: readonly SmallTransaction[];
-  /** T1, T2 and so on. */
+  /** The transactions that the explanation calls T1, T2 and so on. */
   readonly named: readonly SmallTransaction[];
   readonly objects: Objects;
   readonly setting: Setting;
@@ -100,7 +102,7 @@ const isShownAs = (values: readonly number[], text: string): boolean =>
 const readAs = (text: string): Pattern => read((values) => isShownAs(values, text));
 const readWith = (value: string): Pattern => read((values) => values.includes(Number(value)));
 
-/** The placeholders of a form: transactions, values and lists, as text. */
+/** The values of a form's placeholders, as strings. */
 export type Fields = Readonly<Record<'t' | 'u' | 'a' | 'b' | 'n' | 'l' | 'm' | 'i' | 'j', string>>;
 
 export interface Form {
@@ -109,10 +111,12 @@ export interface Form {
   readonly holds: (key: KeyFacts, fields: Fields, scene: Scene) => boolean;
 }
 
-/** A sentence for an edge from `{t}` to `{u}`. */
+/** The form of the statement for an edge from `{t}` to `{u}`. */
 export interface EdgeForm extends Form {
   readonly type: string;
-  /** For an edge that needs `{a}` written before `{b}`: whether the history shows that by itself. */
+  /**
+   * For an edge that needs `{a}` written before `{b}`: whether the history proves that directly.
+   */
   readonly isOrderShown?: (key: KeyFacts, fields: Fields) => boolean;
 }
 
@@ -135,7 +139,7 @@ export const EDGE_FORMS: readonly EdgeForm[] = [
   },
   ...['appended', 'wrote'].map((verb): EdgeForm => ({
     type: 'write-read',
-    text: `{t} ${verb} {a} to {k}, and {u} read that`,
+    text: `{t} ${verb} {a} to {k}, and {u} read that value`,
     holds: (key, { t, u, a }) => key.did(t, wrote(a)) && key.did(u, readWith(a)),
   })),
   {
@@ -167,15 +171,15 @@ export const EDGE_FORMS: readonly EdgeForm[] = [
   },
 ];
 
-/** The introduction of the cycle that `{b}` would close if it were written before `{a}`. */
-export const ORDER_FORMS: readonly Form[] = ['', 'within those cases, '].flatMap(
+/** The forms that introduce the cycle that would arise if `{b}` were written before `{a}`. */
+export const ORDER_FORMS: readonly Form[] = ['', 'in those alternative orders, '].flatMap(
   (scope): Form[] => [
     {
-      text: `${scope}{k} was {a} before it was {b}, or else this is a cycle`,
+      text: `${scope}{a} was written to {k} before {b}, because the opposite order creates this cycle`,
       holds: (key, { a, b }) => a !== b && [+a, +b].every((value) => key.writes().includes(value)),
     },
     {
-      text: `${scope}nobody read {a} or {b} in {k}. If {b} was appended first, this is a cycle instead`,
+      text: `${scope}no transaction read {a} or {b} in {k}. If {b} was appended first, this cycle arises instead`,
       holds: (key, { a, b }) =>
         [+a, +b].every(
           (value) => key.writes().includes(value) && !key.reads().flat().includes(value),
@@ -185,7 +189,7 @@ export const ORDER_FORMS: readonly Form[] = ['', 'within those cases, '].flatMap
 );
 
 const DOUBT =
-  'is unknown. If it aborted, a transaction read aborted data (G1a), which also breaks read-committed';
+  'is unknown. If it aborted, a transaction read aborted data (G1a), which also violates read-committed';
 
 function isSeenCrashed(name: string, facts: KeyFacts, scene: Scene, only?: string): boolean {
   const { outcome, steps } = facts.transaction(name);
@@ -209,7 +213,7 @@ export const DOUBT_FORMS: readonly Form[] = [
   },
 ];
 
-/** A form for two reads, by two transactions or by one. */
+/** Returns the forms for two contradictory reads, by two transactions or by one. */
 function twoReads(
   value: readonly [string, string],
   why: string,
@@ -234,7 +238,7 @@ function unwrittenPrefix(values: readonly number[], key: KeyFacts): readonly num
 const isAborted = (key: KeyFacts, name: string): boolean =>
   key.transaction(name).outcome === 'fail';
 
-/** The sentences of the anomalies that are not cycles, by name. */
+/** The statement forms of the anomalies that are not cycles, by anomaly name. */
 export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
   G1a: [
     {
@@ -297,7 +301,7 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
   ],
   internal: [
     {
-      text: 'T1 read {a} in {k} before it appended that',
+      text: 'T1 read {a} in {k} before appending that value itself',
       holds: (key, { a }) => key.did('T1', readWith(a), wrote(a)),
     },
     {
@@ -314,7 +318,7 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
       holds: (key) => new Set(key.reads('T1').map(String)).size > 1,
     },
     {
-      text: 'T1 read {k} as {a} before it wrote that',
+      text: 'T1 read {k} as {a} before writing that value itself',
       holds: (key, { a }) => key.did('T1', readAs(a), wrote(a)),
     },
     {
@@ -340,7 +344,7 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
       },
     },
     {
-      text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show them the other way round',
+      text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show them in the opposite order',
       holds: (key, { a, b }) =>
         key.did('T1', wrote(a), wrote(b)) &&
         key.reads().some((list) => list.includes(+b) && list.indexOf(+b) < list.indexOf(+a)),
@@ -348,7 +352,7 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
   ],
   'duplicate-elements': [
     {
-      text: 'T1 read {a} in {k} twice, though it was appended once',
+      text: 'T1 read {a} in {k} twice, although it was appended only once',
       holds: (key, { a }) =>
         key.writes().includes(+a) &&
         key.reads('T1').some((list) => list.indexOf(+a) < list.lastIndexOf(+a)),
@@ -356,11 +360,11 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
   ],
   'unwritten-element': [
     {
-      text: 'T1 read {a} in {k} which nobody had appended',
+      text: 'T1 read {a} in {k} although no transaction appended it',
       holds: (key, { a }) => key.did('T1', readWith(a)) && !key.writes().includes(+a),
     },
     {
-      text: 'T1 read {k} as {a}, which nobody had written',
+      text: 'T1 read {k} as {a}, which no transaction wrote',
       holds: (key, { a }) =>
         key.did('T1', readAs(a)) && !key.writes().includes(+a) && !key.isInitial(a),
     },
@@ -384,7 +388,7 @@ export const ANOMALY_FORMS: Readonly<Record<string, readonly Form[]>> = {
     },
     ...twoReads(
       ['a', 'b'],
-      'nobody wrote either value, and a key has only one initial state',
+      'no transaction wrote either value, and a key has only one initial state',
       (_, __, key, { a, b }) => a !== b && key.isInitial(a) && key.isInitial(b),
     ),
     ...twoReads(
