@@ -150,9 +150,7 @@ class Walk {
     return true;
   }
 
-  /**
-   * Linearizes the pending mutation of a class that returns first. Returns false if none exists.
-   */
+  /** Linearizes the class's pending mutation that returns first. Returns false if it has none. */
   #take(itsClass: number): boolean {
     const first = this.#completed[itsClass] as number;
     if (first === NONE) {

@@ -1,8 +1,9 @@
+import { Cursor, type Table } from '../history/table.ts';
 import { leaseLock } from '../models/lease-lock.ts';
 import { txnKv } from '../models/txn-kv.ts';
 import { brokenBalances } from './balances.ts';
 import type { Engine } from './decision.ts';
-import { brokenOrder } from './fencing.ts';
+import { NONE } from './numbering.ts';
 import { refutedBy } from './wgl/slots.ts';
 import { brokenTotal } from './totals.ts';
 
@@ -29,3 +30,36 @@ export const laws: Engine = {
     };
   },
 };
+
+/**
+ * Finds two acquires whose fencing tokens are equal or contradict their real-time order.
+ *
+ * SAFETY: tokens strictly increase in every legal order, and an acquire that returned before
+ * another was invoked precedes it in every legal order. No other operation can change that.
+ *
+ * @returns the rows of both acquires, or undefined if there is no such pair
+ */
+function brokenOrder(table: Table): readonly number[] | undefined {
+  const cursor = new Cursor(table.columns);
+  const holders = new Map<number, number>();
+  /** For each row: the acquire with the greatest token completed before the row's invocation. */
+  const before = new Int32Array(table.size).fill(NONE);
+  let [greatest, its] = [-Infinity, NONE];
+  for (const event of table.events) {
+    const row = event >>> 1;
+    if ((event & 1) === 0) {
+      before[row] = its;
+      continue;
+    }
+    const { f, applied, output } = cursor.at(row);
+    if (f !== 'acquire' || !applied) continue;
+    const token = Number(output);
+    const same = holders.get(token);
+    if (same !== undefined) return [same, row];
+    const earlier = before[row] as number;
+    if (earlier !== NONE && Number(cursor.at(earlier).output) > token) return [earlier, row];
+    holders.set(token, row);
+    if (token > greatest) [greatest, its] = [token, row];
+  }
+  return undefined;
+}

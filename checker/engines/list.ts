@@ -58,9 +58,7 @@ function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
   return yield* decideRepeated({ table, contents, final, longest, budget });
 }
 
-/**
- * Converts value ids to element numbers. Returns undefined if one occurs more often than appended.
- */
+/** Maps value ids to element numbers, or to undefined if one occurs more often than appended. */
 function finalOf(contents: Contents, ids: Int32Array): Int32Array | undefined {
   const { elements, elementOf, numberOf } = contents;
   const left = new Int32Array(elements);

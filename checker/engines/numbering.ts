@@ -9,9 +9,7 @@ export const NONE = -1;
 export class Numbering {
   readonly #isDense: boolean;
   readonly #least: number;
-  /**
-   * The number of each id plus 1, or 0 if absent. Indexed by id - `#least` if dense, else by slot.
-   */
+  /** Each id's number plus 1, or 0 if absent. Indexed by id - `#least` if dense, else by slot. */
   readonly #numbers: Int32Array;
   /** The id in each slot of the hash table. The load factor is at most one half. */
   readonly #ids: Int32Array;

@@ -19,16 +19,12 @@ export interface Clusters {
   readonly count: number;
   /** The row of the writer of each cluster, or NONE for the initial value. */
   readonly writer: Int32Array;
-  /**
-   * For a cluster written by a CAS: the cluster of the expected value, or NEVER_WRITTEN. Else ROOT.
-   */
+  /** For a cluster written by a CAS: the expected cluster or NEVER_WRITTEN. Otherwise ROOT. */
   readonly from: Int32Array;
   /** The cluster that each operation reads or writes, or NEVER_WRITTEN, or IGNORED. */
   readonly of: Int32Array;
   readonly isRead: Uint8Array;
-  /**
-   * False if constraints were dropped. The clusters can then refute the history but not prove it.
-   */
+  /** False if constraints were dropped, so that the clusters can only refute the history. */
   readonly isWhole: boolean;
 }
 
@@ -81,9 +77,7 @@ export function clustersOf(
 interface Writers {
   readonly count: number;
   readonly writer: Int32Array;
-  /**
-   * The cluster that each mutation writes. Reads are IGNORED until `buildClusters` assigns them.
-   */
+  /** The cluster that each mutation writes. `buildClusters` assigns the reads later. */
   readonly of: Int32Array;
   /** Maps each value to its first cluster. */
   readonly map: Numbering;

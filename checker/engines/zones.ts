@@ -3,6 +3,7 @@ import type { Budget } from '../verdict.ts';
 import type { Decision, Engine, Refuted } from './decision.ts';
 import { overwritesOf, type Overwrites } from './wgl/problem.ts';
 import type { Slice } from './run.ts';
+import { gaveUp, yieldDecision } from './wgl/slots.ts';
 import { findUnexplained } from './wgl/visits.ts';
 import { NONE } from './numbering.ts';
 import { clustersOf, INITIAL, NOBODY, ROOT, type Clusters } from './zones-clusters.ts';
@@ -32,7 +33,7 @@ export const zones: Engine = {
     if (clusters?.isWhole === true) return (budget) => decide(table, clusters, budget);
     const found =
       (clusters && refuteInPart(table, clusters)) ?? refuteByVisits(table, overwrites, initial);
-    return found && (() => settled(found));
+    return found && (() => yieldDecision(found));
   },
 };
 
@@ -58,17 +59,10 @@ function refuteByVisits(
   return { type: 'not-linearizable', byRank: rank, conflict };
 }
 
-function* settled(decision: Decision): Generator<Slice, Decision> {
-  yield 'running';
-  return decision;
-}
-
 function* decide(table: Table, clusters: Clusters, budget: Budget): Generator<Slice, Decision> {
   const pass = new Pass(table, clusters);
   const events = table.events.length;
-  if (pass.bytes > budget.memoryBytesMax) {
-    return { type: 'unknown', reason: 'memory', provenRank: 0 };
-  }
+  if (pass.bytes > budget.memoryBytesMax) return gaveUp('memory');
   while (pass.rank < events) {
     const conflict = pass.advance(Math.min(events, pass.rank + EVENTS_PER_SLICE));
     if (conflict !== undefined) {
@@ -300,9 +294,7 @@ class Pass {
       : sortUniqueRows(...overlap, begunBy(earlier), this.#endBy[later] as number);
   }
 
-  /**
-   * Returns a legal order of the operations completed before `rank` and the mutations they need.
-   */
+  /** Returns a legal order of the operations completed before `rank` and the needed writes. */
   order(): Int32Array {
     const { size, return: returns } = this.#table;
     const { count, writer, of, isRead } = this.#clusters;

@@ -1,13 +1,12 @@
 import type { Cut } from './configurations.ts';
-import type { Json, Operation } from '../history/history.ts';
+import { isPlainWrite } from './effect-states.ts';
+import type { Json } from '../history/history.ts';
 import { isArray, sameJson } from '../history/json.ts';
 import { REJECTED, type Model } from '../models/model.ts';
 import { CONTAINERS } from './matters.ts';
 import { ABSENT, Cursor, pickColumns, Table, type Columns } from '../history/table.ts';
 
-/**
- * The suffix of a history after a cut, which is a point where the state of the object is certain.
- */
+/** The suffix of a history after a cut: a point where the state of the object is certain. */
 export interface BehindCut {
   /**
    * The operations after the cut, preceded by synthetic operations that establish the state at the
@@ -68,12 +67,6 @@ export function overlappingCut(
   if (cut.maybe.every((row) => others.has(row) || !table.isCompleted(row))) return undefined;
   const own = [{ ...write, output: write.input, process: -1 }];
   return behind({ cut, table, last, own, isWeak: (row) => others.has(row), until });
-}
-
-function isPlainWrite(operation: Operation, model: Model): boolean {
-  const effect = model.overwrite?.(operation);
-  if (effect === undefined || effect.produces === undefined) return false;
-  return effect.requires === undefined && effect.forbids === undefined;
 }
 
 interface BehindParts {

@@ -13,10 +13,7 @@ export interface Cut {
   readonly state: Json;
   /** The rows of the pending operations that have certainly not taken effect yet. */
   readonly open: readonly number[];
-  /**
-   * The rows of the mutations that may have taken effect before the cut, including all crashed
-   * ones.
-   */
+  /** The rows of the mutations that may have taken effect already, including all crashed ones. */
   readonly maybe: readonly number[];
 }
 
@@ -66,9 +63,7 @@ export class Configurations {
     this.#states = states;
   }
 
-  /**
-   * Handles the invocation of an operation that completes. Returns false if too many are pending.
-   */
+  /** Handles the invocation of a completed operation. Returns false if too many are pending. */
   invoke(row: number, isRead: boolean): boolean {
     const free = this.#slots.indexOf(undefined);
     const slot = free < 0 ? this.#slots.length : free;
@@ -90,9 +85,7 @@ export class Configurations {
     this.#supply.set(this.#states.effect(row), row);
   }
 
-  /**
-   * Resets to no knowledge: any state is possible, and any pending operation may have taken effect.
-   */
+  /** Assumes that any state is possible, and that any pending operation may have taken effect. */
   forget(states: number): void {
     let mutations = 0;
     for (const [slot, row] of this.#slots.entries()) if (row !== undefined) mutations |= 1 << slot;
@@ -143,10 +136,7 @@ export class Configurations {
     return this.#all.every((each) => each.state === state) ? state : undefined;
   }
 
-  /**
-   * Returns the pending operations that have certainly not taken effect, and mutations that may
-   * have.
-   */
+  /** Splits the pending operations into certainly unapplied ones and possibly applied writes. */
   rest(): Pick<Cut, 'open' | 'maybe'> {
     const open: number[] = [];
     const maybe = [...this.#crashed];
@@ -161,10 +151,7 @@ export class Configurations {
     return { open, maybe };
   }
 
-  /**
-   * Returns the configuration after the mutation with this bit, or after a crashed one if `bit` is
-   * 0.
-   */
+  /** Returns the configuration after the mutation with this bit (0 for a crashed mutation). */
   #changed(
     { placed, open }: Configuration,
     state: number,

@@ -1,5 +1,5 @@
 import { NONE } from '../engines/numbering.ts';
-import type { Json } from '../history/history.ts';
+import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
 import { REJECTED, type Model } from '../models/model.ts';
 import { Cursor, type Table } from '../history/table.ts';
@@ -50,9 +50,7 @@ export class EffectStates {
     return this.#states.push(state) - 1;
   }
 
-  /**
-   * Returns the number of an operation's effect. Operations with equal numbers are interchangeable.
-   */
+  /** Returns the number of an operation's effect. Equal numbers mean equal effects. */
   effect(row: number): number {
     const seen = this.#effectOf[row] as number;
     if (seen >= 0) return seen;
@@ -68,11 +66,8 @@ export class EffectStates {
     return this.#model.isReadOnly(this.#cursor.at(row));
   }
 
-  /** Returns true for a write that is legal in every state and always produces the same state. */
   isPlainWrite(row: number): boolean {
-    const effect = this.#model.overwrite?.(this.#cursor.at(row));
-    if (effect === undefined || effect.produces === undefined) return false;
-    return effect.requires === undefined && effect.forbids === undefined;
+    return isPlainWrite(this.#cursor.at(row), this.#model);
   }
 
   /** Returns the state after an operation, or NONE if the model rejects it. */
@@ -106,4 +101,11 @@ export class EffectStates {
     }
     return true;
   }
+}
+
+/** Returns true for a write that is legal in every state and always produces the same state. */
+export function isPlainWrite(operation: Operation, model: Model): boolean {
+  const effect = model.overwrite?.(operation);
+  if (effect === undefined || effect.produces === undefined) return false;
+  return effect.requires === undefined && effect.forbids === undefined;
 }

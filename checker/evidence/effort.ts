@@ -46,10 +46,7 @@ export class Effort {
     this.#whole = whole;
   }
 
-  /**
-   * Returns the budget for a history of `rows` operations. Evidence must not cost much more than
-   * the verdict.
-   */
+  /** Returns the budget for `rows` operations. Evidence must cost little more than the verdict. */
   static of(budget: Budget, rows: number): Effort {
     const work = rows < LARGE ? WORK_SMALL : WORK_LARGE;
     return new Effort(budget, work + ROW_WORK * rows, SLICES_MAX);
@@ -60,10 +57,7 @@ export class Effort {
     return new Effort(budget, WORK_PLACE + WORK_PLACE_ROW * rows, Infinity);
   }
 
-  /**
-   * Returns a sub-budget with a share in (0, 1] of the remaining work, for an attempt that may
-   * fail.
-   */
+  /** Returns a share in (0, 1] of the remaining budget, for an attempt that may fail. */
   part(share: number): Effort {
     return new Effort(this.#budget, this.#left * share, this.#slicesMax, this);
   }

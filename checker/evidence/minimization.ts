@@ -32,9 +32,7 @@ interface Answer {
   readonly used: readonly number[];
 }
 
-/**
- * A counterexample of up to this size fits on a screen and is shown with all relevant operations.
- */
+/** A counterexample up to this size fits on a screen, so all relevant operations are shown. */
 export const SIZE_GOOD = 12;
 
 /**

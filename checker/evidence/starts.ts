@@ -94,9 +94,7 @@ export function stagesOf(table: Table, model: Model, known: Known): readonly Sta
   return stages;
 }
 
-/**
- * Yields the history after each cut: nearby cuts with the preferred state first, then latest first.
- */
+/** Yields the history after each cut: nearby cuts with the preferred state, then the latest. */
 function* startsBehind(
   cuts: readonly Cut[],
   table: Table,
@@ -130,9 +128,7 @@ function positionOf(table: Table, rank: number): number {
   return ((event & 1) === 1 ? returns : invoke)[event >>> 1] as number;
 }
 
-/**
- * Returns the stale read, the overwriting mutation, and the operations that wrote or saw the value.
- */
+/** Returns the stale read, the overwriting mutation, and the value's writers and readers. */
 function aroundStale({ table, overwrites }: Weakening, stale: StaleRead): number[] {
   const rows = [stale.read, stale.overwrittenBy].map(({ id }) => table.rowOf(id) ?? -1);
   if (overwrites === undefined) return rows;

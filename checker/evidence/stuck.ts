@@ -115,10 +115,7 @@ function rowOf(table: Table, completions: Int32Array, count: number): number {
   return (table.events[endOf(completions, count) - 1] as number) >>> 1;
 }
 
-/**
- * Returns the final states of the legal orders before the last completion that a short search
- * finds.
- */
+/** Samples the states in which legal orders of all but the last completion end. */
 function* lastStates(
   table: Table,
   end: number,
@@ -219,9 +216,7 @@ function* candidates(parts: {
   return found;
 }
 
-/**
- * Returns a reason that needs no search: the value was never written, or only after it was read.
- */
+/** Returns a note if the observed value was never written, or only after it was observed. */
 function noteOn(table: Table, row: number, model: Model, phrases: Phrases): string | undefined {
   const cursor = new Cursor(table.columns);
   const required = model.overwrite?.(cursor.at(row))?.requires;

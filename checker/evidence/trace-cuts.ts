@@ -6,9 +6,7 @@ import type { EffectStates } from './effect-states.ts';
 
 /** The maximum number of cuts to keep. The latest are kept. */
 const KEPT = 64;
-/**
- * An object with more states or effects than this is tracked only from the start of its history.
- */
+/** An object with more states or effects is tracked only from the start of its history. */
 const STATES_MAX = 64;
 const EFFECTS_MAX = 256;
 
@@ -89,9 +87,7 @@ class Trace {
     return true;
   }
 
-  /**
-   * Starts mid-history. Returns false if there are too many states or pending operations to track.
-   */
+  /** Starts mid-history. Returns false if there are too many states or pending operations. */
   beginInTheMiddle(first: number): boolean {
     if (!this.#states.close(STATES_MAX, EFFECTS_MAX)) return false;
     const { invoke, return: returns, size } = this.#table;

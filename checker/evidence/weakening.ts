@@ -63,9 +63,7 @@ export class Weakening {
     return weak.filter((row) => required.has(overwrites.produces[row] as number));
   }
 
-  /**
-   * The value that each row requires and produces, or undefined if an effect depends on the state.
-   */
+  /** The value that each row requires and produces, unless an effect depends on the state. */
   get overwrites(): Overwrites | undefined {
     return this.#overwrites;
   }

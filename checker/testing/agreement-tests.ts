@@ -79,9 +79,7 @@ export function engineAgreement(models: readonly string[]): void {
   });
 }
 
-/**
- * Asserts that `auto` and the general search decided most histories, and specialised engines some.
- */
+/** Asserts that `auto` and `wgl` decided most histories, and specialised engines some. */
 function expectDecisions(model: string, met: Met, histories: number): void {
   expect(met.decided.get('auto')).toBeGreaterThan(histories * 0.8);
   expect(met.decided.get('wgl')).toBeGreaterThan(histories * 0.75);

@@ -52,9 +52,7 @@ export function smallOptions(model: string): fc.Arbitrary<SimulateOptions> {
   });
 }
 
-/**
- * Generates histories of 20 to 140 operations, rich in CAS, to expose subtly unsound reductions.
- */
+/** Generates histories of 20 to 140 operations, rich in CAS, to expose unsound reductions. */
 export function largerOptions(model: string): fc.Arbitrary<SimulateOptions> {
   // Only takes and reads reveal the order in these models, so the search needs many of them.
   const isOrdered = ['queue', 'stack', 'append-list'].includes(model);

@@ -37,18 +37,19 @@ function lists(elements: readonly Json[], most: number): readonly (readonly Json
 const SUBSETS = [[], [1], [2], [3], [1, 2], [1, 3], [2, 3], [1, 2, 3]];
 const TEXTS = lists(['a', 'b', '?'], 3).map((each) => each.map(String).join(''));
 
-function pairs(of: readonly Json[]): readonly Json[] {
-  return of.flatMap((x) => of.map((y) => [x, y]));
+function pairs(of: readonly Json[]): readonly (readonly [Json, Json])[] {
+  return of.flatMap((x) => of.map((y) => [x, y] as const));
 }
 
 function cells(values: readonly Json[]): readonly Json[] {
-  return values.flatMap((x) =>
-    values.map((y) => [
-      ['x', x],
-      ['y', y],
-    ]),
-  );
+  return pairs(values).map(([x, y]) => Object.entries({ x, y }));
 }
+
+const read = (key: string, value: Json): Json => ['read', key, value];
+const write = (key: string, value: Json): Json => ['write', key, value];
+const compare = (key: string, value: Json): Json => ['if', key, value];
+
+const LOCK_CALLS = ['acquire', 'release'].map((f) => ({ f, inputs: NOTHING }));
 
 const QUEUE = [
   { f: 'enqueue', inputs: [1, 2] },
@@ -138,20 +139,10 @@ export const BEGUN_KINDS: readonly BegunKind[] = [
     states: lists([1, 2], 4),
     operations: 7,
   },
-  {
-    model: 'mutex',
-    calls: [
-      { f: 'acquire', inputs: NOTHING },
-      { f: 'release', inputs: NOTHING },
-    ],
-    states: [false, true],
-  },
+  { model: 'mutex', calls: LOCK_CALLS, states: [false, true] },
   {
     model: 'reentrant-mutex',
-    calls: [
-      { f: 'acquire', inputs: NOTHING },
-      { f: 'release', inputs: NOTHING },
-    ],
+    calls: LOCK_CALLS,
     states: [
       null,
       ...PROCESSES.flatMap((process) => [1, 2, 3, 4].map((depth) => [process, depth])),
@@ -173,35 +164,19 @@ export const BEGUN_KINDS: readonly BegunKind[] = [
   {
     model: 'multi-register',
     calls: [
+      { f: 'txn', inputs: [[write('x', 1)], [write('x', 0)], [write('x', 2), write('y', 1)]] },
       {
         f: 'txn',
-        inputs: [
-          [['write', 'x', 1]],
-          [['write', 'x', 0]],
-          [
-            ['write', 'x', 2],
-            ['write', 'y', 1],
-          ],
-        ],
+        inputs: [[read('x', null)]],
+        outputs: [null, 0, 1, 2].map((x) => [read('x', x)]),
       },
       {
         f: 'txn',
-        inputs: [[['read', 'x', null]]],
-        outputs: [null, 0, 1, 2].map((x) => [['read', 'x', x]]),
-      },
-      {
-        f: 'txn',
-        inputs: [
-          [
-            ['read', 'x', null],
-            ['write', 'x', 1],
-            ['read', 'y', null],
-          ],
-        ],
-        outputs: pairs([null, 0, 1, 2]).map((pair) => [
-          ['read', 'x', (pair as readonly Json[])[0] ?? null],
-          ['write', 'x', 1],
-          ['read', 'y', (pair as readonly Json[])[1] ?? null],
+        inputs: [[read('x', null), write('x', 1), read('y', null)]],
+        outputs: pairs([null, 0, 1, 2]).map(([x, y]) => [
+          read('x', x),
+          write('x', 1),
+          read('y', y),
         ]),
       },
     ],
@@ -213,45 +188,24 @@ export const BEGUN_KINDS: readonly BegunKind[] = [
       {
         f: 'txn',
         inputs: [
-          [
-            ['if', 'x', 1],
-            ['write', 'x', 2],
-          ],
-          [
-            ['if', 'x', null],
-            ['if', 'y', 1],
-            ['write', 'y', 2],
-          ],
-          [
-            ['if', 'y', 2],
-            ['delete', 'x', null],
-          ],
+          [compare('x', 1), write('x', 2)],
+          [compare('x', null), compare('y', 1), write('y', 2)],
+          [compare('y', 2), ['delete', 'x', null]],
         ],
         isConditional: true,
       },
-      { f: 'txn', inputs: [[['write', 'x', 1]], [['delete', 'y', null]]] },
+      { f: 'txn', inputs: [[write('x', 1)], [['delete', 'y', null]]] },
       {
         f: 'txn',
-        inputs: [
-          [
-            ['read', 'x', null],
-            ['read', 'y', null],
-          ],
-        ],
-        outputs: pairs([null, 1, 2]).map((pair) => [
-          ['read', 'x', (pair as readonly Json[])[0] ?? null],
-          ['read', 'y', (pair as readonly Json[])[1] ?? null],
-        ]),
+        inputs: [[read('x', null), read('y', null)]],
+        outputs: pairs([null, 1, 2]).map(([x, y]) => [read('x', x), read('y', y)]),
       },
     ],
     states: cells([null, 1, 2, 9]),
   },
 ];
 
-/**
- * Simulates clients of an object with a random initial state. For half of the seeds, some responses
- * are random.
- */
+/** Simulates clients of an object with a random initial state. Half the seeds corrupt results. */
 export function begunHistory(kind: BegunKind, model: Model, seed: number): readonly Operation[] {
   const random = mulberry32(seed);
   const drawn = <T>(from: readonly T[]): T => {

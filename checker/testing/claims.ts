@@ -16,7 +16,13 @@ interface RecordedOp {
   readonly servedBy: string | undefined;
 }
 
-type ClaimCheck = (found: readonly string[], ops: readonly RecordedOp[]) => boolean;
+/** The capture groups of a match. A group that did not take part is an empty string. */
+type Groups = readonly [...Four, ...Four, ...Four, ...Four, ...string[]];
+type Four = readonly [string, string, string, string];
+
+type ClaimCheck = (groups: Groups, ops: readonly RecordedOp[]) => boolean;
+
+const skip = (groups: Groups, count: number) => groups.slice(count) as unknown as Groups;
 
 const same = (a: Json | undefined, b: Json | undefined): boolean =>
   JSON.stringify(a) === JSON.stringify(b);
@@ -28,18 +34,11 @@ const parseValue = (text: string): Json =>
 /** Pairs the events of one object into operations. */
 function pairEvents(events: readonly HistoryEvent[]): readonly RecordedOp[] {
   return events.flatMap((event, at): RecordedOp[] => {
-    const { type, process, f, value } = event;
+    const { type, process, f, value, node } = event;
     if (type !== 'invoke' || process === 'nemesis') return [];
     const after = events.slice(at + 1).find((each) => each.process === process);
     const begin = event.time / 1e6;
-    const invocation = {
-      f,
-      process,
-      input: value,
-      begin,
-      node: event.node,
-      servedBy: after?.servedBy,
-    };
+    const invocation = { f, process, input: value, begin, node, servedBy: after?.servedBy };
     if (after === undefined || after.type === 'info' || after.type === 'invoke') {
       return [{ ...invocation, output: null, end: Infinity, type: 'info', applied: true }];
     }
@@ -109,10 +108,10 @@ interface Subject {
   readonly value: Json;
 }
 
-function parseSubject(ops: readonly RecordedOp[], groups: readonly string[]): Subject {
-  const [f = '', process = '', time = '', absent = '', verb = '', value = ''] = groups;
+function parseSubject(ops: readonly RecordedOp[], groups: Groups): Subject {
+  const [f, process, time, absent, verb, value] = groups;
   const it = findInvoked(ops, f, process, time);
-  const [, , , , , , input = '', end = '', expected = ''] = groups;
+  const [, , , , , , input, end, expected] = groups;
   if (it.type !== 'ok') throw new Error('the operation did not complete successfully');
   if (absent !== '') return { it, value: assertResult(it.output === null, null) };
   if (expected !== '') {
@@ -135,9 +134,7 @@ function assertResult<T>(isTrue: boolean, value: T): T {
   return value;
 }
 
-/**
- * Verifies a clause about failed operations: which was the first, and whether there were several.
- */
+/** Verifies which failed operation a clause names first, and whether there were several. */
 function verifyFailedClause(
   ops: readonly RecordedOp[],
   groups: readonly string[],
@@ -176,6 +173,13 @@ const PRIOR_STATE = String.raw`earlier operations had ended in state (.+?)`;
 const FAILED = String.raw`(?:(?:a failed|an unapplied) \w+|(?:failed|unapplied) (?:\w+ )?operations)`;
 const UNCOUNTED = String.raw`(?:, not counting (\d+) that failed ${FIRST_FAILED}${CAUSES})?`;
 
+const returnedSameNumber: ClaimCheck = ([f1, p1, t1, number, f2, p2, t2], ops) => {
+  const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
+  return both[0] !== both[1] && both.every((each) => each.output === Number(number));
+};
+
+const didComplete: ClaimCheck = ([f, p, t], ops) => findInvoked(ops, f, p, t).type === 'ok';
+
 /** Each form of explanation: actual name, actual pattern, and the check that actual claims are true. */
 const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   [
@@ -183,7 +187,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `${SUBJECT}, but (?:${PRIOR_STATE}, and )?no (?:deletion|\\w+ of .+?) had been invoked (by then|since)`,
     (groups, ops) => {
       const { it, value } = parseSubject(ops, groups);
-      const [left = '', when = ''] = groups.slice(SUBJECT_GROUPS);
+      const [left, when] = skip(groups, SUBJECT_GROUPS);
       const makers = ops.filter((each) => each.begin < it.end && same(written(each), value));
       if (when === 'by then') return makers.length === 0;
       // "Since" has no stated time, so check that all writes were invoked before this operation and
@@ -202,7 +206,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       const matches = (each: RecordedOp): boolean =>
         each.begin < it.end && same(written(each), value);
       const others = ops.filter((each) => mayHaveApplied(each) && matches(each));
-      return others.length === 0 && verifyFailedClause(ops, groups.slice(SUBJECT_GROUPS), matches);
+      return others.length === 0 && verifyFailedClause(ops, skip(groups, SUBJECT_GROUPS), matches);
     },
   ],
   [
@@ -210,7 +214,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `${SUBJECT}, but ${PRIOR_STATE}, and since then only ${FAILED} had \\w+ (?:.+?) ${FIRST_FAILED}${CAUSES}`,
     (groups, ops) => {
       const { it, value } = parseSubject(ops, groups);
-      const [, , process = '', time = ''] = groups.slice(SUBJECT_GROUPS);
+      const [, , process, time] = skip(groups, SUBJECT_GROUPS);
       const first = ops.find(
         (each) => each.begin === millisecond(time) && each.process === Number(process),
       );
@@ -232,9 +236,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       'a response to process (\\d+))?',
     (groups, ops) => {
       const { it, value } = parseSubject(ops, groups);
-      const [what = '', how = '', absent = '', time = '', process = '', gap = '', unit = ''] =
-        groups.slice(SUBJECT_GROUPS);
-      const [there = '', thereTime = '', thereProcess = ''] = groups.slice(SUBJECT_GROUPS + 7);
+      const [what, how, absent, time, process, gap, unit] = skip(groups, SUBJECT_GROUPS);
+      const [there, thereTime, thereProcess] = skip(groups, SUBJECT_GROUPS + 7);
       const other = findCompleted(ops, time, process);
       const newer = absent !== '' || what === 'a deletion' ? null : parseValue(what);
       const isTrue =
@@ -253,9 +256,9 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       'acknowledged at (\\d+\\.\\d{3}) s: both expected (.+?), but that value was present only ' +
       `once(?: since ${PRIOR_STATE})?`,
     (groups, ops) => {
-      const [f1 = '', p1 = '', t1 = '', , , f2 = '', p2 = '', t2 = ''] = groups;
+      const [f1, p1, t1, , , f2, p2, t2] = groups;
       const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
-      const [text = '', left = ''] = groups.slice(10);
+      const [text, left] = skip(groups, 10);
       const value = parseValue(text);
       const until = Math.max(...both.map(({ end }) => end));
       const makers = ops.filter(
@@ -274,12 +277,12 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `(\\w+)${OF_KEY} returned (.+?) (${COMPLETED_AT}(?: and ${COMPLETED_AT})*), but (\\w+) of that value had been ` +
       `invoked only (once|\\d+ times)${UNCOUNTED}`,
     (groups, ops) => {
-      const [take = '', text = '', takers = ''] = groups;
+      const [take, text, takers] = groups;
       const value = parseValue(text);
       const takes = [...takers.matchAll(new RegExp(COMPLETED_AT, 'g'))].map(
         ([, time = '', process = '']) => findCompleted(ops, time, process),
       );
-      const [put = '', times = '', beside = ''] = groups.slice(7);
+      const [put, times, beside] = skip(groups, 7);
       const until = Math.max(...takes.map(({ end }) => end));
       const isPut = (each: RecordedOp): boolean =>
         each.f === put && each.begin < until && same(each.input, value);
@@ -298,17 +301,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       'did not return that value|none of the (\\d+) other \\w+ invoked by then returned that ' +
       `value|only ${FAILED} can have removed that value by then ${FIRST_FAILED})`,
     (groups, ops) => {
-      const [
-        f = '',
-        p = '',
-        t = '',
-        put = '',
-        text = '',
-        time = '',
-        process = '',
-        gap = '',
-        unit = '',
-      ] = groups;
+      const [f, p, t, put, text, time, process, gap, unit] = groups;
       const empty = findInvoked(ops, f, p, t);
       const inside = findCompleted(ops, time, process);
       const value = parseValue(text);
@@ -320,7 +313,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       );
       const matches = (each: RecordedOp): boolean => takes(each) && each.begin > inside.begin;
       const failed = ops.filter((each) => !mayHaveApplied(each) && matches(each));
-      const [stated = '', others = '', ...failedGroups] = groups.slice(9);
+      const [stated, others, ...failedGroups] = skip(groups, 9);
       // The count includes every invoked take, whatever actual outcome.
       const count = stated.startsWith('no other') ? 0 : others === '' ? 1 : Number(others);
       const isTrue = stated.startsWith('only')
@@ -342,19 +335,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `${OPERATION} returned (.+?), but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}, before \\w+ of ` +
       `(.+?) was invoked, and \\w+ returned the older value only later, ${COMPLETED_AT}`,
     (groups, ops) => {
-      const [
-        f = '',
-        p = '',
-        t = '',
-        first = '',
-        put = '',
-        second = '',
-        time = '',
-        process = '',
-        again = '',
-        lateTime = '',
-        lateProcess = '',
-      ] = groups;
+      const [f, p, t, first, put, second, time, process, again, lateTime, lateProcess] = groups;
       const soon = findInvoked(ops, f, p, t);
       const older = findCompleted(ops, time, process);
       const late = findCompleted(ops, lateTime, lateProcess);
@@ -378,18 +359,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       '(.+?) was invoked, and the older value had not been dequeued(?:: all other dequeues ' +
       'invoked by then \\((\\d+)\\) returned different values)?',
     (groups, ops) => {
-      const [
-        f = '',
-        p = '',
-        t = '',
-        text = '',
-        put = '',
-        left = '',
-        time = '',
-        process = '',
-        ,
-        others = '0',
-      ] = groups;
+      const [f, p, t, text, put, left, time, process, , others] = groups;
       const late = findInvoked(ops, f, p, t);
       const older = findCompleted(ops, time, process);
       const newer = ops.filter(
@@ -400,7 +370,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
         same(late.output, parseValue(text)) &&
         same(older.input, parseValue(left)) &&
         newer.every((each) => each.begin > older.end) &&
-        rest.length === Number(others === '' ? 0 : others) &&
+        rest.length === Number(others) &&
         rest.every(
           (each) => each.type === 'ok' && each.output !== null && !same(each.output, older.input),
         )
@@ -411,7 +381,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     'duplicate element',
     `${OPERATION} returned element (.+?) twice, but (\\w+) of that value had been invoked only once${UNCOUNTED}`,
     (groups, ops) => {
-      const [f = '', p = '', t = '', text = '', put = '', beside = ''] = groups;
+      const [f, p, t, text, put, beside] = groups;
       const read = findInvoked(ops, f, p, t);
       const value = parseValue(text);
       const isPut = (each: RecordedOp): boolean =>
@@ -431,17 +401,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `${OPERATION} did not return element (.+?), but (?:(\\w+) of that value had been ` +
       `acknowledged|that value had been read) ${COMPLETED_AT}${GAP}`,
     (groups, ops) => {
-      const [
-        f = '',
-        p = '',
-        t = '',
-        text = '',
-        put = '',
-        time = '',
-        process = '',
-        gap = '',
-        unit = '',
-      ] = groups;
+      const [f, p, t, text, put, time, process, gap, unit] = groups;
       const read = findInvoked(ops, f, p, t);
       const before = findCompleted(ops, time, process);
       const value = parseValue(text);
@@ -460,17 +420,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `${OPERATION} returned (-?\\d+), but (\\d+) additions? totalling (\\d+) had been acknowledged ` +
       `earlier, the last ${COMPLETED_AT}(?:, and this operation added (\\d+))?`,
     (groups, ops) => {
-      const [
-        f = '',
-        p = '',
-        t = '',
-        output = '',
-        count = '',
-        all = '',
-        time = '',
-        process = '',
-        own = '',
-      ] = groups;
+      const [f, p, t, output, count, all, time, process, own] = groups;
       const it = findInvoked(ops, f, p, t);
       const before = ops.filter(
         (each) => isAcknowledged(each) && each.f !== 'read' && each.end < it.begin,
@@ -492,7 +442,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `${OPERATION} returned (-?\\d+), but (?:no addition|only (\\d+) additions? totalling (\\d+)) ` +
       `had been invoked by then${UNCOUNTED}`,
     (groups, ops) => {
-      const [f = '', p = '', t = '', output = '', count = '', most = '', beside = ''] = groups;
+      const [f, p, t, output, count, most, beside] = groups;
       const it = findInvoked(ops, f, p, t);
       const invoked = ops.filter((each) => each.f !== 'read' && each.begin < it.end);
       const done = invoked.filter((each) => mayHaveApplied(each));
@@ -510,18 +460,14 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   [
     'duplicate sum',
     `${OPERATION} returned (-?\\d+), and so did ${OPERATION}: one increment was lost`,
-    (groups, ops) => {
-      const [f1 = '', p1 = '', t1 = '', output = '', f2 = '', p2 = '', t2 = ''] = groups;
-      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
-      return both[0] !== both[1] && both.every((each) => each.output === Number(output));
-    },
+    returnedSameNumber,
   ],
   [
     'two lock holders',
     `${OPERATION} succeeded, and so did ${OPERATION}, but (?:no release had been invoked|only ` +
       `${FAILED} had been invoked ${FIRST_FAILED})`,
     (groups, ops) => {
-      const [f1 = '', p1 = '', t1 = '', f2 = '', p2 = '', t2 = '', ...failedGroups] = groups;
+      const [f1, p1, t1, f2, p2, t2, ...failedGroups] = groups;
       const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
       const until = Math.max(...both.map(({ end }) => end));
       const matches = (each: RecordedOp): boolean => each.f === 'release' && each.begin < until;
@@ -541,7 +487,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `${OPERATION} was acknowledged, but (?:no acquire had been invoked by then|only ${FAILED} had ` +
       `been invoked by then ${FIRST_FAILED})`,
     (groups, ops) => {
-      const [f = '', p = '', t = '', ...failedGroups] = groups;
+      const [f, p, t, ...failedGroups] = groups;
       const it = findInvoked(ops, f, p, t);
       const matches = (each: RecordedOp): boolean => each.f === 'acquire' && each.begin < it.end;
       const isTrue =
@@ -559,7 +505,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       `(\\d+))?.*?, and (?:no release had been invoked since|only ${FAILED} had been invoked ` +
       `since ${FIRST_FAILED})`,
     (groups, ops) => {
-      const [f = '', p = '', t = '', owner = '', , refusedBy = '', refusedAt = ''] = groups;
+      const [f, p, t, owner, , refusedBy, refusedAt] = groups;
       const it = findInvoked(ops, f, p, t);
       const acquires = ops.filter(
         (each) =>
@@ -584,37 +530,15 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   [
     'duplicate token',
     `${OPERATION} returned token (\\d+), and so did ${OPERATION}`,
-    (groups, ops) => {
-      const [f1 = '', p1 = '', t1 = '', token = '', f2 = '', p2 = '', t2 = ''] = groups;
-      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
-      return both[0] !== both[1] && both.every((each) => each.output === Number(token));
-    },
+    returnedSameNumber,
   ],
-  [
-    'duplicate id',
-    `${OPERATION} returned (\\d+), and so did ${OPERATION}`,
-    (groups, ops) => {
-      const [f1 = '', p1 = '', t1 = '', id = '', f2 = '', p2 = '', t2 = ''] = groups;
-      const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
-      return both[0] !== both[1] && both.every((each) => each.output === Number(id));
-    },
-  ],
+  ['duplicate id', `${OPERATION} returned (\\d+), and so did ${OPERATION}`, returnedSameNumber],
   [
     'decreasing token',
     `${OPERATION} returned token (\\d+), but token (\\d+) had been granted ${COMPLETED_AT}${GAP}: fencing ` +
       'tokens must increase',
     (groups, ops) => {
-      const [
-        f = '',
-        p = '',
-        t = '',
-        token = '',
-        before = '',
-        time = '',
-        process = '',
-        gap = '',
-        unit = '',
-      ] = groups;
+      const [f, p, t, token, before, time, process, gap, unit] = groups;
       const it = findInvoked(ops, f, p, t);
       const other = findCompleted(ops, time, process);
       return (
@@ -626,19 +550,12 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       );
     },
   ],
-  [
-    'rejected in the prior state',
-    `${OPERATION}: .+; ${PRIOR_STATE}`,
-    (groups, ops) => {
-      const [f = '', p = '', t = ''] = groups;
-      return findInvoked(ops, f, p, t).type === 'ok';
-    },
-  ],
+  ['rejected in the prior state', `${OPERATION}: .+; ${PRIOR_STATE}`, didComplete],
   [
     'aborted read',
     `${OPERATION} read (.+?) from (.+?), which only ${FAILED} had written ${FIRST_FAILED}${CAUSES}`,
     (groups, ops) => {
-      const [f = '', p = '', t = '', value = '', key = '', ...failedGroups] = groups;
+      const [f, p, t, value, key, ...failedGroups] = groups;
       const it = findInvoked(ops, f, p, t);
       const has = (parts: Json, word: string): boolean =>
         holds(parts, [word, parseValue(key), parseValue(value)]);
@@ -653,7 +570,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `${OPERATION} returned a total of (-?\\d+), but the total must be (-?\\d+)(?:, as in the read ` +
       `completed ${COMPLETED_AT})?`,
     (groups, ops) => {
-      const [f = '', p = '', t = '', all = '', expected = '', time = '', process = ''] = groups;
+      const [f, p, t, all, expected, time, process] = groups;
       const isKnown =
         time === '' || totalOf(findCompleted(ops, time, process)) === Number(expected);
       return totalOf(findInvoked(ops, f, p, t)) === Number(all) && all !== expected && isKnown;
@@ -663,7 +580,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     'overdrawn account',
     `${OPERATION} returned the balance (-\\d+) for account (.+?), but overdrafts are not allowed`,
     (groups, ops) => {
-      const [f = '', p = '', t = '', balance = '', account = ''] = groups;
+      const [f, p, t, balance, account] = groups;
       return balances(findInvoked(ops, f, p, t)).get(accountOf(account)) === Number(balance);
     },
   ],
@@ -672,7 +589,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `${OPERATION} (returned|did not return) account (.+?), which is (?:missing from|present in) ` +
       `(?:the initial balances|the read completed ${COMPLETED_AT})`,
     (groups, ops) => {
-      const [f = '', p = '', t = '', verb = '', account = '', time = '', process = ''] = groups;
+      const [f, p, t, verb, account, time, process] = groups;
       const name = accountOf(account);
       const isFound = verb === 'returned';
       const isKnown =
@@ -684,15 +601,12 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     'wrong transaction total',
     `${OPERATION} read .+, but (?:the \\d+ accounts must total \\d+: .*|no transaction writes ` +
       'that value to that key)',
-    (groups, ops) => {
-      const [f = '', p = '', t = ''] = groups;
-      return findInvoked(ops, f, p, t).type === 'ok';
-    },
+    didComplete,
   ],
   [
     'generic',
     `(?:this operation|these (\\d+) operations)${OF_KEY} cannot be linearized: (.+)`,
-    ([count = '', list = ''], ops) => {
+    ([count, list], ops) => {
       const spans = [...list.matchAll(/ by process (\d+) \((\d+\.\d{3}) s to (\d+\.\d{3}) s\)/g)];
       const more = Number(/\), and (\d+) more/.exec(list)?.[1] ?? 0);
       const areTrue = spans.every(([, process = '', begin = '', end = '']) => {
@@ -743,7 +657,7 @@ export function claimed(text: string, events: readonly HistoryEvent[]): void {
     const groups = Array.from(found.slice(1), (group: string | undefined) => group ?? '');
     let why = 'the explanation is false';
     try {
-      if (check(groups, ops)) return;
+      if (check(groups as unknown as Groups, ops)) return;
     } catch (cause) {
       why = cause instanceof Error ? cause.message : String(cause);
     }

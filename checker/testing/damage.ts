@@ -161,9 +161,7 @@ function nudge(value: Json, random: () => number): Json {
 
 type Micros = readonly (readonly [string, string, Json])[];
 
-/**
- * Returns the transaction's output with one read result replaced by another value from the history.
- */
+/** Returns a transaction's output with one read result replaced by another recorded value. */
 function retold(
   chosen: Operation,
   operations: readonly Operation[],

@@ -1,9 +1,7 @@
 import type { Json, Operation } from '../history/history.ts';
 import { applyEtcd } from './etcd-log.ts';
 
-/**
- * The sequential specification of an object for brute force, independent of the checker's models.
- */
+/** The sequential specification that brute force uses, independent of the checker's models. */
 export interface Effect {
   readonly initial: Json;
   /** Returns every state that the operation may lead to, or none if it is illegal in `state`. */
@@ -252,10 +250,7 @@ function applyFenced(state: Json, operation: Operation): readonly Json[] {
 }
 
 interface Lease {
-  /**
-   * The holder's token, or null if the lock is free. A string stands for an unknown token above
-   * `last`.
-   */
+  /** The holder's token, or null if the lock is free. A string is an unknown token above `last`. */
   readonly holder: number | string | null;
   readonly mayExpire: boolean;
   readonly last: number;
@@ -292,10 +287,7 @@ function applyInTime(lease: Lease, operation: Operation): readonly Lease[] {
   return canBeOther ? [lease] : [];
 }
 
-/**
- * Conditions are evaluated against the previous state. A crashed transaction has no result to
- * check.
- */
+/** Conditions apply to the previous state. A crashed transaction has no result to check. */
 function applyConditional(state: Json, operation: Operation): readonly Json[] {
   const { input, output, outcome, applied } = operation;
   const cells = JSON.parse(state as string) as Record<string, Json>;

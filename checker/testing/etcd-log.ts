@@ -6,9 +6,7 @@ import type { Answer, Call, CorrectObject, Draw } from './objects.ts';
 /** The value that a key was set to at a revision, or null for a deletion. */
 type Change = readonly [revision: number, key: string, value: Json, lease: Json];
 
-/**
- * A reference implementation of etcd that stores only a change log and answers requests from it.
- */
+/** A reference implementation of etcd that answers requests from a change log. */
 export interface EtcdLog {
   readonly changes: readonly Change[];
   readonly leases: readonly Json[];

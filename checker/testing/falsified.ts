@@ -12,9 +12,7 @@ function pick<T>(random: Random, from: readonly T[]): T | undefined {
   return from[Math.floor(random() * from.length)];
 }
 
-/**
- * Corrupts one event: substitutes the result of a similar operation, or swaps success and failure.
- */
+/** Corrupts one event: substitutes a similar operation's result, or swaps `ok` and `fail`. */
 function falsified(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
   const ended = events.filter(({ type }) => type === 'ok' || type === 'fail');
   const one = pick(random, ended);
@@ -53,10 +51,7 @@ function falsified(events: readonly HistoryEvent[], random: Random): readonly Hi
   return change({ value: elements.toSpliced(at, random() < 0.5 ? 1 : 0, other ?? 1) });
 }
 
-/**
- * Generates a history of one object or of three keys with corrupted results, often
- * non-linearizable.
- */
+/** Generates a corrupted, often non-linearizable history of one object or of three keys. */
 export function falsifiedHistory(model: string, seed: number): readonly HistoryEvent[] {
   const random = mulberry32(seed);
   const count = seed % 4 === 0 ? 3 : 1;

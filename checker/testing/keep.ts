@@ -11,71 +11,28 @@ export interface KeptHistory {
   readonly events: () => readonly HistoryEvent[];
 }
 
-const small = { operations: 60, processes: 5, crashRate: 0.05 } as const;
+const small = { seed: 0, operations: 60, processes: 5, crashRate: 0.05 } as const;
 const staleRead = { kind: 'stale-read', at: 0.6 } as const;
+const lostWrite = { kind: 'lost-write', at: 0.5 } as const;
 
-interface Generated {
-  readonly file: string;
-  readonly valid: boolean;
-  readonly options: GenerateOptions;
-}
-
-/**
- * Register histories. The planted lost write is observable only with suitable seeds, so keep them.
- */
-const GENERATED: readonly Generated[] = [
-  { file: 'register-valid', valid: true, options: { ...small, seed: 1, model: 'register' } },
-  {
-    file: 'register-stale-read',
-    valid: false,
-    options: { ...small, seed: 2, model: 'register', plant: staleRead },
-  },
-  {
-    file: 'cas-register-valid',
-    valid: true,
-    options: { ...small, seed: 3, model: 'cas-register', values: 4, isCasObserved: true },
-  },
-  {
-    file: 'cas-register-stale-read',
-    valid: false,
-    options: { ...small, seed: 4, model: 'cas-register', isCasObserved: true, plant: staleRead },
-  },
-  {
-    file: 'cas-register-lost-write',
-    valid: false,
-    options: {
-      ...small,
-      seed: 5,
-      model: 'cas-register',
-      isCasObserved: true,
-      plant: { kind: 'lost-write', at: 0.5 },
-    },
-  },
-  {
-    file: 'kv-valid',
-    valid: true,
-    options: { ...small, seed: 6, model: 'kv', keys: 3, hasAppends: true },
-  },
-  {
-    file: 'kv-stale-read',
-    valid: false,
-    options: { ...small, seed: 7, model: 'kv', keys: 3, hasAppends: true, plant: staleRead },
-  },
-  {
-    file: 'kv-cas-stale-read',
-    valid: false,
-    options: { ...small, seed: 8, model: 'kv', keys: 2, isCasObserved: true, plant: staleRead },
-  },
+/** Register histories. Do not change the seeds: a lost write is observable only with some. */
+const GENERATED: readonly (readonly [
+  GenerateOptions['model'],
+  string,
+  Partial<GenerateOptions>,
+])[] = [
+  ['register', 'valid', { seed: 1 }],
+  ['register', 'stale-read', { seed: 2, plant: staleRead }],
+  ['cas-register', 'valid', { seed: 3, values: 4, isCasObserved: true }],
+  ['cas-register', 'stale-read', { seed: 4, isCasObserved: true, plant: staleRead }],
+  ['cas-register', 'lost-write', { seed: 5, isCasObserved: true, plant: lostWrite }],
+  ['kv', 'valid', { seed: 6, keys: 3, hasAppends: true }],
+  ['kv', 'stale-read', { seed: 7, keys: 3, hasAppends: true, plant: staleRead }],
+  ['kv', 'cas-stale-read', { seed: 8, keys: 2, isCasObserved: true, plant: staleRead }],
 ];
 
-/**
- * The seeds of the other models. Each seed is chosen so that two corrupted results are a violation.
- */
-const SIMULATED: readonly (readonly [
-  SimulateOptions['model'],
-  number,
-  Partial<SimulateOptions>,
-])[] = [
+/** The other models, each with a seed for which two corrupted results are a violation. */
+const SIMULATED: readonly (readonly [string, number, Partial<SimulateOptions>])[] = [
   ['set', 1, {}],
   ['grow-counter', 2, {}],
   ['counter', 12, {}],
@@ -99,11 +56,11 @@ const SIMULATED: readonly (readonly [
 
 /** Small stored histories, with at least one valid and one invalid history per model. */
 export const KEPT: readonly KeptHistory[] = [
-  ...GENERATED.map(({ file, valid, options }) => ({
-    file,
-    valid,
-    model: options.model,
-    events: () => generateHistory(options),
+  ...GENERATED.map(([model, suffix, options]) => ({
+    file: `${model}-${suffix}`,
+    valid: options.plant === undefined,
+    model,
+    events: () => generateHistory({ ...small, ...options, model }),
   })),
   ...SIMULATED.flatMap(([model, seed, options]) =>
     [0, 2].map((changes) => {

@@ -27,9 +27,7 @@ interface Done {
 /** The number of calls after which a lease with a time limit expires. */
 const LEASE_CALLS = 6;
 
-/**
- * A reference implementation of a Kubernetes namespace as a change log, independent of the model.
- */
+/** A reference implementation of a Kubernetes namespace, independent of the checker's model. */
 export class Namespace {
   readonly #isDue: (flaw: string) => boolean;
   readonly #log: WatchEvent[] = [];
@@ -125,9 +123,7 @@ export class Namespace {
   }
 }
 
-/**
- * Simulates random clients of one namespace, which use revisions and leases from recent responses.
- */
+/** Simulates clients of one namespace, which use revisions and leases from recent responses. */
 export function namespaceKind(isDue: (flaw: string) => boolean = () => false): Kind {
   const namespace = new Namespace(isDue);
   const mods = new Map<Json | undefined, Json>();

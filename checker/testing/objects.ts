@@ -47,29 +47,28 @@ export interface Kind {
 
 const ok = (value: Json): Answer => ({ type: 'ok', value });
 
+const mismatch = (value: Json, isCasObserved: boolean): Answer =>
+  isCasObserved ? { type: 'ok', value, applied: false } : { type: 'fail', value };
 const read = (f = 'read'): Call => ({ f, value: null });
 
 function cell(isCasObserved: boolean): CorrectObject {
   let state: Json = null;
-  const missed = (value: Json): Answer =>
-    isCasObserved ? { type: 'ok', value, applied: false } : { type: 'fail', value };
   return {
     call(f, value) {
       switch (f) {
         case 'read':
-          return ok(state);
         case 'get':
           return ok(state);
         case 'append':
           state = `${typeof state === 'string' ? state : ''}${value as string}`;
           return ok(value);
         case 'delete':
-          if (state === null && isCasObserved) return missed(null);
+          if (state === null && isCasObserved) return mismatch(null, isCasObserved);
           state = null;
           return ok(null);
         case 'cas': {
           const [from, to] = value as readonly [Json, Json];
-          if (from !== state) return missed(value);
+          if (from !== state) return mismatch(value, isCasObserved);
           state = to;
           return ok(value);
         }
@@ -235,20 +234,18 @@ function lease(isCasObserved: boolean): CorrectObject {
   let mayExpire = false;
   let token = 0;
   let asked = 0;
-  const refused = (value: Json): Answer =>
-    isCasObserved ? { type: 'ok', value, applied: false } : { type: 'fail', value };
   return {
     call(f, value) {
       if (mayExpire && ++asked % 3 === 0) holder = undefined;
       if (f === 'acquire') {
-        if (holder !== undefined) return refused(null);
+        if (holder !== undefined) return mismatch(null, isCasObserved);
         token += 1 + (token % 3);
         holder = token;
         mayExpire = value !== null;
         return ok(token);
       }
       const [named, time] = f === 'renew' ? (value as readonly [Json, Json]) : [value, null];
-      if (holder !== named) return refused(value);
+      if (holder !== named) return mismatch(value, isCasObserved);
       if (f === 'release') holder = undefined;
       else mayExpire = time !== null;
       return ok(value);
@@ -256,9 +253,7 @@ function lease(isCasObserved: boolean): CorrectObject {
   };
 }
 
-/**
- * Generates lease calls. Clients guess among the tokens issued so far, so some guesses are right.
- */
+/** Generates lease calls. Clients guess among the tokens issued so far, sometimes correctly. */
 function drawLease(): (draw: Draw) => Call {
   let acquires = 0;
   return ({ random, below, values }) => {
@@ -284,18 +279,14 @@ function lagging(isCasObserved: boolean): CorrectObject {
         return ok(seen === 0 ? null : seen);
       }
       const [from, to] = value as readonly [Json, number];
-      if (Number(from) !== state) {
-        return isCasObserved ? { type: 'ok', value, applied: false } : { type: 'fail', value };
-      }
+      if (Number(from) !== state) return mismatch(value, isCasObserved);
       state = to;
       return ok(value);
     },
   };
 }
 
-/**
- * Generates CAS calls for the first few increments, since clients do not know the current value.
- */
+/** Generates CAS calls for the first few increments, since clients do not know the value. */
 function drawCounting({ random, readRate, below }: Draw): Call {
   if (random() < readRate) return read();
   const from = below(3);
@@ -310,7 +301,7 @@ function store(isCasObserved: boolean): CorrectObject {
       const parts = value as readonly (readonly [string, string, Json])[];
       for (const [word, key, its] of parts) {
         if (word !== 'if' || (states.get(key) ?? null) === its) continue;
-        return isCasObserved ? { type: 'ok', value, applied: false } : { type: 'fail', value };
+        return mismatch(value, isCasObserved);
       }
       return ok(
         parts.map(([word, key, its]): Json => {

@@ -20,9 +20,7 @@ export interface SimulateOptions {
   readonly isCasObserved?: boolean;
   /** Whether the kv model appends strings instead of using CAS. */
   readonly hasAppends?: boolean;
-  /**
-   * The number of results to corrupt afterwards, which usually makes the history non-linearizable.
-   */
+  /** The number of results to corrupt afterwards, which usually causes a violation. */
   readonly changes?: number;
   /** Overrides the default object and clients of the model. */
   readonly kind?: Kind;

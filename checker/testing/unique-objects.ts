@@ -119,9 +119,7 @@ function nameOf(kind: ObjectKind, isPut: boolean): string {
   return isPut ? 'enqueue' : 'dequeue';
 }
 
-/**
- * Creates the simulated object. With `damages`, a lock sometimes admits a client that should wait.
- */
+/** Creates the simulated object. With `damages`, a lock sometimes admits a second holder. */
 function objectOf(
   { kind, damages }: ObjectHistoryOptions,
   random: () => number,

@@ -1,12 +1,11 @@
+import { asOpen } from '../evidence/weakening.ts';
 import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import type { Counterexample } from '../verdict.ts';
 
 /** Weakens an operation: a read is dropped, and a mutation gets an unknown outcome. */
 export function weaken(operation: Operation, model: Model): readonly Operation[] {
-  if (model.isReadOnly(operation)) return [];
-  const unknown = { outcome: 'info', output: null, applied: true } as const;
-  return [{ ...operation, ...unknown, return: Infinity, returnTime: Infinity }];
+  return model.isReadOnly(operation) ? [] : [asOpen(operation)];
 }
 
 /**

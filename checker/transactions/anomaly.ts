@@ -10,9 +10,7 @@ export interface Anomaly {
   readonly refutes: readonly Level[];
   /** The rows of the transactions involved, which explanations call T1, T2 and so on. */
   readonly transactions: readonly number[];
-  /**
-   * The explanation: one line per described edge of a cycle, or a single line for other anomalies.
-   */
+  /** The explanation: one line per described edge of a cycle, otherwise a single line. */
   readonly sentences: readonly string[];
   /** Justifications of the order of writes, and notes on transactions with unknown outcomes. */
   readonly reasons?: readonly string[];
@@ -35,10 +33,7 @@ export function rankOf(anomaly: Pick<Anomaly, 'refutes'>): number {
   return LEVELS.findIndex((level) => anomaly.refutes.includes(level));
 }
 
-/**
- * Orders examples for reporting: the most severe first, then those with a common name, then the
- * shortest.
- */
+/** Orders anomaly examples by severity, then by having a common name, then by brevity. */
 export function byWorth(a: Anomaly, b: Anomaly): number {
   const byName = Number(a.knownAs === undefined) - Number(b.knownAs === undefined);
   return rankOf(a) - rankOf(b) || byName || lengthOf(a) - lengthOf(b);

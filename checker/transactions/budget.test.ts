@@ -53,35 +53,41 @@ function ring(length: number): readonly SmallTransaction[] {
   );
 }
 
-test.each(OBJECTS)('%s: the isolation checker decides a small history even if the budget has already ended', (objects) => {
-  const history = historyOf(shortly(['ax1', 'ax2', 'rx1']), objects);
-  const result = decide(history, 'strict-serializable', { slicesMax: 0 });
-  expect(result).toMatchObject({ valid: false, strongest: ['strong-session-serializable'] });
-  expect(result.unknownReasons).toBeUndefined();
-});
+test.each(OBJECTS)(
+  '%s: the isolation checker decides a small history even if the budget has already ended',
+  (objects) => {
+    const history = historyOf(shortly(['ax1', 'ax2', 'rx1']), objects);
+    const result = decide(history, 'strict-serializable', { slicesMax: 0 });
+    expect(result).toMatchObject({ valid: false, strongest: ['strong-session-serializable'] });
+    expect(result.unknownReasons).toBeUndefined();
+  },
+);
 
-test.each(OBJECTS)('%s: a cancelled isolation check ends promptly and reports only proven verdicts', (objects) => {
-  const aborted = shortly(['!az1', 'rz1']).map((its) => ({
-    ...its,
-    process: its.process + 1e6,
-    invoke: its.invoke - 10,
-    complete: its.complete - 10,
-  }));
-  const history = historyOf([...aborted, ...ring(40_000)], objects);
-  const full = decide(history, 'serializable');
-  const verdicts = new Set<string>();
-  for (let slicesMax = 0; slicesMax < full.slices; slicesMax += 25) {
-    const { levels, slices, unknownReasons } = decide(history, 'serializable', { slicesMax });
-    // The search and the replay of cycles each get a fixed number of further slices.
-    expect(slices - slicesMax).toBeLessThanOrEqual(50);
-    for (const level of LEVELS) {
-      expect([full.levels[level], 'unknown']).toContain(levels[level]);
-      expect(unknownReasons?.[level]).toBe(levels[level] === 'unknown' ? 'stopped' : undefined);
+test.each(OBJECTS)(
+  '%s: a cancelled isolation check ends promptly and reports only proven verdicts',
+  (objects) => {
+    const aborted = shortly(['!az1', 'rz1']).map((its) => ({
+      ...its,
+      process: its.process + 1e6,
+      invoke: its.invoke - 10,
+      complete: its.complete - 10,
+    }));
+    const history = historyOf([...aborted, ...ring(40_000)], objects);
+    const full = decide(history, 'serializable');
+    const verdicts = new Set<string>();
+    for (let slicesMax = 0; slicesMax < full.slices; slicesMax += 25) {
+      const { levels, slices, unknownReasons } = decide(history, 'serializable', { slicesMax });
+      // The search and the replay of cycles each get a fixed number of further slices.
+      expect(slices - slicesMax).toBeLessThanOrEqual(50);
+      for (const level of LEVELS) {
+        expect([full.levels[level], 'unknown']).toContain(levels[level]);
+        expect(unknownReasons?.[level]).toBe(levels[level] === 'unknown' ? 'stopped' : undefined);
+      }
+      verdicts.add(`${levels['read-uncommitted']} ${levels['read-committed']}`);
     }
-    verdicts.add(`${levels['read-uncommitted']} ${levels['read-committed']}`);
-  }
-  expect(verdicts).toEqual(new Set(['unknown false', 'true false']));
-});
+    expect(verdicts).toEqual(new Set(['unknown false', 'true false']));
+  },
+);
 
 test('the requested isolation level is decided before other levels use up the budget', () => {
   const load = { seed: 1, transactions: 6000, processes: 30, keys: 300, tail: 1 };
@@ -116,18 +122,21 @@ test('an isolation level is unknown if its search needs more than memoryBytesMax
 test.each([
   ['many keys', (side: number, i: number): SmallStep => ['append', `${side}-${i}`, 1]],
   ['one key', (side: number, i: number): SmallStep => ['append', `${side}-29999`, i]],
-])('checking two transactions with 30,000 appends to %s takes linear work and yields regularly', (_, append) => {
-  const sides = range(2, (side): readonly SmallStep[] => [
-    ...range(30_000, (i) => append(side, i)),
-    ['r', `${1 - side}-29999`, []],
-  ]);
-  for (const objects of OBJECTS) {
-    const { anomalies, slices } = decide(historyOf(concurrent(sides), objects), 'serializable');
-    expect(anomalies).toMatchObject([{ knownAs: 'write skew' }]);
-    expect(slices).toBeGreaterThan(5);
-    expect(slices).toBeLessThan(100);
-  }
-});
+])(
+  'checking two transactions with 30,000 appends to %s takes linear work and yields regularly',
+  (_, append) => {
+    const sides = range(2, (side): readonly SmallStep[] => [
+      ...range(30_000, (i) => append(side, i)),
+      ['r', `${1 - side}-29999`, []],
+    ]);
+    for (const objects of OBJECTS) {
+      const { anomalies, slices } = decide(historyOf(concurrent(sides), objects), 'serializable');
+      expect(anomalies).toMatchObject([{ knownAs: 'write skew' }]);
+      expect(slices).toBeGreaterThan(5);
+      expect(slices).toBeLessThan(100);
+    }
+  },
+);
 
 test('an anomaly whose proof chains 4,000 write orders has a short description', () => {
   const depth = 4000;

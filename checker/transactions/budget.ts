@@ -17,9 +17,7 @@ export interface TransactionOptions {
   readonly memoryBytesMax?: number;
 }
 
-/**
- * The number of slices that a task may run after the budget has ended: enough for small histories.
- */
+/** The slices that a task may still run after the budget ends: enough for small histories. */
 const GRACE_SLICES = 24;
 
 /** The limits that the caller has set for one check. */

@@ -1,7 +1,6 @@
 import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
 import { NULL, type Values } from '../history/values.ts';
-import { Column } from './column.ts';
 import { APPEND, COMMITTED, CRASHED, NEVER, UNREAD, type TransactionHistory } from './history.ts';
 import { APPEND_TO, isRead, SINGLE, type StepBuffer, W } from './step-buffer.ts';
 import { VersionStore } from './versions.ts';
@@ -15,9 +14,7 @@ export interface RecordedTransactions extends TransactionHistory {
   readonly hasElleWrites: boolean;
 }
 
-/**
- * Builds a columnar transaction history. Both readers use it, so they interpret operations alike.
- */
+/** Builds a columnar transaction history for both readers, so that they agree on its meaning. */
 export class TransactionBuilder {
   readonly #values: Values;
   readonly #columns = {
@@ -122,7 +119,8 @@ export class TransactionBuilder {
   #write(verb: number, value: number): string | undefined {
     const isAppend = verb === APPEND_TO;
     if ((this.hasRegisters ??= !isAppend) === isAppend) return MIXED;
-    if (!isAppend && value === NULL) return 'a write has no value (nil is reserved for absent keys)';
+    if (!isAppend && value === NULL)
+      return 'a write has no value (nil is reserved for absent keys)';
     this.#hasElleWrites ||= isAppend || verb === W;
     this.#columns.version.push(APPEND);
     this.#columns.detail.push(this.appended.push(value) - 1);
@@ -160,4 +158,32 @@ function nameOf(value: Json): string {
   if (value === null) return 'nil';
   const isBare = typeof value === 'string' && !/^(?:-?\d|["[{]|(?:true|false|nil|)$)/.test(value);
   return isBare ? value : canonicalJson(value);
+}
+
+/** A growable array of 32-bit integers. */
+class Column {
+  #cells = new Int32Array(1 << 10);
+  length = 0;
+
+  push(value: number): void {
+    if (this.length === this.#cells.length) {
+      const grown = new Int32Array(4 * this.length);
+      grown.set(this.#cells);
+      this.#cells = grown;
+    }
+    this.#cells[this.length++] = value;
+  }
+
+  set(row: number, value: number): void {
+    this.#cells[row] = value;
+  }
+
+  get(row: number): number {
+    return this.#cells[row] as number;
+  }
+
+  /** Returns the values without copying. A later `push` may detach the view. */
+  view(): Int32Array {
+    return this.#cells.subarray(0, this.length);
+  }
 }

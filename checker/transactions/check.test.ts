@@ -153,15 +153,18 @@ const CASES: readonly Case[] = [
   },
 ];
 
-test.each(CASES)('the isolation checker finds the expected anomalies for $name', ({ transactions, anomalies, strongest }) => {
-  const text = linesOf(shortly(transactions, { isConcurrent: true }));
-  const { history, verdict } = checkText(text);
-  expect(verdict.anomalies.map(({ name }) => name)).toEqual(anomalies);
-  expect(verdict.strongest).toEqual(strongest);
-  for (const { cycle = [] } of verdict.anomalies) {
-    expect(verifyCycle(history, cycle)).toBeUndefined();
-  }
-});
+test.each(CASES)(
+  'the isolation checker finds the expected anomalies for $name',
+  ({ transactions, anomalies, strongest }) => {
+    const text = linesOf(shortly(transactions, { isConcurrent: true }));
+    const { history, verdict } = checkText(text);
+    expect(verdict.anomalies.map(({ name }) => name)).toEqual(anomalies);
+    expect(verdict.strongest).toEqual(strongest);
+    for (const { cycle = [] } of verdict.anomalies) {
+      expect(verifyCycle(history, cycle)).toBeUndefined();
+    }
+  },
+);
 
 test('a stale read violates strict serializability but not serializability', () => {
   const { verdict } = checkText(linesOf(shortly(['ax1', 'ax2', 'rx1', 'rx1,2'])));
@@ -208,7 +211,8 @@ test('the cycle verifier rejects edges that the history does not support', () =>
   const text = linesOf(shortly(['ax1 ry', 'ay1 rx'], { isConcurrent: true }));
   const { history, verdict } = checkText(text);
   const [first, second] = verdict.anomalies[0]?.cycle ?? [];
-  if (first === undefined || second === undefined) throw new Error('expected a cycle with two edges');
+  if (first === undefined || second === undefined)
+    throw new Error('expected a cycle with two edges');
   expect(verifyCycle(history, [first, second])).toBeUndefined();
   expect(verifyCycle(history, [first])).toBe(first);
   const { from, to } = first;

@@ -43,9 +43,7 @@ export class Edges {
     this.#kind[at] = kind;
   }
 
-  /**
-   * Adds an anti-dependency from each reader to each other writer, with a linear number of edges.
-   */
+  /** Adds an anti-dependency from each reader to each other writer, using linearly many edges. */
   *addMissed(readers: readonly number[], writers: readonly number[], meter: Meter): Task {
     if (readers.length <= 2 || writers.length <= 2) {
       yield* meter.each(readers.length * writers.length, 1, (pair) => {

@@ -31,9 +31,7 @@ export class EventScanner {
   /** The value id of the process, or NULL if the event names none. */
   process: number = NULL;
   isApplied = true;
-  /**
-   * The time as billions and remainder, which is exact for Unix nanoseconds. -1 if there is none.
-   */
+  /** The time as billions and remainder, exact even for Unix nanoseconds, or -1 if absent. */
   timeBillions = -1;
   timeRest = 0;
   steps: StepBuffer = new StepBuffer();

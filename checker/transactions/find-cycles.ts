@@ -84,9 +84,7 @@ export class CycleFinder {
     yield* this.#addKinds('-realtime', edges | SESSION | REAL_TIME, edges | SESSION);
   }
 
-  /**
-   * @param fewer - the edge kinds of the previous call. A new cycle needs an edge of another kind.
-   */
+  /** @param fewer - the edge kinds of the previous call. A new cycle needs another kind. */
   *#addKinds(suffix: string, kinds: number, fewer?: number): Task {
     const flow = (yield* this.#graph(RULES['strict-serializable'].edges & ~READ_WRITE)).component;
     // In an acyclic graph, each node is its own component.

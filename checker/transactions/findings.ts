@@ -52,9 +52,7 @@ export class Findings {
     if (level === 'serializable') this.#unknownReasons.set('repeatable-read', reason);
   }
 
-  /**
-   * An undecided level without a recorded reason was not reached before the check was cancelled.
-   */
+  /** A level without a recorded reason was not reached before the check was cancelled. */
   unknownReason(level: Level): UnknownReason {
     return this.#unknownReasons.get(level) ?? 'stopped';
   }

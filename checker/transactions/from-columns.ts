@@ -84,10 +84,7 @@ function inOrder(all: Columns): readonly Source[] {
   return sources.sort((a, b) => invokeOf(a) - invokeOf(b));
 }
 
-/**
- * Infers the key type from the first write. Reads cannot decide it, since a register may hold a
- * list.
- */
+/** Infers the key type from the first write. Reads cannot show it: a register may hold a list. */
 function writesRegisters(sources: readonly Source[], steps: StepBuffer): boolean | undefined {
   for (const { columns, row } of sources) {
     for (const id of [columns.output[row], columns.input[row]]) {

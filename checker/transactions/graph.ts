@@ -8,15 +8,11 @@ export interface Graph {
   readonly begin: Int32Array;
   readonly to: Int32Array;
   readonly kind: Uint8Array;
-  /**
-   * `node >> shift` is the node number in the edge list. It is 1 in snapshot graphs, otherwise 0.
-   */
+  /** `node >> shift` is the node's number in the edge list: 1 in snapshot graphs, otherwise 0. */
   readonly shift: number;
 }
 
-/**
- * The kind of the edge from the start of a transaction, when it takes its snapshot, to its commit.
- */
+/** The kind of the edge from a transaction's start, when it takes its snapshot, to its commit. */
 export const INNER = 0;
 
 /** @param kinds - a bit mask of the edge kinds to include */
@@ -102,10 +98,7 @@ function* build(
  */
 export function* componentsOf({ size, begin, to }: Graph, meter: Meter): Task<Int32Array> {
   const component = new Int32Array(size).fill(-1);
-  /**
-   * The lowlink of each node: its visit number, from 1, and later the earliest node that it
-   * reaches.
-   */
+  /** Each node's lowlink: its visit number, from 1, then the earliest node that it reaches. */
   const low = new Int32Array(size);
   const next = begin.slice(0, size);
   const path = new Int32Array(size);

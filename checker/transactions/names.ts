@@ -6,9 +6,7 @@ import { HEAVY, type Meter, type Task } from './task.ts';
 const CLASSES = ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item'] as const;
 export type CycleClass = (typeof CLASSES)[number];
 
-/**
- * Orders anomalies that violate the same level: G1a and G1b, other acyclic anomalies, then cycles.
- */
+/** Orders anomalies of one level: G1a and G1b, then other acyclic anomalies, then cycles. */
 export function mildnessOf(name: string): number {
   if (name === 'G1a' || name === 'G1b') return -2;
   return CLASSES.findIndex((its) => name.startsWith(its));
@@ -28,10 +26,7 @@ export function classOf(cycle: readonly Step[]): CycleClass {
   return missed === 1 ? 'G-single' : 'G-nonadjacent';
 }
 
-/**
- * Classifies a history that has at least one of these cycles. It is unknown which, so the mildest
- * class is reported.
- */
+/** Returns the mildest class of the cycles, since only one of them is certain to exist. */
 export function* classify(
   cycles: readonly (readonly Step[])[],
   meter: Meter,

@@ -47,20 +47,14 @@ test('the transaction reader drops a truncated last line and treats its transact
 });
 
 test.each([
-  [
-    `${JSON_LINES}{"type":"ok","process":1,"value":[]}\n`,
-    '3: ',
-  ],
+  [`${JSON_LINES}{"type":"ok","process":1,"value":[]}\n`, '3: '],
   [
     '{"type":"invoke","process":1,"value":[["w","x",1],["append","y",1]]}\n',
     '1: the history mixes lists and registers',
   ],
   ['{"type":"invoke","value":[["w","x",1],["w","x",1]]}', '1: 1 is written to x again'],
   ['{"type":"invoke","value":[["w","x",null]]}', '1: a write has no value'],
-  [
-    '{"type":"invoke","value":[["r","x",null]]}{"type":"ok"}',
-    'lacks the results of its reads',
-  ],
+  ['{"type":"invoke","value":[["r","x",null]]}{"type":"ok"}', 'lacks the results of its reads'],
   ['{"type":"invoke","process":1,"value":[["cas","x",1]]}\n', '1: unknown operation "cas"'],
   ['{"type":"invoke"}\n{"type":"ok"}\n', '2: a committed transaction has no list of operations'],
   ['\n{"type":"invoke","process":1,\n', '2: '],
@@ -68,10 +62,7 @@ test.each([
     '{"type":"invoke"}\n{"type":"ok","value":[["append","x",5],["r","x",5]]}\n',
     '2: a read returned 5, expected a list',
   ],
-  [
-    '{"type":"invoke","process":1,"value":[["append","x",1]]}\n'.repeat(2),
-    '2: ',
-  ],
+  ['{"type":"invoke","process":1,"value":[["append","x",1]]}\n'.repeat(2), '2: '],
   [
     '{"type":"invoke","process":1,"value":[["append","x",1],["append","x",1]]}\n',
     '1: 1 is appended to x again, as in line 1',

@@ -1,6 +1,4 @@
-/**
- * Matches an append in a list of operations, such as `[["append", "x", 1]` or `[[:append :x 1]`.
- */
+/** Matches an append in an operation list, such as `[["append", "x", 1]` or `[[:append :x 1]`. */
 const APPEND = /[[\]][\s,]*\[\s*[:"]append"?[\s,]+[^\s,\]]+[\s,]+[^\s,\]]+\s*\]/;
 
 /**
@@ -15,16 +13,12 @@ export function hasListTransactions(head: string): boolean {
 /** Matches the start of an operation list in JSON, EDN or a table cell, or the function `txn`. */
 const STEPS = /[[(]\s*[[(]\s*[:"]+(?:r|w|append|read|write)\b|[:"]txn\b/;
 
-/**
- * Guesses whether the input has transactions of any kind. It only chooses the first reader to try.
- */
+/** Guesses whether the input has transactions, only to choose which reader to try first. */
 export function mayHaveTransactions(head: string): boolean {
   return STEPS.test(head);
 }
 
-/**
- * Returns true if the input has a write in Elle's spelling. In Elle, a read of nil found no value.
- */
+/** Returns true if the input spells writes as Elle does, for which a nil read found no value. */
 export function hasElleWrites(head: string): boolean {
   return /[[\]()][\s,]*[[(]\s*[:"]+(?:w|append)\b/.test(head);
 }

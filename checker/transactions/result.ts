@@ -30,13 +30,9 @@ export interface ReportedAnomaly {
   readonly breaks: readonly Level[];
   /** Whether the requested level allows the anomaly. */
   readonly isAllowed: boolean;
-  /**
-   * The location and operations of each transaction that the explanation calls T1, T2 and so on.
-   */
+  /** The location and operations of the transactions that the explanation calls T1, T2 …. */
   readonly transactions: readonly string[];
-  /**
-   * The 1-based invocation line of each of `transactions`. Older stored verdicts lack this field.
-   */
+  /** The 1-based invocation line of each of `transactions`. Absent in older stored verdicts. */
   readonly lines: readonly number[];
   /** The explanation, one statement per entry. */
   readonly sentences: readonly string[];
@@ -44,14 +40,9 @@ export interface ReportedAnomaly {
   readonly reasons: readonly string[];
   /** One edge per entry of `sentences`. Empty if the anomaly is not a cycle. */
   readonly edges: readonly ReportedEdge[];
-  /**
-   * For a very long cycle: the number of edges omitted from the middle of `edges` and `sentences`.
-   */
+  /** The number of edges omitted from the middle of `edges` and `sentences` of a long cycle. */
   readonly omittedEdges?: number;
-  /**
-   * The number of anomalies of this name. Null for cycles, of which one of the shortest is
-   * reported.
-   */
+  /** The number of anomalies of this name. Null for cycles, where only a shortest is reported. */
   readonly count: number | null;
 }
 
@@ -73,9 +64,7 @@ export interface IsolationResult {
   readonly completed: number;
   readonly crashed: number;
   readonly failed: number;
-  /**
-   * A limitation of the verdict, such as a partial check. Reports show it instead of the levels.
-   */
+  /** A limitation, such as a partial check, that reports show instead of the levels. */
   readonly caveat?: string;
 }
 

@@ -36,7 +36,12 @@ test.each([[[0]], ['unknown']] as const)(
 
 test.each([
   ['registers', [7], 'rx', 'T1 read x as nil, but its initial value is 7'],
-  ['registers', 'unknown', 'rx7 | rx', 'T1 read x as 7 and T2 as nil: no transaction wrote either value'],
+  [
+    'registers',
+    'unknown',
+    'rx7 | rx',
+    'T1 read x as 7 and T2 as nil: no transaction wrote either value',
+  ],
   ['lists', [7, 8], 'ax1 | rx1', 'as [1], which does not start with its initial state [7 8]'],
   ['lists', [7, 8], 'rx7,8 | rx7', 'as [7], which does not start with its initial state [7 8]'],
   [

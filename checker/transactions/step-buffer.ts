@@ -57,11 +57,15 @@ export class StepBuffer {
       const word = values.value(parts?.[0] ?? step);
       const verb = typeof word === 'string' && parts !== undefined ? VERBS.indexOf(word) : -1;
       if (verb < 0 || parts === undefined) {
-        return `unknown operation ${canonicalJson(word).slice(0, 40)} in a transaction, expected ` + '"append", "w" or "r"';
+        return (
+          `unknown operation ${canonicalJson(word).slice(0, 40)} in a transaction, expected ` +
+          '"append", "w" or "r"'
+        );
       }
       const key = parts[1];
       if (key === undefined) return 'an operation has no key';
-      if (parts.length > 3) return 'an operation has more than three elements, expected [function, key, value]';
+      if (parts.length > 3)
+        return 'an operation has more than three elements, expected [function, key, value]';
       if (verb === APPEND_TO && parts.length < 3) return 'an append has no value';
       // `[:r x]` is short for `[:r x nil]`.
       const value = parts[2] ?? NULL;

@@ -18,28 +18,31 @@ function tied(all: readonly SmallTransaction[]): readonly SmallTransaction[] {
   });
 }
 
-test.each(OBJECTS)('%s: session levels agree with brute force when a transaction starts as its predecessor ends', (objects) => {
-  let brokenBySession = 0;
-  for (let seed = 0; seed < runs(4000); seed++) {
-    const small = tied(drawHistory(seed));
-    const rows = small.map((its) => {
-      const { type, value } = JSON.parse(linesOf([its], objects).split('\n')[1] ?? '');
-      return JSON.stringify({
-        type,
-        process: its.process,
-        value,
-        start: its.invoke,
-        end: its.complete,
+test.each(OBJECTS)(
+  '%s: session levels agree with brute force when a transaction starts as its predecessor ends',
+  (objects) => {
+    let brokenBySession = 0;
+    for (let seed = 0; seed < runs(4000); seed++) {
+      const small = tied(drawHistory(seed));
+      const rows = small.map((its) => {
+        const { type, value } = JSON.parse(linesOf([its], objects).split('\n')[1] ?? '');
+        return JSON.stringify({
+          type,
+          process: its.process,
+          value,
+          start: its.invoke,
+          end: its.complete,
+        });
       });
-    });
-    const history = readText(`${rows.toReversed().join('\n')}\n`);
-    const verdict = checkTransactions(history);
-    if ('message' in verdict) throw new Error(verdict.message);
-    expect(verdict.levels, `seed ${seed}`).toEqual(levelsByBruteForce(small, objects));
-    for (const { cycle = [] } of verdict.anomalies)
-      expect(verifyCycle(history, cycle)).toBeUndefined();
-    if (verdict.levels.serializable && !verdict.levels['strong-session-serializable'])
-      brokenBySession++;
-  }
-  expect(brokenBySession).toBeGreaterThan(5);
-});
+      const history = readText(`${rows.toReversed().join('\n')}\n`);
+      const verdict = checkTransactions(history);
+      if ('message' in verdict) throw new Error(verdict.message);
+      expect(verdict.levels, `seed ${seed}`).toEqual(levelsByBruteForce(small, objects));
+      for (const { cycle = [] } of verdict.anomalies)
+        expect(verifyCycle(history, cycle)).toBeUndefined();
+      if (verdict.levels.serializable && !verdict.levels['strong-session-serializable'])
+        brokenBySession++;
+    }
+    expect(brokenBySession).toBeGreaterThan(5);
+  },
+);

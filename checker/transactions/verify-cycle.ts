@@ -15,9 +15,7 @@ type DataStep = Extract<Step, { readonly key: number }>;
 /** The writing transaction of each key and value. */
 type Writers = ReadonlyMap<number, ReadonlyMap<number | undefined, number>>;
 
-/**
- * The assumption recorded for an edge that the history does not support. It is never discharged.
- */
+/** An assumption that is never discharged, for an edge that the history does not support. */
 const UNTRUE = 'untrue';
 
 /** Verifies a cycle against the history alone. Returns the first invalid edge, if any. */

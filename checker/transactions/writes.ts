@@ -76,10 +76,7 @@ export class WriteIndex {
     return (this.#slots[this.#slotOf(key, value)] as number) - 1;
   }
 
-  /**
-   * Returns the slot that holds the value, or the free slot where it belongs. The key must have a
-   * write.
-   */
+  /** Returns the slot of the value, or the free slot for it. The key must have a write. */
   #slotOf(key: number, value: number): number {
     const { appended, detail } = this.#history;
     const first = 2 * (this.begin[key] as number);
@@ -108,7 +105,8 @@ export class WriteIndex {
     for (const { key, values } of rewrites.size === 0 ? [] : versions) {
       for (const value of values) {
         const row = this.find(key, value);
-        if (rewrites.has(row)) return this.#error(row, 'although the initial state already contains it');
+        if (rewrites.has(row))
+          return this.#error(row, 'although the initial state already contains it');
         if (this.#meter.spend(HEAVY)) yield;
       }
     }
@@ -121,7 +119,9 @@ export class WriteIndex {
     const [written, write] = hasRegisters ? ['written', 'write'] : ['appended', 'append'];
     const value = nameOfValue(valueAt(this.#history, row) as number);
     const message =
-      `${value} is ${written} to ${describeKey(this.#history, key[row] as number)} ` + `${repetition}: each value may be ${written} to a key only once, so that a read ` + `identifies the ${write} that it saw`;
+      `${value} is ${written} to ${describeKey(this.#history, key[row] as number)} ` +
+      `${repetition}: each value may be ${written} to a key only once, so that a read ` +
+      `identifies the ${write} that it saw`;
     const file = fileOf && { file: fileOf(transaction) };
     return { kind: 'repeated-value', ...file, line: line[transaction] as number, message };
   }

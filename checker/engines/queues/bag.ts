@@ -8,6 +8,7 @@ import type { EmptyPoints } from './empties.ts';
 import { NONE } from '../numbering.ts';
 import { BYTES_PER_ROW, pairValues, Refutation, type Pairs } from './pairs.ts';
 import type { Slice } from '../run.ts';
+import { gaveUp } from '../wgl/slots.ts';
 
 /*
  * Decides unordered queues of unique values, with any crashed operations. The running time is O(n),
@@ -36,16 +37,14 @@ export const bag: Engine = {
 };
 
 function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
-  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) {
-    return { type: 'unknown', reason: 'memory', provenRank: 0 };
-  }
+  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return gaveUp('memory');
   const need = new Int32Array(pairs.size).fill(NEVER);
   const placed = settleEmpties(pairs, new Refutation());
   if ('type' in placed) return placed;
   const isInTime = assignCrashedTakes(pairs, need, placed.rowAt);
   assert(isInTime, 'an unrefuted history has enough crashed dequeues');
   yield 'running';
-  if (budget.now() >= budget.deadlineNs) return { type: 'unknown', reason: 'time', provenRank: 0 };
+  if (budget.now() >= budget.deadlineNs) return gaveUp('time');
   return { type: 'linearizable', order: orderOf(pairs, need, placed) };
 }
 

@@ -16,7 +16,7 @@ import { pairValues, Refutation, type Pairs } from './pairs.ts';
 import { peel, type Peeled } from './peeling.ts';
 import { PointSet } from './point-set.ts';
 import { within, type Slice } from '../run.ts';
-import { gaveUp } from '../wgl/slots.ts';
+import { gaveUp, yieldDecision } from '../wgl/slots.ts';
 
 /*
  * Decides stacks of unique values in O(n log n) if no pop crashed. For crashed pops, see
@@ -51,21 +51,14 @@ export const stack: Engine = {
     if (model.structure !== 'stack') return undefined;
     const pairs = pairValues(table, 'push', 'pop');
     if (pairs === undefined) return undefined;
-    if ('type' in pairs) return () => known(pairs);
+    if ('type' in pairs) return () => yieldDecision(pairs);
     if (pairs.crashedTakes.length > 0) return (budget) => decideCrashed(pairs, budget);
     return (budget) => decide(pairs, budget);
   },
 };
 
-function* known(decision: Decision): Generator<Slice, Decision> {
-  yield 'running';
-  return decision;
-}
-
 function* decide(pairs: Pairs, budget: Budget): Generator<Slice, Decision> {
-  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) {
-    return { type: 'unknown', reason: 'memory', provenRank: 0 };
-  }
+  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return gaveUp('memory');
   const empty = settleEmpties(pairs, new Refutation());
   if ('type' in empty) return empty;
   yield 'running';

@@ -81,9 +81,7 @@ export class Crashed {
     return this.#isExact;
   }
 
-  /**
-   * Returns the next unused crashed operation of a run if it was invoked before `rank`, or NONE.
-   */
+  /** Returns the next unused crashed operation of a run, if invoked before `rank`, or NONE. */
   next(run: number, rank: number): number {
     const { crashedRuns, invoke } = this.#problem;
     const { first } = crashedRuns[run] as Problem['crashedRuns'][number];

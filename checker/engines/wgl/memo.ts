@@ -117,9 +117,7 @@ export class Memo {
     return dominated;
   }
 
-  /**
-   * Returns 1 if the entry equals or dominates the configuration, -1 if it is dominated, else 0.
-   */
+  /** Returns 1 if the entry equals or dominates the configuration, -1 if vice versa, else 0. */
   #compare(arena: Int32Array, entry: number): number {
     const { key, burden, used, guards } = this.#now;
     let at = entry;

@@ -1,13 +1,12 @@
 import type { Table } from '../../history/table.ts';
 import type { Budget, UnknownReason } from '../../verdict.ts';
 import type { Decision, Refuted } from '../decision.ts';
+import type { Slice } from '../run.ts';
 
 /** The slot of a crashed operation that is omitted because no other operation needs it. */
 export const LEFT_OUT = -1;
 
-/**
- * An assignment of slots to operations such that an order is legal iff its slots never decrease.
- */
+/** Assigns slots to operations such that an order is legal iff its slots never decrease. */
 export interface Slots {
   /** The slot of each operation, from 0, or LEFT_OUT. */
   readonly slot: Int32Array;
@@ -83,6 +82,12 @@ export function refutedBy(table: Table, conflict: readonly number[]): Refuted {
   let byRank = 0;
   for (const row of conflict) byRank = Math.max(byRank, table.return[row] as number);
   return { type: 'not-linearizable', byRank, conflict };
+}
+
+/** Wraps a decision that is already known as the work of an engine. */
+export function* yieldDecision(decision: Decision): Generator<Slice, Decision> {
+  yield 'running';
+  return decision;
 }
 
 /** Returns the decision of an engine that gave up without proving any prefix. */

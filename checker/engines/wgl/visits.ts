@@ -201,9 +201,7 @@ class Later {
     }
   }
 
-  /**
-   * Returns the rank by which a value that was the state when `row` was invoked is gone, or NEVER.
-   */
+  /** Returns the rank by which a value held at the invocation of `row` is gone, or NEVER. */
   than(row: number, value: number): number {
     const mutation = this.#mutation[row] as number;
     const read = (this.#value[row] === value ? this.#other[row] : this.#read[row]) as number;

@@ -9,9 +9,7 @@ export type SearchResult =
   /** `order` is a legal order of all completed operations and the crashed ones that they need. */
   | { readonly type: 'linearizable'; readonly order: Int32Array }
   | { readonly type: 'not-linearizable' }
-  /**
-   * Under relaxed counting only: the order found uses too many crashed operations of these runs.
-   */
+  /** Under relaxed counting only: the order found overuses these runs of crashed operations. */
   | { readonly type: 'overused'; readonly runs: readonly number[] }
   | { readonly type: 'unknown'; readonly reason: UnknownReason };
 
@@ -114,9 +112,7 @@ export class Search {
   readonly #burden: Int32Array;
   /** The pending operation that each bit of the bit sets stands for. Stale where the bit is 0. */
   readonly #occupant: Int32Array;
-  /**
-   * The operations placed so far, in order. `~w` stands for a write `w` that returned unobserved.
-   */
+  /** The operations placed so far, in order. `~w` is a write `w` that returned unobserved. */
   #trail: Int32Array;
   #trailLength = 0;
   /** The number of completed operations that are not placed yet. */
@@ -252,9 +248,7 @@ export class Search {
     return this.#blocked === NONE ? undefined : this.#blocked;
   }
 
-  /**
-   * An operation that requires a state that is never produced, which refutes the history at once.
-   */
+  /** An operation that requires a never-produced state, which refutes the history at once. */
   get orphan(): number | undefined {
     return this.#orphan;
   }
@@ -326,9 +320,7 @@ export class Search {
     this.#pushFrame(state, begin);
   }
 
-  /**
-   * Places the pending reads that match a new state, and marks writes of that state as not fresh.
-   */
+  /** Places the pending reads that match a new state, and marks its writes as not fresh. */
   #greet(state: number): void {
     const { isReadOnly } = this.#problem;
     for (let word = 0; word < this.#open.length; word++) {
@@ -489,9 +481,7 @@ export class Search {
     }
   }
 
-  /**
-   * Gives up if the states far exceed the memory limit. One step may compute thousands of states.
-   */
+  /** Gives up if the states far exceed the memory limit. One step may compute thousands. */
   #runsOutOfMemory(): boolean {
     const bytes = this.#problem.space?.bytes ?? 0;
     if (bytes <= Math.max(this.#memoryBytesMax, STATE_BYTES_ALWAYS)) return false;
@@ -598,9 +588,7 @@ export class Search {
     return isLeaving;
   }
 
-  /**
-   * Returns the state that the next operations to return require, or NONE if it is the current one.
-   */
+  /** Returns the state that the next returning operations require, or NONE if it is current. */
   #nextRequired(state: number): number {
     const { requires } = this.#values as Demands;
     const end = Math.min(this.#events.length, this.#position + LOOK_AHEAD_EVENTS);

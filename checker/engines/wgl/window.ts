@@ -3,10 +3,7 @@ import type { Problem } from './problem.ts';
 
 /** The events of the completed operations, with a bit position (slot) for each operation. */
 export interface Layout {
-  /**
-   * The events in order, encoded as 2·operation for an invocation and 2·operation+1 for a
-   * completion.
-   */
+  /** The events in order: 2·operation for an invocation, 2·operation+1 for a completion. */
   readonly events: Int32Array;
   /** The slot of each completed operation. Overlapping operations have different slots. */
   readonly slotOf: Int32Array;

@@ -1,5 +1,6 @@
 import type { Operation } from '../../history/history.ts';
 import { show } from '../../models/register.ts';
+import { counted } from '../../models/wording.ts';
 import type { Phrases } from '../phrases.ts';
 import { besideRefused } from '../refused.ts';
 import type { Scene } from '../sentence.ts';
@@ -26,9 +27,7 @@ interface Additions {
   readonly last: Operation | undefined;
 }
 
-/**
- * Sums the additions invoked before `until` and, if given, acknowledged before `acknowledgedBy`.
- */
+/** Sums the additions invoked before `until` and, if given, completed before `acknowledgedBy`. */
 function additions(
   whole: WholeHistory,
   until: number,
@@ -46,10 +45,6 @@ function additions(
   return { count, sum, last };
 }
 
-function additionsOf(count: number): string {
-  return `${count} ${count === 1 ? 'addition' : 'additions'}`;
-}
-
 function tooFew(
   tellers: readonly Operation[],
   whole: WholeHistory,
@@ -61,7 +56,7 @@ function tooFew(
     if (typeof one.output !== 'number' || sum + own <= one.output || last === undefined) continue;
     const its = own === 0 ? '' : `, and this operation added ${own}`;
     return (
-      `${phrases.named(one)} returned ${one.output}, but ${additionsOf(count)} totalling ${sum} ` +
+      `${phrases.named(one)} returned ${one.output}, but ${counted(count, 'addition')} totalling ${sum} ` +
       `had been acknowledged earlier, the last ${phrases.completedBy(last)}${its}`
     );
   }
@@ -79,8 +74,8 @@ function tooMany(
     const refused = whole.refused(({ f, input }) => f !== 'read' && Number(input) > 0, {
       until: one.return,
     });
-    const which = count === 0 ? 'no addition' : `only ${additionsOf(count)} totalling ${sum}`;
-
+    const which =
+      count === 0 ? 'no addition' : `only ${counted(count, 'addition')} totalling ${sum}`;
     return (
       `${phrases.named(one)} returned ${one.output}, but ${which} had been invoked by then` +
       besideRefused(refused, phrases)

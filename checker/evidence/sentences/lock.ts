@@ -2,9 +2,7 @@ import type { Operation } from '../../history/history.ts';
 import { thatFailed, who } from '../refused.ts';
 import type { Scene } from '../sentence.ts';
 
-/**
- * Explains an acquire that succeeded although the lock was held and no release had been invoked.
- */
+/** Explains an acquire that succeeded while the lock was held and no release was invoked. */
 export function heldSentence(
   scene: Scene,
   { state, position }: NonNullable<Scene['before']>,
@@ -42,10 +40,7 @@ export function mutexSentence(scene: Scene): string | undefined {
   );
 }
 
-/**
- * Returns the clause that no `f` was invoked, or only failed ones. Returns undefined if that is
- * false.
- */
+/** Returns the clause that no `f` was invoked, or only failed ones, if that is true. */
 function nobodyBegan(
   { whole, phrases }: Scene,
   f: 'acquire' | 'release',

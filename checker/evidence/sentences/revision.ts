@@ -9,9 +9,7 @@ import type { Phrases } from '../phrases.ts';
 /** Checking the rules takes quadratic time, so a longer history needs a counterexample. */
 const OPERATIONS_MAX = 2_000;
 
-/**
- * Explains the `kubernetes` rule that the counterexample violates, or else the first violated rule.
- */
+/** Explains the `kubernetes` rule that the counterexample, or else the history, violates. */
 export function revisionSentence(
   table: Table,
   counterexample: Counterexample | undefined,

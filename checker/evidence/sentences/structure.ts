@@ -92,9 +92,7 @@ function refusedPuts(
   return whole.refused(({ f, input }) => f === put && sameJson(input, value), { until });
 }
 
-/**
- * Explains a take that found the container empty although it held a value that no take returned.
- */
+/** Explains a take that found the container empty although a value remained in it. */
 function notEmpty(
   { strong, whole, phrases }: Scene,
   empty: Operation,

@@ -4,25 +4,14 @@ import { describePriorState, type Phrases } from '../phrases.ts';
 import type { Scene } from '../sentence.ts';
 
 /** Explains a lease lock violation: an invalid fencing token, or tokens that did not increase. */
-export function tokenSentence({
-  model,
-  strong,
-  all,
-  own,
-  before,
-  phrases,
-}: Scene): string | undefined {
+export function tokenSentence(scene: Scene): string | undefined {
+  const { model, strong, all, own, before, phrases } = scene;
   const [first] = strong;
   if (first === undefined) return undefined;
   const grown = notGrown(strong, phrases);
-  if (grown !== undefined) return grown;
-  if (before !== undefined) {
-    if (all.length > 1 + own.length) return undefined;
-    const why = model.explainRejection(before.state, first);
-
-    return `${phrases.named(first)}: ${why}; ${describePriorState(before.state, model, phrases)}`;
-  }
-  return undefined;
+  if (grown !== undefined || before === undefined || all.length > 1 + own.length) return grown;
+  const why = model.explainRejection(before.state, first);
+  return `${phrases.named(first)}: ${why}; ${describePriorState(before.state, model, phrases)}`;
 }
 
 /** Explains two acquires whose fencing tokens did not increase. */

@@ -61,9 +61,7 @@ function unwritten({ model, before, whole, phrases }: Scene, act: Act, value: Js
     : `${what}, but ${left}, and no ${write} had been invoked since`;
 }
 
-/**
- * Returns true for an append of a suffix of `value`, which may therefore have produced the value.
- */
+/** Returns true for an append of a suffix of `value`, which may have produced the value. */
 function mayEnd({ f, input }: Operation, value: Json): boolean {
   if (f !== 'append' || typeof input !== 'string' || typeof value !== 'string') return false;
   return input !== '' && value.endsWith(input);

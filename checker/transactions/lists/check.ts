@@ -1,10 +1,12 @@
+import { refutes } from '../anomaly.ts';
 import type { Context } from '../context.ts';
 import { type Core, coreOf } from '../core.ts';
 import type { Inference } from '../decide-levels.ts';
 import { describeCycle } from '../describe-cycle.ts';
 import { Edges } from '../edges.ts';
-import type { StepOf } from '../find-cycles.ts';
-import { CRASHED, valueAt } from '../history.ts';
+import { CycleFinder, type StepOf } from '../find-cycles.ts';
+import { Findings } from '../findings.ts';
+import { ABORTED, CRASHED, valueAt } from '../history.ts';
 import { RULES } from '../levels.ts';
 import { orderWrites } from '../search/order-writes.ts';
 import type { Problem, Write } from '../search/problem.ts';
@@ -15,7 +17,6 @@ import type { WriteIndex } from '../writes.ts';
 import { addDependencies } from './dependencies.ts';
 import { orderAppends, type Orders } from './orders.ts';
 import { stepOf } from './steps.ts';
-import { decideUncommitted } from './uncommitted.ts';
 
 /** Infers dependencies on lists. Reads reveal the order of all appends except the unread ones. */
 export function* inferLists(context: Context, writes: WriteIndex): Task<Inference> {
@@ -86,4 +87,26 @@ function* findUnordered(
     complete[i] = history.complete[transactions[i] as number] as number;
   });
   return { edges, groups, invoke, complete };
+}
+
+/**
+ * Decides read uncommitted for a history in which appends of crashed transactions were read.
+ *
+ * At read committed and above, such a transaction must have committed. Read uncommitted allows
+ * reads of aborted appends and excludes them from the order. So the level holds iff it holds with
+ * all crashed transactions aborted.
+ */
+function* decideUncommitted(original: Context, writes: WriteIndex): Task {
+  const outcome = original.history.outcome.map((its) => (its === CRASHED ? ABORTED : its));
+  const history = { ...original.history, outcome };
+  const context = { ...original, history, findings: new Findings() };
+  const orders = yield* orderAppends(context, writes);
+  const edges = new Edges(history.size);
+  yield* addDependencies(context, orders, edges);
+  const core = yield* coreOf(history, edges, context.meter);
+  const cycles = core && new CycleFinder(context, core, (link) => stepOf(context, orders, link));
+  if (cycles !== undefined) yield* cycles.check('read-uncommitted');
+  const anomalies = context.findings.all.filter((anomaly) => refutes(anomaly, 'read-uncommitted'));
+  for (const anomaly of anomalies) original.findings.add(anomaly);
+  if (anomalies.length === 0) original.findings.satisfy('read-uncommitted');
 }

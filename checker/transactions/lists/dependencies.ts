@@ -23,10 +23,7 @@ class Dependencies {
   readonly #edges: Edges;
   /** For each append: the next append of its transaction to the same key, or 0. */
   readonly #nextAppend: Int32Array;
-  /**
-   * The current transaction's accesses to each key. Valid only where `#visited` is that
-   * transaction.
-   */
+  /** The current transaction's accesses to each key, valid where `#visited` names it. */
   readonly #visited: Int32Array;
   readonly #lastAppend: Int32Array;
   readonly #longestRead: Int32Array;

@@ -24,9 +24,7 @@ export interface Orders {
    * number of appends that it saw after the initial elements, or -1 if that is unknown.
    */
   readonly position: Int32Array;
-  /**
-   * 1 for each transaction that took effect: it committed, or it crashed and an append was read.
-   */
+  /** 1 for each transaction that committed, or that crashed and has an append that was read. */
   readonly happened: Uint8Array;
   /** The unread appends of the transactions that took effect, by key and then by transaction. */
   readonly unread: ReadonlyMap<number, readonly number[]>;
@@ -156,9 +154,7 @@ class Ordering {
     return end < 0 ? values : values.slice(0, end);
   }
 
-  /**
-   * Returns true if a version agrees with the initial state. Too-short reads are reported later.
-   */
+  /** Returns true if a version agrees with the initial state. Short reads are reported later. */
   #startsWith({ key, values }: Scan, { values: initial, shownBy }: InitialState): boolean {
     const common = Math.min(values.length, initial.length);
     this.#context.meter.steps += common;

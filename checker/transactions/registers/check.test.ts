@@ -9,23 +9,26 @@ import { verifyCycle } from '../verify-cycle.ts';
 
 const together = (texts: string) => shortly(texts.split(' | '), { isConcurrent: true });
 
-test.each(OBJECTS)('%s: the isolation checker names each anomaly that read committed allows', (objects) => {
-  const lostUpdate = 'ra aa1 | ra aa2 | ra1,2';
-  const readSkew = 'ab1 ac1 | ab2 ac2 | rb1 rc1,2';
-  const writeSkew = 'rd ae1 | re ad1';
-  const longFork = 'af1 | ag1 | rf1 rg | rg1 rf';
-  const verdict = verified(
-    together([lostUpdate, readSkew, writeSkew, longFork].join(' | ')),
-    objects,
-  );
-  expect(verdict.strongest).toEqual(['read-committed']);
-  expect(verdict.anomalies.map(({ name, knownAs = name }) => knownAs)).toEqual([
-    'lost-update',
-    'read skew',
-    'long fork',
-    'write skew',
-  ]);
-});
+test.each(OBJECTS)(
+  '%s: the isolation checker names each anomaly that read committed allows',
+  (objects) => {
+    const lostUpdate = 'ra aa1 | ra aa2 | ra1,2';
+    const readSkew = 'ab1 ac1 | ab2 ac2 | rb1 rc1,2';
+    const writeSkew = 'rd ae1 | re ad1';
+    const longFork = 'af1 | ag1 | rf1 rg | rg1 rf';
+    const verdict = verified(
+      together([lostUpdate, readSkew, writeSkew, longFork].join(' | ')),
+      objects,
+    );
+    expect(verdict.strongest).toEqual(['read-committed']);
+    expect(verdict.anomalies.map(({ name, knownAs = name }) => knownAs)).toEqual([
+      'lost-update',
+      'read skew',
+      'long fork',
+      'write skew',
+    ]);
+  },
+);
 
 test.each([
   ['!wx1 | rx1 wx2', ['G1a', 'dirty-update']],
@@ -41,7 +44,12 @@ test.each([
   ["two transactions that overwrite each other's values", 'wa5 rb6 wb7 | wb6 ra5 wa8', 'G0', []],
   ['alternating writes to one key', 'rx1 wx2 | wx1 rx2 wx3', 'G0', []],
   ['an overwrite of the first of two values read', 'wa1 rb1 rb2 wb3 | wb1 ra1 wa2 | wb2', 'G0', []],
-  ["two transactions that write and then read each other's values", 'wa5 wb7 rb6 | wb6 wa8 ra5', 'G1c', ['read-uncommitted']],
+  [
+    "two transactions that write and then read each other's values",
+    'wa5 wb7 rb6 | wb6 wa8 ra5',
+    'G1c',
+    ['read-uncommitted'],
+  ],
 ])('the register checker classifies %s', (_, texts, name, strongest) => {
   const verdict = agreed(together(texts), 'registers');
   expect([verdict.anomalies[0]?.name, verdict.strongest]).toEqual([name, strongest]);

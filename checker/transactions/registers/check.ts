@@ -14,18 +14,14 @@ import { examplesOf } from './examples.ts';
 import { replays } from './replay.ts';
 import { stepOf } from './steps.ts';
 
-/**
- * If one of these levels is refuted without a search, a short search looks for its typical anomaly.
- */
+/** If one of these levels is refuted without a search, a short one seeks its typical anomaly. */
 const USUAL = [
   ['snapshot-isolation', 'read skew'],
   ['serializable', 'write skew'],
 ] as const;
 const USUAL_STEPS_MAX = 5_000_000;
 
-/**
- * Infers dependencies on registers. A level is satisfied if some order of the writes satisfies it.
- */
+/** Infers dependencies on registers. A level holds if some order of the writes satisfies it. */
 export function* inferRegisters(context: Context, writes: WriteIndex): Task<Inference> {
   const { budget, findings, history, meter } = context;
   const edges = new Edges(history.size, history.key.length + 4 * history.size);

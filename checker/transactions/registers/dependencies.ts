@@ -179,7 +179,8 @@ class Dependencies {
         'internal',
         ['read-committed'],
         [transaction],
-        () => `T1 read ${this.#describe(this.#versionWrittenAt(write))} before writing that value itself`,
+        () =>
+          `T1 read ${this.#describe(this.#versionWrittenAt(write))} before writing that value itself`,
       );
       return;
     }

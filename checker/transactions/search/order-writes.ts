@@ -3,7 +3,6 @@ import type { Budget } from '../budget.ts';
 import type { UnknownReason } from '../findings.ts';
 import type { Level } from '../levels.ts';
 import { HEAVY, type Meter, type Task } from '../task.ts';
-import { ClaimMemory } from './claim-memory.ts';
 import type { Claim, Cycle, Problem, Write } from './problem.ts';
 import { Schedule } from './schedule.ts';
 
@@ -259,5 +258,37 @@ class Search {
     if (entry === undefined || entry.isWaiting) return;
     entry.isWaiting = true;
     this.#waiting.push(entry);
+  }
+}
+
+/** Estimated sizes in bytes. A claim also has a set entry for each guess that it depends on. */
+const [CLAIM_BYTES, GUESS_BYTES, LINK_BYTES] = [400, 48, 64];
+
+/**
+ * Estimates the memory of write-order claims by reference counting. A claim is live while it is
+ * active or while the cycle of a live claim contains it, so a long search can accumulate many.
+ */
+class ClaimMemory {
+  bytes = 0;
+
+  retain(claim: Claim): void {
+    this.#change(claim, 1);
+  }
+
+  release(claim: Claim): void {
+    this.#change(claim, -1);
+  }
+
+  #change(root: Claim, change: 1 | -1): void {
+    const stack = [root];
+    for (let claim = stack.pop(); claim !== undefined; claim = stack.pop()) {
+      const wasLive = claim.references > 0;
+      claim.references += change;
+      if (wasLive === claim.references > 0) continue;
+      const { guesses, otherwise = [] } = claim;
+      this.bytes +=
+        change * (CLAIM_BYTES + GUESS_BYTES * guesses.length + LINK_BYTES * otherwise.length);
+      for (const link of otherwise) if (link.claim !== undefined) stack.push(link.claim);
+    }
   }
 }

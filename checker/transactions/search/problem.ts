@@ -16,9 +16,7 @@ export interface Problem {
   readonly edges: Edges;
   /** The writes of each key. */
   readonly groups: readonly (readonly Write[])[];
-  /**
-   * The start and end of each transaction. They only guide the search, while `edges` constrains it.
-   */
+  /** The start and end of each transaction, used only as a search heuristic. */
   readonly invoke: Int32Array;
   readonly complete: Int32Array;
 }

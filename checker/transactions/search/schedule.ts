@@ -77,10 +77,7 @@ export class Schedule {
     return this.#place[this.#commitNode(transaction)] as number;
   }
 
-  /**
-   * Returns true if `second` starts after `first` commits, and commits after `first`'s readers
-   * start.
-   */
+  /** Returns true if `second` starts after `first` commits and commits after its readers start. */
   separates(first: Write, second: Write): boolean {
     this.#meter.steps += 1 + first.readers.length;
     const commit = this.commitOf(second.writer);
@@ -90,9 +87,7 @@ export class Schedule {
     );
   }
 
-  /**
-   * Returns the cycle that a claim would create, preferring one that depends on the oldest guesses.
-   */
+  /** Returns the cycle that a claim would create, preferring one based on the oldest guesses. */
   *cycleOf(claim: Claim): Task<Cycle | undefined> {
     let best: Cycle | undefined;
     let guessLimit = Infinity;
@@ -143,9 +138,7 @@ export class Schedule {
     this.#nodeAt[at] = node;
   }
 
-  /**
-   * Orders the transactions by completion, moving each before the transactions that depend on it.
-   */
+  /** Sorts the transactions topologically, staying close to completion order. */
   *#arrange(complete: Int32Array): Task {
     const { begin, to, size } = this.#graph;
     const meter = this.#meter;
@@ -179,9 +172,7 @@ export class Schedule {
     for (let node = 0; node < size; node++) if (isSeen[node] === 0) this.#put(node, placed++);
   }
 
-  /**
-   * Moves the nodes that the last traversal reached before its target. Returns their transactions.
-   */
+  /** Moves the nodes just traversed before the traversal's target. Returns their transactions. */
   #moveReached(): readonly number[] {
     const place = this.#place;
     const first = place[this.#end] as number;

@@ -3,18 +3,13 @@ import type { Objects, Setting, SmallStep, SmallTransaction } from './small-hist
 
 type Lists = ReadonlyMap<string, readonly number[]>;
 
-/**
- * Without real time, these levels are violated if their session variant is, and otherwise unknown.
- */
+/** Without real time, these levels are violated if their session variant is, else unknown. */
 const WITHOUT_REAL_TIME: Partial<Record<Level, Level>> = {
   'strong-snapshot-isolation': 'strong-session-snapshot-isolation',
   'strict-serializable': 'strong-session-serializable',
 };
 
-/**
- * Decides every level of a small history by trying all initial states, outcomes, orders and
- * schedules.
- */
+/** Decides every level by trying all initial states, outcomes, orders and schedules. */
 export function levelsByBruteForce(
   all: readonly SmallTransaction[],
   objects: Objects,
@@ -33,9 +28,7 @@ export function levelsByBruteForce(
   return Object.fromEntries(verdicts);
 }
 
-/**
- * Enumerates the outcomes: each crashed transaction either committed (and stays `info`) or aborted.
- */
+/** Enumerates the outcomes: each crashed transaction committed (and stays `info`) or aborted. */
 function outcomes(all: readonly SmallTransaction[]): readonly (readonly SmallTransaction[])[] {
   let histories = [all];
   for (const [i, transaction] of all.entries()) {
@@ -148,10 +141,7 @@ function writtenAfter({ steps }: SmallTransaction, step: number, key: string): r
     .flatMap(([f, its, value]) => (f === 'append' && its === key ? value : []));
 }
 
-/**
- * Returns true if each register read sees nil, its own earlier write, or an earlier transaction's
- * last.
- */
+/** Returns true if each register read sees nil, its own past write, or a committed value. */
 function readsCommittedValues(order: readonly SmallTransaction[]): boolean {
   const writes = appendsIn(order);
   return order.every((reader, at) =>
@@ -232,9 +222,7 @@ function isUncommitted(order: readonly SmallTransaction[], aborted: ReadonlySet<
   );
 }
 
-/**
- * Returns true if all reads see only complete, earlier transactions and their own earlier appends.
- */
+/** Returns true if all reads see only whole earlier transactions and their own past appends. */
 function isCommitted(order: readonly SmallTransaction[]): boolean {
   const appends = appendsIn(order);
   return order.every((reader, at) =>

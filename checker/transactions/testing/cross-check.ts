@@ -31,7 +31,9 @@ export function verified(
   const wrong = verdict.anomalies.find(({ cycle = [] }) => verifyCycle(history, cycle));
   if (wrong === undefined) return verdict;
   const sentences = wrong.sentences.join('; ');
-  throw new Error(`the ${wrong.name} cycle failed verification: ${sentences}\n${linesOf(small, objects)}`);
+  throw new Error(
+    `the ${wrong.name} cycle failed verification: ${sentences}\n${linesOf(small, objects)}`,
+  );
 }
 
 /** Checks a history, and throws if the checker and brute force disagree on any level. */
@@ -46,13 +48,12 @@ export function agreed(
   const level = LEVELS.find((its) => verdict.levels[its] !== expected[its]);
   if (level === undefined) return verdict;
   throw new Error(
-    `${level} is ${verdict.levels[level]}, but brute force ` + `disagrees:\n${JSON.stringify({ ...setting, wanted })}\n${linesOf(small, objects)}`,
+    `${level} is ${verdict.levels[level]}, but brute force ` +
+      `disagrees:\n${JSON.stringify({ ...setting, wanted })}\n${linesOf(small, objects)}`,
   );
 }
 
-/**
- * Generates a small history. Every third has an initial state, and half of those lack real time.
- */
+/** Generates a small history. A third have an initial state, and half of those no real time. */
 export function drawCase(seed: number): ReturnType<typeof drawSetting> {
   const rare = { 0: drawUnreadAppends, 24: drawBlindWrites }[seed % 25];
   const small = (rare ?? (seed % 5 === 3 ? drawDirtyHistory : drawHistory))(seed);

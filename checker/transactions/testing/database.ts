@@ -24,9 +24,7 @@ interface Load {
   readonly transactions: number;
   readonly processes?: number;
   readonly keys?: number;
-  /**
-   * Reads return only this many final elements. 1 suffices for registers and keeps long runs cheap.
-   */
+  /** Reads return only this many final elements. 1 suffices for registers and is cheapest. */
   readonly tail?: number;
   /** If true, responses are delayed, so that completion order differs from commit order. */
   readonly hasDelays?: boolean;

@@ -1,14 +1,10 @@
+import { mulberry32 } from '../../testing/generate.ts';
 import type { Setting, SmallStep, SmallTransaction } from './small-history.ts';
 
 /** Returns a seeded generator of integers below a limit. */
 export function drawing(seed: number): (limit: number) => number {
-  let state = Math.imul(seed + 1, 0x9e3779b1);
-  return (limit) => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return Math.floor((((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32) * limit);
-  };
+  const random = mulberry32(Math.imul(seed + 1, 0x9e3779b1));
+  return (limit) => Math.floor(random() * limit);
 }
 
 /**

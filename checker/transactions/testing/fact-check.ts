@@ -97,9 +97,7 @@ class FactCheck {
   readonly #anomaly: ReportedAnomaly;
   readonly #scene: Scene;
   readonly #forms: string[] = [];
-  /**
-   * The write orders that edges use, that need a justification, and that reasons prove or assume.
-   */
+  /** The write orders that edges use, that need a reason, and that reasons prove or assume. */
   readonly #used = new Set<string>();
   readonly #needed: string[] = [];
   readonly #proved = new Set<string>();
@@ -112,16 +110,23 @@ class FactCheck {
 
   run(): readonly string[] {
     const { count, edges, name, reasons, sentences } = this.#anomaly;
-    must((count === null) === edges.length > 0, 'an anomaly must have a count iff it is not a cycle');
+    must(
+      (count === null) === edges.length > 0,
+      'an anomaly must have a count iff it is not a cycle',
+    );
     if (edges.length > 0) this.#checkMainCycle();
     else for (const sentence of sentences) this.#check(sentence, ANOMALY_FORMS[name] ?? []);
     for (const reason of reasons) this.#checkReason(reason);
     if (this.#forms.includes(MORE_ORDERS.source)) return this.#forms;
     for (const order of this.#needed) {
-      must(this.#proved.has(order) || this.#assumed.has(order), `no reason justifies the write order ${order}`);
+      must(
+        this.#proved.has(order) || this.#assumed.has(order),
+        `no reason justifies the write order ${order}`,
+      );
     }
     if (this.#forms.includes(MORE_EDGES.source)) return this.#forms;
-    for (const order of this.#assumed) must(this.#used.has(order), `no edge uses the write order ${order}`);
+    for (const order of this.#assumed)
+      must(this.#used.has(order), `no edge uses the write order ${order}`);
     return this.#forms;
   }
 
@@ -137,7 +142,10 @@ class FactCheck {
     const shape = `${types.join(' ')} on ${new Set(edges.map(({ key }) => key)).size} keys`;
     must(knownAs === null || SHAPES[knownAs] === shape, `${shape} is not a ${knownAs}`);
     // With several cycles, the anomaly is named after the mildest.
-    must(reasons.length > 0 || name === nameOf(types), `the cycle should be classified as ${nameOf(types)}`);
+    must(
+      reasons.length > 0 || name === nameOf(types),
+      `the cycle should be classified as ${nameOf(types)}`,
+    );
   }
 
   #checkCycle(statements: readonly string[]): readonly Statement<(typeof EDGE_FORMS)[number]>[] {
@@ -151,7 +159,10 @@ class FactCheck {
       }
       const { form, fields, key } = edge;
       const previous = parts.at(i - 1)?.fields.u ?? fields.t;
-      must(previous === fields.t && fields.t !== fields.u, `this edge does not continue the cycle: ${statements[i]}`);
+      must(
+        previous === fields.t && fields.t !== fields.u,
+        `this edge does not continue the cycle: ${statements[i]}`,
+      );
       const facts = new KeyFacts(this.#scene, key ?? '');
       must(facts.transaction(fields.t).outcome !== 'fail', `${fields.t} was aborted`);
       const order = `${key}: ${fields.a} < ${fields.b}`;

@@ -2,9 +2,7 @@
 // The facts are checked against the generated transactions, without any checker code.
 import type { Objects, Setting, SmallTransaction } from './small-history.ts';
 
-/**
- * A read or a write. A register read has at most one value. Reads with unknown results are omitted.
- */
+/** A write, or a read with a known result. A register read has at most one value. */
 interface Access {
   readonly isWrite: boolean;
   readonly values: readonly number[];
@@ -114,9 +112,7 @@ export interface Form {
 /** The form of the statement for an edge from `{t}` to `{u}`. */
 export interface EdgeForm extends Form {
   readonly type: string;
-  /**
-   * For an edge that needs `{a}` written before `{b}`: whether the history proves that directly.
-   */
+  /** For an edge that needs `{a}` written before `{b}`: whether the history proves that order. */
   readonly isOrderShown?: (key: KeyFacts, fields: Fields) => boolean;
 }
 
