@@ -148,7 +148,7 @@ test('a read of a wrong account total is a violation, and the explanation gives 
   );
   expect(verdict).toMatchObject({ valid: false, engine: 'laws' });
   expect(verdict.valid === false && verdict.sentence).toMatch(
-    /found 9 in all \("x" 5, "y" 4\), but the 2 accounts hold 10 together/,
+    / 9 \("x" 5, "y" 4\).* 2 accounts .* 10\b/,
   );
 });
 
@@ -158,9 +158,7 @@ test('the explanation names a balance that no transaction wrote, even if the tot
     modelNamed('txn-kv'),
     UNLIMITED,
   );
-  expect(verdict.valid === false && verdict.sentence).toMatch(
-    /found -5 in "x", but no transaction would leave that there/,
-  );
+  expect(verdict.valid === false && verdict.sentence).toMatch(/-5 from "x", but no transaction/);
 });
 
 test('the invariant engine (laws) does not check the total if a transaction is not a pure transfer', () => {

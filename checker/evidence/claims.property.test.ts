@@ -13,17 +13,17 @@ import { staleSentence } from './sentence.ts';
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
 /**
- * Verifies every explanation of a random history, throwing if one is false. Returns their number.
+ * Verifies every explanation of a random history, throwing if one is false. Returns their forms.
  */
-function toldOf(name: string, seed: number): number {
+function toldOf(name: string, seed: number): readonly string[] {
   const model = defined(MODELS.get(name), 'a model');
   const events = falsifiedHistory(name, seed);
   const pairing = new ColumnPairing(false);
   for (const event of events) expect(pairing.add(event)).toBeUndefined();
   const { columns } = pairing.finish();
-  if (columns.size === 0 || findMalformed(columns, model) !== undefined) return 0;
+  if (columns.size === 0 || findMalformed(columns, model) !== undefined) return [];
   const grouped = groupByKey(columns);
-  let count = 0;
+  const forms: string[] = [];
   for (const [part, end] of grouped.starts.subarray(1).entries()) {
     const table = new Table(sliceColumns(grouped.columns, grouped.starts[part] as number, end));
     const verdict = checkKey(table, model, UNLIMITED);
@@ -31,28 +31,41 @@ function toldOf(name: string, seed: number): number {
     const its = events.filter(({ key }) => key === verdict.key);
     const stale = verdict.staleReads.map((read) => staleSentence(read, table.columns));
     for (const sentence of [verdict.sentence, ...stale]) {
-      claimed(sentence, its);
-      count++;
+      forms.push(claimed(sentence, its));
     }
   }
-  return count;
+  return forms;
 }
 
 // The explanations of the kubernetes model are tested next to its rules.
 const NAMES = [...MODELS.keys()].filter((name) => name !== 'kubernetes');
 
+/** The forms of explanation that each model's histories must cover, by default the generic one. */
+const REQUIRED_FORMS: Readonly<Record<string, readonly string[]>> = {
+  register: ['unwritten value', 'only failed writes', 'overwritten value', 'generic'],
+  kv: ['double CAS'],
+  set: ['lost element', 'duplicate element'],
+  counter: ['sum too low', 'sum too high', 'duplicate sum'],
+  queue: ['duplicate take', 'false empty', 'skipped value', 'reordered values'],
+  mutex: ['acquire while held', 'release without acquire'],
+  'lease-lock': ['rejected in the prior state'],
+  'txn-kv': ['aborted read', 'wrong transaction total'],
+  'unique-ids': ['duplicate id'],
+  bank: ['wrong bank total'],
+};
+
 test.each(NAMES)('every explanation of a non-linearizable %s history is true', (name) => {
   // Explanations of etcd histories only list operations, and each history is slow to check.
   const histories = name === 'etcd' ? 200 : 4_000;
-  let told = 0;
+  const forms = new Set<string>();
   const wrong: string[] = [];
-  for (let seed = 1; seed <= runs(histories); seed++) {
+  for (let seed = 1; seed <= runs(histories, 12); seed++) {
     try {
-      told += toldOf(name, seed);
+      for (const form of toldOf(name, seed)) forms.add(form);
     } catch (cause) {
       wrong.push(`seed ${seed}: ${String(cause)}`);
     }
   }
   expect(wrong.slice(0, 5)).toEqual([]);
-  expect(told).toBeGreaterThan(0);
+  expect([...forms]).toEqual(expect.arrayContaining([...(REQUIRED_FORMS[name] ?? ['generic'])]));
 });

@@ -5,7 +5,7 @@ import type { EngineName } from '../verdict.ts';
 import { disagreement, largerOptions, nothingMet, smallOptions, type Met } from './agreement.ts';
 import { runs } from './runs.ts';
 
-const SMALL = runs(20_000);
+const SMALL = runs(20_000, 10);
 const LARGER = runs(2_000);
 /** A test takes up to half a minute. The limit allows for a heavily loaded machine. */
 const TIME_LIMIT_MS = 600_000;

@@ -253,7 +253,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   [
     'double CAS',
     `${OPERATION} of (.+?) was acknowledged at (\\d+\\.\\d{3}) s, and ${OPERATION} of (.+?) was ` +
-      'acknowledged at (\\d+\\.\\d{3}) s: both expected (.+?), but that value was present only ' +
+      'acknowledged at (\\d+\\.\\d{3}) s: both expected (.+?), but the register was in that state only ' +
       `once(?: since ${PRIOR_STATE})?`,
     (groups, ops) => {
       const [f1, p1, t1, , , f2, p2, t2] = groups;
@@ -599,7 +599,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'wrong transaction total',
-    `${OPERATION} read .+, but (?:the \\d+ accounts must total \\d+: .*|no transaction writes ` +
+    `${OPERATION} read .+, but (?:the \\d+ accounts? must total \\d+: .*|no transaction writes ` +
       'that value to that key)',
     didComplete,
   ],
@@ -646,9 +646,10 @@ function stripNodes(text: string, ops: readonly RecordedOp[]): string {
  * with the generator of explanations.
  *
  * @param events - the events of one object, with strictly increasing whole-millisecond times
+ * @returns the name of the explanation's form
  * @throws if a claim is false, or if the explanation has an unknown form
  */
-export function claimed(text: string, events: readonly HistoryEvent[]): void {
+export function claimed(text: string, events: readonly HistoryEvent[]): string {
   const ops = pairEvents(events);
   const bare = stripNodes(text, ops);
   for (const { name, pattern, check } of PATTERNS) {
@@ -657,7 +658,7 @@ export function claimed(text: string, events: readonly HistoryEvent[]): void {
     const groups = Array.from(found.slice(1), (group: string | undefined) => group ?? '');
     let why = 'the explanation is false';
     try {
-      if (check(groups as unknown as Groups, ops)) return;
+      if (check(groups as unknown as Groups, ops)) return name;
     } catch (cause) {
       why = cause instanceof Error ? cause.message : String(cause);
     }

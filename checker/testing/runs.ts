@@ -1,4 +1,4 @@
-/** Scales a property test's case count: a quarter by default, all with `GONG_RUNS=all`. */
-export function runs(all: number): number {
-  return process.env['GONG_RUNS'] === 'all' ? all : Math.ceil(all / 4);
+/** Returns a property test's case count: `all` with `GONG_RUNS=all`, otherwise a fraction of it. */
+export function runs(all: number, divisor: number = 4): number {
+  return process.env['GONG_RUNS'] === 'all' ? all : Math.ceil(all / divisor);
 }

@@ -29,7 +29,7 @@ export function* describeCycle(
     if (!numbers.has(row)) numbers.set(row, numbers.size + 1);
     return `T${numbers.get(row)}`;
   };
-  const sentences = describedEdges(cycle).map((step) => sentenceOf(history, step, nameOf));
+  const statements = describedEdges(cycle).map((step) => sentenceOf(history, step, nameOf));
   const reasons: string[] = [];
   const cycles = new Set([cycle]);
   const unexplained = new Set<string>();
@@ -66,7 +66,7 @@ export function* describeCycle(
     knownAs,
     refutes: doubtful ? ['read-committed'] : refutes,
     transactions: [...numbers.keys()],
-    sentences,
+    sentences: statements,
     reasons,
     cycle,
   };

@@ -73,8 +73,9 @@ test('every statement in an anomaly explanation is true, and every form of state
       }
     }
   };
-  for (let seed = 0; seed < runs(16_000); seed++) {
-    for (const objects of OBJECTS) check(drawAny(seed), objects, seed);
+  for (let seed = 0; seed < runs(16_000, 8); seed++) {
+    const drawn = drawAny(seed);
+    for (const objects of OBJECTS) check(drawn, objects, seed);
   }
   for (const drawn of longProofs()) check(drawn, 'registers', 4);
   expect(FORMS.filter((form) => !seen.has(form))).toEqual([]);
@@ -118,9 +119,9 @@ test.each([
     'r1 a21 | r2 a12',
     ['T1 read key 1 before T2 appended 2 to it', 'T2 read key 2 before T1 appended 1 to it'],
   ],
-])('the isolation checker explains %s', (_, text, sentences) => {
+])('the isolation checker explains %s', (_, text, expected) => {
   const anomalies = anomaliesOf({ small: together(text), setting: {} }, 'lists');
-  expect(anomalies.flatMap((anomaly) => anomaly.sentences)).toEqual(sentences);
+  expect(anomalies.flatMap((anomaly) => anomaly.sentences)).toEqual(expected);
 });
 
 test('unread appends with no valid order are explained by the cycle that each order creates', () => {

@@ -7,7 +7,7 @@ import { OBJECTS } from './testing/small-history.ts';
 test.each(OBJECTS)(
   '%s: the verdict for every isolation level agrees with a brute-force search over orders and schedules',
   (objects) => {
-    const strongest = compareRandom(objects, runs(5000));
+    const strongest = compareRandom(objects, runs(5000, 8));
     // Every distinguishable level was the strongest level of some history.
     expect(strongest).toEqual(new Set(LEVELS.filter((level) => level !== 'repeatable-read')));
   },

@@ -22,7 +22,7 @@ test.each(OBJECTS)(
   '%s: session levels agree with brute force when a transaction starts as its predecessor ends',
   (objects) => {
     let brokenBySession = 0;
-    for (let seed = 0; seed < runs(4000); seed++) {
+    for (let seed = 0; seed < runs(4000, 10); seed++) {
       const small = tied(drawHistory(seed));
       const rows = small.map((its) => {
         const { type, value } = JSON.parse(linesOf([its], objects).split('\n')[1] ?? '');

@@ -1,5 +1,6 @@
 import { accountsOf, findingOf } from '../../engines/totals.ts';
 import { partsOf } from '../../models/txn-kv.ts';
+import { counted } from '../../models/wording.ts';
 import { sameJson } from '../../history/json.ts';
 import { show } from '../../models/register.ts';
 import { onlyRefused } from '../refused.ts';
@@ -34,7 +35,7 @@ export function totalSentence({ strong, all, before, whole, phrases }: Scene): s
     .join(', ');
   const seen = finding.sum === undefined ? found : `a total of ${finding.sum} (${found})`;
   return (
-    `${phrases.named(one)} read ${seen}, but the ${accounts.count} accounts must total ` +
+    `${phrases.named(one)} read ${seen}, but the ${counted(accounts.count, 'account')} must total ` +
     `${accounts.total}: every update either opens all accounts or is a transfer between them`
   );
 }

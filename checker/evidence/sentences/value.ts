@@ -111,7 +111,7 @@ function spentTwice(
   );
   const since =
     before === undefined ? '' : ` since ${describePriorState(before.state, model, phrases)}`;
-  return `${first}, and ${second}: both expected ${show(value)}, but that value was present only once${since}`;
+  return `${first}, and ${second}: both expected ${show(value)}, but the register was in that state only once${since}`;
 }
 
 /**
