@@ -7,26 +7,26 @@ import { mulberry32 } from './generate.ts';
 interface Call {
   readonly f: string;
   readonly inputs: readonly Json[];
-  /** What it may answer; absent: its input. */
+  /** The possible results. Defaults to the input. */
   readonly outputs?: readonly Json[];
-  /** It may have seen that a condition did not hold. */
+  /** True if the call has a condition and may report that it did not hold. */
   readonly isConditional?: boolean;
 }
 
 export interface BegunKind {
   readonly model: string;
   readonly calls: readonly Call[];
-  /** All that objects of such calls may have held, as far as it makes a difference. */
+  /** The initial states that these calls can distinguish. */
   readonly states: readonly Json[];
   readonly operations?: number;
 }
 
 const NOTHING = [null];
 const NUMBERS = [1, 2, 3];
-/** Those that begin, and some that take their places. */
+/** The ids of the initial processes and of their replacements after crashes. */
 const PROCESSES = [0, 1, 2, 3, 4, 5, 6, 7, 8];
 
-/** All lists of up to so many elements. */
+/** Returns all lists of up to `most` elements. */
 function lists(elements: readonly Json[], most: number): readonly (readonly Json[])[] {
   if (most === 0) return [[]];
   const shorter = lists(elements, most - 1);
@@ -37,25 +37,26 @@ function lists(elements: readonly Json[], most: number): readonly (readonly Json
 const SUBSETS = [[], [1], [2], [3], [1, 2], [1, 3], [2, 3], [1, 2, 3]];
 const TEXTS = lists(['a', 'b', '?'], 3).map((each) => each.map(String).join(''));
 
-function pairs(of: readonly Json[]): readonly Json[] {
-  return of.flatMap((x) => of.map((y) => [x, y]));
+function pairs(of: readonly Json[]): readonly (readonly [Json, Json])[] {
+  return of.flatMap((x) => of.map((y) => [x, y] as const));
 }
 
 function cells(values: readonly Json[]): readonly Json[] {
-  return values.flatMap((x) =>
-    values.map((y) => [
-      ['x', x],
-      ['y', y],
-    ]),
-  );
+  return pairs(values).map(([x, y]) => Object.entries({ x, y }));
 }
+
+const read = (key: string, value: Json): Json => ['read', key, value];
+const write = (key: string, value: Json): Json => ['write', key, value];
+const compare = (key: string, value: Json): Json => ['if', key, value];
+
+const LOCK_CALLS = ['acquire', 'release'].map((f) => ({ f, inputs: NOTHING }));
 
 const QUEUE = [
   { f: 'enqueue', inputs: [1, 2] },
   { f: 'dequeue', inputs: NOTHING, outputs: [1, 2, null] },
 ];
 
-/** Each model that objects may begin with, with calls of few values. */
+/** The models that support an initial state, each with calls over a small set of values. */
 export const BEGUN_KINDS: readonly BegunKind[] = [
   {
     model: 'register',
@@ -138,20 +139,10 @@ export const BEGUN_KINDS: readonly BegunKind[] = [
     states: lists([1, 2], 4),
     operations: 7,
   },
-  {
-    model: 'mutex',
-    calls: [
-      { f: 'acquire', inputs: NOTHING },
-      { f: 'release', inputs: NOTHING },
-    ],
-    states: [false, true],
-  },
+  { model: 'mutex', calls: LOCK_CALLS, states: [false, true] },
   {
     model: 'reentrant-mutex',
-    calls: [
-      { f: 'acquire', inputs: NOTHING },
-      { f: 'release', inputs: NOTHING },
-    ],
+    calls: LOCK_CALLS,
     states: [
       null,
       ...PROCESSES.flatMap((process) => [1, 2, 3, 4].map((depth) => [process, depth])),
@@ -173,35 +164,19 @@ export const BEGUN_KINDS: readonly BegunKind[] = [
   {
     model: 'multi-register',
     calls: [
+      { f: 'txn', inputs: [[write('x', 1)], [write('x', 0)], [write('x', 2), write('y', 1)]] },
       {
         f: 'txn',
-        inputs: [
-          [['write', 'x', 1]],
-          [['write', 'x', 0]],
-          [
-            ['write', 'x', 2],
-            ['write', 'y', 1],
-          ],
-        ],
+        inputs: [[read('x', null)]],
+        outputs: [null, 0, 1, 2].map((x) => [read('x', x)]),
       },
       {
         f: 'txn',
-        inputs: [[['read', 'x', null]]],
-        outputs: [null, 0, 1, 2].map((x) => [['read', 'x', x]]),
-      },
-      {
-        f: 'txn',
-        inputs: [
-          [
-            ['read', 'x', null],
-            ['write', 'x', 1],
-            ['read', 'y', null],
-          ],
-        ],
-        outputs: pairs([null, 0, 1, 2]).map((pair) => [
-          ['read', 'x', (pair as readonly Json[])[0] ?? null],
-          ['write', 'x', 1],
-          ['read', 'y', (pair as readonly Json[])[1] ?? null],
+        inputs: [[read('x', null), write('x', 1), read('y', null)]],
+        outputs: pairs([null, 0, 1, 2]).map(([x, y]) => [
+          read('x', x),
+          write('x', 1),
+          read('y', y),
         ]),
       },
     ],
@@ -213,47 +188,29 @@ export const BEGUN_KINDS: readonly BegunKind[] = [
       {
         f: 'txn',
         inputs: [
-          [
-            ['if', 'x', 1],
-            ['write', 'x', 2],
-          ],
-          [
-            ['if', 'x', null],
-            ['if', 'y', 1],
-            ['write', 'y', 2],
-          ],
-          [
-            ['if', 'y', 2],
-            ['delete', 'x', null],
-          ],
+          [compare('x', 1), write('x', 2)],
+          [compare('x', null), compare('y', 1), write('y', 2)],
+          [compare('y', 2), ['delete', 'x', null]],
         ],
         isConditional: true,
       },
-      { f: 'txn', inputs: [[['write', 'x', 1]], [['delete', 'y', null]]] },
+      { f: 'txn', inputs: [[write('x', 1)], [['delete', 'y', null]]] },
       {
         f: 'txn',
-        inputs: [
-          [
-            ['read', 'x', null],
-            ['read', 'y', null],
-          ],
-        ],
-        outputs: pairs([null, 1, 2]).map((pair) => [
-          ['read', 'x', (pair as readonly Json[])[0] ?? null],
-          ['read', 'y', (pair as readonly Json[])[1] ?? null],
-        ]),
+        inputs: [[read('x', null), read('y', null)]],
+        outputs: pairs([null, 1, 2]).map(([x, y]) => [read('x', x), read('y', y)]),
       },
     ],
     states: cells([null, 1, 2, 9]),
   },
 ];
 
-/** Clients on an object that began somehow; of every other seed some answers are drawn at random. */
+/** Simulates clients of an object with a random initial state. Half the seeds corrupt results. */
 export function begunHistory(kind: BegunKind, model: Model, seed: number): readonly Operation[] {
   const random = mulberry32(seed);
   const drawn = <T>(from: readonly T[]): T => {
     const one = from[Math.floor(random() * from.length)];
-    if (one === undefined) throw new Error('nothing to draw from');
+    if (one === undefined) throw new Error('cannot pick from an empty list');
     return one;
   };
   const isRight = random() < 0.5;
@@ -287,7 +244,7 @@ export function begunHistory(kind: BegunKind, model: Model, seed: number): reado
     const answer =
       possible.length === 0 || (!isRight && random() < 0.2) ? undefined : drawn(possible);
     const told = answer ?? drawn(answers);
-    // A client of a lock that is held waits, most often.
+    // A client of a held lock usually keeps waiting.
     if (answer === undefined && possible.length === 0 && random() < 0.9) return false;
     const next = model.step(state, told);
     if (next !== REJECTED) state = next;
@@ -340,14 +297,15 @@ export function begunHistory(kind: BegunKind, model: Model, seed: number): reado
   );
 }
 
-/** What leads a new object to a state. */
+/** Returns the operations that take a new object to `state`. */
 export function startOf(model: Model, state: Json): readonly Operation[] {
   const beginning = model.begins?.at(state, () => []);
-  if (typeof beginning !== 'object') throw new Error(`no beginning: ${beginning}`);
+  if (typeof beginning !== 'object')
+    throw new Error(`the model cannot start in this state: ${beginning}`);
   return placed(beginning);
 }
 
-/** Operations before all of a history. */
+/** Returns the setup operations of an initial state, positioned before the history. */
 export function placed(beginning: Beginning): readonly Operation[] {
   return operationsOf(beginning, { key: undefined, invokeTime: 0 });
 }

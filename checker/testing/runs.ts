@@ -1,7 +1,4 @@
-/**
- * How many random histories a property is tried on. Every change is tried on a quarter of them; with
- * `GONG_RUNS=all` in the environment the tests take all.
- */
-export function runs(all: number): number {
-  return process.env['GONG_RUNS'] === 'all' ? all : Math.ceil(all / 4);
+/** Returns a property test's case count: `all` with `GONG_RUNS=all`, otherwise a fraction of it. */
+export function runs(all: number, divisor: number = 4): number {
+  return process.env['GONG_RUNS'] === 'all' ? all : Math.ceil(all / divisor);
 }
