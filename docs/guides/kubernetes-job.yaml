@@ -1,4 +1,4 @@
-# A night on four pods: kubectl create -f kubernetes-job.yaml
+# A nightly run on four pods: kubectl create -f kubernetes-job.yaml
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -7,9 +7,9 @@ spec:
   completionMode: Indexed
   completions: 4
   parallelism: 4
-  # A pod that fails has found something. It is not run again, and the others go on.
+  # A failed pod has a finding, so it is not retried. The other pods continue.
   backoffLimitPerIndex: 0
-  # One whose machine goes away is started again, and goes on with its night.
+  # A pod whose machine is lost restarts, and resumes its shard.
   podFailurePolicy:
     rules:
       - action: Ignore
@@ -35,6 +35,6 @@ spec:
           volumeMounts:
             - { name: results, mountPath: /app/results }
       volumes:
-        # Later nights plan from what earlier ones left here. All pods write to it.
+        # Later nightly runs plan from the logs in this volume. All pods write to it.
         - name: results
           persistentVolumeClaim: { claimName: gong-results }
