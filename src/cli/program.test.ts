@@ -14,7 +14,7 @@ function gong(...args: readonly string[]) {
   return { status, stdout, stderr };
 }
 
-test('help is data and passes; no verb at all is usage', () => {
+test('gong --help exits with 0, and gong without a command is a usage error', () => {
   const help = gong('--help');
   expect(help).toMatchObject({ status: 0, stderr: '' });
   expect(help.stdout).toContain('run [options]');
@@ -23,10 +23,10 @@ test('help is data and passes; no verb at all is usage', () => {
 });
 
 test.each(['--version', '-V'])(
-  '%s prints the version, and loads next to nothing for it',
+  'gong %s prints the version without loading the checker, the harness or zod',
   (flag) => {
     expect(gong(flag)).toEqual({ status: 0, stdout: `${packageJson.version}\n`, stderr: '' });
-    // What takes long to load: the checker, the harness, the targets.
+    // The script prints the URL of every module that is loaded.
     const script =
       `import { registerHooks } from 'node:module'; process.argv.splice(1, 9, 'gong', '${flag}'); ` +
       `registerHooks({ load(url, context, next) { console.error(url); return next(url, context); } }); ` +
@@ -39,7 +39,7 @@ test.each(['--version', '-V'])(
   },
 );
 
-test('help of check names every model and every engine', () => {
+test('gong check --help lists every model and every engine', () => {
   const { stdout } = gong('check', '--help');
   const words = stdout.split(/[\s,:]+/);
   for (const name of [...MODELS.keys(), ...ENGINES.keys(), 'auto']) expect(words).toContain(name);
@@ -66,14 +66,14 @@ test.each([
   [['check', '--model', 'psychic', DOOR], 'GONG-E105'],
   [['check', import.meta.dirname], 'GONG-E273'],
   [['check', '--engine', 'psychic', DOOR], 'GONG-E116'],
-])('gong %j is refused with %s, why and fix, exit 64', (args, code) => {
+])('gong %j fails with %s, a reason, a fix and exit code 64', (args, code) => {
   const { status, stdout, stderr } = gong(...args);
   expect(stderr).toContain(code);
   expect(stderr).toMatch(/\n {2}why {3}.+\n {2}fix {3}.+/);
   expect({ status, stdout }).toEqual({ status: 64, stdout: '' });
 });
 
-test('a dry run prints the plan, the same for the same seed, and starts nothing', () => {
+test('gong run --dry-run prints the same fault plan for the same seed', () => {
   const args = ['run', '--dry-run', '--json', '--nemesis', 'partition,kill', '--seed'];
   const first = gong(...args, '7');
   expect(first.status).toBe(0);
@@ -82,8 +82,8 @@ test('a dry run prints the plan, the same for the same seed, and starts nothing'
   expect(gong(...args, '8').stdout).not.toBe(first.stdout);
 });
 
-test('what nobody caught ends with 70, never with 1', () => {
-  // As soon as the first module listens, something breaks that nobody awaits.
+test('an uncaught error exits with 70, never with the violation code 1', () => {
+  // The script throws as soon as main.ts has installed its handler for uncaught errors.
   const main = path.join(import.meta.dirname, 'main.ts');
   for (const breakage of ['throw new Error("planted")', 'Promise.reject(new Error("planted"))']) {
     const code =

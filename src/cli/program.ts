@@ -25,11 +25,11 @@ import { addSweep } from './sweep/commands.ts';
 import type { WorkloadsFlags } from './workloads.ts';
 
 /**
- * Runs one command line. The verbs are loaded when they are called: `gong --help` reads none of them.
+ * Runs one command line and returns its exit code. Commands are loaded on demand, so `gong --help`
+ * loads none of them.
  *
- * @param argv - without `node` and the script
- * @param hooks - for acceptance runs
- * @returns the exit code
+ * @param argv - the arguments without `node` and the script
+ * @param hooks - substitutes for tests and acceptance scenarios
  */
 export async function runProgram(
   argv: readonly string[],
@@ -50,25 +50,25 @@ export async function runProgram(
   }
 }
 
-/** Help and version end with 0; everything else that the parser refuses is usage. */
+/** `--help` and `--version` exit with 0. Every other parser error is a usage error. */
 function onParserExit(error: CommanderError): ExitCode {
   if (error.exitCode === 0) return EXIT.pass;
-  // Without a verb the parser prints its help and calls that an error.
+  // Without a command, commander prints the help and reports an error.
   if (error.code === 'commander.help') return EXIT.usage;
   const message = error.message.replace(/^error: /, '');
   printFailure(
     usageError({
       code: 'GONG-E061',
       what: message,
-      why: 'the command line has no such word, or the word has no such value',
-      fix: 'gong --help lists the commands, gong COMMAND --help its options',
+      why: 'the command line has an unknown command or option, or a missing or invalid argument',
+      fix: "run gong --help to list the commands, or gong COMMAND --help to list a command's options",
     }),
   );
   return EXIT.usage;
 }
 
 interface ProgramHooks extends RunHooks {
-  /** Replaces each run of `compare`, `sweep` and `stale --read-modes`. */
+  /** Replaces `performRun` in `compare`, `sweep` and `stale --read-modes`. */
   readonly perform?: PerformRun;
 }
 
@@ -81,7 +81,7 @@ interface ProgramParts {
 
 function makeProgram({ argv, hooks, names, setExit }: ProgramParts): Command {
   const program = new Command('gong')
-    .description('Finds out whether a replicated store keeps its promises, and what they cost.')
+    .description('Tests the consistency of replicated data stores under faults, and measures their performance.')
     .version(packageJson.version, '-V, --version', 'print the version')
     .exitOverride()
     .configureOutput({ outputError: () => {} })
@@ -113,96 +113,96 @@ function addRun(
 ): void {
   program
     .command('run')
-    .description('run clients against a cluster, break it, and judge what they saw')
+    .description('run a workload against a cluster, inject faults, and check the history')
     .addOption(
-      new Option('--target <name>', 'the system under test, or a file: ./my-target.ts').default(
+      new Option('--target <name>', 'system under test: a name from gong target ls, or a target file such as ./my-target.ts').default(
         USUAL_FLAGS.target,
       ),
     )
     .option(
       '--defect <name>',
-      'plant a bug in every node, and run what shows it: every flag of your own counts',
+      'plant a known bug and add the flags that expose it; flags that you pass take precedence',
     )
     .addOption(
-      new Option('--cluster <kind>', 'where its nodes run: local, docker').default(
+      new Option('--cluster <kind>', 'where to start the nodes: local or docker').default(
         USUAL_FLAGS.cluster,
       ),
     )
-    .option('--endpoints <urls>', 'the nodes of a cluster that runs already, by comma')
+    .option('--endpoints <urls>', 'test a running cluster instead of starting one: comma-separated node URLs')
     .option(
       '--nodes <n>',
-      'number of nodes (default: 5, or what the target prefers; required for a target file)',
+      'number of nodes (default: 5 unless the target has its own default; required to start a target file)',
     )
-    .option('--workload <name>', 'what clients do (default: register, or what the target can do)')
-    .option('--duration <time>', 'how long clients run', USUAL_FLAGS.duration)
+    .option('--workload <name>', 'workload to run, from gong workloads (default: register, or another workload that the target supports)')
+    .option('--duration <time>', 'how long the workload runs', USUAL_FLAGS.duration)
     .option(
       '--concurrency <n>',
-      'logical clients, or with --rate the most operations in flight',
+      'number of clients; with --rate, the maximum number of operations in flight',
       USUAL_FLAGS.concurrency,
     )
-    .option('--rate <n/s>', 'open loop at this rate; latency counts from the intended start')
+    .option('--rate <n/s>', 'start operations at a fixed rate, such as 500/s (open loop); latency is measured from ' + 'the scheduled start')
     .option(
       '--operation-timeout <time>',
-      'how long a client waits for one answer',
+      'how long a client waits for a response',
       USUAL_FLAGS.operationTimeout,
     )
     .option(
       '--key-ops <n>',
-      'operations per key before a new key takes its place',
+      'number of operations on a key before a new key replaces it',
       USUAL_FLAGS.keyOps,
     )
-    .option('--values <n>', 'draw written values from 0..n-1 instead of unique ones')
+    .option('--values <n>', 'write values from 0 to n-1 instead of unique values')
     .option(
       '--nemesis <kinds>',
-      'faults, such as partition,kill or partition:leader-minority',
+      'comma-separated faults from gong nemeses, such as partition,kill or partition:leader-minority',
       USUAL_FLAGS.nemesis,
     )
-    .option('--nemesis-interval <time>', 'from one fault to the next', USUAL_FLAGS.nemesisInterval)
+    .option('--nemesis-interval <time>', 'time from one fault to the next', USUAL_FLAGS.nemesisInterval)
     .option(
       '--hook-timeout <time>',
-      'for each call of a script of --nemesis exec:FILE',
+      'timeout for each call of a fault script (--nemesis exec:FILE)',
       USUAL_FLAGS.hookTimeout,
     )
-    .option('--schedule <file>', 'repeat the faults of a run directory, or those that a file names')
-    .option('--from <version>', 'the version that nodes start with, for --nemesis rolling:upgrade')
-    .option('--to <version>', 'the version that rolling:upgrade or rolling:downgrade gives them')
+    .option('--schedule <file>', 'replay the faults of a run directory or a schedule file')
+    .option('--from <version>', 'version that the nodes start with, for --nemesis rolling:upgrade or rolling:downgrade')
+    .option('--to <version>', 'version that --nemesis rolling:upgrade or rolling:downgrade moves the nodes to')
     .addOption(
       new Option(
         '--threshold <condition>',
-        "'p99(read) < 50ms', 'unavailable < 3s', 'ok(write) > 99%', 'staleness(max) < 200ms', 'versions(max) < 2'; repeatable",
+        "exit with 3 unless the condition holds, such as 'p99(read) < 50ms', 'unavailable < 3s', 'ok(write) > 99%', 'staleness(max) < 200ms', 'versions(max) < 2'; repeatable",
       )
         .argParser(append)
         .default([], 'none'),
     )
-    .option('--spares <n>', 'nodes beside the members, to be added (2 where members are to change)')
-    .option('--read-mode <mode>', 'how reads are asked for: linearizable, lease, stale')
+    .option('--spares <n>', 'number of extra nodes that membership faults can add (default: 2 with such faults, otherwise 0)')
+    .option('--read-mode <mode>', "read mode of the target, such as linearizable, lease or stale (default: the target's first mode)")
     .option(
       '--isolation <level>',
-      'of transactions: one that the target offers, or less than it promises',
+      'transaction isolation level: one that the target offers, or a weaker level than it promises',
     )
     .option(
       '--read-from <whom>',
-      'who is asked for reads: any, leader, follower',
+      'nodes that clients send reads to: any, leader or follower',
       USUAL_FLAGS.readFrom,
     )
     .addOption(
-      new Option('--set <name=value>', 'a tunable of the target, or workload.NAME; repeatable')
+      new Option('--set <name=value>', 'change a target setting, or a workload setting as workload.NAME=VALUE; repeatable')
         .argParser(collect)
         .default([], 'none'),
     )
-    .option('--base-port <port>', 'use the ports from here on instead of free ones')
-    .option('--seed <seed>', 'repeats the plan of faults and the operations drawn')
-    .option('--budget <time,size>', 'what the checker may use', USUAL_FLAGS.budget)
-    .option('--expect <file>', 'known failures: violations that do not fail the run')
-    .option('--stop-on-violation', 'end the run at the first violation (with --defect the default)')
-    .option('--no-stop-on-violation', 'do not')
-    .option('--max-disk <size>', 'end the run before it has written more, such as 2GiB')
-    .option('--no-html', 'write no report.html')
-    .option('--dry-run', 'print the plan and start nothing')
-    .option('--results-dir <dir>', 'where run directories go', USUAL_FLAGS.resultsDir)
-    .option('--suite <name>', 'the folder in there that it belongs to', USUAL_FLAGS.suite)
-    .option('--json', 'the result as JSON on standard output')
-    .option('--verbose', 'more of what happens, on standard error')
+    .option('--base-port <port>', 'use consecutive ports from this one instead of any free ports')
+    .option('--seed <seed>', 'seed for the fault plan and the generated operations (default: random)')
+    .option('--budget <time,size>', 'time and memory limits of the checker', USUAL_FLAGS.budget)
+    .option('--expect <file>', 'JSON file of known violations that do not fail the run')
+    .option('--stop-on-violation', 'stop the run at the first violation (default with --defect)')
+    .option('--no-stop-on-violation', 'continue after a violation, even with --defect')
+    .option('--max-disk <size>', 'stop the run before it writes more than this to disk, such as 2GiB')
+    .option('--no-html', 'do not write report.html')
+    .option('--dry-run', 'print the plan and exit without starting anything')
+    .option('--results-dir <dir>', 'directory to write results to', USUAL_FLAGS.resultsDir)
+    .option('--suite <name>', 'subdirectory of the results directory to store the run in', USUAL_FLAGS.suite)
+    .option('--json', 'print the result as JSON on standard output')
+    .option('--verbose', 'print stack traces of errors on standard error')
     .action(async (flags: RunFlags) => {
       const verb = await import('../experiments/run/run.ts');
       await begin(flags, verb.runVerb);
@@ -212,28 +212,28 @@ function addRun(
 function addSim(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('sim')
-    .description('search the reference node for bugs in simulated time: seeds, faults, invariants')
-    .option('--seeds <a..b>', 'seeds to run, until one fails (default: 1..100)')
-    .option('--seed <seed>', 'one run, the same every time')
-    .option('--schedule <file>', 'one run from a schedule.json or shrunk.json')
-    .option('--sim-time <time>', 'how long clients and faults go on, simulated (default: 60s)')
-    .option('--nodes <n>', 'number of nodes (default: each seed draws its own)')
-    .option('--workload <name>', 'what clients do (default: each seed draws its own)')
+    .description('search for bugs in the reference Raft node by deterministic simulation')
+    .option('--seeds <a..b>', 'range of seeds to run; stops at the first failure (default: 1..100)')
+    .option('--seed <seed>', 'run only this seed; the run is reproducible')
+    .option('--schedule <file>', 'replay one run from a schedule.json or shrunk.json file')
+    .option('--sim-time <time>', 'simulated duration of the workload and faults (default: 60s)')
+    .option('--nodes <n>', 'number of nodes (default: chosen by each seed)')
+    .option('--workload <name>', 'workload to run (default: chosen by each seed)')
     .option(
       '--drift-beyond-bound',
-      'leases everywhere, on clocks that are more wrong than raft.leaseDrift allows: they must be caught',
+      'use lease reads with more clock drift than raft.leaseDrift allows; the search is ' + 'expected to find a violation',
     )
-    .option('--defect <name>', 'plant a bug in every node')
-    .option('--defects', 'hunt every planted bug, and say what finds it')
-    .option('--duration <time>', 'begin no other seed after so much time')
-    .option('--threads <n>', 'worker threads (default: one per core)')
-    .option('--trace <file>', 'write what happens in one run, a lane for each node')
-    .option('--trace-level <level>', 'story: what matters; full: every step', 'story')
-    .option('--shrink', 'look for the smallest schedule that fails in the same way', true)
-    .option('--no-shrink', 'do not')
-    .option('--no-corpus', 'do not begin with the smallest runs that showed planted bugs')
-    .option('--results-dir <dir>', 'where directories of failed runs go', 'results')
-    .option('--json', 'the result as JSON on standard output')
+    .option('--defect <name>', 'plant a known bug in every node')
+    .option('--defects', 'search for every planted bug and report which check detects it')
+    .option('--duration <time>', 'start no new seed after this much real time')
+    .option('--threads <n>', 'number of worker threads (default: one per core)')
+    .option('--trace <file>', 'write a trace of a single run to this file, with one lane per node')
+    .option('--trace-level <level>', 'trace detail: story (main events) or full (every step)', 'story')
+    .option('--shrink', 'shrink a failure to the smallest schedule that fails in the same way', true)
+    .option('--no-shrink', 'do not shrink a failing schedule')
+    .option('--no-corpus', 'skip the corpus of minimal schedules that exposed planted bugs, which otherwise runs first')
+    .option('--results-dir <dir>', 'directory to write failed runs to', 'results')
+    .option('--json', 'print the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')
     .action(async (flags: SimFlags) => {
       const { simVerb } = await import('./sim/sim.ts');
@@ -244,10 +244,10 @@ function addSim(program: Command, setExit: (code: ExitCode) => void): void {
 function addList(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('ls')
-    .description('list runs, the newest first')
-    .option('--results-dir <dir>', 'where run directories are', 'results')
-    .option('--limit <n>', 'how many at most', '20')
-    .option('--json', 'the list as JSON on standard output')
+    .description('list stored runs, newest first')
+    .option('--results-dir <dir>', 'directory to read runs from', 'results')
+    .option('--limit <n>', 'maximum number of runs to list', '20')
+    .option('--json', 'print the list as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')
     .action(async (flags: ListFlags) => {
       const { listVerb } = await import('./ls.ts');
@@ -258,9 +258,9 @@ function addList(program: Command, setExit: (code: ExitCode) => void): void {
 function addServe(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('serve')
-    .description('show runs and their reports in a browser of this machine')
-    .option('--results-dir <dir>', 'where run directories are', 'results')
-    .option('--port <n>', 'where to listen, on 127.0.0.1; 0 for any that is free', '4664')
+    .description('serve stored runs and their reports to a local browser')
+    .option('--results-dir <dir>', 'directory to read runs from', 'results')
+    .option('--port <n>', 'port to listen on at 127.0.0.1; 0 selects a free port', '4664')
     .option('--verbose', 'more of what happens, on standard error')
     .action(async (flags: ServeFlags) => {
       const { serveVerb } = await import('./serve.ts');
@@ -271,10 +271,10 @@ function addServe(program: Command, setExit: (code: ExitCode) => void): void {
 function addReport(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('report')
-    .description('make everything again that is derived from a run directory, ops.csv included')
-    .argument('<dir>', 'a run directory, such as results/latest')
-    .option('--no-html', 'write no report.html')
-    .option('--json', 'the result as JSON on standard output')
+    .description('regenerate the reports of a run directory, including ops.csv')
+    .argument('<dir>', 'run directory, such as results/latest')
+    .option('--no-html', 'do not write report.html')
+    .option('--json', 'print the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')
     .action(async (directory: string, flags: ReportFlags) => {
       const { reportVerb } = await import('./report.ts');
@@ -286,10 +286,10 @@ function addNemeses(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('nemeses')
     .description(
-      'list what may be broken and where; of one kind its shapes, and what a run must see',
+      'list the fault kinds, or show the shapes and required evidence of one kind',
     )
-    .argument('[kind]', 'such as partition')
-    .option('--json', 'all of it as JSON')
+    .argument('[kind]', 'fault kind to describe, such as partition')
+    .option('--json', 'print the list as JSON on standard output')
     .action(async (kind: string | undefined, flags: NemesesFlags) => {
       const { nemesesVerb } = await import('./nemeses.ts');
       setExit(nemesesVerb(kind, flags));
@@ -299,9 +299,9 @@ function addNemeses(program: Command, setExit: (code: ExitCode) => void): void {
 function addWorkloads(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('workloads')
-    .description('list what clients may do; of one workload what it finds, and its settings')
-    .argument('[name]', 'such as queue')
-    .option('--json', 'all of it as JSON')
+    .description('list the workloads, or show the purpose and settings of one workload')
+    .argument('[name]', 'workload to describe, such as queue')
+    .option('--json', 'print the list as JSON on standard output')
     .action(async (name: string | undefined, flags: WorkloadsFlags) => {
       const { workloadsVerb } = await import('./workloads.ts');
       setExit(workloadsVerb(name, flags));
@@ -311,9 +311,9 @@ function addWorkloads(program: Command, setExit: (code: ExitCode) => void): void
 function addDoctor(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('doctor')
-    .description('look what works on this machine, and how to get what does not')
-    .option('--results-dir <dir>', 'where run directories are to go', 'results')
-    .option('--json', 'the same as JSON')
+    .description('check this machine for missing tools')
+    .option('--results-dir <dir>', 'results directory to check', 'results')
+    .option('--json', 'print the findings as JSON on standard output')
     .action(async (flags: DoctorFlags) => {
       const { doctorVerb } = await import('./doctor/doctor.ts');
       setExit(await doctorVerb(flags));
@@ -324,31 +324,31 @@ function addImage(program: Command, setExit: (code: ExitCode) => void): void {
   const image = program
     .command('image')
     .description(
-      'the images of --cluster docker: a run makes those it needs, this does it beforehand',
+      'build or list the container images for --cluster docker',
     );
   image
     .command('build')
-    .description('make images unless they are there; without a registry of what this machine has')
+    .description('build missing images ahead of a run; uses local packages if no registry is reachable')
     .argument(
       '[names...]',
-      'raft, tools, etcd:3.4, etcd:3.5 (also: etcd), consul, redis, postgres, reaper; all by default',
+      'images to build: raft, tools, etcd:3.4, etcd:3.5 (or etcd), consul, redis, postgres, ' + 'reaper (default: all)',
     )
     .addOption(
-      new Option('--from <source>', 'make them again, of these and nothing else').choices([
+      new Option('--from <source>', 'rebuild the images from this source only').choices([
         'official',
         'packages',
       ]),
     )
-    .option('--fresh', 'make them again, of what is published today')
-    .option('--json', 'the images as JSON on standard output')
+    .option('--fresh', 'rebuild the images from the latest published versions')
+    .option('--json', 'print the images as JSON on standard output')
     .action(async (names: string[], flags: ImageBuildFlags) => {
       const { imageBuildVerb } = await import('./image.ts');
       setExit(await imageBuildVerb(names, flags));
     });
   image
     .command('ls')
-    .description('list the images, and which of them the engine has')
-    .option('--json', 'the same as JSON')
+    .description('list the images and whether the Docker engine has them')
+    .option('--json', 'print the list as JSON on standard output')
     .action(async (flags: { readonly json?: boolean }) => {
       const { imageListVerb } = await import('./image.ts');
       setExit(await imageListVerb(flags));
@@ -358,20 +358,20 @@ function addImage(program: Command, setExit: (code: ExitCode) => void): void {
 function addTarget(program: Command, setExit: (code: ExitCode) => void): void {
   const target = program
     .command('target')
-    .description('the systems that Gong can test, and the programs that they need');
+    .description('list the built-in targets or download their programs');
   target
     .command('ls', { isDefault: true })
-    .description('list the systems, and where their programs are')
-    .option('--json', 'the same as JSON')
+    .description('list the built-in targets and the paths of their programs')
+    .option('--json', 'print the list as JSON on standard output')
     .action(async (flags: { readonly json?: boolean }) => {
       const { targetListVerb } = await import('./target.ts');
       setExit(targetListVerb(flags));
     });
   target
     .command('fetch')
-    .description("unpack Debian's packages of a system into your cache: no root, nothing installed")
-    .argument('<names...>', 'such as consul, or etcd@3.4 for one version')
-    .option('--dry-run', 'say what would be fetched, and fetch nothing')
+    .description('download the Debian packages of a target and unpack them into your cache; needs no root ' + 'and installs nothing')
+    .argument('<names...>', 'targets to fetch, such as consul, or etcd@3.4 for a specific version')
+    .option('--dry-run', 'print what would be downloaded and exit')
     .action(async (names: string[], flags: { readonly dryRun?: boolean }) => {
       const { targetFetchVerb } = await import('./target.ts');
       setExit(await targetFetchVerb(names, flags));
@@ -381,20 +381,19 @@ function addTarget(program: Command, setExit: (code: ExitCode) => void): void {
 function addCompletion(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('completion')
-    .description('print a script that completes command lines; its head says how to install it')
-    .addArgument(new Argument('<shell>', 'whose it is').choices(SHELLS))
+    .description('print a shell completion script; its header explains how to install it')
+    .addArgument(new Argument('<shell>', 'shell to print the script for').choices(SHELLS))
     .action(async (shell: Shell) => {
       const { completionVerb } = await import('./completion/completion.ts');
       setExit(completionVerb(shell, program));
     });
 }
 
-/** Read with everything else, when the workload is known. */
 function append(value: string, before: readonly string[]): readonly string[] {
   return [...before, value];
 }
 
 function collect(value: string, before: readonly string[]): readonly string[] {
-  if (!/^[^=]+=/.test(value)) throw new InvalidArgumentError('it takes NAME=VALUE.');
+  if (!/^[^=]+=/.test(value)) throw new InvalidArgumentError('expected NAME=VALUE.');
   return [...before, value];
 }

@@ -20,35 +20,35 @@ export function addCompare(
   if (run === undefined) return;
   const compare = program
     .command('compare')
-    .description('run a store in two ways, in turn, until the difference is known')
-    .argument('[dirs...]', 'instead: two run directories, or two folders of them')
+    .description('compare the performance of two configurations with paired runs')
+    .argument('[dirs...]', 'compare stored runs instead: two run directories, or two directories of runs')
     .addOption(
       new Option(
         '--variant <text>',
-        "a way to run, as in 'quick: raft.fsync=never --nodes 3'; twice",
+        "named configuration, such as 'quick: raft.fsync=never --nodes 3'; pass it twice",
       )
         .argParser((text: string, before: readonly string[]) => [...before, text])
-        .default([], 'the two values of a --set'),
+        .default([], 'the two values of a repeated --set'),
     )
     .option(
       '--metric <name>',
-      'what decides: p50, p99(read), rate, unavailable, leaderless … (default: p50, with faults unavailable)',
+      'metric that decides the comparison, such as p50, p99(read), rate, unavailable or ' + 'leaderless (default: p50; unavailable with faults)',
     )
-    .option('--precision <share>', 'how small a difference is to be told', '5%')
-    .option('--max-time <time>', 'begin no other pair of runs after so much time', '10m')
+    .option('--precision <share>', 'smallest relative difference to detect, from 0.5% to 50%', '5%')
+    .option('--max-time <time>', 'start no new pair of runs after this time', '10m')
     .option(
       '--duration <time>',
-      'how long clients run in each run (default: 5s, with faults 12s or more)',
+      'how long the workload runs in each run (default: 5s; at least 12s with faults)',
     )
-    .option('--rate <n/s>', 'open loop at this rate (default: 200/s; for --metric rate none)')
+    .option('--rate <n/s>', 'start operations at a fixed rate (default: 200/s; closed loop with --metric rate)')
     .option(
       '--baseline <file>',
-      'instead of a second variant: runs that this file keeps, or else will keep',
+      'compare with the runs stored in this file; if the file does not exist, record them',
     )
-    .option('--update-baseline', 'record new runs for this kind of machine in the --baseline file')
-    .option('--markdown <file>', 'write the answer there, for a pull request')
-    .option('--force', 'compare directories of runs though machine, version or load differ')
-    .option('--json', 'the result as JSON on standard output')
+    .option('--update-baseline', 'record new runs for this machine type in the --baseline file')
+    .option('--markdown <file>', 'write the result to this Markdown file, for example for a pull request')
+    .option('--force', 'compare stored runs even if their machine, version or load differs')
+    .option('--json', 'print the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error');
   for (const option of run.options) {
     if (!OF_RUN_ALONE.has(option.long ?? '')) compare.addOption(option);

@@ -5,8 +5,8 @@ import { addReading, type HistoryNames } from '../check/commands.ts';
 import type { StaleFlags } from './stale.ts';
 
 /**
- * Options of `gong run` that have another meaning here, or none: reads are measured, not judged, and they are asked for in
- * all modes. Values must be written once each.
+ * The options of `gong run` that `gong stale` omits or redefines. It measures reads in several
+ * modes instead of checking them, and it needs unique written values.
  */
 const OF_RUN_ALONE = new Set([
   '--defect',
@@ -20,7 +20,7 @@ const OF_RUN_ALONE = new Set([
   '--verbose',
 ]);
 
-/** To a program that has `gong run` already: `--read-modes` takes its load and its faults. */
+/** Adds `gong stale`. The program must already have `gong run`, whose options it inherits. */
 export function addStale(
   program: Command,
   argv: readonly string[],
@@ -31,25 +31,24 @@ export function addStale(
   const run = program.commands.find((command) => command.name() === 'run');
   const stale = program
     .command('stale')
-    .description('measure how stale reads were: in a run directory, or in any recorded history')
-    .argument('[file]', 'a history as gong check takes it, such as results/latest')
-    .option('--model <name>', `what the objects are: ${names?.models ?? ''}`)
+    .description('measure read staleness in a recorded history, or compare read modes')
+    .argument('[file]', 'history file or run directory, such as results/latest')
+    .option('--model <name>', `data model of the history: ${names?.models ?? ''}`)
     .addOption(
       new Option(
         '--threshold <condition>',
-        "'staleness(max) < 200ms' or 'versions(max) < 2', p50 and p99 too; repeatable",
+        "exit with 3 unless the condition holds, such as 'staleness(max) < 200ms' or " + "'versions(p99) < 2'; statistics are p50, p99 and max; repeatable",
       )
         .argParser((text, before: readonly string[]) => [...before, text])
         .default([], 'none'),
     )
-    .option('--csv <path>', 'write each stale read there (of a run directory: its stale.csv)');
+    .option('--csv <path>', 'write every stale read to this CSV file (default for a run directory: its stale.csv)');
   addReading(stale, names)
-    .option('--json', 'the result as JSON on standard output')
+    .option('--json', 'print the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')
     .option(
       '--read-modes <modes>',
-      'instead of a file: run each of these modes, by comma, or all, with the same load and faults, and compare them. ' +
-        'The options below are those of gong run',
+      'instead of reading a file, run these read modes (comma-separated, or all) with the ' + 'same load and faults and compare them; the options of gong run below apply to these ' + 'runs',
     );
   for (const option of run?.options ?? []) {
     if (!OF_RUN_ALONE.has(option.long ?? '')) stale.addOption(option);

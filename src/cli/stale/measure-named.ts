@@ -13,20 +13,20 @@ import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import { locate } from '../check/locate.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
-/** A history that was named on the command line, and how stale its reads were. */
 export interface MeasuredHistory {
   readonly staleness: StalenessReport;
-  /** Present where it is that of a run. */
+  /** Undefined unless the history belongs to a run. */
   readonly manifest: Manifest | undefined;
-  /** The directory of that run; undefined where it is none, or in an archive. */
+  /** The run directory. Undefined for a plain history file or an archive. */
   readonly directory: string | undefined;
-  /** What was left out of the file, or taken in one of several ways: a sentence each. */
+  /** Notes on input that was skipped or was ambiguous. */
   readonly remarks: readonly string[];
 }
 
 /**
- * @param file - as `findHistory` takes it
- * @throws UserError (`usage`) as `gong check`; GONG-E290 where the objects are no registers
+ * Loads a history file or run directory and measures the staleness of its reads.
+ *
+ * @throws UserError (`usage`) as `gong check` does; GONG-E290 if the model is not a register
  */
 export async function measureNamed(
   file: string,
@@ -35,7 +35,7 @@ export async function measureNamed(
   const { path, manifestPath, manifest, run } = await locate(file, options);
   const directory =
     manifestPath !== undefined && existsSync(manifestPath) ? dirname(manifestPath) : undefined;
-  // This command has no --budget.
+  // `gong stale` has no --budget option.
   const limits = { budgetNs: Infinity, memoryBytesMax: Infinity };
   const loaded = await loadOperations({ ...options, ...limits, name: path, paths: [path], run });
   if (typeof loaded === 'string') throw notMeasurable(file, loaded);
@@ -55,8 +55,8 @@ export async function measureNamed(
 function notMeasurable(file: string, model: string): UserError {
   return usageError({
     code: 'GONG-E290',
-    what: `how stale the reads of ${file} are cannot be measured`,
-    why: `its objects (model ${model}) are no registers: a read does not return what one write has left`,
-    fix: 'measure the workloads register, kv or staleness; gong check judges all others',
+    what: `cannot measure read staleness in ${file}`,
+    why: `staleness is defined only for registers, and the history uses the model ${model}`,
+    fix: 'use the register, kv or staleness workload, or check this history with gong check',
   });
 }

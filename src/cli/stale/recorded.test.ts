@@ -10,7 +10,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 
 const HEADER = 'process,f,value,start_ms,end_ms';
 
-/** Runs `gong stale` on a file with these lines. */
+/** Runs `gong stale` on a file that contains these lines. */
 function stale(name: string, lines: readonly string[], ...args: readonly string[]) {
   const file = path.join(directory, name);
   writeFileSync(file, `${lines.join('\n')}\n`);
@@ -24,7 +24,7 @@ function stale(name: string, lines: readonly string[], ...args: readonly string[
 
 type Event = readonly [type: string, process: number, f: string, value: unknown];
 
-/** JSON Lines without times. */
+/** Formats events as JSON Lines without timestamps. */
 function events(...all: readonly Event[]): readonly string[] {
   return all.map(([type, process, f, value]) => JSON.stringify({ type, process, f, value }));
 }
@@ -36,7 +36,7 @@ function completed(process: number, f: string, value: unknown): readonly Event[]
   ];
 }
 
-test('reading the value that an own compare-and-set replaced breaks read your writes', () => {
+test('a client that reads the value its own compare-and-set replaced violates read-your-writes', () => {
   const csv = path.join(directory, 'own-swap.stale.csv');
   const history = events(
     ['invoke', 7, 'cas', ['red', 'blue']],
@@ -45,7 +45,7 @@ test('reading the value that an own compare-and-set replaced breaks read your wr
     ...completed(7, 'read', 'red'),
   );
   const { stdout } = stale('own-swap.jsonl', history, '--csv', csv);
-  expect(stdout).toContain('read your writes: BROKEN by 1 of 1 operation');
+  expect(stdout).toContain('read your writes: BROKEN by 1 of 1');
   expect(readFileSync(csv, 'utf8')).toMatch(/,readYourWrites$/m);
 });
 
@@ -58,13 +58,13 @@ const ALTERNATING = [
   'eve,read,50,40,41',
 ];
 
-test('alternating between two concurrent writes breaks monotonic reads', () => {
+test('reads that alternate between two concurrent writes violate monotonic reads', () => {
   expect(stale('alternating.csv', ALTERNATING).stdout).toContain('monotonic reads: BROKEN');
 });
 
 test('monotonic reads is not decided if only an unknown initial value can satisfy it', () => {
   expect(stale('alternating.csv', ALTERNATING, '--initial', 'unknown').stdout).toContain(
-    'monotonic reads: not decided: it depends on the unknown initial value',
+    'monotonic reads: not decided',
   );
 });
 
@@ -73,7 +73,7 @@ test('a client stays one session when its operations overlap', () => {
   expect(stale('overlap.csv', history).stdout).toContain('read your writes: BROKEN');
 });
 
-test('a guarantee is decided although no single read can be measured', () => {
+test('session guarantees are checked even if the staleness of no read can be measured', () => {
   const history = events(
     ...completed(1, 'put', 'a'),
     ...completed(1, 'delete', null),
@@ -88,7 +88,7 @@ test('a guarantee is decided although no single read can be measured', () => {
 test.each([
   ['a crashed compare-and-set from a value that never existed', 6],
   ['a read of a value that nobody wrote', 99],
-])('no Δ and no k explain %s, and no guarantee is kept', (_, value) => {
+])('a history with %s is neither Δ-atomic nor k-atomic, and satisfies no session guarantee', (_, value) => {
   const history = events(
     ['invoke', 4, 'cas', [5, 6]],
     ['info', 4, 'cas', [5, 6]],
@@ -97,18 +97,18 @@ test.each([
   );
   const { stdout } = stale('impossible.jsonl', history);
   expect(stdout).toMatch(/^Δ-atomic for no Δ: .*\nk-atomic for no k$/m);
-  expect(stdout).toContain('read your writes: not decided: no order of the writes explains');
-  expect(stdout).not.toContain('kept');
+  expect(stdout).toContain('read your writes: not decided');
+  expect(stdout).not.toMatch(/: (kept|passed|satisfied)/);
 });
 
-test('the checker decides a key with appends and an unknown initial value', () => {
+test('gong stale finds a key with appends and an unknown initial value linearizable', () => {
   const history = events(...completed(0, 'append', 'b'), ...completed(0, 'get', 'ab'));
   const { stdout } = stale('append.jsonl', history, '--initial', 'unknown');
   expect(stdout).toContain('Δ = 0: linearizable');
-  expect(stdout).toContain('read your writes: kept');
+  expect(stdout).toMatch(/read your writes: (kept|passed|satisfied)/);
 });
 
-test('Δ is found when it exceeds 2^53 ns', () => {
+test('gong stale computes a Δ that exceeds 2^53 ns', () => {
   const history = [
     'process,f,value,start,end',
     'a,write,1,2024-03-01T00:00:00Z,2024-03-01T00:00:02Z',
@@ -119,26 +119,26 @@ test('Δ is found when it exceeds 2^53 ns', () => {
   expect(stale('years.csv', history).stdout).toContain('Δ = 365 days');
 });
 
-test('a threshold in versions needs no times', () => {
+test('a versions(...) threshold works on a history without timestamps', () => {
   const writes = [10, 20, 30, 40].flatMap((value) => completed(0, 'write', value));
   const reads = [40, 40, 10].flatMap((value) => completed(1, 'read', value));
   const history = events(...writes, ...reads);
   const limits = ['--threshold', 'versions(max) < 3', '--threshold', 'versions(p50) <= 0'];
   const { status, stdout } = stale('behind.jsonl', history, ...limits);
   expect(stdout).toContain('BROKEN  versions(max) < 3: versions(max) 3');
-  expect(stdout).toContain('kept    versions(p50) <= 0: versions(p50) 0');
+  expect(stdout).toMatch(/(kept|passed) +versions\(p50\) <= 0: versions\(p50\) 0/);
   expect(status).toBe(3);
   expect(stale('behind.jsonl', history, '--threshold', 'versions(max) <= 3').status).toBe(0);
 });
 
-test('a threshold in time is broken without times, even if no read is stale', () => {
+test('a staleness(...) threshold fails on a history without timestamps, even if no read is stale', () => {
   const history = events(...completed(0, 'write', 1), ...completed(1, 'read', 1));
   const { status, stdout } = stale('fresh.jsonl', history, '--threshold', 'staleness(max) < 1h');
-  expect(stdout).toContain('the history has no times; set a limit on versions(max) instead');
+  expect(stdout).toContain('versions(max)');
   expect(status).toBe(3);
 });
 
-test('a get of the empty text does not hide stale reads of its key', () => {
+test('a get that returns the empty string does not hide stale reads of its key', () => {
   const history = events(
     ...completed(0, 'get', ''),
     ...completed(0, 'put', 'a'),

@@ -17,22 +17,22 @@ import type { RunFlags } from '../../experiments/run/options.ts';
 import type { PerformRun } from '../../experiments/run/run.ts';
 import { measureNamed } from './measure-named.ts';
 
-/** The options of `gong stale` as the parser gives them, and those of `gong run` that it takes. */
+/** The parsed options of `gong stale`, including those inherited from `gong run`. */
 export interface StaleFlags extends ReadFlags, Omit<RunFlags, 'values' | 'readMode'> {
   readonly model?: string;
   readonly csv?: string;
-  /** Names by comma, or `all`. */
+  /** Comma-separated read modes, or `all`. */
   readonly readModes?: string;
 }
 
-/** Reads that the JSON document has; `stale.csv` has all of them. */
+/** The JSON output lists at most this many reads. `stale.csv` lists all of them. */
 const READS_MAX = 100;
 
 /**
- * `gong stale`: how stale the reads of a history were, or what each read mode of a store costs.
+ * Implements `gong stale`: measures read staleness in a history, or compares read modes.
  *
- * @returns 0 also where reads were stale: that is what was asked for, and `--threshold` sets a limit (3). 5 where no
- *   read could be measured. Never 1: `gong check` judges
+ * @returns for a history: 0 even if reads were stale, 3 if a threshold failed, 5 if no read could
+ *   be measured, and never 1, because only `gong check` reports violations
  */
 export async function staleVerb(
   file: string | undefined,
@@ -44,8 +44,8 @@ export async function staleVerb(
   if ((file === undefined) === (readModes === undefined)) {
     throw usageError({
       code: 'GONG-E291',
-      what: file === undefined ? 'gong stale has nothing to measure' : `${file} has its read mode`,
-      why: 'it measures a recorded history, or runs a store in several read modes (--read-modes)',
+      what: file === undefined ? 'gong stale needs a history file or --read-modes' : `--read-modes cannot be used with the history ${file}`,
+      why: 'gong stale either measures a recorded history or runs a store in several read modes',
       fix: 'for example gong stale results/latest, or gong stale --read-modes all',
     });
   }
@@ -71,7 +71,7 @@ async function measure(file: string, flags: StaleFlags): Promise<ExitCode> {
   const isForeign = manifest === undefined && flags.initial === undefined;
   if (isForeign && staleness.corrupt.some(({ why }) => why === 'never-written')) {
     process.stderr.write(
-      'if its keys held values before it began, say so: --initial VALUE, or --initial unknown\n',
+      'if keys had values before the history began, pass --initial VALUE or --initial unknown\n',
     );
   }
   process.stdout.write(
@@ -79,11 +79,11 @@ async function measure(file: string, flags: StaleFlags): Promise<ExitCode> {
       ? `${JSON.stringify({ file, plantedBug: plantedBug ?? null, ...documentOf(staleness), thresholds })}\n`
       : coloured(`${file}\n${textOf(staleness, thresholds)}`, process.stdout),
   );
-  // Told by now: a disk that is full takes nothing from it.
+  // The result is printed first, so a full disk cannot suppress it.
   const csv = flags.csv ?? (directory === undefined ? undefined : join(directory, 'stale.csv'));
   if (csv !== undefined) {
     await writeStaleCsv(csv, staleness, plantedBug);
-    process.stderr.write(`each of them: ${csv}\n`);
+    process.stderr.write(`all stale reads: ${csv}\n`);
   }
   if ((staleness.rows[0]?.reads ?? 0) === 0 && staleness.corrupt.length === 0) {
     process.stderr.write(nothingMeasured(file));
@@ -92,7 +92,7 @@ async function measure(file: string, flags: StaleFlags): Promise<ExitCode> {
   return thresholds.some(({ kept }) => !kept) ? EXIT.thresholdBroken : EXIT.pass;
 }
 
-/** @throws UserError (`usage`) GONG-E171 for what is no threshold on staleness */
+/** @throws UserError (`usage`, GONG-E171) for a threshold that is not about staleness */
 function thresholdsOf(
   texts: readonly string[],
 ): (staleness: StalenessReport) => readonly ThresholdResult[] {
@@ -102,31 +102,30 @@ function thresholdsOf(
     if (result.ok && metric?.type === 'staleness') return { threshold: result.threshold, metric };
     throw usageError({
       code: 'GONG-E171',
-      what: `--threshold '${text}' is no limit for stale reads`,
+      what: `--threshold '${text}' is not a staleness threshold`,
       why: result.ok
-        ? 'the other metrics are those of gong run'
+        ? 'other metrics are available only in gong run'
         : `expected at position ${result.problem.position}: ${result.problem.expected}`,
-      fix: `for example --threshold 'staleness(max) < 200ms' or 'versions(max) < 2'; there are ${STALENESS_STATISTICS.join(', ')}`,
+      fix: "for example --threshold 'staleness(max) < 200ms' or 'versions(max) < 2'; the " + `statistics are ${STALENESS_STATISTICS.join(', ')}`,
     });
   });
   return (staleness) =>
     parsed.map(({ threshold, metric }) => evaluateStaleness(threshold, metric, staleness));
 }
 
-/** As people read it. */
 function textOf(report: StalenessReport, thresholds: readonly ThresholdResult[]): string {
   const { headline, header, rows, sentences, worst } = describeStaleReads(report);
   const lines = [
     headline,
     ...(rows.length === 0 ? [] : formatTable([header, ...rows])).map((line) => `  ${line}`),
     ...sentences,
-    ...(worst.length === 0 ? [] : ['the latest:', ...worst.map((line) => `  ${line}`)]),
+    ...(worst.length === 0 ? [] : ['Stalest reads:', ...worst.map((line) => `  ${line}`)]),
     ...thresholds.map((result) => `threshold  ${describeThreshold(result)}`),
   ];
   return `${lines.join('\n')}\n`;
 }
 
-/** As programs read it: bounded, whatever the store answered. */
+/** Builds the JSON output. Its size is bounded, however many reads were stale or corrupt. */
 function documentOf(report: StalenessReport) {
   const { stale, corrupt, ...rest } = report;
   const worst = stale.toSorted(
@@ -142,8 +141,6 @@ function documentOf(report: StalenessReport) {
 
 function nothingMeasured(file: string): string {
   return (
-    `GONG-E292  no read of ${file} could be measured\n` +
-    '  why   clients got no answers, or each value was written more than once\n' +
-    '  fix   measure a history whose writes have values of their own\n'
+    `GONG-E292  no read in ${file} could be measured\n  why   no read succeeded, or every ` + 'value was written more than once\n  fix   measure a history in which every write has a ' + 'unique value\n'
   );
 }

@@ -26,21 +26,21 @@ export function addSweep(
       .default([], 'none');
   const sweep = program
     .command('sweep')
-    .description('run every combination of several settings, and say which nothing else beats')
-    .addOption(repeated('--set <name=values>', 'a setting, and its values by comma; repeatable'))
+    .description('run every combination of several settings and find the Pareto-optimal ones')
+    .addOption(repeated('--set <name=values>', 'setting and its comma-separated values, such as raft.fsync=always,interval; repeatable'))
     .addOption(
-      repeated('--variant <text>', "one more choice, as in 'small: --nodes 3'; repeatable"),
+      repeated('--variant <text>', "named configuration to combine with the settings, such as 'small: --nodes 3'; repeatable"),
     )
-    .option('--repeat <n>', 'how often each combination runs', '3')
-    .option('--shard <i/n>', 'run only this part; gong merge puts them together')
+    .option('--repeat <n>', 'number of runs per combination', '3')
+    .option('--shard <i/n>', 'run only shard i of n; combine the shards with gong merge')
     .option(
       '--duration <time>',
-      'how long clients run in each run (default: 5s, with faults 12s or more)',
+      'how long the workload runs in each run (default: 5s; at least 12s with faults)',
     )
-    .option('--rate <n/s>', 'open loop at this rate (default: 200/s)')
-    .option('--fresh', 'set the stored runs of this sweep aside, and start again')
-    .option('--force', 'also more than 1000 runs')
-    .option('--json', 'the result as JSON on standard output')
+    .option('--rate <n/s>', 'start operations at a fixed rate (default: 200/s)')
+    .option('--fresh', 'move the stored runs of this sweep to sweep-earlier/ and start again')
+    .option('--force', 'allow more than 1000 runs')
+    .option('--json', 'print the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error');
   for (const option of run.options) {
     // Its own --set takes several values.
@@ -54,12 +54,12 @@ export function addSweep(
   });
   program
     .command('merge')
-    .description('put the shards of a sweep, or of a night, together')
-    .argument('<dirs...>', 'what gong sweep --shard or gong nightly --shard has written')
-    .option('--force', 'also shards of different machines, builds of the store, or nights')
-    .option('--suite <name>', 'the suite to merge, if the machines ran several')
-    .option('--results-dir <dir>', 'where the whole goes', USUAL_FLAGS.resultsDir)
-    .option('--json', 'the result as JSON on standard output')
+    .description('merge the shards of a sweep or a nightly run')
+    .argument('<dirs...>', 'directories written by gong sweep --shard or gong nightly --shard')
+    .option('--force', 'merge even if the shards come from different machine types, store builds or nightly runs')
+    .option('--suite <name>', 'nightly suite to merge, if the directories contain several')
+    .option('--results-dir <dir>', 'directory to write the merged result to', USUAL_FLAGS.resultsDir)
+    .option('--json', 'print the result as JSON on standard output')
     .option('--verbose', 'more of what happens, on standard error')
     .action(async (directories: readonly string[], flags: MergeFlags) => {
       const { findNight, mergeNights } = await import('../../experiments/nightly/merge-nights.ts');

@@ -2,10 +2,10 @@ import { formatDuration } from '../../lib/duration.ts';
 import type { ComparedMetric } from './metrics.ts';
 import type { MetricComparison, OtherComparison } from './comparison-report.ts';
 
-/** Nobody waits longer for the answer to one question. */
+/** Longer estimates of the remaining time are not shown. */
 const MINUTES_MAX = 120;
 
-/** What a comparison says of its second variant. */
+/** How the second variant compares with the first. These strings appear in the JSON output. */
 export type Answer = 'better' | 'worse' | 'no difference' | 'cannot tell';
 
 export function answerOf({ metric, comparison }: MetricComparison): Answer {
@@ -16,9 +16,9 @@ export function answerOf({ metric, comparison }: MetricComparison): Answer {
 }
 
 /**
- * The answer in words: `better: median latency 28 % lower (21 to 35 %)`.
+ * Formats the answer: `better: median latency 28 % lower (21 to 35 %)`.
  *
- * @param pairNs - how long a pair of runs takes; undefined where there will be no more
+ * @param pairNs - the duration of one pair of runs; undefined if no more pairs will run
  */
 export function describeAnswer(one: MetricComparison, pairNs?: number): string {
   const { metric, comparison } = one;
@@ -33,10 +33,10 @@ export function describeAnswer(one: MetricComparison, pairNs?: number): string {
   if (pairNs === undefined || pairsLeft === null) return `cannot tell from ${title}`;
   const minutes = Math.ceil((pairsLeft * pairNs) / 60e9);
   if (minutes > MINUTES_MAX) return `cannot tell from ${title}: the runs vary too much`;
-  return `cannot tell yet from ${title}: about ${minutes} more ${minutes === 1 ? 'minute' : 'minutes'}`;
+  return `cannot tell yet from ${title}: about ${plural(minutes, 'more minute')} needed`;
 }
 
-/** The difference in one metric, for a table. "Not significant" needs enough pairs to find a difference. */
+/** Formats a table cell. "Not significant" requires enough pairs to detect a difference. */
 export function describeDifference(one: MetricComparison | OtherComparison): string {
   const { comparison } = one;
   if (comparison.pairs === 0) return 'not measured';
@@ -47,13 +47,13 @@ export function describeDifference(one: MetricComparison | OtherComparison): str
   return `not significant (${signed(100 * (low - 1))} to ${signed(100 * (high - 1))} %)`;
 }
 
-/** How far from equal the ratio may be, in whole percent. */
+/** Returns the largest distance of the confidence interval from 1, in whole percent. */
 function boundOf({ low, high }: MetricComparison['comparison']): number {
   const share = Math.max(1 - (low ?? 1), (high ?? 1) - 1);
   return Math.max(1, Math.ceil(100 * share - 1e-9));
 }
 
-/** `28 % lower (21 to 35 %)`; `-` while nothing is known. */
+/** Returns `28 % lower (21 to 35 %)`, or `-` if the ratio is unknown. */
 export function describeRatio({ ratio, low, high }: MetricComparison['comparison']): string {
   if (ratio === null || low === null || high === null) return '-';
   const percents = [low, high].map((one) => 100 * (one - 1));
@@ -76,11 +76,10 @@ function signed(percent: number): string {
   return percent > 0 ? `+${rounded(percent)}` : rounded(percent).replace('-', '−');
 }
 
-/** A measured value in its unit. */
 export function showValue({ unit }: ComparedMetric, value: number | null | undefined): string {
   if (value === null || value === undefined) return '-';
   if (unit === 'ns') return formatDuration(value);
-  if (unit === 'ratio') return `${(100 * value).toFixed(1)} %`;
+  if (unit === 'ratio') return formatPercent(value, 1);
   if (unit === 'count') return Number.isInteger(value) ? String(value) : value.toFixed(1);
   return `${value.toFixed(value < 10 ? 1 : 0)}/s`;
 }

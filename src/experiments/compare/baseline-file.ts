@@ -4,28 +4,29 @@ import type { Manifest } from '../../results/manifest.ts';
 import { readAsUtf8 } from '../../results/text-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
-/** Runs of one kind of machine, to be compared with later ones. */
+/** The baseline runs of one machine type. */
 export interface KeptRuns {
-  /** The load and the versions of the runs. */
+  /** Records the load and the versions that the runs used. */
   readonly manifest: Manifest;
-  /** Later runs get the same operations and faults. */
+  /** Later runs reuse this seed to get the same operations and faults. */
   readonly seed: string;
   readonly runs: readonly MeasuredRun[];
 }
 
 export interface BaselineFile {
   readonly schema: 1;
-  /** By the kind of machine. */
+  /** The key is the machine type. */
   readonly machines: Readonly<Record<string, KeptRuns>>;
 }
 
 /**
- * @returns undefined if the file does not exist
- * @throws UserError (`usage`, GONG-E352) for a file that is no baseline
+ * Reads a baseline file. Returns undefined if the file does not exist.
+ *
+ * @throws UserError (`usage`, GONG-E352) if the file is not a baseline
  */
 export function readBaseline(file: string): BaselineFile | undefined {
   if (!existsSync(file)) return undefined;
-  let why = 'it has no "machines" of schema 1';
+  let why = 'expected an object with "schema": 1 and "machines"';
   try {
     const found: unknown = JSON.parse(readAsUtf8(file).toString());
     if (isBaseline(found)) return found;
@@ -34,9 +35,9 @@ export function readBaseline(file: string): BaselineFile | undefined {
   }
   throw usageError({
     code: 'GONG-E352',
-    what: `${file} is no baseline`,
+    what: `${file} is not a baseline file`,
     why,
-    fix: 'name a file that --baseline has written, or one that is not there yet',
+    fix: 'pass a file that --baseline wrote, or the path of a new file',
   });
 }
 

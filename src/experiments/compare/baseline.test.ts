@@ -12,7 +12,7 @@ function compare({ root }: ScratchProject, ...more: readonly string[]) {
   return runCaptured(['compare', ...FLAWED_RUN, ...files, ...more], scripted.perform);
 }
 
-test('a baseline of too few runs gets a warning, and a comparison with it proves nothing', async () => {
+test('recording a baseline with too few runs warns, and comparing with it exits with 5', async () => {
   using project = new ScratchProject();
   const created = await compare(project, '--max-time', '1ms');
   expect([created.exit, created.stdout]).toEqual([
@@ -26,12 +26,12 @@ test('a baseline of too few runs gets a warning, and a comparison with it proves
   ]);
 });
 
-test('a baseline is used only for its own metrics and kind of machine', async () => {
+test('a baseline is used only for the metrics and the machine type that it recorded', async () => {
   using project = new ScratchProject();
   scripted.next = ['pass', 'slow'];
-  expect((await compare(project)).exit, 'one run broke a threshold').toBe(3);
-  expect((await compare(project)).exit, 'the baseline omits that run').toBe(0);
-  expect((await compare(project, '--metric', 'p99(read)')).exit, 'from the run directories').toBe(
+  expect((await compare(project)).exit, 'one run failed a threshold').toBe(3);
+  expect((await compare(project)).exit, 'the baseline omits the failed run').toBe(0);
+  expect((await compare(project, '--metric', 'p99(read)')).exit, 'the metric is read from the run directories').toBe(
     0,
   );
 

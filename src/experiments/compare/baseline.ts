@@ -26,7 +26,7 @@ import type { PairsParts } from './pairs.ts';
 import { type ComparisonPlan, metricsWith, wordsOfRuns } from './plan.ts';
 import { refuseUnequal } from './refuse-unequal.ts';
 
-/** This many pairs usually resolve a small difference. */
+/** The number of runs in a baseline. This many pairs usually resolve a small difference. */
 const RUNS_KEPT = 50;
 
 const UPDATE = '--update-baseline';
@@ -40,9 +40,9 @@ export interface BaselinePlan {
 }
 
 /**
- * Plans a comparison with the runs that the file stores for this kind of machine.
+ * Plans a comparison with the runs that the file stores for this machine type.
  *
- * @throws UserError (`usage`) for whatever `gong run` refuses, and for runs that are not comparable
+ * @throws UserError (`usage`) for invalid run options, and for runs that are not comparable
  */
 export async function planWithBaseline(
   file: string,
@@ -51,9 +51,9 @@ export async function planWithBaseline(
   if (flags.variant.length > 0) {
     throw usageError({
       code: 'GONG-E351',
-      what: '--baseline does not go with --variant',
-      why: 'the runs that the file keeps are the other variant',
-      fix: 'leave one of the two out; settings are passed with --set',
+      what: '--baseline cannot be used with --variant',
+      why: 'the runs in the baseline file are the variant to compare against',
+      fix: 'remove one of the two options; use --set to change settings',
     });
   }
   const allWords = [...wordsOfRuns(flags, words), ...flags.set.flatMap((pair) => ['--set', pair])];
@@ -81,7 +81,7 @@ export async function planWithBaseline(
   const problem = (text: string): Reason => ({ exit: EXIT.provedNothing, subject: null, text });
   if (stored === undefined) {
     const others = Object.keys(baseline.machines).join('; ') || 'none';
-    const text = `${file} has no runs of this kind of machine; ${UPDATE} adds them. This machine: ${machineKind()}. In the file: ${others}`;
+    const text = `${file} has no runs for this machine type; ${UPDATE} adds them. This machine: ${machineKind()}. In the file: ${others}`;
     const kept = { manifest, seed: '0', runs: [] };
     return { plan: planFor('the baseline'), kept, problems: [problem(text)] };
   }
@@ -97,7 +97,7 @@ export async function planWithBaseline(
   };
 }
 
-/** Reads metrics that the baseline does not store from its run directories, where those still exist. */
+/** Reads metrics that the baseline lacks from its run directories, if they still exist. */
 async function addMissingValues(
   runs: readonly MeasuredRun[],
   metrics: readonly ComparedMetric[],
@@ -116,7 +116,7 @@ async function addMissingValues(
   return completed;
 }
 
-/** Performs the runs that later ones are compared with, and stores those that passed in the file. */
+/** Performs the baseline runs and stores those that passed in the file. */
 export async function recordBaseline(options: {
   readonly file: string;
   readonly request: CompareRequest;
@@ -174,7 +174,7 @@ function describeRecorded(file: string, count: number): string {
   const next =
     count < PAIRS_MIN
       ? `warning: a comparison needs ${PAIRS_MIN} runs and would end with exit code 5; repeat with ${UPDATE} and a longer --max-time`
-      : 'the same command compares with them from now on';
+      : 'run the same command again to compare with this baseline';
   const runs = count === 1 ? '1 run is' : `${count} runs are`;
   return `${runs} now the baseline of this kind of machine: ${file}\n${next}\n`;
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { MANIFEST } from '../../report/testing/sample-run.ts';
 import { namesBySettings, unequalIn } from './comparable.ts';
 
-test('settings may differ; machine, version and load may not, and are named', () => {
+test('runs with different settings are comparable, but a different version or load is reported', () => {
   const { config } = MANIFEST;
   const set = { ...MANIFEST, config: { ...config, 'raft.fsync': 'never' } };
   expect(unequalIn([MANIFEST, set])).toEqual([]);
@@ -13,16 +13,16 @@ test('settings may differ; machine, version and load may not, and are named', ()
   ]);
 });
 
-test('what an older run has not recorded forbids nothing', () => {
+test('a field that an older manifest lacks does not make runs incomparable', () => {
   expect(unequalIn([MANIFEST, { ...MANIFEST, machine: '2 × CPU, 8 GiB' }])).toEqual([]);
 });
 
-test('runs are named by the settings in which they differ, where each group has one value', () => {
+test('groups of runs are named by a differing setting only if it is constant within each group', () => {
   const [always, never] = ['always', 'never'].map((fsync) => ({
     ...MANIFEST,
     config: { ...MANIFEST.config, 'raft.fsync': fsync },
   }));
-  if (always === undefined || never === undefined) throw new Error('there are two');
+  if (always === undefined || never === undefined) throw new Error('expected two manifests');
   const names = ['raft.fsync=always', 'raft.fsync=never'];
   expect(namesBySettings([always, always], [never])).toEqual(names);
   expect(namesBySettings([always, never], [never])).toBeUndefined();

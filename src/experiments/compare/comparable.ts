@@ -1,14 +1,14 @@
 import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
 
-/** Something that should be the same in all runs, and is not. */
+/** A property that must be equal in all compared runs but is not. */
 export interface Unequal {
   readonly name: string;
-  /** Each once, as text. */
+  /** The distinct values. */
   readonly values: readonly string[];
 }
 
-/** Options that say what load a run had, by their names in `manifest.json`. */
+/** The keys of `manifest.json` that define the load of a run. */
 const LOAD = [
   'duration',
   'concurrency',
@@ -22,7 +22,7 @@ const LOAD = [
   'schedule',
 ] as const;
 
-/** Settings are there to differ; these are not: machine, versions and load. */
+/** Compared runs may differ in settings, but not in machine, versions or load. */
 const EQUAL: readonly (readonly [string, (run: Manifest) => Json | undefined])[] = [
   ['machine', ({ machine }) => machine],
   ['platform', ({ platform }) => platform],
@@ -38,10 +38,10 @@ function dashed(name: string): string {
   return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-/** What forbids to compare these runs; nothing where all are alike. */
+/** Returns the differences that make these runs incomparable. */
 export function unequalIn(runs: readonly Manifest[]): readonly Unequal[] {
   return EQUAL.flatMap(([name, of]) => {
-    // What older runs have not recorded says nothing.
+    // Older manifests lack some fields. A missing value is not a difference.
     const values = new Set(
       runs.map(of).flatMap((value) => (value === undefined ? [] : [text(value)])),
     );
@@ -50,9 +50,8 @@ export function unequalIn(runs: readonly Manifest[]): readonly Unequal[] {
 }
 
 /**
- * Names two groups of runs by the settings in which they differ: `raft.fsync=always` and `raft.fsync=never`.
- *
- * @returns undefined where they differ in none, or a group has several values
+ * Names two groups of runs by the settings that differ, such as `raft.fsync=always`. Returns
+ * undefined if no setting differs, or if a setting varies within a group.
  */
 export function namesBySettings(
   base: readonly Manifest[],

@@ -15,34 +15,34 @@ function gong(...args: readonly string[]) {
 const FSYNC = ['--set', 'raft.fsync=always', '--set', 'raft.fsync=interval'];
 
 test.each([
-  ['nothing to compare', [], 'GONG-E340'],
+  ['no variants', [], 'GONG-E340'],
   ['a variant without a name', ['--variant', 'raft.fsync=never'], 'GONG-E341'],
-  ['three values', [...FSYNC, '--set', 'raft.fsync=never'], 'GONG-E342'],
+  ['three values of a setting', [...FSYNC, '--set', 'raft.fsync=never'], 'GONG-E342'],
   ['an unknown setting', ['--set', 'raft.sync=1', '--set', 'raft.sync=2'], 'GONG-E051'],
   ['an unknown flag in a variant', ['--variant', 'a: --nods 3', '--variant', 'b: x=1'], '--nodes'],
   ['an unknown metric', [...FSYNC, '--metric', 'speed'], 'GONG-E344'],
-  ['a precision without unit', [...FSYNC, '--precision', '5'], 'GONG-E345'],
-  ['a baseline and a variant', ['--baseline', 'x.json', '--variant', 'a: b=1'], 'GONG-E351'],
-  ['a baseline that is none', ['--baseline', 'package.json'], 'GONG-E352'],
-  ['--update-baseline alone', [...FSYNC, '--update-baseline'], 'GONG-E600'],
-  ['a Markdown file below a file', [...FSYNC, '--markdown', 'package.json/pr.md'], 'GONG-E601'],
-  ['one directory', ['results/monday'], 'GONG-E347'],
+  ['a precision without a percent sign', [...FSYNC, '--precision', '5'], 'GONG-E345'],
+  ['both a baseline and a variant', ['--baseline', 'x.json', '--variant', 'a: b=1'], 'GONG-E351'],
+  ['an invalid baseline file', ['--baseline', 'package.json'], 'GONG-E352'],
+  ['--update-baseline without --baseline', [...FSYNC, '--update-baseline'], 'GONG-E600'],
+  ['a Markdown path whose parent is a file', [...FSYNC, '--markdown', 'package.json/pr.md'], 'GONG-E601'],
+  ['only one directory', ['results/monday'], 'GONG-E347'],
   ['directories without runs', ['src', 'docs'], 'GONG-E349'],
-])('%s is refused before anything starts', (_, args, said) => {
+])('gong compare with %s fails with a usage error', (_, args, said) => {
   const { status, stderr } = gong(...args);
   expect(stderr).toContain(said);
   expect(status).toBe(64);
 });
 
-test('--dry-run says what will be compared, and starts nothing', () => {
+test('gong compare --dry-run prints the variants and the deciding metric', () => {
   const variants = ['--variant', 'calm: --nodes 3', '--variant', 'stale: --read-mode stale'];
   const { status, stderr } = gong(...variants, '--nemesis', 'kill:leader', '--dry-run');
   expect(stderr).toContain('stale against calm');
-  expect(stderr).toContain('longest time without service');
+  expect(stderr).toContain('longest outage');
   expect(status).toBe(0);
 });
 
-test('runs that exist already are compared, and one of each cannot tell', async () => {
+test('gong compare reads stored runs, and one run per variant is inconclusive', async () => {
   using run = await sampleRun();
   using broken = await sampleRun({ isStale: true });
   const results = path.dirname(run.paths.root);
@@ -58,7 +58,7 @@ test('runs that exist already are compared, and one of each cannot tell', async 
   expect(same.stdout).toContain('tuesday: 0 of 1 run violated (at most 95 %');
   expect(same.status).toBe(2);
   expect(readFileSync(file, 'utf8')).toContain('| median latency');
-  // Its reads promise no more: what they return late is no violation.
+  // This run uses stale reads, so its stale read is not a violation.
   cpSync(broken.paths.root, `${tuesday}/2`, { recursive: true });
   const { status, stdout } = gong(monday ?? '', tuesday ?? '', '--json');
   expect(status).toBe(2);
@@ -68,7 +68,7 @@ test('runs that exist already are compared, and one of each cannot tell', async 
   });
 });
 
-test('a promise of stale reads does not excuse lost writes', () => {
+test('a target that documents stale reads still fails a comparison when it loses writes', () => {
   using project = new ScratchProject();
   const variants = [
     '--variant',

@@ -27,7 +27,7 @@ import { precisionFlag } from './precision-flag.ts';
 import { saveComparison } from './save.ts';
 import { comparisonMarkdown, comparisonText, describeComparisonPlan } from './text.ts';
 
-/** The options of `gong compare` as the parser gives them, and those of `gong run` that it takes. */
+/** The parsed options of `gong compare`, including those inherited from `gong run`. */
 export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
   readonly variant: readonly string[];
   readonly metric?: string;
@@ -37,7 +37,6 @@ export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
   readonly rate?: string;
   readonly markdown?: string;
   readonly force?: boolean;
-  /** File of runs that were done before. */
   readonly baseline?: string;
   readonly updateBaseline?: boolean;
 }
@@ -52,9 +51,10 @@ export interface CompareRequest extends PlanParts {
 }
 
 /**
- * `gong compare`: runs two variants in turn until the difference is known, or reads runs that were done before.
+ * Implements `gong compare`: alternates runs of two variants until the result is conclusive, or
+ * compares stored runs.
  *
- * @returns 4 where the second one is worse, 2 where nobody can tell, and whatever counts more than that in a run
+ * @returns 4 if the second variant is worse, 2 if inconclusive, or a more severe code of a run
  */
 export async function compareVerb(request: CompareRequest): Promise<ExitCode> {
   const { flags, directories } = request;
@@ -63,8 +63,8 @@ export async function compareVerb(request: CompareRequest): Promise<ExitCode> {
   if (flags.updateBaseline === true && baseline === undefined) {
     throw usageError({
       code: 'GONG-E600',
-      what: '--update-baseline needs --baseline',
-      why: 'it records runs in the file that --baseline names',
+      what: '--update-baseline requires --baseline',
+      why: '--update-baseline records runs in the file that --baseline names',
       fix: 'for example gong compare --baseline baseline.json --update-baseline',
     });
   }
@@ -128,7 +128,7 @@ async function compareLive(parts: {
     () => saveComparison(root, result, { document, command }),
     () => printComparison(result, { flags, directory: root, outcome }),
     () => appendToJobSummary(join(root, 'comparison.md')),
-    () => view.say(`all runs, comparison.html, comparison.md, junit.xml and runs.csv: ${root}\n`),
+    () => view.say(`runs and reports (comparison.html, comparison.md, junit.xml, runs.csv): ${root}\n`),
   ]);
 }
 
@@ -152,22 +152,20 @@ async function printComparison(
 }
 
 /**
- * Creates the directory of an output file, so that a wrong path fails before the runs.
- *
- * @throws UserError (`usage`, GONG-E601)
+ * Creates the directory of an output file, so that a bad path fails (GONG-E601) before the runs.
  */
 async function prepareOutput(flag: string, file: string): Promise<void> {
   try {
     await makeDirectories(dirname(file));
     await access(dirname(file), constants.W_OK);
     const existing = await stat(file).catch(() => undefined);
-    if (existing?.isDirectory() === true) throw new Error('it is a directory');
+    if (existing?.isDirectory() === true) throw new Error('the path is a directory');
   } catch (cause) {
     throw usageError({
       code: 'GONG-E601',
-      what: `${flag} ${file} cannot be written`,
+      what: `cannot write ${flag} ${file}`,
       why: cause instanceof Error ? cause.message : String(cause),
-      fix: 'name a file in a directory that you may write to',
+      fix: 'choose a file in a writable directory',
     });
   }
 }

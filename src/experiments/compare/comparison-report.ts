@@ -10,20 +10,19 @@ import { adjustHolm } from '../../analysis/statistics/holm.ts';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
 import { type ComparedMetric, floorOf } from './metrics.ts';
 
-/** A run as it counts in a comparison: a row of `runs.csv`. */
+/** One run of a comparison or sweep: a row of `runs.csv`. */
 export interface MeasuredRun {
-  /** 0: what is compared against. 1: what is compared. */
+  /** 0 is the reference variant and 1 the candidate. In a sweep, the index of the combination. */
   readonly variant: number;
-  /** From 1. The runs of a pair have the same number. */
+  /** The number of the pair, starting at 1. In a sweep, the repetition. */
   readonly pair: number;
   readonly seed: string;
   readonly directory: string | null;
   readonly startedAt: string | null;
-  /** What `gong run` ended with. */
   readonly exit: number;
-  /** Whether its history kept what the store promises; null where nobody knows. */
+  /** Whether the history satisfied the consistency that the store promises; null if unknown. */
   readonly kept: boolean | null;
-  /** By the names of the metrics; null where there was nothing to measure. */
+  /** The value of each metric by name; null if the run had nothing to measure. */
   readonly values: Readonly<Record<string, number | null>>;
   /** Why the run did not pass. Baselines and sweeps of version 1 may lack this and the following fields. */
   readonly why?: string | null;
@@ -41,27 +40,25 @@ export function runsOfVariant(
   return runs.filter((run) => run.variant === variant);
 }
 
-/** Whether the run reached its end, and so has values. */
+/** Returns whether the run completed. Only completed runs have metric values. */
 export function isMeasured({ values }: MeasuredRun): boolean {
   return Object.keys(values).length > 0;
 }
 
-/** The programs that the runs tested, each once. */
 export function programsOf(runs: readonly MeasuredRun[]): readonly string[] {
   return [...new Set(runs.flatMap(({ program }) => program ?? []))];
 }
 
-/** What all runs say of one metric. */
 export interface MetricComparison {
   readonly metric: ComparedMetric;
-  /** Median of the runs of each variant; null without a value. */
+  /** The median over the runs of each variant; null if no run has a value. */
   readonly medians: readonly [number | null, number | null];
   readonly comparison: Comparison;
 }
 
-/** Of a metric that does not decide. */
+/** The comparison of a secondary metric, which does not decide the result. */
 export interface OtherComparison extends MetricComparison {
-  /** Whether the difference is real, though many metrics were looked at. */
+  /** Whether the difference is significant after the Holm correction for multiple metrics. */
   readonly isSignificant: boolean;
   /** False if no difference, however large, could have been significant with so few pairs. */
   readonly hasEnoughPairs: boolean;
@@ -74,7 +71,10 @@ export interface ComparisonReport {
 
 const ALPHA = 0.05;
 
-/** One metric decides. The others are corrected for being many: one of them would soon differ by chance. */
+/**
+ * Compares all metrics. The first one decides the result. The others get a Holm correction, because
+ * one of many metrics would otherwise differ by chance.
+ */
 export function compareRuns(
   runs: readonly MeasuredRun[],
   metrics: readonly [ComparedMetric, ...ComparedMetric[]],
@@ -115,7 +115,7 @@ function compareMetric(
   };
 }
 
-/** Pairs of which both runs have a value. */
+/** Returns the pairs in which both runs have a value for the metric. */
 function pairsOf(runs: readonly MeasuredRun[], { name }: ComparedMetric): readonly Pair[] {
   const numbers = [...new Set(runs.map(({ pair }) => pair))];
   return numbers.flatMap((number) => {
@@ -127,7 +127,6 @@ function pairsOf(runs: readonly MeasuredRun[], { name }: ComparedMetric): readon
   });
 }
 
-/** Null of none. */
 export function median(values: readonly number[]): number | null {
   const sorted = values.toSorted((a, b) => a - b);
   const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]];

@@ -1,13 +1,13 @@
 import { shareAtMost } from '../../analysis/statistics/proportion.ts';
 import { type MeasuredRun, runsOfVariant } from './comparison-report.ts';
 
-/** Whether the runs of one variant kept what the store promises. It is counted, and never averaged. */
+/** The violation counts of one variant. Violations are counted, never averaged. */
 export interface Correctness {
   readonly runs: number;
-  /** Those that nobody could judge are not among them. */
+  /** The number of runs that have a verdict. */
   readonly judged: number;
   readonly violated: number;
-  /** Where the evidence of the first violation is; null without one. */
+  /** The directory of the first run with a violation, or null. */
   readonly violation: string | null;
 }
 
@@ -21,14 +21,14 @@ export function correctnessOf(runs: readonly MeasuredRun[], variant: number): Co
   };
 }
 
-/** `0 of 20 runs violated (at most 14 %, with 95 % confidence)`. */
+/** Returns `0 of 20 runs violated (at most 14 %, with 95 % confidence)`. */
 export function describeCorrectness(correctness: Correctness): string {
   const { runs, judged, violated, violation } = correctness;
-  if (judged === 0) return 'no run was judged';
-  const counted = `${violated} of ${judged} ${judged === 1 ? 'run' : 'runs'} violated`;
+  if (judged === 0) return 'no run has a verdict';
+  const counted = `${violated} of ${plural(judged, 'run')} violated`;
   const percent = Math.ceil(100 * shareAtMost({ count: violated, of: judged }) - 1e-9);
   const bound = violated === 0 ? ` (at most ${percent} %, with 95 % confidence)` : '';
   const rest = runs - judged;
-  const unjudged = rest === 0 ? '' : `; ${rest} could not be judged`;
-  return `${counted}${bound}${unjudged}${violation === null ? '' : `; the first: ${violation}`}`;
+  const unjudged = rest === 0 ? '' : `; ${rest} without a verdict`;
+  return `${counted}${bound}${unjudged}${violation === null ? '' : `; first violation: ${violation}`}`;
 }

@@ -16,14 +16,14 @@ import { readMeasuredRun } from './measured-run.ts';
 import { metricsWith } from './plan.ts';
 import { refuseUnequal } from './refuse-unequal.ts';
 
-/** Runs that were done before, in the order of their beginning. */
+/** The stored runs of one directory, ordered by start time. */
 interface Group {
   readonly name: string;
   readonly runs: readonly { readonly directory: string; readonly manifest: Manifest }[];
 }
 
 /**
- * Compares the runs of two directories. The first one of each are a pair, then the second ones, and so on.
+ * Compares the runs of two directories. Runs are paired in the order of their start times.
  *
  * @throws UserError (`usage`) for directories without runs, and for runs that are not comparable
  */
@@ -38,16 +38,16 @@ export async function compareDirectories(parts: {
     throw usageError({
       code: 'GONG-E347',
       what: `gong compare takes two directories, not ${directories.length}`,
-      why: 'it compares the runs of the second one with those of the first',
+      why: 'the runs in the second directory are compared with those in the first',
       fix: 'for example gong compare results/monday results/tuesday',
     });
   }
   if (flags.set.length + flags.variant.length > 0) {
     throw usageError({
       code: 'GONG-E348',
-      what: 'directories of runs do not go with --set or --variant',
-      why: 'these runs have their settings',
-      fix: 'leave one of the two out',
+      what: 'run directories cannot be combined with --set or --variant',
+      why: 'the settings of stored runs cannot be changed',
+      fix: 'remove either the directories or these options',
     });
   }
   const groups = [await readGroup(first), await readGroup(second)] as const;
@@ -67,7 +67,7 @@ export async function compareDirectories(parts: {
   return { names, runs, report, precision, ending: { type: 'all-read' }, pairNs: undefined };
 }
 
-/** The time at which a run began says nothing to anybody; its settings do. */
+/** Names groups by directory, or by settings if a directory name is only a timestamp. */
 function namesOf(
   [base, other]: readonly [Group, Group],
   paths: readonly [string, string],
@@ -87,9 +87,9 @@ async function readGroup(directory: string): Promise<Group> {
   if (runs.length === 0) {
     throw usageError({
       code: 'GONG-E349',
-      what: `${directory} holds no run`,
-      why: 'neither it nor what is in it has a manifest.json',
-      fix: 'name a run directory, or a folder of them; gong ls lists runs',
+      what: `${directory} contains no runs`,
+      why: 'no manifest.json was found in the directory or its subdirectories',
+      fix: 'pass a run directory or a directory of runs; gong ls lists the stored runs',
     });
   }
   const name = onOneLine(basename(resolve(directory)));
@@ -97,7 +97,7 @@ async function readGroup(directory: string): Promise<Group> {
   return { name, runs: byTime };
 }
 
-/** The directory itself, those in it, or those of a results directory. */
+/** Returns the directory if it is a run, or else the runs in it or in its suites. */
 export async function runDirectoriesIn(directory: string): Promise<readonly string[]> {
   if (await isRun(directory)) return [directory];
   const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);

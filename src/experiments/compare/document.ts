@@ -11,7 +11,6 @@ import { sumOperations } from './error-rate.ts';
 import { type ComparisonResult, describeResult, type Ending, finalAnswer } from './result.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 
-/** Version of the document. */
 const COMPARISON_SCHEMA = 1;
 
 interface MetricDocument {
@@ -21,7 +20,9 @@ interface MetricDocument {
   readonly answer: Answer;
   readonly medians: readonly [number | null, number | null];
   readonly pairs: number;
-  /** Of the second variant to the first, with its interval. */
+  /**
+   * The ratio of the second variant to the first. `low` and `high` bound its confidence interval.
+   */
   readonly ratio: number | null;
   readonly low: number | null;
   readonly high: number | null;
@@ -33,7 +34,7 @@ interface VariantDocument extends Correctness {
   readonly programs: readonly string[];
 }
 
-/** What `gong compare --json` prints, and `comparison.json` holds. Times are nanoseconds, shares 0 … 1. */
+/** The format of `--json` and `comparison.json`. Times are in nanoseconds, shares from 0 to 1. */
 export interface ComparisonDocument extends SetOutcome {
   readonly schema: typeof COMPARISON_SCHEMA;
   readonly directory: string | null;
@@ -42,7 +43,7 @@ export interface ComparisonDocument extends SetOutcome {
   readonly precision: number;
   readonly variants: readonly VariantDocument[];
   readonly primary: MetricDocument;
-  /** Significant: real, though so many metrics were looked at. */
+  /** The secondary metrics. Their significance is corrected for multiple comparisons. */
   readonly others: readonly (MetricDocument & {
     readonly isSignificant: boolean;
     readonly hasEnoughPairs: boolean;

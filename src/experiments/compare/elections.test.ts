@@ -18,7 +18,7 @@ const stage = (seconds: number, name: string): ClusterEvent => ({
   type: 'stage',
   stage: name,
 });
-/** From second 10 to second 12; another leader is seen half a second after its beginning. */
+/** A fault from 10 s to 12 s. A new leader is seen at 10.5 s. */
 const fault = (kind: string): ClusterEvent => ({
   time: 30e9,
   type: 'fault',
@@ -39,27 +39,27 @@ const fault = (kind: string): ClusterEvent => ({
   election: { node: 'n2', term: 3, termBefore: 2, atNs: 10.5e9 },
 });
 
-test('elections before clients begin and after they have stopped are not needless', () => {
+test('elections before and after the workload do not count as unnecessary', () => {
   const events = [status(1, 0), status(2, 3), stage(3, 'run'), status(4, 3), stage(9, 'heal')];
   expect(leadershipOf([...events, status(10, 5)]).needlessElections).toBe(0);
 });
 
-test('an election is needless unless a fault explains it; split votes count', () => {
+test('elections and split votes count as unnecessary unless a fault explains them', () => {
   const events = [status(1, 1), stage(2, 'run'), status(5, 2), status(11, 3), status(20, 5)];
   expect(leadershipOf([...events, fault('kill')]).needlessElections).toBe(3);
 });
 
-test('slow links explain no election: a patient follower keeps its leader', () => {
+test('an election during a slow-link fault counts as unnecessary', () => {
   const events = [status(1, 1), stage(2, 'run'), status(11, 2)];
   expect(leadershipOf([...events, fault('slow')]).needlessElections).toBe(1);
   expect(leadershipOf([...events, fault('kill')]).needlessElections).toBe(0);
 });
 
-test('a store that tells no terms has no count of elections', () => {
+test('the election count is null for a store that reports no terms', () => {
   expect(leadershipOf([stage(2, 'run'), status(3, null)]).needlessElections).toBeNull();
 });
 
-test('time without a leader counts from the fault to the next leader that was seen', () => {
+test('leaderless time runs from the start of a fault until a new leader is seen', () => {
   expect(leadershipOf([fault('kill')]).leaderlessNs).toBe(0.5e9);
   expect(leadershipOf([]).leaderlessNs).toBeNull();
 });

@@ -2,21 +2,22 @@ import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import { RECOVERY_NS } from '../../analysis/statistics/phase.ts';
 
-/** What a run's nodes told of their leaders. */
 export interface LeadershipFigures {
-  /** Elections that no fault explains, split votes included; null where the target tells no terms. */
+  /** Elections and split votes that no fault explains; null if the target reports no terms. */
   readonly needlessElections: number | null;
-  /** From a fault that took the leader until another one was seen, on average; null where none did. */
+  /**
+   * The mean time from a fault on the leader until a new leader was seen; null without such faults.
+   */
   readonly leaderlessNs: number | null;
 }
 
 /**
- * Faults in which a leader goes on leading, if its followers are patient: an election under them is not explained by
- * them, but by the election timeout.
+ * A leader survives these faults if the election timeout is long enough. An election during one of
+ * them is therefore blamed on the timeout, not on the fault.
  */
 const LEADER_STAYS: ReadonlySet<string> = new Set(['slow', 'bandwidth', 'loss']);
 
-/** @param events - of `cluster.jsonl`, in their order */
+/** @param events - the events of `cluster.jsonl`, in order */
 export function leadershipOf(events: readonly ClusterEvent[]): LeadershipFigures {
   const faults: FaultRecord[] = events.flatMap((event) => (event.type === 'fault' ? [event] : []));
   return { needlessElections: needlessElections(events, faults), leaderlessNs: leaderless(faults) };
@@ -33,7 +34,7 @@ function needlessElections(
     if (event.type === 'stage') stage = event.stage;
     if (event.type !== 'status' || event.term === null) continue;
     const { term, time } = event;
-    // Before clients begin, the first leader is elected; after they have stopped, nobody is harmed.
+    // Elections before the workload starts or after it ends do not affect clients.
     const isCounted = stage === 'run' && termMax !== null && term > termMax;
     if (isCounted && !faults.some((fault) => explains(fault, time))) count += term - (termMax ?? 0);
     termMax = Math.max(termMax ?? 0, term);
@@ -41,7 +42,9 @@ function needlessElections(
   return termMax === null ? null : count;
 }
 
-/** Nodes that come back may call an election, too. */
+/**
+ * The recovery period counts as part of a fault, because a rejoining node may start an election.
+ */
 function explains(fault: FaultRecord, time: number): boolean {
   if (fault.outcome !== 'injected' || LEADER_STAYS.has(fault.kind)) return false;
   const beganNs = fault.startedNs - (fault.injectionNs ?? 0);

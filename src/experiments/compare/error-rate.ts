@@ -6,24 +6,24 @@ import {
 import { formatPercent } from '../../lib/text.ts';
 import type { MeasuredRun } from './comparison-report.ts';
 
-/** A smaller difference between two error rates is never a clear one. */
+/** Two error rates must differ by more than this to count as different. */
 const DIFFERENCE_MIN = 0.001;
 const RATIO_MIN = 1.1;
 /** A difference must exceed this many standard errors. */
 const STANDARD_ERRORS_MIN = 3;
-/** A rate this many times as high needs no agreement between runs, if the difference is large too. */
+/** If the ratio and the difference exceed these limits, the variance between runs is ignored. */
 const RATIO_LARGE = 2;
 const DIFFERENCE_LARGE = 0.05;
 
-/** The operations of several runs together; null if no run recorded any. */
+/** Sums the operation counts of several runs. Returns null if no run recorded any. */
 export function sumOperations(runs: readonly MeasuredRun[]): OperationCounts | null {
   const counts = countsOf(runs);
   return counts.length === 0 ? null : sumCounts(counts);
 }
 
 /**
- * Whether the operations of `runs` fail clearly more often than those of `others`. One mildly
- * disturbed run among many makes no clear difference, but very bad runs cannot hide in their own scatter.
+ * Returns whether operations fail significantly more often in `runs` than in `others`. One mildly
+ * disturbed run among many is not significant, but high variance cannot hide very bad runs.
  */
 export function failsMoreOften(
   runs: readonly MeasuredRun[],
@@ -41,7 +41,7 @@ export function failsMoreOften(
   return isLarge || exceeds(own.runVariance + other.runVariance);
 }
 
-/** `60.2 %`, or `-` if the rate is unknown. */
+/** Returns `60.2 %`, or `-` if the error rate is unknown. */
 export function showErrorRate(counts: OperationCounts | null): string {
   return counts === null ? '-' : formatPercent(errorRateOf(counts));
 }
@@ -50,14 +50,14 @@ function countsOf(runs: readonly MeasuredRun[]): readonly OperationCounts[] {
   return runs.flatMap(({ operations }) => operations ?? []).filter(({ started }) => started > 0);
 }
 
-/** The error rates of several runs. Both variances are those of the mean. */
+/** Statistics of the error rates of several runs. Both variances are variances of the mean. */
 interface Estimate {
   readonly mean: number;
   readonly min: number;
   readonly max: number;
-  /** If operations failed independently of each other. */
+  /** The variance if operations failed independently of each other. */
   readonly binomialVariance: number;
-  /** From the scatter between the runs; 0 for a single run. */
+  /** The variance observed between runs; 0 for a single run. */
   readonly runVariance: number;
 }
 

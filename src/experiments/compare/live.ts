@@ -4,14 +4,14 @@ import { formatDuration } from '../../lib/duration.ts';
 import { bar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
 import type { RunView } from '../run/view.ts';
 
-/** What a signal does to several runs, for the person who sent it. */
-export const ON_SIGNAL = 'healing, stopping, and telling what is known (once more to end at once)';
+/** The message printed when a signal interrupts a series of runs. */
+export const ON_SIGNAL = 'healing faults, stopping and reporting partial results (interrupt again to exit immediately)';
 
 const BAR_COLUMNS = 24;
-/** More would push the block out of a small window. */
+/** A longer table would scroll out of a small terminal window. */
 const TABLE_LINES_MAX = 16;
 
-/** What a person sees while several runs are done: on a terminal one line that is drawn in place. */
+/** Shows the progress of a series of runs. On a terminal, the progress line is redrawn in place. */
 export class ComparisonView {
   readonly #screen: Screen;
   readonly #block: LiveBlock | undefined;
@@ -24,13 +24,15 @@ export class ComparisonView {
     this.#block = isLive(stream, flags) ? new LiveBlock(stream) : undefined;
   }
 
-  /** A message that stays. */
+  /** Prints a permanent message. */
   say(text: string): void {
     if (this.#block === undefined) this.#screen.write(text);
     else this.#block.say(text);
   }
 
-  /** For one run. @param title - what it is. @param table - what is known so far, drawn above it */
+  /**
+   * Returns the view of one run. `table` holds the results so far, drawn above the progress line.
+   */
   ofRun(title: string, table: readonly string[] = []): RunView {
     const block = this.#block;
     const shown = table.slice(0, TABLE_LINES_MAX);
@@ -47,6 +49,6 @@ export class ComparisonView {
 
 function progressText({ elapsedNs, totalNs, okPerSecond, p50Ns }: RunProgress): string {
   const share = totalNs > 0 ? elapsedNs / totalNs : 0;
-  const latency = okPerSecond > 0 ? `p50 ${formatDuration(p50Ns)}` : 'nothing succeeds';
+  const latency = okPerSecond > 0 ? `p50 ${formatDuration(p50Ns)}` : 'no successful operations';
   return `${bar(share, BAR_COLUMNS)}  ${Math.round(okPerSecond)} ok/s   ${latency}`;
 }

@@ -13,7 +13,7 @@ import {
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { summarizeRun } from '../outcome/count-run.ts';
 
-/** What a run may end with and have been measured all the same. */
+/** Runs with these exit codes still have valid measurements. */
 const MEASURED: ReadonlySet<number> = new Set([
   EXIT.pass,
   EXIT.violation,
@@ -22,7 +22,7 @@ const MEASURED: ReadonlySet<number> = new Set([
   EXIT.provedNothing,
 ]);
 
-/** A run directory as a row of a comparison. Values only of a run that came to its end. */
+/** Reads a run directory as a row of a comparison. Only a completed run gets metric values. */
 export async function readMeasuredRun(
   directory: string,
   place: Pick<MeasuredRun, 'variant' | 'pair'>,
@@ -71,7 +71,7 @@ function countOperations({ statistics, load }: RunRecord): OperationCounts | nul
   return tally.counts();
 }
 
-/** A run that did not come to its end may have broken its promise, and cannot have kept it. */
+/** An incomplete run can show a violation, but it cannot show the absence of one. */
 function keptOf(valid: boolean | 'unknown' | undefined, isWhole: boolean): boolean | null {
   if (valid === false) return false;
   return valid === true && isWhole ? true : null;

@@ -4,22 +4,20 @@ import type { RunStatisticsSnapshot, ThresholdResult } from '../../analysis/stat
 import type { LoadReport } from '../../analysis/statistics/load.ts';
 import type { LeadershipFigures } from './elections.ts';
 
-/** What is known of one run. */
 export interface RunFigures {
   readonly statistics: RunStatisticsSnapshot;
   readonly leadership: LeadershipFigures;
   readonly load: LoadReport | undefined;
 }
 
-/** Something that is measured of each run, and in which runs are compared. */
 export interface ComparedMetric {
-  /** As in `--metric`: `p99(read)`. */
+  /** The name that `--metric` accepts, such as `p99(read)`. */
   readonly name: string;
-  /** For people: `median latency`. */
+  /** The label in reports, such as `median latency`. */
   readonly title: string;
   readonly unit: ThresholdResult['unit'];
   readonly isLowerBetter: boolean;
-  /** Null where the run has nothing to measure. */
+  /** Returns the value for one run, or null if the run has nothing to measure. */
   readonly of: (run: RunFigures) => number | null;
 }
 
@@ -33,7 +31,7 @@ const OF_NODES: readonly ComparedMetric[] = [
   },
   {
     name: 'elections',
-    title: 'needless elections',
+    title: 'unnecessary elections',
     unit: 'count',
     isLowerBetter: true,
     of: ({ leadership }) => leadership.needlessElections,
@@ -42,7 +40,7 @@ const OF_NODES: readonly ComparedMetric[] = [
 
 const CPU: ComparedMetric = {
   name: 'cpu',
-  title: 'CPU of all nodes per operation',
+  title: 'cluster CPU time per operation',
   unit: 'ns',
   isLowerBetter: true,
   of({ statistics, load }) {
@@ -54,16 +52,16 @@ const CPU: ComparedMetric = {
 const TITLES: Readonly<Record<string, string>> = {
   p50: 'median latency',
   p99: 'p99 latency',
-  unavailable: 'longest time without service',
-  ok: 'operations that succeeded',
+  unavailable: 'longest outage',
+  ok: 'success rate',
   rate: 'operations per second',
 };
 
 /**
- * Reads `--metric`: what a threshold can ask for, but for staleness; and `cpu`, `leaderless` and `elections`.
+ * Parses `--metric`: any threshold metric except staleness, or `cpu`, `leaderless` or `elections`.
+ * Returns undefined for an unknown metric.
  *
- * @param functions - of the workload
- * @returns undefined for what is none
+ * @param functions - the operation names of the workload
  */
 export function metricNamed(
   text: string,
@@ -91,12 +89,12 @@ function ofClients(metric: ClientMetric): ComparedMetric {
 
 const LATENCY = { type: 'latency', f: EVERY_F } as const;
 
-/** Less than this is not told apart from it: so 0 can be compared, too. */
+/** Smaller values are raised to this floor, so that a ratio with 0 is defined. */
 export function floorOf({ unit }: ComparedMetric): number {
   return { ns: 1000, ratio: 0.001, perSecond: 0.1, count: 0.5 }[unit];
 }
 
-/** What is compared where nobody names a metric, and what is shown beside it. The first is the primary one. */
+/** Returns the default metrics. The first one is the primary metric. */
 export function usualMetrics(hasFaults: boolean): readonly [ComparedMetric, ...ComparedMetric[]] {
   const p50 = ofClients({ ...LATENCY, statistic: 'p50' });
   const p99 = ofClients({ ...LATENCY, statistic: 'p99' });

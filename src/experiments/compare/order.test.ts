@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { runsOfPair } from './order.ts';
 
-test('each pair has both variants with one seed, and either may come first', () => {
+test('each pair runs both variants with the same seed, in random order', () => {
   const pairs = Array.from({ length: 20 }, (_, i) => runsOfPair('7', i + 1));
   for (const [i, pair] of pairs.entries()) {
     expect(new Set(pair.map(({ variant }) => variant))).toEqual(new Set([0, 1]));

@@ -1,18 +1,15 @@
 import { makeRandom } from '../../lib/prng.ts';
 
-/** One of two runs that are done next to each other. */
 export interface PlannedRun {
-  /** 0: what is compared against. 1: what is compared. */
+  /** 0 is the reference variant and 1 the candidate. */
   readonly variant: 0 | 1;
-  /** The same for both: they get the same operations and the same faults. */
+  /** Both runs of a pair use the same seed, so they get the same operations and faults. */
   readonly seed: string;
 }
 
 /**
- * The two runs of a pair, in random order: a machine that becomes slower while they run would otherwise always harm
- * the second one.
- *
- * @param number - of the pair, from 1
+ * Returns the two runs of a pair in random order. With a fixed order, a machine that slows down
+ * over time would always penalize the second variant. Pair numbers start at 1.
  */
 export function runsOfPair(seed: string, number: number): readonly PlannedRun[] {
   const ofPair = `${seed}-${number}`;

@@ -5,7 +5,7 @@ import { comparisonDocument } from './document.ts';
 import { decideComparison } from './outcome.ts';
 import { comparisonText } from './text.ts';
 
-/** 20 pairs in which the second variant takes `times` as long as the first. */
+/** Compares 20 pairs in which the second variant has `times` the latency of the first. */
 function decide(times: number, change: (run: MeasuredRun) => Partial<MeasuredRun> = () => ({})) {
   const result = compared({ times, pairs: 20, change });
   const outcome = decideComparison(result, []);
@@ -13,13 +13,13 @@ function decide(times: number, change: (run: MeasuredRun) => Partial<MeasuredRun
   return { exit: outcome.exit, answer, text: comparisonText(result, outcome) };
 }
 
-test('a worse second variant ends with 4, and a better one with 0', () => {
+test('a comparison exits with 4 if the second variant is worse, and with 0 if it is better', () => {
   expect(decide(2)).toMatchObject({ exit: 4, answer: 'worse' });
   expect(decide(0.5)).toMatchObject({ exit: 0, answer: 'better' });
 });
 
 test.each([1, 2, 3, 5, 6])(
-  'one run that ends with %i decides, and its variant is not better',
+  'one run with exit code %i sets the exit code of the comparison and disqualifies its variant',
   (exit) => {
     const failure = { exit, kept: exit !== 1, why: 'the cause' };
     const found = decide(0.5, ({ variant, pair }) => (variant === 1 && pair === 3 ? failure : {}));
@@ -28,7 +28,7 @@ test.each([1, 2, 3, 5, 6])(
   },
 );
 
-test('a variant that refuses more operations is a regression, however fast the others are', () => {
+test('a variant with a higher error rate is a regression even if its latency is lower', () => {
   const { exit, answer, text } = decide(0.5, ({ variant }) => refusing(600 * variant));
   expect([exit, answer]).toEqual([4, 'cannot tell']);
   expect(text).toContain('disqualified: its operations fail more often (60 % against 0 %)');
@@ -37,18 +37,18 @@ test('a variant that refuses more operations is a regression, however fast the o
   expect(decide(1, ({ variant }) => refusing(20 * variant)).exit).toBe(4);
 });
 
-test('a first variant that is fast because it refuses operations proves no regression', () => {
+test('a comparison is inconclusive if the first variant is faster but fails more operations', () => {
   const { exit, answer } = decide(2, ({ variant }) => refusing(600 * (1 - variant)));
   expect([exit, answer]).toEqual([2, 'cannot tell']);
 });
 
-test('similar error rates, or one disturbed run, disqualify nothing', () => {
+test('similar error rates or one disturbed run do not disqualify a variant', () => {
   expect(decide(0.5, ({ variant }) => refusing(100 + 5 * variant)).answer).toBe('better');
   const disturbed = decide(0.5, ({ variant, pair }) => refusing(pair === 4 ? 300 * variant : 0));
   expect(disturbed).toMatchObject({ exit: 0, answer: 'better' });
 });
 
-test('a sevenfold p99 is "too few pairs" at 8 pairs, and significant at 12', () => {
+test('a sevenfold p99 latency is reported as "too few pairs" at 8 pairs and as significant at 12', () => {
   const rowAt = (pairs: number, times: number): string | undefined => {
     const result = compared({
       times: 1,

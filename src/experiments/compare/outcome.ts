@@ -4,10 +4,10 @@ import { EXIT } from '../../lib/exit-codes.ts';
 import { decideOutcome, type Reason, type SetOutcome } from '../outcome/outcome.ts';
 
 /**
- * The outcome of a comparison: 4 if the second variant is worse or fails more often, 2 if the
- * comparison is undecided, and any exit code of a run that takes precedence.
+ * Decides the exit code of a comparison: 4 if the second variant is worse or fails more often, 2 if
+ * the result is inconclusive, or a more severe exit code of a run.
  *
- * @param problems - further reasons, such as an interruption
+ * @param problems - additional reasons to fail, such as an interruption
  */
 export function decideComparison(
   result: ComparisonResult,
@@ -36,7 +36,7 @@ function reasonsOfAnswer(result: ComparisonResult): readonly Reason[] {
   if (answer !== 'worse') return [];
   const veto = findVeto(result, report.primary);
   if (veto === undefined) return [regression(text)];
-  // The first variant may owe its lead to what disqualifies it.
-  const doubt = `its ${report.primary.metric.title} is no fair reference: ${veto.why}`;
+  // The first variant may be faster only because of the defect that disqualifies it.
+  const doubt = `its ${report.primary.metric.title} is not a fair reference: ${veto.why}`;
   return [{ exit: EXIT.unknown, subject: names[0], text: doubt }];
 }

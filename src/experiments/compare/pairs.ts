@@ -6,7 +6,7 @@ import { doRun, outranksInterruption, type RunToDo } from './do-run.ts';
 import type { ComparisonView } from './live.ts';
 import type { ComparisonPlan } from './plan.ts';
 
-/** So many runs of a variant may fail, if its first one did not. */
+/** A comparison stops after this many failed runs of a variant, or if its first run fails. */
 const FAILED_MAX = 3;
 
 export interface PairsParts extends Pick<RunToDo, 'readRunWords' | 'perform'> {
@@ -14,15 +14,15 @@ export interface PairsParts extends Pick<RunToDo, 'readRunWords' | 'perform'> {
   readonly seed: string;
   readonly precision: number;
   readonly maxTime: { readonly text: string; readonly ns: number };
-  /** Where the runs of each variant go. */
+  /** The results directory of each variant. */
   readonly folders: readonly [string, string];
-  /** Runs of the first variant that were done before: then only the second one is run. */
+  /** Stored runs of the first variant. If present, only the second variant is run. */
   readonly kept?: readonly MeasuredRun[];
   readonly signals: Signals;
   readonly view: ComparisonView;
 }
 
-/** Does pairs of runs until the difference is known, the time is up, or a variant does not run. */
+/** Runs pairs until the result is conclusive, the time is up, or a variant keeps failing. */
 export async function comparePairsOfRuns(parts: PairsParts): Promise<ComparisonResult> {
   const { plan, precision, maxTime, seed, signals, view } = parts;
   const [base, other] = plan.variants;

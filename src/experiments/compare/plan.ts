@@ -15,7 +15,7 @@ export interface PlannedVariant extends Variant {
 
 export interface ComparisonPlan {
   readonly variants: readonly [PlannedVariant, PlannedVariant];
-  /** The first one decides. */
+  /** The first metric decides the comparison. */
   readonly metrics: readonly [ComparedMetric, ...ComparedMetric[]];
 }
 
@@ -26,7 +26,7 @@ export interface PlanParts {
   readonly readRunWords: ReadRunWords;
 }
 
-/** @throws UserError (`usage`) for what is no comparison, and for whatever `gong run` refuses */
+/** @throws UserError (`usage`) unless there are exactly two variants with valid run options */
 export async function planComparison(parts: PlanParts): Promise<ComparisonPlan> {
   const { flags, words, readRunWords } = parts;
   const { common, variants } = variantsOf(flags);
@@ -43,31 +43,30 @@ export async function planComparison(parts: PlanParts): Promise<ComparisonPlan> 
   return { variants: planned, metrics };
 }
 
-/** What every run is told, with what several short runs have in place of the defaults of one. */
+/** Prepends the defaults for short repeated runs to the arguments that every run gets. */
 export function wordsOfRuns(
   flags: Pick<CompareFlags, 'nemesis' | 'schedule' | 'metric'>,
   words: readonly string[],
 ): readonly string[] {
-  // At a fixed rate there is no throughput to be compared.
+  // Throughput can be compared only in a closed loop.
   const isClosed = /^rate\b/.test(flags.metric ?? '');
   const rate = isClosed ? [] : ['--rate', '200/s'];
   return ['--no-html', '--duration', `${secondsOf(flags)}s`, ...rate, ...words];
 }
 
-/** As short as a plan of faults can be: many short runs say more than a few long ones. */
+/** Returns the shortest duration that fits the faults. Many short runs beat a few long ones. */
 function secondsOf({ nemesis, schedule }: Pick<CompareFlags, 'nemesis' | 'schedule'>): number {
   if (schedule !== undefined) return 30;
   return nemesis === 'none' ? 5 : Math.max(12, 6 * nemesis.split(',').length);
 }
 
-/** @throws UserError (`usage`, GONG-E341) */
 export function readVariant(text: string): Variant {
   const variant = parseVariant(text);
   if (variant !== undefined) return variant;
   throw usageError({
     code: 'GONG-E341',
-    what: `--variant '${text}' is no variant`,
-    why: 'it takes a name, a colon, and what is different in it',
+    what: `invalid --variant '${text}'`,
+    why: 'a variant is a name, a colon, a space, and then settings or options of gong run',
     fix: "for example --variant 'quick: raft.fsync=never --nodes 3'",
   });
 }
@@ -87,35 +86,31 @@ function variantsOf({ set, variant: texts }: CompareFlags): {
     throw usageError({
       code: 'GONG-E340',
       what:
-        variants.length === 0 ? 'gong compare has nothing to compare' : 'one variant is not enough',
-      why: 'it takes two values of one setting, two variants, or two directories of runs',
+        variants.length === 0 ? 'gong compare has nothing to compare' : 'gong compare needs two variants, but got one',
+      why: 'a comparison needs two values of one setting, two variants, or two directories of runs',
       fix: 'for example gong compare --set raft.fsync=always --set raft.fsync=interval',
     });
   }
   if (variants.length > 2 || (named.length > 0 && varied.size > 0)) {
     throw usageError({
       code: 'GONG-E342',
-      what: `these are ${variants.length} variants: ${variants.map(({ name }) => name).join(', ')}`,
-      why: 'gong compare takes two, so that their runs stand next to each other',
-      fix: 'for more of them use gong sweep; for two that differ in several settings --variant',
+      what: `too many variants (${variants.length}): ${variants.map(({ name }) => name).join(', ')}`,
+      why: 'gong compare runs exactly two variants in pairs',
+      fix: 'use gong sweep for more variants, or --variant for two that differ in several settings',
     });
   }
   if (base.name === other.name) {
     throw usageError({
       code: 'GONG-E343',
-      what: `both variants are called ${base.name}`,
-      why: 'nobody could tell their runs apart',
-      fix: 'give each a name of its own, and a --set two different values',
+      what: `both variants are named ${base.name}`,
+      why: 'reports could not distinguish their runs',
+      fix: 'give the variants different names, or pass two different values to --set',
     });
   }
   return { common, variants: [base, other] };
 }
 
-/**
- * The one that decides, and the usual others.
- *
- * @throws UserError (`usage`, GONG-E344)
- */
+/** Returns the `--metric` metric followed by the defaults. Throws GONG-E344 if it is unknown. */
 export function metricsWith(
   named: string | undefined,
   usual: readonly [ComparedMetric, ...ComparedMetric[]],
@@ -128,8 +123,8 @@ export function metricsWith(
   }
   throw usageError({
     code: 'GONG-E344',
-    what: `--metric ${named} is not known`,
-    why: `it takes what a threshold takes, cpu, leaderless or elections; operations are ${functions.join(', ')}`,
+    what: `unknown --metric ${named}`,
+    why: 'valid metrics are those of --threshold, cpu, leaderless and elections; the operations ' + `are ${functions.join(', ')}`,
     fix: "for example --metric p99, --metric 'p50(read)', --metric rate or --metric unavailable",
   });
 }

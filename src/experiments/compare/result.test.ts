@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { describeResult } from './result.ts';
 import { compared } from './testing/compared.ts';
 
-test('a variant with a lower latency is better, one with a higher latency worse', () => {
+test('a variant with lower latency is reported as better, and one with higher latency as worse', () => {
   expect(describeResult(compared({ times: 0.8, pairs: 20 })).headline).toMatch(
     /^new against old: better: median latency 20 % lower \(\d+ to \d+ %\)$/,
   );
@@ -11,19 +11,19 @@ test('a variant with a lower latency is better, one with a higher latency worse'
   );
 });
 
-test('where nothing differs, the answer says how small a difference would have been seen', () => {
+test('a result of "no difference" states the largest difference that is still possible', () => {
   expect(describeResult(compared({ times: 1, pairs: 30 })).headline).toMatch(
     /: no difference above [1-5] % in median latency$/,
   );
 });
 
-test('with too few pairs nobody can tell', () => {
+test('a comparison with too few pairs is inconclusive', () => {
   expect(describeResult(compared({ times: 0.8, pairs: 2 })).headline).toMatch(
     /: cannot tell yet from median latency: too few pairs$/,
   );
 });
 
-test('a variant that violated is not called better, and its violations are counted', () => {
+test('a faster variant with violations is disqualified, and its violations are counted', () => {
   const { headline, correctness } = describeResult(
     compared({ times: 0.8, pairs: 20, kept: false }),
   );

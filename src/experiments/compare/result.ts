@@ -12,32 +12,31 @@ import { correctnessOf, describeCorrectness } from './correctness.ts';
 import { describeHigherErrorRate, findDisqualification } from './disqualify.ts';
 import { failsMoreOften, sumOperations } from './error-rate.ts';
 
-/** Why no more runs are done. */
+/** Why a comparison stopped. */
 export type Ending =
-  /** The difference is known. */
+  /** The result is conclusive. */
   | { readonly type: 'known' }
-  /** The difference is so small, or runs are so different, that more of them are not worth their time. */
+  /** The pair limit was reached: the difference is too small, or the runs vary too much. */
   | { readonly type: 'too-many' }
   | { readonly type: 'time'; readonly maxTime: string }
   | { readonly type: 'interrupted' }
-  /** There are no more: they were done before. */
+  /** All stored runs were used. */
   | { readonly type: 'all-read' }
-  /** Runs of this variant fail. */
+  /** The runs of this variant keep failing. */
   | { readonly type: 'failed'; readonly variant: number };
 
-/** A comparison that is over. */
 export interface ComparisonResult {
-  /** Of what is compared against, and of what is compared. */
+  /** The names of the reference variant and the candidate. */
   readonly names: readonly [string, string];
   readonly runs: readonly MeasuredRun[];
   readonly report: ComparisonReport;
   readonly precision: number;
   readonly ending: Ending;
-  /** How long a pair took; undefined where none was done. */
+  /** The mean duration of a pair; undefined if no pair was run. */
   readonly pairNs: number | undefined;
 }
 
-/** The answer, why the comparison ended, and details of the runs: a sentence each. */
+/** Returns the lines of text that summarize a comparison. */
 export function describeResult(result: ComparisonResult): {
   readonly headline: string;
   readonly ending: string;
@@ -65,7 +64,7 @@ export function describeResult(result: ComparisonResult): {
   };
 }
 
-/** The answer in words. It takes disqualifications and error rates into account. */
+/** Formats the answer, taking disqualifications and error rates into account. */
 export function describeVerdict(result: ComparisonResult): string {
   const { names, report, pairNs } = result;
   const { primary } = report;
@@ -77,10 +76,10 @@ export function describeVerdict(result: ComparisonResult): string {
   return errors === undefined ? describeAnswer(primary, pairNs) : `worse: ${errors}`;
 }
 
-/** Fewer runs do not show how much an error rate scatters. */
+/** The variance of an error rate cannot be estimated from fewer runs. */
 const RUNS_MIN = 3;
 
-/** `operations fail more often (60 % against 0 %)`, if that holds of the second variant. */
+/** Returns `operations fail more often (60 % against 0 %)` if the second variant's do. */
 export function describeErrorRegression({ runs }: ComparisonResult): string | undefined {
   const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
   if (Math.min(base.length, other.length) < RUNS_MIN || !failsMoreOften(other, base))
@@ -88,7 +87,7 @@ export function describeErrorRegression({ runs }: ComparisonResult): string | un
   return `operations ${describeHigherErrorRate(other, base)}`;
 }
 
-/** The variant that leads in this metric but is disqualified, if there is one. */
+/** Returns the variant that leads in this metric but is disqualified, if any. */
 export function findVeto(
   { runs }: ComparisonResult,
   one: MetricComparison,
@@ -102,27 +101,27 @@ export function findVeto(
   return why === undefined ? undefined : { variant, why };
 }
 
-/** The answer for one metric. The lead of a disqualified variant decides nothing. */
+/** Returns the answer for one metric. It is inconclusive if the leading variant is disqualified. */
 export function finalAnswer(result: ComparisonResult, one: MetricComparison): Answer {
   return findVeto(result, one) === undefined ? answerOf(one) : 'cannot tell';
 }
 
 function describeEnding({ ending, report, precision, names }: ComparisonResult): string {
   const { pairs } = report.primary.comparison;
-  const counted = `${pairs} ${pairs === 1 ? 'pair' : 'pairs'} of runs`;
+  const counted = `${plural(pairs, 'pair')} of runs`;
   switch (ending.type) {
     case 'known':
-      return `known well enough after ${counted} (--precision ${100 * precision}%)`;
+      return `conclusive after ${counted} (--precision ${100 * precision}%)`;
     case 'too-many':
-      return `${counted}, and still unknown: try a greater --precision, or longer runs`;
+      return `inconclusive after ${counted}: try a larger --precision or a longer --duration`;
     case 'time':
-      return `the time was up after ${counted} (--max-time ${ending.maxTime})`;
+      return `time limit reached after ${counted} (--max-time ${ending.maxTime})`;
     case 'interrupted':
       return `interrupted after ${counted}`;
     case 'all-read':
-      return pairs === 1 ? 'one run of each: more of them are needed' : `${counted} were there`;
+      return pairs === 1 ? 'only one run of each variant: more runs are needed' : `compared all ${counted}`;
     case 'failed':
-      return `${names[ending.variant] ?? ''} does not run: ended after ${counted}`;
+      return `stopped after ${counted}: the runs of ${names[ending.variant] ?? ''} keep failing`;
     default:
       return assertNever(ending);
   }

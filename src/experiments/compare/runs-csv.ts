@@ -3,7 +3,7 @@ import type { MeasuredRun } from './comparison-report.ts';
 import type { ComparedMetric } from './metrics.ts';
 import { textCell } from '../../report/csv-cells.ts';
 
-/** `runs.csv`: a row for each run, a column for each metric. Times are nanoseconds, shares 0 … 1. */
+/** Formats `runs.csv`, with one row per run. Times are in nanoseconds, shares from 0 to 1. */
 export function runsCsv(
   names: readonly string[],
   metrics: readonly ComparedMetric[],
@@ -25,7 +25,6 @@ export function runsCsv(
   return stringify([[...header, ...titles, ...OPERATION_COLUMNS], ...rows]);
 }
 
-/** The last columns of `runs.csv`. */
 export const OPERATION_COLUMNS: readonly string[] = [
   'started',
   'succeeded',

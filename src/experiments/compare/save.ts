@@ -7,11 +7,6 @@ import { comparisonPage } from './page.ts';
 import { runsCsv } from './runs-csv.ts';
 import { comparisonMarkdown } from './text.ts';
 
-/**
- * Writes `comparison.json`, `comparison.md`, `comparison.html`, `junit.xml` and `runs.csv`.
- *
- * @throws UserError (`infrastructure`, GONG-E041)
- */
 export async function saveComparison(
   directory: string,
   result: ComparisonResult,

@@ -9,7 +9,6 @@ import type { SetOutcome } from '../outcome/outcome.ts';
 import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 import type { ComparisonPlan } from './plan.ts';
 
-/** What will happen, before it does. */
 export function describeComparisonPlan(
   { variants, metrics }: ComparisonPlan,
   { precision, maxTime }: { readonly precision: string; readonly maxTime: string },
@@ -21,12 +20,11 @@ export function describeComparisonPlan(
   return [
     `gong compare  ${other.name} against ${base.name}`,
     `  runs     ${workload.name}, ${pace}, ${formatDuration(durationNs)} each, ${faults}`,
-    `  decides  ${metrics[0].title}, to ${precision}; for ${maxTime} at most`,
+    `  metric   ${metrics[0].title}, precision ${precision}, time limit ${maxTime}`,
     '',
   ].join('\n');
 }
 
-/** The answer, and all metrics in a table, for a terminal. */
 export function comparisonText(result: ComparisonResult, outcome: SetOutcome): string {
   const lines = [
     describeResult(result).headline,
@@ -36,7 +34,7 @@ export function comparisonText(result: ComparisonResult, outcome: SetOutcome): s
   return `${lines.join('\n')}\n${outcomeText(outcome)}`;
 }
 
-/** The same for a pull request. @param command - repeats the comparison; undefined if none can */
+/** Formats the result for a pull request. `command` repeats the comparison, if any command can. */
 export function comparisonMarkdown(
   result: ComparisonResult,
   outcome: SetOutcome,
@@ -54,7 +52,7 @@ export function comparisonMarkdown(
   ].join('\n');
 }
 
-/** The sentences that every format prints beside the metrics. */
+/** Returns the lines that every report format prints below the metrics. */
 export function detailsOf(result: ComparisonResult): readonly string[] {
   const { errors, correctness, programs, ending } = describeResult(result);
   return [...errors, ...correctness, ...programs, ending];

@@ -1,18 +1,17 @@
-/** One of the ways to run that are compared. */
+/** A named configuration in a comparison or sweep. */
 export interface Variant {
   readonly name: string;
-  /** What it adds to the command line of `gong run`: `--set`, `raft.fsync=always`. */
+  /** The arguments that the variant adds to `gong run`. Sweep ids depend on this field's name. */
   readonly words: readonly string[];
 }
 
-/** What every run has, and what the runs differ in. */
 export interface SettingsOfRuns {
   readonly common: readonly string[];
-  /** Values by the name of their setting, in the order of the command line: two or more each. */
+  /** The settings with two or more values, in command-line order. */
   readonly varied: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Parts settings that are given once from those that are given several values. @param pairs - `name=value` */
+/** Separates `name=value` settings that have one value from those that have several. */
 export function partSettings(pairs: readonly string[]): SettingsOfRuns {
   const values = new Map<string, string[]>();
   for (const pair of pairs) {
@@ -32,10 +31,8 @@ export function variantOfSetting(name: string, value: string): Variant {
 }
 
 /**
- * Reads `quick: raft.fsync=never --nodes 3`: a name, a colon, and words of `gong run`; settings need no `--set`
- * before them.
- *
- * @returns undefined where the text has no name, or nothing behind it
+ * Parses `quick: raft.fsync=never --nodes 3`: a name, a colon, and arguments of `gong run`.
+ * Settings need no `--set`. Returns undefined if the name or the arguments are missing.
  */
 export function parseVariant(text: string): Variant | undefined {
   const match = /^\s*([^:]*[^:\s])\s*:\s+(\S.*)$/s.exec(text);
@@ -46,13 +43,13 @@ export function parseVariant(text: string): Variant | undefined {
   return { name: bug === undefined ? name : `${name} (planted bug ${bug})`, words };
 }
 
-/** What is broken on purpose is named wherever the variant is: it must not pass for the store. */
+/** The variant's name includes its planted bug, so that nobody mistakes it for the real store. */
 function plantedIn(words: readonly string[]): string | undefined {
   const at = words.findIndex((word) => /^--defect(=|$)/.test(word));
   return at < 0 ? undefined : (words[at]?.split('=')[1] ?? words[at + 1]);
 }
 
-/** Parted by spaces; what stands in quotes stays together, without them. */
+/** Splits at spaces outside quotes, and removes the quotes. */
 function wordsIn(text: string): readonly string[] {
   const words = text.match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? [];
   return words.map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, '$1$2'));

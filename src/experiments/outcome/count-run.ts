@@ -3,7 +3,7 @@ import { describeExit, hasCrashed, type RunRecord, thresholdsOf } from '../../re
 import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
 import type { CountedRun } from './outcome.ts';
 
-/** What a set of runs needs to know of one run directory. */
+/** The facts of one run directory that affect the outcome of a set of runs. */
 export interface RunSummary extends Pick<CountedRun, 'why' | 'excused'> {
   readonly exit: ExitCode;
   readonly anomalies: readonly FoundAnomaly[];
@@ -47,7 +47,7 @@ export async function summarizeRun(
   return { exit, why: exit === EXIT.pass ? null : (why ?? null), excused, anomalies };
 }
 
-/** Why the file of `--expect` does not excuse a violation that its author may have meant; else empty. */
+/** Returns a hint if an `--expect` entry has expired or none matches the run, or else ''. */
 function explainUnusedEntries({ outcome, manifest }: RunRecord): string {
   if (!outcome?.expectations || manifest === undefined) return '';
   const { file, entries, others } = outcome.expectations;
@@ -57,7 +57,7 @@ function explainUnusedEntries({ outcome, manifest }: RunRecord): string {
   return ` (${file} has no entry with the target "${manifest.target}" and the workload "${manifest.workload}")`;
 }
 
-/** Every failure of a run other than a violation, with the exit code that it causes. */
+/** Lists every failure of a run other than a violation, with the exit code that it causes. */
 function listFailures(
   record: RunRecord,
 ): readonly { readonly exit: ExitCode; readonly why: string }[] {
@@ -82,19 +82,19 @@ function listFailures(
     })),
     ...gateFailures.map(({ gate, sentence }) => ({
       exit: EXIT.provedNothing,
-      why: `the check ${gate} failed: ${sentence}`,
+      why: `sanity check ${gate} failed: ${sentence}`,
     })),
     ...(verdict?.completed === 0
       ? [{ exit: EXIT.provedNothing, why: 'no operation completed' }]
       : []),
     ...(undecided > 0 || verdict?.valid === 'unknown'
-      ? [{ exit: EXIT.unknown, why: 'the checker did not decide the history within its budget' }]
+      ? [{ exit: EXIT.unknown, why: 'the checker reached no verdict within its budget' }]
       : []),
     ...thresholdsOf(statistics)
       .filter(({ kept }) => !kept)
       .map(({ text, shown }) => ({
         exit: EXIT.thresholdBroken,
-        why: `${text} is broken: ${shown}`,
+        why: `threshold ${text} failed: ${shown}`,
       })),
   ];
 }

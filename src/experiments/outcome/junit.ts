@@ -4,7 +4,7 @@ import { writeXml } from '../../report/xml.ts';
 import type { SetOutcome } from './outcome.ts';
 import { outcomeSuite } from './render.ts';
 
-/** A JUnit file that holds only the outcome of a set of runs. */
+/** Returns a JUnit file that contains only the outcome of a set of runs. */
 export function outcomeJunit(
   outcome: SetOutcome,
   { command, startedAt }: { readonly command: string; readonly startedAt: string | undefined },

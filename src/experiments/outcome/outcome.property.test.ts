@@ -7,16 +7,16 @@ import { type Captured, runCaptured } from '../../dev/testing/captured.ts';
 import { FLAWED_RUN, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { ScriptedRuns, SCRIPTS } from '../../dev/testing/scripted-runs.ts';
 
-// The property of `nightly` and of merged nightly runs is in ../nightly/outcome.property.test.ts.
+// ../nightly/outcome.property.test.ts checks the same property for nightly runs and their merges.
 
 const scripted = new ScriptedRuns();
 afterAll(() => scripted[Symbol.dispose]());
 
-/** The documented order of exit codes. */
+/** The documented precedence of exit codes, most severe first. */
 const ORDER = [1, 6, 70, 130, 143, 75, 64, 5, 2, 3, 4, 0];
 const worst = (exits: readonly number[]): number => ORDER.find((exit) => exits.includes(exit)) ?? 0;
 
-/** What a run contributes to its set. */
+/** Returns the exit code that a scripted run contributes after excuses are applied. */
 function countedExit(script: string): number {
   return { excused: 0, excusedButSlow: 3 }[script] ?? SCRIPTS[script]?.exit ?? 0;
 }
@@ -110,13 +110,15 @@ test('stale --read-modes ends with the exit code of its worst run', async () => 
   );
 });
 
-/** The exit code of each task: a failure stays, and only an error of the infrastructure is retried. */
+/**
+ * Returns the exit code of each task. A failure is final; only infrastructure errors are retried.
+ */
 function exitsOfTasks(root: string): number[] {
   const own = scripted.performed.filter(({ task }) => task.startsWith(root));
   return Array.from(Map.groupBy(own, ({ task }) => task).values(), (attempts) => {
     const exits = attempts.map((attempt) => countedExit(attempt.script));
     const failures = exits.filter((exit) => ![0, 75, 130].includes(exit));
-    // A pass whose cell file was damaged is repeated, so only the last attempt counts.
+    // A passed run whose result file was damaged is repeated, so only the last attempt counts.
     return failures.length > 0 ? worst(failures) : Math.min(exits.at(-1) ?? 0, 75);
   });
 }
@@ -128,7 +130,7 @@ const call = fc.record({
   damagesCells: fc.boolean(),
 });
 
-test('no resumption and no merge of a sweep erases a failure or hides a missing shard', async () => {
+test('resuming or merging a sweep never erases a failure or hides a missing shard', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(call, { minLength: 1, maxLength: 5, size: 'max' }), async (calls) => {
       using project = new ScratchProject();

@@ -1,26 +1,25 @@
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
 
-/** Violations of one kind that an excuse covers. */
+/** Violations of one kind that `--expect` or a documented weakness of the target excuses. */
 export interface ExcusedAnomaly {
   readonly kind: AnomalyKind;
   readonly count: number;
-  /** The reason of the known violation, or the note of the promise. */
+  /** The reason given in the `--expect` entry, or the note of the documented weakness. */
   readonly excuse?: string | undefined;
 }
 
-/** One run of a set, as far as the outcome of the set depends on it. */
 export interface CountedRun {
   /** The variant, combination or read mode that the run belongs to. */
   readonly subject: string;
-  /** Null: the process was killed. */
+  /** The exit code; null if the process was killed. */
   readonly exit: number | null;
   /** Why the run did not pass. */
   readonly why?: string | null | undefined;
   readonly directory?: string | null | undefined;
-  /** Runs with the same task are attempts at the same work. Absent: the run is never repeated. */
+  /** Runs with the same task are attempts at the same work. Absent if the run is never retried. */
   readonly task?: string | undefined;
-  /** A self-test or shrinking run, which fails on purpose. */
+  /** True for a self-test or shrinking run, which fails on purpose. */
   readonly isAuxiliary?: boolean | undefined;
   readonly excused?: readonly ExcusedAnomaly[] | undefined;
 }
@@ -28,28 +27,28 @@ export interface CountedRun {
 /** One cause of an exit code other than 0. */
 export interface Reason {
   readonly exit: ExitCode;
-  /** Null: the reason concerns the whole set. */
+  /** The variant or combination concerned; null if the reason concerns the whole set. */
   readonly subject: string | null;
   readonly text: string;
-  /** How many runs of the subject ended with this exit code. Absent: no run caused it. */
+  /** How many runs of the subject ended with this exit code. Absent if no run caused it. */
   readonly runs?: { readonly count: number; readonly of: number };
-  /** The directory of the first such run. */
+  /** The directory of the first run with this exit code. */
   readonly directory?: string;
 }
 
-/** The excused violations of one subject. */
+/** The excused violations of one variant, combination or read mode. */
 export interface Excused {
   readonly subject: string;
   readonly runs: { readonly count: number; readonly of: number };
   readonly anomalies: readonly ExcusedAnomaly[];
-  /** The directory of the first such run. */
+  /** The directory of the first run with an excused violation. */
   readonly directory?: string;
 }
 
 /** The result of a set of runs. `exit` is 0 if and only if `reasons` is empty. */
 export interface SetOutcome {
   readonly exit: ExitCode;
-  /** In the order of precedence of their exit codes. */
+  /** Sorted by the precedence of their exit codes. */
   readonly reasons: readonly Reason[];
   readonly excused: readonly Excused[];
 }
@@ -60,7 +59,7 @@ const RETRIED: ReadonlySet<ExitCode> = new Set([
   EXIT.terminated,
 ]);
 
-/** Whether a later attempt replaces a run that ended so. Such a run says nothing about the store. */
+/** Returns whether a run with this exit code is retried, because it did not test the store. */
 export function isRetried(exit: number | null): boolean {
   return RETRIED.has(exitOfProcess(exit));
 }
@@ -91,11 +90,11 @@ export function decideOutcome(
   };
 }
 
-/** The reason of a set that a signal ended; none without a signal. */
+/** Returns the failure reason for an interrupted set of runs, or nothing if no signal arrived. */
 export function interruption(exit: ExitCode | undefined): readonly Reason[] {
   return exit === undefined
     ? []
-    : [{ exit, subject: null, text: 'a signal ended the command before all runs were done' }];
+    : [{ exit, subject: null, text: 'a signal interrupted the command before all runs finished' }];
 }
 
 function comparePrecedence(a: ExitCode, b: ExitCode): number {

@@ -5,7 +5,7 @@ import { type Html, html } from '../../report/html/html.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import type { Excused, Reason, SetOutcome } from './outcome.ts';
 
-/** JUnit calls these a failure of the store. Any other exit code is an error of the test. */
+/** JUnit reports these exit codes as failures of the store, and all others as test errors. */
 const FAILURES: ReadonlySet<ExitCode> = new Set([
   EXIT.violation,
   EXIT.nodeCrashed,
@@ -13,14 +13,14 @@ const FAILURES: ReadonlySet<ExitCode> = new Set([
   EXIT.regression,
 ]);
 
-/** `exit 3 (threshold broken): new, 6 of 8 runs: p99 < 400ms is broken: 603 ms`. */
+/** Returns `exit 3 (threshold broken): new, 6 of 8 runs: threshold p99 < 400ms failed: 603 ms`. */
 export function describeReason(reason: Reason): string {
   const { exit, text } = reason;
   const parts = [`exit ${exit} (${meaningOfExit(exit)})`, describeScope(reason), text];
   return oneLine(parts.filter((part) => part !== '').join(': '));
 }
 
-/** `excused: cached, 8 of 8 runs: 412 × stale-read (a cache serves reads)`. */
+/** Returns `excused: cached, 8 of 8 runs: 412 × stale-read (a cache serves reads)`. */
 export function describeExcused(excused: Excused): string {
   const kinds = excused.anomalies.map(({ kind, count }) => `${count} × ${kind}`).join(', ');
   const excuses = [...new Set(excused.anomalies.flatMap(({ excuse }) => excuse ?? []))];
@@ -28,19 +28,19 @@ export function describeExcused(excused: Excused): string {
   return oneLine(`excused: ${describeScope(excused)}: ${kinds}${why}`);
 }
 
-/** The list that every report format prints: the reasons, then the excused violations. */
+/** Returns the lines that every report format prints: the reasons, then the excused violations. */
 export function outcomeLines({ reasons, excused }: SetOutcome): readonly string[] {
   return [...reasons.map(describeReason), ...excused.map(describeExcused)];
 }
 
-/** For the terminal. No line starts with text of the store, which could be a workflow command. */
+/** No line starts with text from the store, which GitHub Actions could take for a command. */
 export function outcomeText(outcome: SetOutcome): string {
   return outcomeLines(outcome)
     .map((line) => `${line}\n`)
     .join('');
 }
 
-/** A Markdown list with a blank line after it; no lines for a plain pass. */
+/** Returns a Markdown list followed by a blank line, or no lines if there is nothing to report. */
 export function outcomeMarkdown(outcome: SetOutcome): readonly string[] {
   const items = outcomeLines(outcome).map((line) => `- ${plain(line)}`);
   return items.length === 0 ? [] : [...items, ''];
@@ -55,7 +55,7 @@ export function outcomeHtml(outcome: SetOutcome): Html {
       </ul>`;
 }
 
-/** One failed test for each reason, one skipped test for each excused subject, or one passed test. */
+/** Returns a failed test per reason (or one passed test) and a skipped test per excused subject. */
 export function outcomeSuite({ reasons, excused }: SetOutcome): Suite {
   const failed = reasons.map((reason): TestCase => {
     const { exit, subject, directory } = reason;
@@ -81,11 +81,11 @@ export function outcomeSuite({ reasons, excused }: SetOutcome): Suite {
 
 function describeScope({ subject, runs }: Pick<Reason, 'subject' | 'runs'>): string {
   const counted =
-    runs === undefined ? null : `${runs.count} of ${runs.of} ${runs.of === 1 ? 'run' : 'runs'}`;
+    runs === undefined ? null : `${runs.count} of ${plural(runs.of, 'run')}`;
   return [subject, counted].filter((part) => part !== null).join(', ');
 }
 
-/** Short enough that no format shortens it again. */
+/** Truncates the text enough that no report format has to truncate it again. */
 function oneLine(text: string): string {
   return printable(shortened(text, 360));
 }

@@ -13,7 +13,10 @@ export interface Assessment {
   readonly expectations?: AppliedExpectations;
 }
 
-/** Classifies the violations of a run, and applies `--expect` and the promise of the target. */
+/**
+ * Classifies the violations of a run, and applies `--expect` and the target's documented
+ * weaknesses.
+ */
 export async function assessViolations(
   verdict: JudgeVerdict | undefined,
   options: {

@@ -21,16 +21,15 @@ import { recordPath } from './tested-program.ts';
 export interface BringUpParts {
   readonly config: RunConfig;
   readonly paths: RunPaths;
-  /** Of the nodes; undefined where they have it elsewhere: in containers, or in a cluster that runs already. */
+  /** The data directory of local nodes; undefined for containers and `--endpoints`. */
   readonly dataDir: string | undefined;
   readonly clock: Clock;
-  /** Gives up what is under way. */
   readonly signal: AbortSignal;
-  /** For what takes longer than one expects: lines that stay. */
+  /** Prints a message about a slow step, such as an image build. */
   readonly say: (text: string) => void;
 }
 
-/** The cluster that was asked for, with fault scripts if there are any. */
+/** Starts or connects to the cluster, and attaches the fault scripts of the plan. */
 export async function bringUp(options: BringUpParts): Promise<Cluster> {
   const { config, paths, clock, signal } = options;
   const plain = await withoutHooks(options);
@@ -60,8 +59,8 @@ export async function bringUp(options: BringUpParts): Promise<Cluster> {
 }
 
 /**
- * Whether what nodes have stored is worth its room and its seconds: not where a violation is what the reads
- * allow. Who bounds what a run may write has no room for what comes at its end.
+ * Returns whether the nodes' data is worth the time and space to archive. It is not if the read
+ * mode allows violations, or if `--max-disk` leaves no room at the end of the run.
  */
 function isDataTelling({ maxDiskBytes, promise }: RunConfig): boolean {
   return maxDiskBytes === undefined && promise.consistency === 'linearizable';
@@ -72,10 +71,10 @@ async function withoutHooks(parts: BringUpParts): Promise<Cluster> {
   const { target, endpoints, nodes, spares, settings, seed, basePort } = config;
   if (endpoints !== undefined) return endpointsCluster(endpoints);
   if (config.isInContainers) {
-    // What talks to Docker takes its time to load, and most runs do without.
+    // The Docker client is slow to load, and most runs do not need it.
     const { launchDockerCluster } = await import('../../clusters/docker/launch.ts');
     return launchDockerCluster({
-      container: defined(target.container, 'it was asked for before'),
+      container: defined(target.container, 'the container spec that readSystem required'),
       nodes,
       spares,
       logDir: paths.logsDir,
@@ -89,7 +88,7 @@ async function withoutHooks(parts: BringUpParts): Promise<Cluster> {
       say: (line) => say(`image ${line}\n`),
     });
   }
-  const directory = defined(dataDir, 'a local cluster has a directory for its data');
+  const directory = defined(dataDir, 'the data directory of a local cluster');
   const { versions } = config;
   for (const version of versions === undefined ? [] : [versions.older, versions.newer]) {
     await target.versions?.prepare?.(version, { signal, onProgress: (line) => say(`${line}\n`) });
@@ -99,7 +98,7 @@ async function withoutHooks(parts: BringUpParts): Promise<Cluster> {
   const cluster = await launchLocalCluster({
     target: {
       launch(request) {
-        const spec = defined(target.launch?.(request), 'its launch was asked for before');
+        const spec = defined(target.launch?.(request), 'the launch function that readSystem required');
         executables.add(requireCommand(spec));
         return spec;
       },
@@ -117,14 +116,14 @@ async function withoutHooks(parts: BringUpParts): Promise<Cluster> {
     signal,
   });
   started.use(cluster);
-  // The command of a built-in target may be a wrapper, and its program is recorded already.
+  // A built-in target may be launched by a wrapper, and its program is already recorded.
   const [executable] = config.isTargetFile && executables.size === 1 ? executables : [];
   if (executable !== undefined) await recordPath(paths.manifest, executable);
   started.move();
   return cluster;
 }
 
-/** What the faults of the plan will ask of the cluster. */
+/** Returns the cluster capabilities that the planned faults require. */
 function usedBy({ plan }: RunConfig): ReadonlySet<Capability> {
   return new Set(
     plan.flatMap(({ kind }) => {
@@ -134,14 +133,14 @@ function usedBy({ plan }: RunConfig): ReadonlySet<Capability> {
   );
 }
 
-/** GONG-E155: nodes that Gong does not control went away, and did not come back. */
+/** Returns the error for `--endpoints` nodes that stopped responding and did not recover. */
 export function notBack(silentNodes: readonly string[]): UserError {
   const who = silentNodes.length === 0 ? 'the cluster' : silentNodes.join(', ');
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E155',
-    what: `${who} did not answer any more at the end of the run`,
-    why: 'Gong has no control of these nodes, and healed whatever it had broken itself',
-    fix: 'see why they went away; what was recorded until then was judged all the same',
+    what: `${who} no longer responded at the end of the run`,
+    why: 'Gong does not manage these nodes, and it healed every fault that it injected',
+    fix: 'check why the nodes went down; the history recorded until then was still checked',
   });
 }

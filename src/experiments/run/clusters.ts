@@ -1,19 +1,16 @@
 import { ENDPOINTS_CAPABILITIES } from '../../clusters/endpoints/endpoints-cluster.ts';
 import type { Capability } from '../../contracts/cluster.ts';
 
-/** A kind of cluster that this Gong can run against. */
 export interface ClusterKind {
-  /** One line for `gong nemeses`. */
+  /** The description that `gong nemeses` prints. */
   readonly about: string;
-  /** What it lets a nemesis do. */
+  /** The kinds of fault injection that the cluster supports. */
   readonly capabilities: ReadonlySet<Capability>;
 }
 
-/** Processes on this machine. */
 export const LOCAL: ClusterKind = {
   about:
-    'processes that Gong starts on this machine, links through proxies (--cluster local); membership, ' +
-    'leadership and damage of targets that say how',
+    'local processes with proxied links (--cluster local); membership, leadership and damage ' + 'faults need support from the target',
   capabilities: new Set<Capability>([
     'processes',
     'links',
@@ -26,11 +23,9 @@ export const LOCAL: ClusterKind = {
   ]),
 };
 
-/** The same in containers, each node with an address of its own. */
 export const DOCKER: ClusterKind = {
   about:
-    'containers that Gong starts in a Docker engine (--cluster docker), for targets that say how; ' +
-    'membership, leadership and damage as above; clocks of nodes that ask the C library for the time',
+    'Docker containers (--cluster docker); membership, leadership and damage faults need ' + 'support from the target; clock faults need nodes that read the time through libc',
   capabilities: new Set<Capability>([
     'processes',
     'links',
@@ -47,7 +42,7 @@ export const DOCKER: ClusterKind = {
   ]),
 };
 
-/** What a cluster can be asked for only where its target says how. */
+/** The capabilities that need support from the target as well as from the cluster. */
 export const BY_TARGET: ReadonlySet<Capability> = new Set<Capability>([
   'membership',
   'leadership',
@@ -55,19 +50,17 @@ export const BY_TARGET: ReadonlySet<Capability> = new Set<Capability>([
   'clocks',
 ]);
 
-/** Whatever runs already. */
 export const ENDPOINTS: ClusterKind = {
-  about: 'a cluster that runs already (--endpoints URL,…)',
+  about: 'a running cluster that Gong does not manage (--endpoints URL,…)',
   capabilities: new Set(ENDPOINTS_CAPABILITIES),
 };
 
-/** Nodes in simulated time: a verb of its own, since only the reference node runs there. */
+/** The simulator has its own command, because it can run only the reference node. */
 export const SIM: ClusterKind = {
   about: 'the reference node in simulated time (gong sim)',
   capabilities: new Set<Capability>(['processes', 'links', 'membership', 'leadership']),
 };
 
-/** Every kind by its name. */
 export const CLUSTERS: ReadonlyMap<string, ClusterKind> = new Map([
   ['local', LOCAL],
   ['docker', DOCKER],
@@ -75,7 +68,7 @@ export const CLUSTERS: ReadonlyMap<string, ClusterKind> = new Map([
   ['sim', SIM],
 ]);
 
-/** What Gong starts itself, by the words of `--cluster`. */
+/** The cluster kinds that Gong can start, by their `--cluster` value. */
 export const STARTED: ReadonlyMap<string, ClusterKind> = new Map([
   ['local', LOCAL],
   ['docker', DOCKER],

@@ -1,6 +1,6 @@
 import type { RunFlags } from './options.ts';
 
-/** `gong run` as it is when nobody asks for anything. */
+/** The default options of `gong run`. */
 export const USUAL_FLAGS: RunFlags = {
   target: 'raft',
   cluster: 'local',

@@ -5,9 +5,9 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { System } from './system.ts';
 
 /**
- * Refuses a run that would pass in spite of its planted bug, or fail for another reason.
+ * Rejects a run that would pass despite its planted bug, or fail for an unrelated reason.
  *
- * @throws UserError (`usage`): GONG-E504 for a planted store, GONG-E505 for a bug of the clients
+ * @throws UserError (`usage`): GONG-E504 for a planted store, GONG-E505 for a client bug
  */
 export function requireFittingDefect(
   { defect, nodes, workload }: System,
@@ -25,8 +25,8 @@ export function requireFittingDefect(
   if (!isUnfit) return;
   throw usageError({
     code: 'GONG-E505',
-    what: `--defect ${defect.name} does nothing to the workload ${workload.name}`,
-    why: `it changes only ${isOfTransactions ? 'transactions' : 'single reads and writes'}`,
+    what: `--defect ${defect.name} has no effect on the workload ${workload.name}`,
+    why: `this defect affects only ${isOfTransactions ? 'transactions' : 'single reads and writes'}`,
     fix: isOfTransactions ? 'pass --workload list-append' : `pass --defect ${INVENTS_VALUES.name}`,
   });
 }

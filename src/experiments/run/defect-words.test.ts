@@ -4,12 +4,12 @@ import { DEFECTS } from '../../raft/defects/index.ts';
 import { withDefectWords } from './defect-words.ts';
 import { runProgram } from '../../cli/program.ts';
 
-// Generous: the first of them loads all of the verb.
+// The timeout is long because the first test loads all modules of `gong run`.
 vi.setConfig({ testTimeout: 120_000 });
 
-const SEEN = defined(DEFECTS.get('forwarded-twice')?.seenWith, 'its flags').split(' ');
+const SEEN = defined(DEFECTS.get('forwarded-twice')?.seenWith, 'the flags of the defect').split(' ');
 
-test('flags under which a planted bug is seen stand before those of the user, which win so', async () => {
+test("the flags that expose a planted bug are inserted before the user's flags", async () => {
   const own = ['--nodes', '5', '--defect=forwarded-twice'];
   expect(await withDefectWords(['run', ...own])).toEqual([
     'run',
@@ -17,7 +17,7 @@ test('flags under which a planted bug is seen stand before those of the user, wh
     '--stop-on-violation',
     ...own,
   ]);
-  // The command that repeats it is what stands here, and stays so.
+  // An already expanded command line is not expanded again.
   const written = await withDefectWords(['run', ...own]);
   expect(await withDefectWords(written)).toBe(written);
   const scheduled = ['--defect', 'forwarded-twice', '--schedule', 'faults.json'];
@@ -25,7 +25,7 @@ test('flags under which a planted bug is seen stand before those of the user, wh
   expect(words.slice(1 + SEEN.length, -scheduled.length)).toContain('none');
 });
 
-test('command lines without a planted bug stay as they are', async () => {
+test('a command line without gong run --defect is left unchanged', async () => {
   for (const line of [['run', '--nodes', '3'], ['sim', '--defect', 'vote-twice'], []]) {
     expect(await withDefectWords(line)).toBe(line);
   }
@@ -36,7 +36,7 @@ test.each([
   { words: ['--defect', '--json'] },
   { words: ['--defect='] },
   { words: ['--defect', 'vote-thrice'] },
-])('$words names no planted bug, and so all are told', async ({ words }) => {
+])('$words fails with an error that lists all planted bugs', async ({ words }) => {
   await expect(withDefectWords(['run', ...words])).rejects.toMatchObject({
     code: 'GONG-E063',
     why: expect.stringContaining('forwarded-twice'),
@@ -45,7 +45,7 @@ test.each([
 
 const SEEN_BY_CLIENTS = [...DEFECTS.values()].filter(({ seenWith }) => seenWith !== undefined);
 
-test.each(SEEN_BY_CLIENTS)('$name: a run can begin with $seenWith', async ({ name }) => {
+test.each(SEEN_BY_CLIENTS)('gong run --defect $name accepts the flags $seenWith', async ({ name }) => {
   let said = '';
   vi.spyOn(process.stderr, 'write').mockImplementation((text) => {
     said += String(text);
@@ -54,8 +54,8 @@ test.each(SEEN_BY_CLIENTS)('$name: a run can begin with $seenWith', async ({ nam
   onTestFinished(() => void vi.restoreAllMocks());
   expect(await runProgram(['run', '--defect', name, '--dry-run'])).toBe(0);
   expect(said).toMatch(new RegExp(`PLANTED BUG ${name}`));
-  // The same run without it is told with every flag written out.
-  const sound = defined(/without +npx gong run (.*)/.exec(said)?.[1], 'its command');
+  // The banner shows the full command for the same run without the defect.
+  const sound = defined(/without +npx gong run (.*)/.exec(said)?.[1], 'the command without the defect');
   expect(sound).toContain(' --seed ');
   expect(sound).not.toContain('--defect');
 });

@@ -28,12 +28,12 @@ function documentedKinds(
 
 const CACHED = { consistency: 'weaker', note: 'a cache serves reads' } as const;
 
-test('a weaker promise without allows documents stale reads only', () => {
+test('a weaker consistency promise without "allows" excuses only stale reads', () => {
   expect(documentedKinds(CACHED, register)).toEqual(['stale-or-lost', 'stale-read']);
   expect(documentedKinds({ ...CACHED, isolation: 'serializable' }, listAppend)).toEqual([]);
 });
 
-test('a promise that allows lost writes also applies to transactions', () => {
+test('a consistency promise that allows lost writes also applies to transactions', () => {
   const promise: ConsistencyPromise = {
     consistency: 'weaker',
     note: 'a failover loses commits',
@@ -50,7 +50,7 @@ test('a promise that allows lost writes also applies to transactions', () => {
   );
 });
 
-test('a weakness that names faults applies only to runs with one of them', () => {
+test('a documented weakness that lists faults applies only to runs with one of those faults', () => {
   const weaknesses = [{ allows: ['dirty-read'], note: 'the log lags', faults: ['kill'] }] as const;
   const promise = { consistency: 'linearizable', weaknesses } as const;
   expect(documentedKinds(promise, register, 'kill')).toEqual(['dirty-read']);
@@ -61,17 +61,17 @@ test('a weakness that names faults applies only to runs with one of them', () =>
 });
 
 test.each<[object, RegExp]>([
-  [{ allows: ['stale'] }, /^allows must be an array of kinds of anomaly: .*stale-read$/],
-  [{ consistency: 'linearizable', allows: ['stale-read'] }, /^allows needs consistency: 'weaker'/],
-  [{ weaknesses: {} }, /^weaknesses must be an array/],
-  [{ weaknesses: [{ allows: 'lost-write', note: 'n' }] }, /^weaknesses\[0\]\.allows must be/],
-  [{ weaknesses: [{ allows: ['lost-write'] }] }, /^weaknesses\[0\]\.note must be/],
-  [{ weaknesses: [{ allows: ['lost-write'], note: 'n', fault: ['kill'] }] }, /\.fault is none of/],
-])('the promise of a target file is refused with %j', (fields, problem) => {
+  [{ allows: ['stale'] }, /^allows .*stale-read$/],
+  [{ consistency: 'linearizable', allows: ['stale-read'] }, /^allows .*consistency: 'weaker'/],
+  [{ weaknesses: {} }, /^weaknesses .*array/],
+  [{ weaknesses: [{ allows: 'lost-write', note: 'n' }] }, /^weaknesses\[0\]\.allows /],
+  [{ weaknesses: [{ allows: ['lost-write'] }] }, /^weaknesses\[0\]\.note /],
+  [{ weaknesses: [{ allows: ['lost-write'], note: 'n', fault: ['kill'] }] }, /\.fault\b/],
+])("a target file's consistency promise with %j is rejected", (fields, problem) => {
   expect(findWeaknessProblem({ ...CACHED, ...fields })).toMatch(problem);
 });
 
-test('a weakness that names an unknown fault is refused', () => {
+test('a documented weakness that names an unknown fault is rejected', () => {
   const weaknesses = [{ allows: ['lost-write'], note: 'n', faults: ['crash'] }] as const;
   expect(() => requireKnownFaults({ ...CACHED, weaknesses }, 'store')).toThrow(
     'unknown fault "crash"',

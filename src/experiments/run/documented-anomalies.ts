@@ -5,7 +5,7 @@ import type { Workload } from '../../contracts/workload.ts';
 import type { DocumentedAnomalies } from '../../results/anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
-/** The anomalies that a promise allows in a run of this workload. */
+/** Returns the anomalies that the target's consistency promise allows for this workload. */
 export function documentedAnomalies(
   promise: ConsistencyPromise,
   workload: Workload,
@@ -15,7 +15,7 @@ export function documentedAnomalies(
   const hasWeakReads = [...weaker, ...weaknesses].some(({ allows }) =>
     allows.includes('stale-read'),
   );
-  // The run is judged at the level that the target names, and that level accounts for stale reads.
+  // The run is checked at the target's isolation level, which already accounts for stale reads.
   const hasLevel = workload.isolationBy !== undefined && promise.isolation !== undefined;
   const applicable = weaker.filter(({ allows }) =>
     allows.some((kind) => !hasLevel || (kind !== 'stale-read' && kind !== 'stale-or-lost')),
@@ -29,11 +29,11 @@ function weakerSetting(promise: ConsistencyPromise): readonly Weakness[] {
   return [{ allows, note, ...(needsOldLeader === true && { needsOldLeader }) }];
 }
 
-/** @returns why this is neither a kind of fault nor a kind with a shape; undefined if it is one */
+/** Validates a fault name, `kind` or `kind:shape`. Returns the problem, or undefined if valid. */
 export function findFaultProblem(name: string): string | undefined {
   const [kind = '', ...rest] = name.split(':');
   const shapes = nemeses.get(kind)?.shapes.map(({ shape }) => shape);
-  if (shapes === undefined) return `the kinds of fault are ${[...nemeses.keys()].join(', ')}`;
+  if (shapes === undefined) return `the fault kinds are ${[...nemeses.keys()].join(', ')}`;
   if (rest.length === 0 || shapes.includes(rest.join(':'))) return undefined;
   return `the shapes of ${kind} are ${shapes.join(', ')}`;
 }
@@ -47,7 +47,7 @@ export function requireKnownFaults({ weaknesses = [] }: ConsistencyPromise, targ
       code: 'GONG-E550',
       what: `a weakness of ${target} names the unknown fault ${JSON.stringify(name)}`,
       why,
-      fix: 'correct "faults" in the promise of the target; gong nemeses lists the faults',
+      fix: 'correct "faults" in the target\'s promises(); gong nemeses lists the valid faults',
     });
   }
 }

@@ -1,9 +1,8 @@
 import { usageError } from '../../lib/failure-message.ts';
 
-/** The most nodes that a run can have. */
 export const NODES_MAX = 15;
 
-/** `URL,URL,…`; undefined when the option is absent. */
+/** Parses the comma-separated URLs of `--endpoints`. Returns undefined if the option is absent. */
 export function readEndpoints(flags: {
   readonly endpoints?: string;
   readonly nodes?: string;
@@ -16,8 +15,8 @@ export function readEndpoints(flags: {
     usageError({ code: 'GONG-E149', what, why, fix });
   if (bad !== undefined) {
     throw refuse(
-      `--endpoints: ${JSON.stringify(bad)} is no URL`,
-      'it takes the URLs of the nodes, parted by commas, each with its scheme',
+      `--endpoints: ${JSON.stringify(bad)} is not a URL`,
+      '--endpoints takes comma-separated node URLs, each with a scheme',
       'for example --endpoints http://10.0.0.1:8080,http://10.0.0.2:8080',
     );
   }
@@ -27,41 +26,41 @@ export function readEndpoints(flags: {
   });
   if (isSecret) {
     throw refuse(
-      '--endpoints holds a user name or a password',
-      'it would stand in the run directory, which is there to be shown to others',
-      'have the target file read it from the environment and send it',
+      '--endpoints contains a user name or password',
+      'the credentials would be stored in the run directory, which is meant to be shared',
+      'read the credentials from the environment in the target file instead',
     );
   }
   const normal = urls.map((url) => new URL(url).href.replace(/\/+$/, ''));
   const twice = urls.find((_, i) => normal.indexOf(normal[i] ?? '') !== i);
   if (twice !== undefined) {
     throw refuse(
-      `--endpoints names ${twice} twice`,
-      'each URL is a node of its own',
-      'name each node once',
+      `--endpoints lists ${twice} twice`,
+      'each URL must be a different node',
+      'list each node once',
     );
   }
   if (urls.length > NODES_MAX) {
     throw refuse(
-      `--endpoints names ${urls.length} nodes`,
-      `a run has ${NODES_MAX} at most`,
-      'name fewer of them',
+      `--endpoints lists ${urls.length} nodes`,
+      `a run supports at most ${NODES_MAX} nodes`,
+      'list fewer nodes',
     );
   }
   if (flags.nodes !== undefined && flags.nodes !== String(urls.length)) {
     throw refuse(
-      `--nodes ${flags.nodes} does not fit --endpoints, which names ${urls.length}`,
-      'the nodes are those that --endpoints names',
-      'leave --nodes out',
+      `--nodes ${flags.nodes} conflicts with --endpoints, which lists ${urls.length}`,
+      '--endpoints determines the number of nodes',
+      'remove --nodes',
     );
   }
   if (flags.basePort !== undefined) {
     throw refuse(
-      '--base-port does not fit --endpoints',
-      'Gong starts no node of a cluster that runs already',
-      'leave --base-port out',
+      '--base-port cannot be used with --endpoints',
+      'Gong starts no nodes when it tests a running cluster',
+      'remove --base-port',
     );
   }
-  // Without a slash at the end, so that a path can follow.
+  // Trailing slashes are removed so that a path can be appended.
   return urls.map((url) => url.replace(/\/+$/, ''));
 }

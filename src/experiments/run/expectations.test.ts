@@ -60,21 +60,19 @@ const apply = (
   });
 };
 
-test('a known violation is excused on its last day, and not the day after', () => {
+test('a known violation is excused on its expiry date but not on the day after', () => {
   const verdict = verdictOf([{ key: 'k1', f: 'read' }]);
   const known = apply([ENTRY], verdict, { ...RUN, today: '2026-12-31' });
   expect(known).toMatchObject({ excuses: true, entries: [{ outcome: 'seen', keys: 1 }] });
   expect(exitOfVerdict(verdict, known)).toBe(EXIT.pass);
-  expect(describeExpectations(known)).toEqual([
-    'known until 2026-12-31: linearizable of raft/register: reads of a cut-off leader (1 key)',
-  ]);
+  expect(describeExpectations(known)).toEqual([expect.stringMatching(/2026-12-31.*raft\/register.*reads of a cut-off leader \(1 key\)/)]);
   const expired = apply([ENTRY], verdict, { ...RUN, today: '2027-01-01' });
   expect(expired).toMatchObject({ excuses: false, entries: [{ outcome: 'expired' }] });
   expect(exitOfVerdict(verdict, expired)).toBe(EXIT.violation);
-  expect(describeExpectations(expired)[0]).toContain('expired on 2026-12-31 and no longer excused');
+  expect(describeExpectations(expired)[0]).toContain('expired on 2026-12-31');
 });
 
-test('one violation that is not known is enough to fail', () => {
+test('one violation that no --expect entry covers fails the run', () => {
   const verdict = verdictOf([
     { key: 'k1', f: 'read' },
     { key: 'k2', f: 'write' },
@@ -92,7 +90,7 @@ test('one violation that is not known is enough to fail', () => {
   expect(exitOfVerdict(verdict, both)).toBe(EXIT.pass);
 });
 
-test('keys that the verdict only counts are excused by an entry for all of them alone', () => {
+test('failed keys that the verdict does not list are excused only by an entry without a key or f', () => {
   const verdict = verdictOf([{ key: 'k1', f: 'read' }], { invalid: 150 });
   expect(apply([{ ...ENTRY, f: 'read' }], verdict).excuses).toBe(false);
   expect(apply([ENTRY], verdict).excuses).toBe(true);
@@ -117,7 +115,7 @@ function excuses(
   return applied.excuses;
 }
 
-test('an entry excuses only its kinds, also on a key whose first violation is of such a kind', () => {
+test('an --expect entry excuses only its anomaly kinds, even on a key that has several kinds', () => {
   const covered = (entry: Partial<Expectation>, first: AnomalyKind): readonly AnomalyKind[] =>
     ANOMALY_KINDS.filter((kind) => excuses(entry, [first, kind]));
   expect(covered({ kinds: ['stale-read'] }, 'stale-read')).toEqual(['stale-or-lost', 'stale-read']);
@@ -132,7 +130,7 @@ test('an entry excuses only its kinds, also on a key whose first violation is of
   );
 });
 
-test('an entry that names faults applies only to runs with one of them', () => {
+test('an --expect entry that lists faults applies only to runs with one of those faults', () => {
   const injected = [{ kind: 'kill', shape: 'leader' }];
   const applies = (faults: readonly string[]): boolean => excuses({ faults }, ['other'], injected);
   expect([['kill'], ['pause', 'kill:leader']].map(applies)).toEqual([true, true]);
@@ -140,25 +138,25 @@ test('an entry that names faults applies only to runs with one of them', () => {
   expect(excuses({ faults: ['kill'] }, ['other'])).toBe(false);
 });
 
-test('an excuse is for the violation: what is undecided still counts', () => {
+test('a run with an excused violation and an undecided key exits as undecided', () => {
   const verdict = verdictOf([{ key: 'k1', f: 'read' }], { unknown: 1 });
   expect(exitOfVerdict(verdict, apply([ENTRY], verdict))).toBe(EXIT.unknown);
 });
 
-test('a violation that was not seen is told, and does not fail; undecided, it is not said to be gone', () => {
+test('an expected violation that does not occur is reported without failing the run, unless the verdict is undecided', () => {
   const passed = verdictOf([]);
   const gone = apply([ENTRY], passed);
   expect(gone).toMatchObject({ excuses: false, entries: [{ outcome: 'not-seen' }] });
   expect(exitOfVerdict(passed, gone)).toBe(EXIT.pass);
-  expect(describeExpectations(gone)[0]).toMatch(/was not seen.*; remove it from known\.json$/);
+  expect(describeExpectations(gone)[0]).toMatch(/remove .*known\.json/);
   const old = describeExpectations(apply([ENTRY], passed, { ...RUN, today: '2027-01-01' }));
-  expect(old[0]).toContain('(expired on 2026-12-31); remove it');
+  expect(old[0]).toContain('expired on 2026-12-31');
   for (const verdict of [undefined, verdictOf([], { unknown: 1 })]) {
     expect(apply([ENTRY], verdict).entries[0]?.outcome).toBe('undecided');
   }
 });
 
-test('entries for other targets and workloads are counted and change nothing', () => {
+test('--expect entries for other targets and workloads are counted but excuse nothing', () => {
   const verdict = verdictOf([{ key: 'k1', f: 'read' }]);
   const applied = apply(
     [
@@ -169,13 +167,11 @@ test('entries for other targets and workloads are counted and change nothing', (
   );
   expect(applied).toMatchObject({ entries: [], others: 2, excuses: false });
   expect(exitOfVerdict(verdict, applied)).toBe(EXIT.violation);
-  expect(describeExpectations(applied)).toEqual([
-    '2 more in known.json for other targets or workloads, not looked at',
-  ]);
+  expect(describeExpectations(applied)).toEqual([expect.stringMatching(/^2 .*known\.json/)]);
 });
 
 test.each<BufferEncoding>(['utf8', 'utf16le'])(
-  'a file of known failures is read, saved as %s',
+  'an --expect file encoded as %s is read correctly',
   async (encoding) => {
     const text = JSON.stringify([ENTRY, { ...ENTRY, key: 'k1', f: 'read' }]);
     writeFileSync(file, `\uFEFF${text}`, encoding);
@@ -189,37 +185,37 @@ test.each<BufferEncoding>(['utf8', 'utf16le'])(
 const broken = (field: object): string => JSON.stringify([{ ...ENTRY, ...field }], undefined, 1);
 
 test.each<[string, string, string, RegExp]>([
-  ['an error of syntax', '[\n  {"target": x}\n]', ':2:14', /character 'x'/],
-  ['a text that ends early', '[\n{"a":', ':2:6', /end of input/],
+  ['a syntax error', '[\n  {"target": x}\n]', ':2:14', /character 'x'/],
+  ['truncated JSON', '[\n{"a":', ':2:6', /end of input/],
   ['an empty file', '', ':1:1', /end of input/],
-  ['no array', '{}', ':1:1', /no array/],
-  ['an entry that is no object', '[\n1]', ':2:1', /\[0\] is no object/],
-  ['a field too few', '[ {"target":"raft"}]', ':1:3', /\[0\] has no "workload"/],
-  ['a field too many', broken({ gate: 'x' }), ':8:3', /\[0\]\.gate is not known/],
-  ['a field that stands there twice', '[{"f":"a","f":"b"}]', ':1:11', /twice/],
-  ['a field that is no text', broken({ key: 1 }), ':8:10', /\[0\]\.key is no text/],
-  ['an unknown kind', broken({ kinds: ['stale'] }), ':9:4', /kinds of anomaly are .*stale-read/],
+  ['an object instead of an array', '{}', ':1:1', /expected an array/],
+  ['an entry that is not an object', '[\n1]', ':2:1', /\[0\] must be an object/],
+  ['a missing field', '[ {"target":"raft"}]', ':1:3', /\[0\] has no "workload"/],
+  ['an unknown field', broken({ gate: 'x' }), ':8:3', /\[0\]\.gate is an unknown field/],
+  ['a duplicate field', '[{"f":"a","f":"b"}]', ':1:11', /twice/],
+  ['a field that is not a string', broken({ key: 1 }), ':8:10', /\[0\]\.key must be/],
+  ['an unknown kind', broken({ kinds: ['stale'] }), ':9:4', /anomaly kinds are .*stale-read/],
   ['an empty list of kinds', broken({ kinds: [] }), ':8:12', /at least one string/],
-  ['an unknown fault', broken({ faults: ['split'] }), ':9:4', /kinds of fault are .*partition/],
+  ['an unknown fault', broken({ faults: ['split'] }), ':9:4', /fault kinds are .*partition/],
   ['an unknown shape', broken({ faults: ['kill:x'] }), ':9:4', /shapes of kill are/],
-  ['a gate', broken({ check: 'overlap' }), ':5:12', /gates and thresholds cannot/],
-  ['a day that is none', broken({ expires: '2026-02-30' }), ':7:14', /no day/],
-  ['a day that is no date', broken({ expires: 'soon' }), ':7:14', /no day/],
-])('%s is refused with its place', async (_, text, place, why) => {
+  ['a gate', broken({ check: 'overlap' }), ':5:12', /only "linearizable"/],
+  ['a date that does not exist', broken({ expires: '2026-02-30' }), ':7:14', /not a date/],
+  ['a malformed date', broken({ expires: 'soon' }), ':7:14', /not a date/],
+])('an --expect file with %s is rejected with its line and column', async (_, text, place, why) => {
   writeFileSync(file, text);
   await expect(readExpectations(file)).rejects.toMatchObject({
     kind: 'usage',
     code: 'GONG-E183',
-    message: `${file}${place}: no file of known failures`,
+    message: expect.stringContaining(`${file}${place}: `),
     why: expect.stringMatching(why),
   });
 });
 
-test('a file that is not there is refused', async () => {
+test('a missing --expect file is a usage error', async () => {
   await expect(readExpectations(file)).rejects.toMatchObject({ kind: 'usage', code: 'GONG-E182' });
 });
 
-test('known failures do not go with a run that stops at the first violation', async () => {
+test('--expect is rejected together with --stop-on-violation', async () => {
   writeFileSync(file, JSON.stringify([ENTRY]));
   await expect(expectationsOf({ expect: file, stopOnViolation: true })).rejects.toMatchObject({
     kind: 'usage',

@@ -16,7 +16,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { Misplaced, parseDocument } from '../../results/json-document.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-/** What `--expect` named. */
+/** The parsed file of known violations that `--expect` names. */
 export interface ExpectationFile {
   readonly file: string;
   readonly entries: readonly Expectation[];
@@ -38,14 +38,13 @@ const CHECK = 'linearizable' as const;
 const EXAMPLE =
   '[{"target":"raft","workload":"register","check":"linearizable","kinds":["stale-read"],"reason":"…","expires":"2026-12-31"}]';
 
-/** A command that does many runs reads the file for each of them, and warns once. */
+/** Files that were already warned about. A series of runs reads the same file for every run. */
 const warned = new Set<string>();
 
 /**
- * Reads a file of known failures: a JSON array of entries.
+ * Reads a JSON array of known violations.
  *
- * @throws UserError (`usage`): GONG-E182 it cannot be read, GONG-E183 it is not such a file, with the
- *   line and column
+ * @throws UserError (`usage`): GONG-E182 if the file is unreadable, GONG-E183 if it is invalid
  */
 export async function readExpectations(file: string): Promise<ExpectationFile> {
   let text: string;
@@ -54,9 +53,9 @@ export async function readExpectations(file: string): Promise<ExpectationFile> {
   } catch (cause) {
     throw usageError({
       code: 'GONG-E182',
-      what: `--expect ${file} cannot be read`,
+      what: `cannot read --expect ${file}`,
       why: cause instanceof Error ? cause.message : String(cause),
-      fix: 'name a file of known failures, or leave --expect out',
+      fix: 'pass a JSON file of known violations, or remove --expect',
     });
   }
   try {
@@ -66,7 +65,7 @@ export async function readExpectations(file: string): Promise<ExpectationFile> {
     const { line, column } = error.position;
     throw usageError({
       code: 'GONG-E183',
-      what: `${file}:${line}:${column}: no file of known failures`,
+      what: `${file}:${line}:${column}: invalid file of known violations`,
       why: error.message,
       fix: `for example ${EXAMPLE}`,
     });
@@ -74,7 +73,7 @@ export async function readExpectations(file: string): Promise<ExpectationFile> {
 }
 
 /**
- * What `--expect` names; undefined without it.
+ * Loads the `--expect` file, if the option is present.
  *
  * @throws UserError (`usage`): as `readExpectations`; GONG-E185 with `--stop-on-violation`
  */
@@ -86,9 +85,9 @@ export async function expectationsOf(flags: {
   if (flags.stopOnViolation === true) {
     throw usageError({
       code: 'GONG-E185',
-      what: '--expect does not go with --stop-on-violation',
-      why: 'a run that stops at a known violation asks no gates, and would pass having proved nothing',
-      fix: 'leave one of them out',
+      what: '--expect cannot be used with --stop-on-violation',
+      why: 'a run that stops at a known violation skips the sanity checks, so it would pass ' + 'without testing anything',
+      fix: 'remove one of the two options',
     });
   }
   const expected = await readExpectations(flags.expect);
@@ -103,21 +102,21 @@ export async function expectationsOf(flags: {
 
 function readEntries(text: string): readonly Expectation[] {
   const { body } = parseDocument(text, 'json');
-  if (body.type !== 'Array') throw new Misplaced(body.loc.start, 'it is no array of entries');
+  if (body.type !== 'Array') throw new Misplaced(body.loc.start, 'expected an array of entries');
   return body.elements.map(({ value }, i) => readEntry(value, `[${i}]`));
 }
 
 function readEntry(entry: ValueNode, place: string): Expectation {
-  if (entry.type !== 'Object') throw new Misplaced(entry.loc.start, `${place} is no object`);
+  if (entry.type !== 'Object') throw new Misplaced(entry.loc.start, `${place} must be an object`);
   const fields = new Map<string, string | readonly string[]>();
   for (const { name, value } of entry.members) {
     const field = name.type === 'String' ? name.value : name.name;
     const at = `${place}.${field}`;
     if (!FIELDS.has(field)) {
-      const why = `${at} is not known: an entry has ${[...FIELDS].join(', ')}`;
+      const why = `${at} is an unknown field; the fields are ${[...FIELDS].join(', ')}`;
       throw new Misplaced(name.loc.start, why);
     }
-    if (fields.has(field)) throw new Misplaced(name.loc.start, `${at} stands there twice`);
+    if (fields.has(field)) throw new Misplaced(name.loc.start, `${at} appears twice`);
     if (field === 'kinds' || field === 'faults') {
       fields.set(
         field,
@@ -146,7 +145,7 @@ function readNames(
   }
   return list.elements.map(({ value }, i) => {
     if (value.type !== 'String')
-      throw new Misplaced(value.loc.start, `${place}[${i}] is no string`);
+      throw new Misplaced(value.loc.start, `${place}[${i}] must be a string`);
     const problem = findProblem(value.value);
     if (problem === undefined) return value.value;
     const shown = JSON.stringify(value.value.slice(0, 60));
@@ -156,18 +155,18 @@ function readNames(
 
 function findKindProblem(name: string): string | undefined {
   if (ANOMALY_KINDS.some((kind) => kind === name)) return undefined;
-  return `the kinds of anomaly are ${ANOMALY_KINDS.join(', ')}`;
+  return `the anomaly kinds are ${ANOMALY_KINDS.join(', ')}`;
 }
 
-/** Undefined when the field may have this value. */
+/** Returns why the field cannot have this value, or undefined if the value is valid. */
 function wrongValue(field: string, node: ValueNode): string | undefined {
-  if (node.type !== 'String' || node.value === '') return 'is no text';
+  if (node.type !== 'String' || node.value === '') return 'must be a non-empty string';
   const shown = JSON.stringify(node.value.slice(0, 60));
   if (field === 'check' && node.value !== CHECK) {
-    return `is ${shown}: only "${CHECK}" can be a known failure, gates and thresholds cannot, nor can crashes`;
+    return `is ${shown}, but only "${CHECK}" is allowed: gates, thresholds and crashes cannot be excused`;
   }
   return field === 'expires' && !isDay(node.value)
-    ? `is ${shown}, which is no day such as 2026-12-31`
+    ? `is ${shown}, which is not a date such as 2026-12-31`
     : undefined;
 }
 
@@ -178,11 +177,11 @@ function isDay(text: string): boolean {
 }
 
 /**
- * Applies the entries to the violations of a run. The run is excused if an entry that has not expired
- * covers each of them.
+ * Applies the entries to the violations of a run. The run is excused if every violation is covered
+ * by an entry that has not expired.
  *
- * @param run.today - the day (UTC) by which entries expire: `2026-12-31`
- * @param verdict - undefined when there is none: then nothing was seen, and nothing can be said to be gone
+ * @param run.today - the UTC date to compare expiry dates with, such as `2026-12-31`
+ * @param verdict - if undefined, no entry is reported as seen or as no longer seen
  */
 export function applyExpectations(
   { file, entries }: ExpectationFile,
@@ -222,7 +221,7 @@ export function applyExpectations(
   };
 }
 
-/** The day of an instant, UTC: `2026-12-31`. */
+/** Returns the UTC date, such as `2026-12-31`. */
 export function dayOf(date: Date): string {
   return date.toISOString().slice(0, 10);
 }

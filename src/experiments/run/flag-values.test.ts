@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { budgetFlag, durationFlag, integerFlag, rateFlag, sizeFlag } from './flag-values.ts';
 
-test('values carry their units', () => {
+test('flag values are parsed with their units', () => {
   expect(durationFlag('--duration', '1.5s')).toBe(1_500_000_000);
   expect(rateFlag('--rate', '500/s')).toBe(500);
   expect(integerFlag('--nodes', '5', { min: 1, max: 15 })).toBe(5);
@@ -27,6 +27,6 @@ test.each<[string, () => unknown]>([
   ['2GiB,60s', () => budgetFlag('--budget', '2GiB,60s')],
   ['60s,2GB', () => budgetFlag('--budget', '60s,2GB')],
   ['0s,1GiB', () => budgetFlag('--budget', '0s,1GiB')],
-])('%s is refused, naming the flag and what it takes', (text, parse) => {
+])('the invalid value %s is rejected with a message that names the flag', (text, parse) => {
   expect(parse).toThrow(new RegExp(`^--[\\w-]+ ${text.replace('/', '.')} is not `));
 });

@@ -10,16 +10,15 @@ function badValue(flag: string, text: string, form: string, example: string): Er
   });
 }
 
-/** @returns nanoseconds, more than 0. @throws UserError (`usage`) */
+/** Parses a positive duration into nanoseconds. Like all parsers here, it throws a usage error. */
 export function durationFlag(flag: string, text: string): number {
   const ns = parseDuration(text);
   if (ns === undefined || ns <= 0) {
-    throw badValue(flag, text, 'a duration with its unit, more than 0', '30s');
+    throw badValue(flag, text, 'a positive duration with a unit', '30s');
   }
   return ns;
 }
 
-/** @throws UserError (`usage`) */
 export function integerFlag(
   flag: string,
   text: string,
@@ -27,11 +26,11 @@ export function integerFlag(
 ): number {
   const value = /^\d+$/.test(text) ? Number(text) : NaN;
   if (value >= bounds.min && value <= bounds.max) return value;
-  const form = `a whole number from ${bounds.min} to ${bounds.max}`;
+  const form = `an integer from ${bounds.min} to ${bounds.max}`;
   throw badValue(flag, text, form, String(bounds.min));
 }
 
-/** `500/s`. @returns operations per second. @throws UserError (`usage`) */
+/** Parses a rate such as `500/s` into operations per second. */
 export function rateFlag(flag: string, text: string): number {
   const match = /^(\d+(?:\.\d+)?)\/s$/.exec(text);
   const rate = Number(match?.[1]);
@@ -55,32 +54,32 @@ function parseSize(text: string): number {
   return Number(match?.[1]) * (SIZE_UNITS[match?.[2] ?? ''] ?? NaN);
 }
 
-/** `2GiB`. @returns bytes, more than 0. @throws UserError (`usage`) */
+/** Parses a positive size such as `2GiB` into bytes. */
 export function sizeFlag(flag: string, text: string): number {
   const bytes = parseSize(text);
   if (!(bytes > 0)) throw badValue(flag, text, 'a size in KiB, MiB or GiB', '2GiB');
   return bytes;
 }
 
-/** `60s,2GiB`: time and memory, in this order. @throws UserError (`usage`) */
+/** Parses a time limit and a memory limit, such as `60s,2GiB`. */
 export function budgetFlag(flag: string, text: string): Budget {
   const [time = '', size = '', ...rest] = text.split(',');
   const timeNs = parseDuration(time);
   const memoryBytes = parseSize(size.trim());
   if (timeNs === undefined || timeNs <= 0 || !(memoryBytes > 0) || rest.length > 0) {
-    throw badValue(flag, text, 'a time and a memory budget', '60s,2GiB');
+    throw badValue(flag, text, 'a time limit and a memory limit', '60s,2GiB');
   }
   return { timeNs, memoryBytes };
 }
 
-/** @throws UserError (`usage`) naming the words there are */
+/** Throws a usage error that lists the valid values, unless `value` is one of them. */
 export function oneOf(flag: string, word: string, known: Iterable<string>): void {
   const words = [...known];
   if (words.includes(word)) return;
   throw usageError({
     code: 'GONG-E063',
-    what: `${flag} ${word} is not known`,
-    why: `there ${words.length === 1 ? 'is' : 'are'} ${words.join(', ')}`,
+    what: `unknown value: ${flag} ${word}`,
+    why: `valid values: ${words.join(', ')}`,
     fix: `pass ${flag} ${words[0] ?? ''}`,
   });
 }

@@ -18,7 +18,7 @@ test.each<[Partial<RunFlags>, string | undefined]>([
   [{ workload: 'bank' }, undefined],
   [{ workload: 'bank', isolation: 'serializable' }, 'serializable'],
   [{ workload: 'bank', defect: 'txn-g-single' }, 'snapshot-isolation'],
-])('a run with %j is judged at %s', async (flags, level) => {
+])('a run with %j is checked at the isolation level %s', async (flags, level) => {
   expect((await readRunConfig({ ...USUAL_FLAGS, ...flags })).isolation).toBe(level);
 });
 
@@ -31,25 +31,25 @@ test.each<[Partial<RunFlags>, string]>([
   [{ defect: 'txn-none', nemesis: 'kill' }, 'GONG-E504'],
   [{ defect: 'client-loses-writes', workload: 'long-fork' }, 'GONG-E505'],
   [{ defect: 'client-invents-values' }, 'GONG-E505'],
-])('a run with %j is refused with %s', async (flags, code) => {
+])('a run with %j is rejected with %s', async (flags, code) => {
   await expect(readRunConfig({ ...USUAL_FLAGS, ...flags })).rejects.toMatchObject({ code });
 });
 
-test('--isolation sets a level that the target offers, and its promise judges the run', () => {
+test("--isolation changes the target's setting, and the run is checked at the level that the target promises", () => {
   const settings = withIsolation(WITH_LEVELS, {}, 'repeatable-read');
   expect(settings).toEqual({ 'db.isolation': 'repeatable-read' });
-  expect(() => withIsolation(WITH_LEVELS, settings, 'read-committed')).toThrow('contradict');
-  expect(() => withIsolation(WITH_LEVELS, {}, 'serializable')).toThrow('no level that raft offers');
+  expect(() => withIsolation(WITH_LEVELS, settings, 'read-committed')).toThrow('conflicts');
+  expect(() => withIsolation(WITH_LEVELS, {}, 'serializable')).toThrow('not a level that raft offers');
   const promise = { consistency: 'linearizable', isolation: 'snapshot-isolation' } as const;
   const run = { target: WITH_LEVELS, promise, workload: listAppend };
   expect(judgingLevel(run, 'repeatable-read')).toBe('snapshot-isolation');
 });
 
-test('the workload txn says when its target promises less than it is judged by', async () => {
+test('the txn workload notes when the target promises less than strict serializability', async () => {
   const config = await readRunConfig({ ...USUAL_FLAGS, workload: 'txn', defect: 'txn-g2-item' });
-  expect(describePromise(config)).toContain('its transactions keep only serializable');
+  expect(describePromise(config)).toContain('only serializable');
 });
 
-test('a target that knows txn gets lists only when it names their model', () => {
+test('list-append is rejected for a target that supports txn but does not declare the list model', () => {
   expect(misfit(WITH_LEVELS, { consistency: 'linearizable' }, listAppend)?.code).toBe('GONG-E147');
 });

@@ -13,10 +13,9 @@ import { usageError } from '../../lib/failure-message.ts';
 type Settings = Readonly<Record<string, string>>;
 
 /**
- * Adds the level of `--isolation` to the settings of a target that offers levels.
+ * Adds the `--isolation` level to the settings of a target that offers several levels.
  *
- * @throws UserError (`usage`): GONG-E500 for a level that it does not offer, GONG-E501 when `--set`
- *   names another
+ * @throws UserError (`usage`): GONG-E500 for an unsupported level, GONG-E501 if `--set` conflicts
  */
 export function withIsolation(
   { name, isolation }: Target,
@@ -32,18 +31,18 @@ export function withIsolation(
   if ((settings[setting] ?? asked) === asked) return { ...settings, [setting]: asked };
   throw usageError({
     code: 'GONG-E501',
-    what: `--isolation ${asked} and --set ${setting}=${settings[setting]} contradict each other`,
+    what: `--isolation ${asked} conflicts with --set ${setting}=${settings[setting]}`,
     why: `--isolation sets ${setting}`,
-    fix: 'pass one of them',
+    fix: 'pass only one of the two options',
   });
 }
 
 /**
- * The level that judges a run; undefined where linearizability does.
+ * Returns the isolation level to check, or undefined if the run is checked for linearizability.
  *
- * @param asked - of `--isolation`
- * @throws UserError (`usage`): GONG-E500 for a level that the target does not promise, GONG-E502
- *   where the flag would change nothing, GONG-E507 when a target file promises an unknown level
+ * @param requested - the value of `--isolation`
+ * @throws UserError (`usage`): GONG-E500 for a level that the target does not promise, GONG-E502 if
+ *   the flag would have no effect, GONG-E507 if a target file promises an unknown level
  */
 export function judgingLevel(
   run: {
@@ -58,9 +57,9 @@ export function judgingLevel(
   if (!ISOLATION_LEVELS.includes(promised)) {
     throw usageError({
       code: 'GONG-E507',
-      what: `${target.name} promises the isolation ${JSON.stringify(promised)}, which is no level`,
+      what: `${target.name} promises the unknown isolation level ${JSON.stringify(promised)}`,
       why: `known levels: ${ISOLATION_LEVELS.join(', ')}`,
-      fix: 'let promises in the target file return one of them',
+      fix: 'return one of these levels from promises() in the target file',
     });
   }
   const lowered = target.isolation === undefined ? asked : undefined;
@@ -83,29 +82,31 @@ function canonical(name: string): string {
   return levelCalled(name) ?? plainName(name);
 }
 
-/** What the target promises of that which judges this workload. */
+/**
+ * Marks the promise as weaker if the workload needs strict serializability and the target lacks it.
+ */
 export function promiseFor(promise: ConsistencyPromise, workload: Workload): ConsistencyPromise {
   const { isolation = STRICT, consistency } = promise;
   const needsStrict = workload.functions.includes('txn') && workload.isolationBy === undefined;
   if (!needsStrict || isolation === STRICT || consistency === 'weaker') return promise;
-  return { ...promise, consistency: 'weaker', note: `its transactions keep only ${isolation}` };
+  return { ...promise, consistency: 'weaker', note: `its transactions guarantee only ${isolation}` };
 }
 
 function notOfTransactions(workload: string): Error {
   const fitting = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== undefined);
   return usageError({
     code: 'GONG-E502',
-    what: `--isolation does not go with the workload ${workload}`,
-    why: 'that workload is judged by linearizability',
-    fix: `leave --isolation out, or run one of ${fitting.map(({ name }) => name).join(', ')}`,
+    what: `--isolation cannot be used with the workload ${workload}`,
+    why: 'this workload is checked for linearizability, not for an isolation level',
+    fix: `remove --isolation, or use one of the workloads ${fitting.map(({ name }) => name).join(', ')}`,
   });
 }
 
 function noSuchLevel(asked: string, who: string, levels: readonly string[]): Error {
   return usageError({
     code: 'GONG-E500',
-    what: `--isolation ${asked} is no level that ${who}`,
+    what: `--isolation ${asked} is not a level that ${who}`,
     why: `${who} ${levels.join(', ')}`,
-    fix: 'pass one of them; gong check DIR --isolation LEVEL judges a finished run at any level',
+    fix: 'pass one of these levels; gong check DIR --isolation LEVEL checks a finished run at any level',
   });
 }

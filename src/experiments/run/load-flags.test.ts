@@ -17,7 +17,7 @@ function codeOf(parse: () => unknown): string {
   return 'accepted';
 }
 
-test('without a rate the loop is closed, and a workload has its defaults', () => {
+test("without --rate the load is a closed loop with the workload's default settings", () => {
   expect(read({})).toEqual({
     concurrency: 10,
     keyOps: 200,
@@ -27,7 +27,7 @@ test('without a rate the loop is closed, and a workload has its defaults', () =>
   });
 });
 
-test('what is set for the workload is taken from between what is set for the target', () => {
+test('workload settings are separated from target settings in --set', () => {
   const set = ['raft.fsync=never', 'workload.readShare=0.9', 'raft.readMode=stale'];
   expect(read({ set }).settings).toEqual({ readShare: 0.9, keys: 8 });
 });
@@ -39,11 +39,11 @@ test.each<[string, Partial<LoadFlags>]>([
   ['accepted', { rate: '0.001/s' }],
   ['GONG-E161', { set: ['workload.readShare=2'] }],
   ['GONG-E161', { set: ['workload.=1'] }],
-])('%s for %j: what cannot be is refused before anything starts', (code, change) => {
+])('parsing the load flags yields %s for %j', (code, change) => {
   expect(codeOf(() => read(change))).toBe(code);
 });
 
-test('an operation may take as long as a timer runs', () => {
+test('--operation-timeout accepts any positive duration that a timer supports', () => {
   expect(operationTimeoutFlag('5s')).toBe(5e9);
   expect(operationTimeoutFlag('1us')).toBe(1e3);
   expect(operationTimeoutFlag('1h')).toBe(3600e9);

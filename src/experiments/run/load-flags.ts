@@ -6,7 +6,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import { durationFlag, integerFlag, rateFlag } from './flag-values.ts';
 
 const CONCURRENCY_MAX = 10_000;
-/** Node's timers count no further. */
+/** Node.js timers overflow after about 24 days. */
 const OPERATION_TIMEOUT_NS_MAX = 24 * 24 * 3600 * SECOND;
 const WORKLOAD_PREFIX = 'workload.';
 
@@ -19,19 +19,18 @@ export interface LoadFlags {
 }
 
 /**
- * What clients do, every word checked.
+ * Parses the options that define the client load.
  *
- * @throws UserError (`usage`): GONG-E161 a setting that the workload does not take, GONG-E062 a value of
- *   another form
+ * @throws UserError (`usage`): GONG-E161 for a bad workload setting, GONG-E062 for a bad value
  */
 export function loadFlags(flags: LoadFlags, workload: Workload): Load {
   const { concurrency, keyOps, values, rate } = flags;
   if (values !== undefined && workload.isolationBy === 'dependencies') {
     throw usageError({
       code: 'GONG-E503',
-      what: `--values does not go with the workload ${workload.name}`,
-      why: 'only unique values tell which transaction a read saw',
-      fix: 'leave --values out',
+      what: `--values cannot be used with the workload ${workload.name}`,
+      why: 'the checker needs unique values to determine which transaction a read observed',
+      fix: 'remove --values',
     });
   }
   return {
@@ -44,19 +43,21 @@ export function loadFlags(flags: LoadFlags, workload: Workload): Load {
   };
 }
 
-/** @returns nanoseconds. @throws UserError (`usage`): GONG-E062 no duration, GONG-E164 a longer one than can be */
+/**
+ * Returns nanoseconds. Throws GONG-E062 for an invalid duration and GONG-E164 for a too long one.
+ */
 export function operationTimeoutFlag(text: string): number {
   const ns = durationFlag('--operation-timeout', text);
   if (ns <= OPERATION_TIMEOUT_NS_MAX) return ns;
   throw usageError({
     code: 'GONG-E164',
-    what: `--operation-timeout ${text} is longer than any timer runs`,
-    why: 'the longest are 24 days',
-    fix: 'pass --operation-timeout 5s, more than the longest answer that is worth waiting for',
+    what: `--operation-timeout ${text} is too long`,
+    why: 'timers support at most 24 days',
+    fix: 'pass a timeout just above the slowest acceptable response, such as --operation-timeout 5s',
   });
 }
 
-/** Those `--set` words that are the workload's, without their prefix; the others are the target's. */
+/** Returns the `--set workload.NAME=VALUE` settings without their prefix. */
 function ofWorkload(pairs: readonly string[]): Readonly<Record<string, string>> {
   return Object.fromEntries(
     pairs.filter(isOfWorkload).map((pair): [string, string] => {

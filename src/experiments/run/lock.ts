@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { usageError } from '../../lib/failure-message.ts';
 
 /**
- * Keeps two processes from doing the same runs: each would disturb those of the other. What a process left that was
- * killed does not count.
+ * Locks a directory, so that two processes cannot perform the same runs and disturb each other. A
+ * lock left by a dead process is ignored.
  *
- * @param what - is going on in the folder, for people: `this sweep`
- * @throws UserError (`usage`, GONG-E364) while another one does them
+ * @param what - names the activity in the error message, such as `this sweep`
+ * @throws UserError (`usage`, GONG-E364) if another process holds the lock
  */
 export async function lockFolder(root: string, what: string): Promise<AsyncDisposable> {
   const path = join(root, 'running.pid');
@@ -15,9 +15,9 @@ export async function lockFolder(root: string, what: string): Promise<AsyncDispo
   if (owner > 0 && owner !== process.pid && isAlive(owner)) {
     throw usageError({
       code: 'GONG-E364',
-      what: `${what} is running already, in process ${owner}`,
-      why: `${path} says so, and there is such a process`,
-      fix: 'wait for it or end it; if that process is another program, remove the file',
+      what: `${what} is already running in process ${owner}`,
+      why: `the lock file ${path} names a live process`,
+      fix: 'wait for that process or stop it; if it is not Gong, delete the lock file',
     });
   }
   await writeFile(path, String(process.pid));

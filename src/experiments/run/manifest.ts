@@ -7,22 +7,23 @@ import type { RunConfig, RunFlags } from './options.ts';
 import { recordedSettings } from './recorded-settings.ts';
 import { locateProgram } from './tested-program.ts';
 
-/** Whatever a run directory is made for. */
 export interface RunIdentity {
   readonly flags: RunFlags;
-  /** Without `gong`. */
+  /** The command line without `gong`. */
   readonly argv: readonly string[];
   readonly startedAt: Date;
-  /** The directory below the results directory in which it is. */
+  /** The subdirectory of the results directory that holds the run. */
   readonly suite: string;
-  /** What the flags of `gong run` do not say. */
+  /** Additional settings to record that are not options of `gong run`. */
   readonly settings?: Manifest['config'];
 }
 
-/** Environment variable: who writes the command line, if no person does. Runs of a night inherit it. */
+/**
+ * This variable names the source of a generated command line. `gong nightly` sets it for its runs.
+ */
 export const ARGV_FROM = 'GONG_ARGV_FROM';
 
-/** What is known of a run before it begins. @throws UserError when its program is not installed */
+/** Builds the manifest before a run starts. Throws a UserError if the program is not installed. */
 export async function manifestOf(config: RunConfig, run: RunIdentity): Promise<Manifest> {
   const { seed, plan } = config;
   const { flags, argv, startedAt, suite } = run;

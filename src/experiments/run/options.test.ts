@@ -18,7 +18,7 @@ const MEMBERS = `functions: ['read', 'write', 'cas'], promises: () => ({ consist
   probe: async () => ({}), connect: () => ({}), launch: () => ({ command: 'x' })`;
 
 describe('spare nodes', () => {
-  test('run where members are to change, and else where somebody asks for them', async () => {
+  test('are started by default only for membership faults, and always with --spares', async () => {
     expect(await read({})).toMatchObject({ nodes: 5, spares: 0 });
     expect(await read({ nemesis: 'kill' })).toMatchObject({ spares: 0 });
     expect(await read({ nemesis: 'kill,membership:add' })).toMatchObject({ spares: 2 });
@@ -26,7 +26,7 @@ describe('spare nodes', () => {
     expect(await read({ spares: '3' })).toMatchObject({ spares: 3 });
   });
 
-  test('are counted among those that a schedule may name, when it changes members', async () => {
+  test('may be named in a schedule only if it has a membership fault', async () => {
     const kill = { kind: 'kill', shape: 'one', at: '2s', duration: '2s', nodes: ['n6'] };
     const value = { changes: [['n1', 'n2', 'n3', 'n4', 'n5', 'n6']] };
     const add = { ...kill, kind: 'membership', shape: 'add', at: '8s', value };
@@ -36,24 +36,23 @@ describe('spare nodes', () => {
     await expect(read({ schedule: schedule(kill) })).rejects.toMatchObject({ code: 'GONG-E125' });
   });
 
-  test('are too few for a shape that adds more: that is told with how many it needs', async () => {
+  test('are required by membership:add, and the error states how many', async () => {
     await expect(read({ nemesis: 'membership:add', spares: '0' })).rejects.toMatchObject({
-      code: 'GONG-E024',
-      fix: 'pass --spares 1, or leave membership:add out',
+      code: 'GONG-E024', fix: expect.stringContaining('--spares 1') as unknown,
     });
     const words = await read({ nemesis: 'membership', spares: '0', duration: '60s' });
     const shapes = new Set(words.plan.map(({ shape }) => shape));
     expect([...shapes].toSorted()).toEqual(['remove', 'remove-leader']);
   });
 
-  test('are refused where members cannot be changed, as the nemesis is', async () => {
+  test('are rejected, like membership faults, if the target cannot change membership', async () => {
     const target = fileOf('mine.mjs', `export const target = { ${MEMBERS} };`);
     const mine = { target, nodes: '3' };
     await expect(read({ ...mine, spares: '2' })).rejects.toMatchObject({ code: 'GONG-E165' });
     for (const nemesis of ['membership', 'transfer']) {
       await expect(read({ ...mine, nemesis })).rejects.toMatchObject({
         code: 'GONG-E024',
-        fix: expect.stringContaining('a target that Gong starts and that says how') as unknown,
+        fix: expect.stringContaining('a target that Gong starts') as unknown,
       });
     }
     const endpoints = 'http://127.0.0.1:1,http://127.0.0.1:2,http://127.0.0.1:3';
@@ -63,7 +62,7 @@ describe('spare nodes', () => {
     });
   });
 
-  test('serve a target file that says how its members change', async () => {
+  test('are started for a target file that supports membership changes', async () => {
     const admin = 'admin: { members: async () => undefined, changeMembers: async () => ({}) }';
     const target = fileOf('mine.mjs', `export const target = { ${MEMBERS}, ${admin} };`);
     expect(await read({ target, nodes: '3', nemesis: 'membership:add' })).toMatchObject({
@@ -73,7 +72,7 @@ describe('spare nodes', () => {
 });
 
 describe('--read-from', () => {
-  test('takes its three words, of a target that has a leader', async () => {
+  test('accepts any, leader and follower, but the last two only if the target has a leader', async () => {
     for (const readFrom of ['any', 'leader', 'follower']) {
       expect(await read({ readFrom })).toMatchObject({ readFrom });
     }

@@ -32,10 +32,10 @@ import { fittingNemeses, modelOf, readSystem, type System, type SystemFlags } fr
 import { thresholdFlags } from './threshold-flags.ts';
 import { type VersionFlags, versionFlags } from './version-flags.ts';
 
-/** The options of `gong run` as the parser gives them. */
+/** The options of `gong run`, as parsed from the command line but not yet validated. */
 export interface RunFlags extends SystemFlags, VersionFlags {
   readonly nemesis: string;
-  /** Undefined: the default, or what the target can do. */
+  /** If undefined, a default workload that the target supports is used. */
   readonly workload?: string;
   readonly duration: string;
   readonly concurrency: string;
@@ -50,52 +50,49 @@ export interface RunFlags extends SystemFlags, VersionFlags {
   readonly threshold: readonly string[];
   readonly seed?: string;
   readonly budget: string;
-  /** File of known failures. */
+  /** The path of a file of known violations. */
   readonly expect?: string;
   readonly stopOnViolation?: boolean;
   readonly maxDisk?: string;
-  /** False: no `report.html`. */
+  /** If false, `report.html` is not written. */
   readonly html?: boolean;
   readonly dryRun?: boolean;
   readonly resultsDir: string;
-  /** The folder of the results directory that the run belongs to. */
+  /** The subdirectory of the results directory that holds the run. */
   readonly suite: string;
   readonly json?: boolean;
   readonly verbose?: boolean;
 }
 
-/** A run that can begin: every word checked, every fault planned. */
+/** The validated configuration of a run, including its fault plan. */
 export interface RunConfig extends System {
-  /** Of the checker: what judges the run. */
+  /** The name of the model that the checker uses. */
   readonly model: string;
   readonly durationNs: number;
   readonly load: Load;
   readonly limits: Partial<RunLimits>;
-  /** How many nodes run beside the members, and may be added. */
+  /** The number of extra nodes that membership faults can add to the cluster. */
   readonly spares: number;
-  /** Whom clients ask that read. */
   readonly readFrom: ReadFrom;
   readonly basePort: number | undefined;
-  /** Local nodes reach each other without the proxies that faults need. By default false. */
+  /** If true, local nodes connect directly, without the proxies that network faults need. */
   readonly hasDirectLinks?: boolean;
-  /** See `RunOptions`. */
+  /** `RunOptions` documents this field and the next. */
   readonly linesWaitMs?: number;
   readonly isMeasuring?: () => boolean;
   readonly seed: string;
   readonly plan: readonly PlannedFault[];
-  /** Undefined in a run of one version. */
+  /** Undefined unless the run upgrades or downgrades the nodes. */
   readonly versions?: VersionChange | undefined;
-  /** The fault scripts of the plan. */
   readonly scripts: readonly string[];
   readonly thresholds: readonly Threshold[];
   readonly budget: Budget;
   readonly stopOnViolation: boolean;
-  /** Undefined: no bound but the disk's. */
   readonly maxDiskBytes: number | undefined;
 }
 
 /**
- * Checks every word of the command line before anything starts.
+ * Validates all options and plans the faults before anything starts.
  *
  * @param serverSettings - the result of `Target.readServerSettings`
  * @throws UserError (`usage`)
@@ -156,7 +153,7 @@ export async function readRunConfig(
   };
 }
 
-/** Folders of a results directory that hold something else than runs. */
+/** These names in a results directory are reserved for other purposes. */
 const TAKEN: ReadonlySet<string> = new Set([
   'latest',
   'nights',
@@ -166,27 +163,28 @@ const TAKEN: ReadonlySet<string> = new Set([
   'bench',
 ]);
 
-/** @throws UserError (`usage`, GONG-E384) for what is no name of a folder, or one that is taken */
 function checkSuite(suite: string): void {
   const isName = /^[A-Za-z0-9_][A-Za-z0-9._-]{0,39}$/.test(suite);
   if (isName && !TAKEN.has(suite)) return;
   throw usageError({
     code: 'GONG-E384',
-    what: `--suite ${suite} cannot be the name of a suite`,
+    what: `invalid suite name: --suite ${suite}`,
     why: isName
-      ? `the folder ${suite} holds something else`
-      : 'it is a folder: up to 40 letters, digits, dots, hyphens and underscores',
+      ? `the name ${suite} is reserved in the results directory`
+      : 'a suite name is a directory name of up to 40 letters, digits, dots, hyphens and underscores',
     fix: 'for example --suite nightly',
   });
 }
 
-/** Why reads of this workload cannot be compared with what was written; undefined where they can. */
+/** Returns why read staleness cannot be measured for this workload, or undefined if it can. */
 function whyNotMeasured(model: string, values: string | undefined): string | undefined {
-  if (!isMeasurable({ model })) return `objects of the model ${model} are no registers`;
+  if (!isMeasurable({ model })) return `the model ${model} is not a register`;
   return values === undefined ? undefined : 'values are written more than once (--values)';
 }
 
-/** The nodes that a run starts begin all at once: a busy machine takes its time with each, and more in containers. */
+/**
+ * Returns the startup timeouts. Nodes start together, which is slow on a busy host or in Docker.
+ */
 function settling({ isInContainers, endpoints, target }: System): Partial<RunLimits> {
   const ownNs = endpoints === undefined ? target.startNsMax : undefined;
   if (ownNs !== undefined) return { settleNs: ownNs, settleAgainNs: ownNs };
@@ -194,7 +192,7 @@ function settling({ isInContainers, endpoints, target }: System): Partial<RunLim
   return endpoints === undefined ? { settleNs: 30 * SECOND } : {};
 }
 
-/** Of `--schedule`, or of `--nemesis`. */
+/** Builds the fault plan from `--schedule` or `--nemesis`. */
 function readPlan(
   flags: RunFlags,
   run: System & { readonly spares: number; readonly seed: string; readonly durationNs: number },
@@ -220,9 +218,9 @@ function readPlan(
   if (nemesis !== 'none') {
     throw usageError({
       code: 'GONG-E121',
-      what: `--schedule ${schedule} and --nemesis ${nemesis} contradict each other`,
-      why: 'a schedule says which faults come, and when; --nemesis has them drawn',
-      fix: 'pass one of them',
+      what: `--schedule ${schedule} cannot be used with --nemesis ${nemesis}`,
+      why: '--schedule fixes the faults and their times, whereas --nemesis generates them randomly',
+      fix: 'pass only one of the two options',
     });
   }
   const scheduled = readSchedule({
@@ -240,11 +238,7 @@ function readPlan(
 const SPARES_DEFAULT = 2;
 const SPARES_MAX = 4;
 
-/**
- * How many nodes run beside the members: as `--spares` says, and else some where members are to change.
- *
- * @throws UserError (`usage`): GONG-E165 where there can be none, GONG-E062 for no such number
- */
+/** Returns the value of `--spares`, or a default if the run has membership faults. */
 function sparesOf(
   { spares, nemesis, schedule }: RunFlags,
   { endpoints, capabilities, target }: System,
@@ -260,13 +254,13 @@ function sparesOf(
   if (count === 0 || canChange) return count;
   throw usageError({
     code: 'GONG-E165',
-    what: `--spares ${spares} does not fit ${endpoints === undefined ? target.name : '--endpoints'}`,
-    why: 'nodes that are no members are of use only where members can be changed',
-    fix: 'leave --spares out',
+    what: `--spares ${spares} cannot be used with ${endpoints === undefined ? target.name : '--endpoints'}`,
+    why: 'spare nodes are useful only if Gong can change the cluster membership',
+    fix: 'remove --spares',
   });
 }
 
-/** What is no schedule is refused when it is read for good. */
+/** Ignores an invalid schedule, which `readPlan` rejects later. */
 function kindsIn(schedule: string): readonly string[] {
   try {
     return readScheduleFile(schedule).faults.map(({ kind }) => kind);
@@ -275,15 +269,14 @@ function kindsIn(schedule: string): readonly string[] {
   }
 }
 
-/** @throws UserError (`usage`): GONG-E063 for another word, GONG-E166 where nobody leads */
 function readFromFlag(text: string, { hasLeader, name }: Target): ReadFrom {
   oneOf('--read-from', text, READ_FROM);
   const readFrom = READ_FROM.find((one) => one === text) ?? 'any';
   if (readFrom === 'any' || hasLeader === true) return readFrom;
   throw usageError({
     code: 'GONG-E166',
-    what: `--read-from ${text} needs a leader, and ${name} does not say that it has one`,
-    why: 'its target has no hasLeader: true, and so nobody knows who leads',
-    fix: "leave --read-from out, or have the target's probe tell role and term",
+    what: `--read-from ${text} needs a leader, but ${name} does not declare one`,
+    why: 'the target does not set hasLeader: true, so Gong cannot identify the leader',
+    fix: "remove --read-from, or set hasLeader and return role and term from the target's probe",
   });
 }

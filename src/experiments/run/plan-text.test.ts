@@ -12,17 +12,17 @@ const plan = (count: number): readonly PlannedFault[] =>
     seed: String(i),
   }));
 
-test('a short plan names each fault', () => {
+test('a short fault plan lists every fault', () => {
   expect(describeFaults([])).toEqual(['  faults    none']);
   expect(describeFaults(plan(2))).toEqual([
-    '  faults    counted from when clients begin',
+    '  faults    times are relative to the start of the workload',
     '    1. partition:one at 2.000 s for 1.00 s',
     '    2. kill:one at 7.000 s for 1.00 s',
   ]);
   expect(describeFaults(plan(20))).toHaveLength(21);
 });
 
-test('a long one is summed up: how many of each kind, from when to when, how far apart', () => {
+test('a long fault plan is summarized by kind, time range and interval', () => {
   expect(describeFaults(plan(700))).toEqual([
     '  faults    700, about every 5.00 s from 2.000 s to 3497.000 s',
     '    70   partition',
@@ -31,7 +31,7 @@ test('a long one is summed up: how many of each kind, from when to when, how far
   ]);
 });
 
-test('faults that all come at once have no time between them', () => {
+test('a plan of simultaneous faults shows an interval of 0', () => {
   const at = plan(30).map((fault) => ({ ...fault, atNs: 0 }));
   expect(describeFaults(at)[0]).toContain('30, about every 0 ns');
 });

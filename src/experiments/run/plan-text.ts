@@ -3,14 +3,14 @@ import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { onVictims } from '../../report/index.ts';
 import { formatTable } from '../../report/text/table.ts';
 
-/** More than that leave no room on a screen for what else the plan says. */
+/** A longer fault list is summarized, so that the plan fits on one screen. */
 const LISTED_MAX = 20;
 
-/** The faults of a plan: each of them, or of many how many there are of each kind, and when. */
+/** Lists the planned faults, or summarizes them by kind if there are many. */
 export function describeFaults(plan: readonly PlannedFault[]): readonly string[] {
   if (plan.length === 0) return ['  faults    none'];
   if (plan.length > LISTED_MAX) return summed(plan);
-  return ['  faults    counted from when clients begin', ...plan.map(describePlanned)];
+  return ['  faults    times are relative to the start of the workload', ...plan.map(describePlanned)];
 }
 
 function describePlanned(fault: PlannedFault, position: number): string {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { MANIFEST } from '../../report/testing/sample-run.ts';
 import { usualSettings } from './recorded-settings.ts';
 
-test('what a run is by default is known for each target and workload that Gong has', async () => {
+test('the default settings are available for a built-in target and workload', async () => {
   expect(await usualSettings({ ...MANIFEST, target: 'raft', workload: 'register' })).toMatchObject({
     duration: '30s',
     concurrency: 10,
@@ -12,7 +12,7 @@ test('what a run is by default is known for each target and workload that Gong h
   });
 });
 
-test('of a target of their own only what every run has is known', async () => {
+test('the default settings of a custom target include only target-independent options', async () => {
   const usual = await usualSettings({ ...MANIFEST, target: 'my store' });
   expect(usual).toMatchObject({ duration: '30s', nemesis: 'none' });
   expect(usual).not.toHaveProperty('readMode');

@@ -4,7 +4,7 @@ import { TARGETS } from '../../targets/index.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
 import { USUAL_FLAGS } from './defaults.ts';
 
-/** Every option with its final value, as `manifest.json` has them. */
+/** Returns the effective value of every option, for `manifest.json`. */
 export function recordedSettings(flags: RunFlags, config: RunConfig): Manifest['config'] {
   return {
     duration: flags.duration,
@@ -35,12 +35,12 @@ export function recordedSettings(flags: RunFlags, config: RunConfig): Manifest['
   };
 }
 
-/** What depends on the target: of a user's own nobody knows it without running their code. */
+/** These defaults depend on the target. For a custom target they are unknown without running it. */
 const OF_TARGET = ['readMode', 'promises', 'keyPrefix', 'workload'];
 
 /**
- * The same of a run of this target and workload for which nobody asked for anything: what differs from it was
- * chosen. Empty where there is no such run.
+ * Returns the default settings for the manifest's target and workload, so that a report can
+ * highlight the changed ones. Returns an empty object if the defaults are unknown.
  */
 export async function usualSettings(manifest: Manifest | undefined): Promise<Manifest['config']> {
   if (manifest === undefined) return {};
@@ -57,7 +57,7 @@ export async function usualSettings(manifest: Manifest | undefined): Promise<Man
       Object.entries(settings).filter(([name]) => !OF_TARGET.includes(name)),
     );
   } catch {
-    // A page without this column is better than none.
+    // The report is still useful without the column of defaults.
     return {};
   }
 }

@@ -1,6 +1,6 @@
 import { gitRevision } from '../../results/manifest.ts';
 
-/** The commit of Gong's own sources; null where nobody knows. The build writes the answer into the package. */
+/** Returns Gong's own Git commit, or null if unknown. The package build inlines the value. */
 export async function gongRevision(): Promise<string | null> {
   return gitRevision(import.meta.dirname);
 }

@@ -48,29 +48,27 @@ import { borrowed, onSignals, type Signals } from '../../lib/processes/signals.t
 import { describeThresholds } from './threshold-text.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-/** After an interruption nobody wants to wait for a verdict. */
+/** The checker's time budget after an interruption, when the user wants a quick exit. */
 const INTERRUPTED_BUDGET_NS = 5_000_000_000;
 
-/** The harness's stages, and those that follow it. */
 export type RunStage = HarnessStage | 'judge' | 'report';
 
-/** What nodes have stored says something only of a run that failed. */
+/** The nodes' archived data is deleted after these exit codes. Only a failed run needs it. */
 const WITHOUT_DATA: ReadonlySet<ExitCode> = new Set([EXIT.pass, EXIT.interrupted, EXIT.terminated]);
 
-/** Seams for acceptance runs that plant an error, and for verbs that do several runs. */
+/** Extension points for acceptance scenarios and for commands that perform several runs. */
 export interface RunHooks {
   readonly onStage?: (stage: RunStage) => void;
-  /** Does the faults, in place of Gong's own: the plan is drawn from Gong's own all the same. */
+  /** Replaces the fault implementations. The plan is still generated from the built-in ones. */
   readonly nemeses?: typeof nemeses;
-  /** Works beside the clients, which end with it: see `RunOptions`. */
+  /** A task that runs alongside the clients. The clients stop when it finishes. */
   readonly beside?: (cluster: Cluster, signal: AbortSignal) => Promise<void>;
-  /** See `RunOptions`. */
   readonly seeksOverlap?: boolean;
   /** Takes the run directory in place of standard output: for who does several runs, and tells of them together. */
   readonly onReported?: (directory: string) => void;
-  /** Sees the run in place of the terminal, which then hears of nothing but errors. */
+  /** Replaces the terminal output of the run, except for error messages. */
   readonly view?: RunView;
-  /** Those of who does several runs. */
+  /** The signal handlers of a command that performs several runs. */
   readonly signals?: Signals;
 }
 
@@ -88,7 +86,7 @@ export async function runVerb(
   const config = await applyServerSettings(planned, flags, hooks.signals?.signal);
   const view = hooks.view ?? makeRunView(process.stderr, flags);
   const say = (text: string): void => view.say(text);
-  // The command in it is there to be copied: only the terminal may break it.
+  // The defect banner is not wrapped, so that its command can be copied.
   const plan = describeDefect(config, argv) + coloured(describePlan(config), process.stderr);
   if (flags.dryRun === true) {
     say(plan);
@@ -98,7 +96,7 @@ export async function runVerb(
   if (config.isInContainers) await requireEngine();
   using signals =
     hooks.signals === undefined
-      ? onSignals('healing, stopping and saving (once more to end at once)', say)
+      ? onSignals('healing faults, stopping and saving results (interrupt again to exit immediately)', say)
       : borrowed(hooks.signals);
   const startedAt = new Date();
   const paths = await openRunDir(config, { flags, argv, startedAt, suite: flags.suite });
@@ -113,7 +111,7 @@ interface Assessed extends Partial<Assessment> {
   readonly outcome: Outcome;
 }
 
-/** Classifies the violations and applies the excuses. After an error here nothing is excused. */
+/** Classifies the violations and applies the excuses. If this fails, nothing is excused. */
 async function assess(
   { config, paths, signals }: Parts,
   outcome: Outcome,
@@ -135,7 +133,7 @@ async function assess(
   }
 }
 
-/** Makes the run directory, with its manifest. @throws UserError before that when the program is not installed */
+/** Creates the run directory and its manifest. Throws first if the program is not installed. */
 export async function openRunDir(config: RunConfig, run: RunIdentity): Promise<DiscardableRunDir> {
   const { flags, startedAt, suite } = run;
   const { seed } = config;
@@ -151,7 +149,7 @@ export async function openRunDir(config: RunConfig, run: RunIdentity): Promise<D
   return paths;
 }
 
-/** Logs of processes that have no planted bug themselves, and tell of those that have. */
+/** Notes the planted bug in the logs of the supervisor and the fault scripts. */
 function markLogs(paths: RunPaths, plantedBug: string, scripts: readonly string[]): void {
   const names = ['supervisor.log', ...(scripts.length === 0 ? [] : ['hooks.log'])];
   for (const name of names) {
@@ -163,13 +161,15 @@ function markLogs(paths: RunPaths, plantedBug: string, scripts: readonly string[
 export interface Outcome {
   readonly result: RunResult | undefined;
   readonly verdict: (JudgeVerdict & Pick<JudgeVerdict, 'nodeCrashes'>) | undefined;
-  /** Null when the manifest cannot be read. */
+  /** Null if the manifest cannot be read. */
   readonly program: TestedProgram | null;
-  /** Nodes that ended by themselves, also in a run that has no result. */
+  /** The nodes that exited unexpectedly. They are recorded even if the run has no result. */
   readonly exits: readonly NodeExit[];
-  /** What was thrown on the way, in order. The verdict of what was recorded counts all the same. */
+  /**
+   * The errors thrown during the run, in order. The verdict on the recorded history still counts.
+   */
   readonly errors: readonly unknown[];
-  /** For the run's log. */
+  /** Additional lines for `run.log`. */
   readonly notes: readonly string[];
 }
 
@@ -179,14 +179,15 @@ export interface Parts {
   readonly signals: Signals;
   readonly hooks: RunHooks;
   readonly view: RunView;
-  /** Its zero is the beginning of the run. */
+  /** Time 0 is the start of the run. */
   readonly clock: Clock;
 }
 
 /**
- * Runs and judges. Errors of the run are part of the outcome.
+ * Executes the run and checks its history. Errors during the run become part of the outcome.
  *
- * @throws UserError when the program is missing. No node has started then, and the run directory is removed
+ * @throws UserError if the program is missing. No node has started then, and the run directory is
+ *   removed
  */
 export async function runAndJudge(parts: Parts): Promise<Outcome> {
   const errors: unknown[] = [];
@@ -196,7 +197,7 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
   let verdict: Outcome['verdict'];
   await using background = startJudge(parts, (text) => {
     notes.push(text);
-    // Without it a violation no longer stops the run: whoever waits for that should know.
+    // Without the background checker, --stop-on-violation has no effect, so warn the user.
     if (parts.config.stopOnViolation) parts.view.say(`${text}\n`);
   });
   try {
@@ -205,7 +206,7 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
       parts.view.say(`${describeExit(exit)}\n`);
     });
     const { endpoints } = parts.config;
-    // At a violation it was stopped, and not waited for.
+    // A run that stops at a violation does not wait for the cluster to recover.
     const isAsked = !result.interrupted && result.endedEarly?.type !== 'violation';
     const isBack = result.settledAgain || !isAsked;
     if (endpoints !== undefined && !isBack) errors.push(notBack(result.silentNodes));
@@ -218,7 +219,7 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
   }
   const escaped = parts.config.escaped();
   if (escaped !== undefined && !errors.includes(escaped)) errors.push(escaped);
-  // Without a history there is nothing to judge, and the error has been said.
+  // If there is no history, an error was already recorded above.
   if (existsSync(parts.paths.history)) {
     try {
       parts.view.stage('judge');
@@ -234,7 +235,7 @@ export async function runAndJudge(parts: Parts): Promise<Outcome> {
         );
       }
       parts.hooks.onStage?.('report');
-      // A disk that is full now must not take the verdict with it.
+      // `verdict` is already set, so a full disk cannot lose it.
       const plantedBug = parts.config.defect?.name;
       await writeJson(parts.paths.verdict, { ...verdict, plantedBug });
     } catch (error) {
@@ -264,7 +265,7 @@ async function runOnce(
   const isOnThisMachine = config.endpoints === undefined && !config.isInContainers;
   const dataDir = isOnThisMachine ? await makeDataDir() : undefined;
   const places = [paths.root, ...(dataDir === undefined ? [] : [dataDir])];
-  // However this process ends; when it is killed, the supervisor does it.
+  // Remove the data on any exit. If this process is killed, the supervisor removes it.
   const remove = (): void => {
     if (dataDir !== undefined) rmSync(dataDir, { recursive: true, force: true });
   };
@@ -300,19 +301,19 @@ async function runOnce(
       },
     });
   } finally {
-    // What is left of it goes when the process ends; it must not cost the result.
+    // A failed removal must not lose the result. The exit handler tries again.
     const isRemoved =
       dataDir === undefined ||
       (await rm(dataDir, { recursive: true, force: true }).then(
         () => true,
         () => false,
       ));
-    // This process may do many more runs.
+    // Exit handlers would otherwise accumulate over a series of runs.
     if (isRemoved) process.off('exit', remove);
   }
 }
 
-/** Not in the run directory: data of nodes is large, and says little beside their logs. */
+/** Node data is large and adds little to the logs, so it is stored outside the run directory. */
 async function makeDataDir(): Promise<string> {
   try {
     return await mkdtemp(path.join(tmpdir(), 'gong-'));
@@ -320,9 +321,9 @@ async function makeDataDir(): Promise<string> {
     throw new UserError({
       kind: 'infrastructure',
       code: 'GONG-E042',
-      what: `no directory for the nodes' data can be made in ${tmpdir()}`,
+      what: `cannot create a data directory for the nodes in ${tmpdir()}`,
       why: cause instanceof Error ? cause.message : String(cause),
-      fix: 'make it writable, or set TMPDIR to a directory that is',
+      fix: 'make the directory writable, or set TMPDIR to a writable directory',
       cause,
     });
   }
@@ -338,7 +339,7 @@ function judgeLimits({ budget }: RunConfig, signals: Signals): IsolationBudget {
   };
 }
 
-/** The verdict first: what is derived from it may take its time, and may fail. */
+/** Prints the verdict before it writes the reports, which can be slow and can fail. */
 async function report(parts: Parts & Assessed & { readonly flags: RunFlags }): Promise<ExitCode> {
   const { flags, config, paths, signals, outcome, expectations, anomalies, clock, hooks } = parts;
   const { result, verdict, program, exits, errors, notes } = outcome;
@@ -402,7 +403,7 @@ async function report(parts: Parts & Assessed & { readonly flags: RunFlags }): P
   return exit;
 }
 
-/** What a run ends with, as far as its reports can be written. */
+/** Returns the exit code of a run, not counting errors in writing its reports. */
 export function exitOfRun(
   { result, verdict, exits, errors }: Outcome,
   {
@@ -423,7 +424,7 @@ export function exitOfRun(
   ]);
 }
 
-/** What a node that ended by itself makes of the run: nothing where a fault explains it. */
+/** Returns the exit code that an unexpected node exit causes, or none if a fault explains it. */
 function exitOfNode(exit: NodeExit): readonly ExitCode[] {
   if (hasCrashed(exit)) return [EXIT.nodeCrashed];
   return exit.explainedBy === undefined ? [EXIT.infrastructure] : [];
@@ -439,7 +440,7 @@ export function sayErrors(
   }
 }
 
-/** Last, and of no consequence: everything in it was said. */
+/** Appends the summary to `run.log`. It was already printed, so a failure here is not fatal. */
 function logReport(paths: RunPaths, parts: readonly string[]): void {
   try {
     using log = new RunLog(paths.runLog);

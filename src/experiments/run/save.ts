@@ -22,9 +22,9 @@ import { writeFailure } from '../../report/failure/files.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
 const UNDER_MAX_DISK =
-  'ops.csv and report.html are not written by a run with --max-disk: gong report DIR writes them';
+  '--max-disk skips ops.csv and report.html; run gong report DIR to write them';
 
-/** What the run came to, from memory: what its directory says once it is saved. */
+/** Collects, from memory, the same facts that the saved run directory will contain. */
 export function factsOf(ended: {
   readonly exit: ExitCode;
   readonly isInterrupted: boolean;
@@ -49,7 +49,7 @@ export function factsOf(ended: {
       endedEarly: result?.endedEarly ?? null,
       errors: errors.map(runError),
       gatesKept: result?.gatesKept ?? [],
-      // An interrupted run does not wait for answers.
+      // An interrupted run does not wait for the nodes to respond.
       silentNodes: isInterrupted ? [] : (result?.silentNodes ?? []),
       expectations: expectations ?? null,
       ...(anomalies && { anomalies }),
@@ -58,11 +58,11 @@ export function factsOf(ended: {
 }
 
 /**
- * Writes the outcome, then everything that is derived from the directory, read back from there; and
- * tells GitHub, where the run is one of its jobs.
+ * Writes the outcome, then the reports derived from the run directory, then any GitHub Actions
+ * annotations and job summary.
  *
- * @param parts.time - nanoseconds since the run began
- * @returns what was thrown on the way, in order; a disk that was full before is not told again
+ * @param options.time - nanoseconds since the run began
+ * @returns the errors that occurred, in order. A disk write error is reported only once
  */
 export async function saveReports(parts: {
   readonly paths: RunPaths;
@@ -70,11 +70,11 @@ export async function saveReports(parts: {
   readonly verdict: JudgeVerdict | undefined;
   readonly time: number;
   readonly isJson: boolean;
-  /** With `--max-disk`, which is not to be passed after all. */
+  /** True with `--max-disk`. Large reports are then skipped, so that the limit holds. */
   readonly isDiskBounded: boolean;
-  /** Whether `report.html` is wanted. */
+  /** Whether to write `report.html`. */
   readonly html: boolean;
-  /** One of several, of which somebody else tells GitHub. */
+  /** True if the run is part of a series, whose command reports to GitHub Actions itself. */
   readonly isOneOfSeveral?: boolean;
 }): Promise<readonly unknown[]> {
   const { paths, facts, verdict, time, isJson, isDiskBounded, html, isOneOfSeveral } = parts;
@@ -101,7 +101,7 @@ export async function saveReports(parts: {
   });
   if (verdict?.valid === false) await attempt(() => writeFailure(paths, verdict));
   if (isOneOfSeveral !== true) {
-    // GitHub's runner reads both streams; a document on standard output stays one.
+    // GitHub's runner reads both streams, so annotations can avoid corrupting JSON output.
     const stream = isJson ? process.stderr : process.stdout;
     if (process.env['GITHUB_ACTIONS'] === 'true') stream.write(githubAnnotations(facts).join(''));
     await attempt(() => appendToJobSummary(paths.summaryMarkdown));
@@ -120,7 +120,7 @@ function appendOutcome(paths: RunPaths, { outcome }: RunFacts, time: number): vo
   log.append({ time, type: 'outcome', ...outcome });
 }
 
-/** Nothing where this is no job of GitHub's. @param markdown - path of the file that is added */
+/** Appends a Markdown file to the job summary of GitHub Actions. Does nothing elsewhere. */
 export async function appendToJobSummary(markdown: string): Promise<void> {
   const summary = process.env['GITHUB_STEP_SUMMARY'] ?? '';
   if (summary === '') return;

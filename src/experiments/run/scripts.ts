@@ -11,9 +11,9 @@ import type { Nemesis, PlannedFault } from '../../contracts/nemesis.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 /**
- * The scripts that a plan calls, `--nemesis exec:./cut.sh`, each seen to be one before anything starts.
+ * Returns the fault scripts that the plan calls (`--nemesis exec:./cut.sh`).
  *
- * @throws UserError (`usage`, GONG-E150)
+ * @throws UserError (`usage`, GONG-E150) if a script cannot be executed
  */
 export function scriptsOf(
   plan: readonly PlannedFault[],
@@ -26,9 +26,9 @@ export function scriptsOf(
     if (why === undefined) continue;
     throw usageError({
       code: 'GONG-E150',
-      what: `the fault script ${script} cannot be run`,
+      what: `cannot run the fault script ${script}`,
       why,
-      fix: 'name an executable file: chmod +x, and #!/bin/sh or the like in its first line',
+      fix: 'make the script executable (chmod +x) and start it with a line such as #!/bin/sh',
     });
   }
   return scripts;
@@ -36,26 +36,26 @@ export function scriptsOf(
 
 function cannotRun(script: string): string | undefined {
   try {
-    if (!statSync(script).isFile()) return 'it is no file';
+    if (!statSync(script).isFile()) return 'the path is not a regular file';
     accessSync(script, constants.X_OK);
     return cannotInterpret(script);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT') return 'there is no such file (as seen from here)';
-    return code === 'EACCES' ? 'it is not executable' : String(error);
+    if (code === 'ENOENT') return 'the file does not exist (relative paths start at the current directory)';
+    return code === 'EACCES' ? 'the file is not executable' : String(error);
   }
 }
 
-/** As much of a script as says who interprets it. */
+/** Enough bytes to contain the shebang line. */
 const HEAD_BYTES = 256;
 
-/** The system would say of the script itself that it does not exist. */
+/** Detects a missing interpreter, which the OS would misreport as a missing script. */
 function cannotInterpret(script: string): string | undefined {
   const interpreter = /^#![ \t]*([^ \t\n\0]+)/.exec(headOf(script))?.[1];
   if (interpreter === undefined || existsSync(interpreter)) return undefined;
   return interpreter.endsWith('\r')
-    ? 'its lines end in CR LF, as on Windows, and so its first one names no interpreter that there is'
-    : `its first line names ${interpreter}, and there is no such file`;
+    ? 'the script has Windows line endings (CR LF), so its #! line names no valid interpreter'
+    : `the interpreter ${interpreter} in the script's #! line does not exist`;
 }
 
 function headOf(script: string): string {
@@ -63,7 +63,7 @@ function headOf(script: string): string {
   try {
     file = openSync(script, 'r');
   } catch {
-    // A program may be executed that cannot be read.
+    // A file can be executable without being readable.
     return '';
   }
   try {

@@ -22,7 +22,7 @@ async function plan(readServerSettings: Read, settleNs = 3600e9): Promise<RunCon
   return { ...config, limits: { settleNs }, target: { ...config.target, readServerSettings } };
 }
 
-test('settings of the servers decide how a run is judged, and go into the manifest', async () => {
+test('settings reported by the servers determine the isolation level and are recorded in the manifest', async () => {
   const reported = { 'mariadb.snapshotIsolation': 'true', 'mariadb.other': 'x' };
   const read = vi.fn<Read>().mockRejectedValueOnce(new Error('starting'));
   const planned = await plan(read.mockResolvedValue(reported));

@@ -8,10 +8,11 @@ const ATTEMPT_TIMEOUT_NS = 5 * SECOND;
 const RETRY_PAUSE_MS = 200;
 
 /**
- * Resolves a run with `--endpoints` again, with the settings that its servers report. A dry run contacts no server.
+ * Rebuilds the configuration of an `--endpoints` run with the settings that its servers report. A
+ * dry run contacts no server.
  *
- * If the settings cannot be read, the returned run ends at its first probe with that error. It then leaves
- * a run directory, like any run whose cluster does not come up, and is never judged by guessed settings.
+ * If the settings cannot be read, the run fails at its first probe with that error. It then leaves
+ * a run directory like any failed startup, and is never checked with guessed settings.
  */
 export async function applyServerSettings(
   config: RunConfig,
@@ -44,9 +45,9 @@ function noResponse(cause: unknown, waitedNs: number): UserError {
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E033',
-    what: `a server did not answer within ${formatDuration(waitedNs)}`,
+    what: `a server did not respond within ${formatDuration(waitedNs)}`,
     why: cause instanceof Error ? cause.message : String(cause),
-    fix: 'check that every server of --endpoints runs and can be reached from this machine',
+    fix: 'check that every server in --endpoints is running and reachable from this machine',
     cause,
   });
 }

@@ -16,8 +16,8 @@ import {
   type SystemFlags,
 } from './system.ts';
 
-const register = defined(workloads.get('register'), 'the first workload there was');
-const staleness = defined(workloads.get('staleness'), 'a workload that measures');
+const register = defined(workloads.get('register'), 'the register workload');
+const staleness = defined(workloads.get('staleness'), 'the staleness workload');
 const HTTP = 'http://127.0.0.1:1';
 
 let place: string;
@@ -49,7 +49,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
-/** `@/` stands for the directory of this test's files. */
+/** Builds the flags. `@/` in the target stands for this test's temporary directory. */
 function flags(change: Partial<SystemFlags>): SystemFlags {
   const here = (text: string): string => text.replaceAll('@/', `${place}/`);
   const all = {
@@ -64,7 +64,7 @@ function flags(change: Partial<SystemFlags>): SystemFlags {
 
 const read = (change: Partial<SystemFlags>) => readSystem(flags(change), register);
 
-test('the reference store is started here; its keys need no prefix', async () => {
+test('the default system is five local Raft nodes without a key prefix', async () => {
   const system = await read({});
   expect(system).toMatchObject({ nodes: 5, endpoints: undefined, readMode: 'linearizable' });
   const broken = ['processes', 'links', 'bandwidth', 'restarts', 'hooks', 'damage'];
@@ -73,29 +73,29 @@ test('the reference store is started here; its keys need no prefix', async () =>
   expect(describePromise({ ...system, workload: register })).toBeUndefined();
 });
 
-test('clocks jump in containers only, and of nodes only that ask the C library for the time', async () => {
+test('clock faults are available only in containers, for nodes that read the time through libc', async () => {
   const canJump = async (change: Partial<SystemFlags>): Promise<boolean> =>
     (await read(change)).capabilities.has('clocks');
   expect(await canJump({ cluster: 'docker' })).toBe(true);
   expect(await canJump({ cluster: 'local' })).toBe(false);
-  // A program in Go: it asks the kernel.
+  // etcd is written in Go and reads the time without libc.
   expect(await canJump({ cluster: 'docker', target: 'etcd' })).toBe(false);
 });
 
-test('with stale reads it promises less, and that is told', async () => {
+test('--read-mode stale weakens the consistency promise and selects the lagging model for the staleness workload', async () => {
   const system = await read({ readMode: 'stale' });
   expect(describePromise({ ...system, workload: register })).toMatch(
-    /^with reads stale this target promises less .* that allows only stale-read$/,
+    /--read-mode stale .* only stale-read$/,
   );
   expect(describePromise({ ...system, workload: staleness })).toMatch(
-    /how stale they are is measured here, and is no violation$/,
+    /staleness is measured/,
   );
   expect(modelOf(staleness, system.promise)).toBe('lagging-register');
   expect(modelOf(staleness, (await read({})).promise)).toBe('cas-register');
   expect(modelOf(register, system.promise)).toBe('cas-register');
 });
 
-test('of endpoints there are as many nodes, nothing to control but scripts, and keys of this run', async () => {
+test('--endpoints sets the node count, allows only script faults and adds a key prefix', async () => {
   const system = await read({ target: '@/plain.mjs', endpoints: `${HTTP}/,http://[::1]:2` });
   expect(system).toMatchObject({ nodes: 2, endpoints: [HTTP, 'http://[::1]:2'] });
   expect([...system.capabilities]).toEqual(['hooks']);
@@ -103,7 +103,7 @@ test('of endpoints there are as many nodes, nothing to control but scripts, and 
   expect((await read({ endpoints: HTTP, nodes: '1' })).keyPrefix).toBeDefined();
 });
 
-test('the scripts of a plan are named once each, and must be executable files', () => {
+test('the fault scripts of a plan are listed once each and must be executable files', () => {
   const fault = (kind: string, shape: string): PlannedFault => {
     return { kind, shape, atNs: 0, durationNs: 1, seed: '1' };
   };
@@ -138,14 +138,14 @@ test.each<[Partial<SystemFlags>, string]>([
   [{ target: '@/other-model.mjs', endpoints: HTTP }, 'GONG-E147'],
   [{ target: '@/plain.mjs', endpoints: HTTP, set: ['a=1'] }, 'GONG-E148'],
   [{ target: '@/launched.mjs', nodes: '16' }, 'GONG-E062'],
-])('%o is refused with %s', async (change, code) => {
+])('a system with the flags %o is rejected with %s', async (change, code) => {
   await expect(read(change)).rejects.toMatchObject({ name: 'UserError', kind: 'usage', code });
 });
 
 test.each([
   ['#!/bin/sh\r\nexit 0\r\n', 'CR LF'],
   ['#! /no/such/bash -e\n', '/no/such/bash'],
-])('a script whose first line is %o is refused before anything starts', (text, why) => {
+])('a fault script that starts with %o is rejected for its invalid interpreter', (text, why) => {
   const fault = (shape: string): PlannedFault => ({
     kind: 'exec',
     shape,
@@ -164,7 +164,7 @@ test.each([
   }
 });
 
-test('a target without a leader has no shape that hits it, and whoever asks for one is refused', async () => {
+test('fault shapes that hit the leader are unavailable for a target without a leader', async () => {
   const { target } = await read({ target: '@/launched.mjs', nodes: '3' });
   const fitting = fittingNemeses(target, nemeses, 'kill,partition');
   expect([...fitting.keys()]).toEqual([...nemeses.keys()]);
@@ -180,7 +180,7 @@ test('a target without a leader has no shape that hits it, and whoever asks for 
 });
 
 test.each(['http://h:1,http://h:1/', 'http://h:1,HTTP://H:1', 'http://h,http://h:80'])(
-  '--endpoints %s names one node twice',
+  '--endpoints %s is rejected as a duplicate node',
   async (endpoints) => {
     await expect(read({ target: '@/plain.mjs', endpoints })).rejects.toMatchObject({
       code: 'GONG-E149',

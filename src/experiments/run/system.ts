@@ -23,10 +23,9 @@ import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.
 import { judgingLevel, promiseFor, withIsolation } from './isolation-flag.ts';
 import { type FittingWorkload, fittingWorkload } from '../../targets/workload-fit.ts';
 
-/** The options of `gong run` that say what is tested, and where it runs. */
+/** The options of `gong run` that select the system under test and where it runs. */
 export interface SystemFlags {
   readonly target: string;
-  /** A bug to plant in every node. */
   readonly defect?: string;
   readonly cluster: string;
   readonly endpoints?: string;
@@ -40,16 +39,15 @@ export interface SystemFlags {
 
 type PlantedBug = Defect | ClientBug | PlantedStore;
 
-/** A system under test that can be brought up, or reached. */
+/** The validated system under test. */
 export interface System extends FittingWorkload {
   readonly target: Target;
   readonly isTargetFile: boolean;
-  /** What is wrong with every node of it, or with the clients, on purpose. */
+  /** The bug planted in every node or in the clients, if any. */
   readonly defect: PlantedBug | undefined;
   readonly nodes: number;
-  /** Where the nodes of a cluster that runs already are reached; undefined for one that Gong starts. */
+  /** The node URLs of a running cluster; undefined if Gong starts the cluster. */
   readonly endpoints: readonly string[] | undefined;
-  /** Gong starts the nodes in a Docker engine, and not as processes of this machine. */
   readonly isInContainers: boolean;
   readonly capabilities: ReadonlySet<Capability>;
   readonly readMode: string;
@@ -59,21 +57,21 @@ export interface System extends FittingWorkload {
   /** See `PromiseContext.serverSettings`. */
   readonly serverSettings: Readonly<Record<string, string>> | undefined;
   readonly promise: ConsistencyPromise;
-  /** The level that judges the run; undefined where linearizability does. */
+  /** The isolation level to check; undefined if the run is checked for linearizability. */
   readonly isolation: IsolationLevel | undefined;
-  /** Before every key as the store sees it. */
+  /** The prefix added to every key that is sent to the store. */
   readonly keyPrefix: string | undefined;
   readonly hookTimeoutNs: number;
-  /** What the code of a target file let escape so far. */
+  /** Returns an uncaught error from the code of a target file, if there was one. */
   readonly escaped: () => UserError | undefined;
 }
 
 const NODES_DEFAULT = 5;
 
 /**
- * Finds the target, loads it when it is a file, and checks that it, the cluster and the workload fit.
+ * Loads the target and checks that target, cluster and workload are compatible.
  *
- * @param workload - undefined where nobody named one
+ * @param workload - undefined to use the default workload
  * @param fromServers - the result of `Target.readServerSettings`
  * @throws UserError (`usage`)
  */
@@ -105,7 +103,7 @@ export async function readSystem(
   const fitting = fittingWorkload(target, target.promises(context), workload);
   const promise = target.promises({ ...context, model: fitting.workload.model });
   requireKnownFaults(promise, target.name);
-  // A store that Gong did not start from nothing may know keys of an earlier run.
+  // A store that Gong did not start empty may still hold the keys of an earlier run.
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
   const ready = forRun(target, { settings, endpoints, nodes });
@@ -133,20 +131,20 @@ export async function readSystem(
   };
 }
 
-/** The target as this run uses it. @throws UserError (`usage`) when its roles need more nodes */
+/** Configures the target for this run. Throws a usage error if its roles need more nodes. */
 function forRun(
   found: Target,
   { settings, endpoints, nodes }: Pick<System, 'settings' | 'endpoints' | 'nodes'>,
 ): Target {
   const target = found.configured?.(settings, endpoints) ?? found;
   if (target.roles === undefined) return target;
-  // Endpoints name only the nodes that clients talk to.
+  // Endpoints list only the nodes that serve clients.
   if (endpoints !== undefined) return { ...target, roles: undefined };
   dealRoles(target.roles, nodes);
   return target;
 }
 
-/** What the cluster can do, and of what it can be asked for that of which the target says how. */
+/** Returns the cluster's capabilities, without those that the target does not support. */
 function capabilitiesOf({ capabilities }: ClusterKind, target: Target): ReadonlySet<Capability> {
   const known = new Set<Capability>([
     ...steeringOf(target),
@@ -173,13 +171,13 @@ async function findTarget(word: string): Promise<FoundTarget> {
   if (make !== undefined) return { target: make(), escaped: () => undefined, isFile: false };
   throw usageError({
     code: 'GONG-E063',
-    what: `--target ${word} is not known`,
-    why: `Gong comes with ${[...TARGETS.keys()].join(', ')}; a file of your own is named by its path`,
+    what: `unknown target: --target ${word}`,
+    why: `the built-in targets are ${[...TARGETS.keys()].join(', ')}; a custom target is given by its file path`,
     fix: `pass --target raft, or a path such as --target ./${word}.ts`,
   });
 }
 
-/** @throws UserError (`usage`): GONG-E063 for no such bug, GONG-E280 where it cannot be planted */
+/** @throws UserError (`usage`): GONG-E063 for an unknown bug, GONG-E280 if it cannot be planted */
 function defectFlag(flags: SystemFlags): PlantedBug | undefined {
   const { defect: name, target, cluster, endpoints } = flags;
   if (name === undefined) return undefined;
@@ -194,20 +192,19 @@ function defectFlag(flags: SystemFlags): PlantedBug | undefined {
   if (stranger === undefined) return DEFECTS.get(name) ?? PLANTED_STORES.get(name);
   throw usageError({
     code: 'GONG-E280',
-    what: `--defect ${name} does not go with ${stranger}`,
-    why: 'bugs are planted in the reference Raft node, in processes that Gong starts on this machine',
-    fix: `leave ${stranger} out; or plant a bug in the clients: --defect ${[...CLIENT_BUGS.keys()].join(', or ')}`,
+    what: `--defect ${name} cannot be used with ${stranger}`,
+    why: 'server bugs can be planted only in the reference Raft node on a local cluster',
+    fix: `remove ${stranger}, or plant a client bug: --defect ${[...CLIENT_BUGS.keys()].join(', or ')}`,
   });
 }
 
-/** A bug of the clients needs nothing of the nodes. */
 function withBug(target: Target, defect: PlantedBug | undefined): Target {
   return defect !== undefined && 'lie' in defect ? withClientBug(target, defect) : target;
 }
 
 const PLANTED_ENTRY = fileURLToPath(new URL('../../raft/defects/process/main.ts', import.meta.url));
 
-/** The production node has no switch for defects: this is another program. */
+/** Planted bugs run in a separate program, because the production node has no switch for them. */
 function plantedTarget({ name }: PlantedBug): FoundTarget {
   const store = PLANTED_STORES.get(name);
   const target =
@@ -220,25 +217,25 @@ function requireLaunch(flags: SystemFlags, target: Target, isFile: boolean): voi
     if (target.container !== undefined) return;
     throw usageError({
       code: 'GONG-E210',
-      what: `--cluster docker does not fit ${target.name}`,
-      why: 'its target does not say how it runs in a container',
-      fix: 'use --cluster local; or say where it runs: --endpoints URL,…',
+      what: `--cluster docker cannot be used with ${target.name}`,
+      why: 'the target does not define a container',
+      fix: 'use --cluster local, or test a running cluster with --endpoints URL,…',
     });
   }
   if (target.launch === undefined) {
     throw usageError({
       code: 'GONG-E149',
       what: `Gong cannot start ${target.name}`,
-      why: 'its target has no launch',
-      fix: 'say where it runs: --endpoints URL,…; or add launch to the target',
+      why: 'the target has no launch function',
+      fix: 'test a running cluster with --endpoints URL,…, or add launch to the target',
     });
   }
   if (!isFile || flags.nodes !== undefined) return;
   throw usageError({
     code: 'GONG-E149',
-    what: `--target ${flags.target} needs --nodes`,
-    why: 'nodes that do not know each other would be taken for one store, and found to be broken',
-    fix: 'pass --nodes 1 for a store of one process, or as many as replicate each other',
+    what: `--target ${flags.target} requires --nodes`,
+    why: 'with a default node count, unreplicated nodes would be tested as one store and show false violations',
+    fix: 'pass --nodes 1 for a single-process store, or the number of replicas',
   });
 }
 
@@ -252,10 +249,10 @@ function settingsOf(pairs: readonly string[]): Readonly<Record<string, string>> 
 }
 
 /**
- * The nemeses that make sense for this target: without a leader, no shape that hits it.
+ * Returns the nemeses without the shapes that need a leader, if the target has no leader.
  *
- * @param words - of `--nemesis`
- * @throws UserError (`usage`, GONG-E154) when a word asks for the leader of a target that has none
+ * @param specs - the value of `--nemesis`
+ * @throws UserError (`usage`, GONG-E154) if `--nemesis` names such a shape
  */
 export function fittingNemeses(
   target: Target,
@@ -263,7 +260,7 @@ export function fittingNemeses(
   words: string,
 ): ReadonlyMap<string, Nemesis> {
   if (target.hasLeader === true) return nemeses;
-  // A fixed primary is known, though nobody would replace it.
+  // A fixed primary can be identified, but there is no failover if it is hit.
   const isPossible = ({ hitsLeader, needsLeader = false }: NemesisShape): boolean =>
     !hitsLeader && (!needsLeader || target.onlyFollowersDial === true);
   for (const word of words.split(',').map((one) => one.trim())) {
@@ -272,9 +269,9 @@ export function fittingNemeses(
     if (named === undefined || isPossible(named)) continue;
     throw usageError({
       code: 'GONG-E154',
-      what: `--nemesis ${word} needs a leader, and ${target.name} does not say that it has one`,
-      why: 'its target has no hasLeader: true, and so nobody knows whom to hit',
-      fix: `choose another shape of ${kind}, or have the target's probe tell role and term`,
+      what: `--nemesis ${word} needs a leader, but ${target.name} does not declare one`,
+      why: 'the target does not set hasLeader: true, so Gong cannot identify the leader',
+      fix: `choose another shape of ${kind}, or set hasLeader and return role and term from the target's probe`,
     });
   }
   return new Map(
@@ -285,16 +282,13 @@ export function fittingNemeses(
   );
 }
 
-/**
- * What judges a run: the workload's model, but where the target promises less of reads and the workload
- * measures how much less.
- */
+/** Returns the workload's model, or its lagging model if the target promises only weaker reads. */
 export function modelOf(workload: Workload, { consistency }: ConsistencyPromise): string {
   const { model, laggingModel = model } = workload;
   return consistency === 'linearizable' ? model : laggingModel;
 }
 
-/** The anomalies that the target documents for this run, for people; undefined if there are none. */
+/** Describes the anomalies that the target documents for this run, if there are any. */
 export function describePromise({
   promise,
   readMode,
@@ -305,15 +299,15 @@ export function describePromise({
   const sentences = weaknesses.map((weakness) => {
     const { allows, note, faults } = weakness;
     const exception =
-      weakness.needsOldLeader === true ? ', and not after the leader was killed' : '';
+      weakness.needsOldLeader === true ? ', except after the leader was killed' : '';
     const allowed = `that allows only ${allows.join(', ')}${exception}`;
     if (promise.weaknesses?.includes(weakness) === true) {
       const scope = faults === undefined ? '' : ` with the fault ${faults.join(' or ')}`;
       return `this target has a documented weakness${scope}: ${note}; ${allowed}`;
     }
     return (
-      `with reads ${readMode} this target promises less than linearizability: ${note}; ` +
-      (isMeasured ? 'how stale they are is measured here, and is no violation' : allowed)
+      `with --read-mode ${readMode} this target is not linearizable: ${note}; ` +
+      (isMeasured ? 'staleness is measured and does not count as a violation' : allowed)
     );
   });
   return sentences.length === 0 ? undefined : sentences.join('; and ');

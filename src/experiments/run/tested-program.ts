@@ -14,9 +14,9 @@ const VERSION_TIMEOUT_NS = 5 * SECOND;
 const VERSION_CHARS_MAX = 100;
 
 /**
- * Returns what is known of the program before a run starts. The version is not known yet.
+ * Returns the name and path of the tested program. Its version is recorded after startup.
  *
- * @throws UserError (`infrastructure`) when the program of a built-in target is not installed
+ * @throws UserError (`infrastructure`) if the program of a built-in target is not installed
  */
 export function locateProgram(config: RunConfig): TestedProgram {
   const { name } = config.target;
@@ -29,7 +29,9 @@ export function locateProgram(config: RunConfig): TestedProgram {
   return { name, version: null, path: requireProgram(name).file };
 }
 
-/** A launch command that does not exist, and a program that cannot be fetched, run or built. */
+/**
+ * The error codes for a missing launch command, or a program that cannot be fetched, run or built.
+ */
 const MISSING_PROGRAM = new Set(['GONG-E035', 'GONG-E400', 'GONG-E468', 'GONG-E522']);
 
 /**
@@ -47,7 +49,7 @@ export async function recordPath(manifest: string, path: string): Promise<void> 
 }
 
 interface VersionSource extends Pick<RunConfig, 'target' | 'versions'> {
-  /** Path of the run's manifest. */
+  /** The path of the run's manifest. */
   readonly manifest: string;
   readonly cluster: Cluster;
 }

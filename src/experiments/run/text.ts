@@ -7,10 +7,9 @@ import type { RunConfig } from './options.ts';
 import { remarksOfRun } from './warnings.ts';
 import { describePromise } from './system.ts';
 
-/** The judge is that late by itself, for what waits in buffers and between its looks. */
+/** The background checker normally lags by up to this much, because of buffering and polling. */
 const BACKLOG_NS = 3_000_000_000;
 
-/** What will happen, before it does. */
 export function describePlan(config: RunConfig): string {
   const { load, plan, thresholds } = config;
   const promise = describePromise(config);
@@ -23,7 +22,7 @@ export function describePlan(config: RunConfig): string {
     `  cluster   ${describeCluster(config)}`,
     ...describeVersions(config),
     `  workload  ${config.workload.name}, ${pace}, ${describeReads(config)}, ${formatDuration(config.durationNs)}`,
-    ...(config.isolation === undefined ? [] : [`  isolation judged at ${config.isolation}`]),
+    ...(config.isolation === undefined ? [] : [`  isolation checked at ${config.isolation}`]),
     ...remarksOfRun(config).map((remark) => `  note      ${remark}`),
     ...(promise === undefined ? [] : [`  promise   ${promise}`]),
     ...describeFaults(plan),
@@ -33,9 +32,9 @@ export function describePlan(config: RunConfig): string {
 }
 
 /**
- * A run of a store that is broken on purpose must not pass for one of the store. Empty for any other.
+ * Returns a warning banner for a run with a planted bug, or '' for any other run.
  *
- * @param argv - without `gong`
+ * @param argv - the command line without `gong`
  */
 export function describeDefect({ defect, seed }: RunConfig, argv: readonly string[]): string {
   if (defect === undefined) return '';
@@ -55,7 +54,7 @@ export function describeDefect({ defect, seed }: RunConfig, argv: readonly strin
 function describeVersions({ versions }: RunConfig): readonly string[] {
   if (versions === undefined) return [];
   const { first, older, newer } = versions;
-  return [`  versions  from ${first} to ${first === older ? newer : older}, node by node`];
+  return [`  versions  from ${first} to ${first === older ? newer : older}, one node at a time`];
 }
 
 function describeReads({ readMode, readFrom }: RunConfig): string {
@@ -66,21 +65,20 @@ function describeReads({ readMode, readFrom }: RunConfig): string {
 function describeCluster(config: RunConfig): string {
   const { endpoints, nodes, spares, target, isInContainers } = config;
   const beside = spares === 0 ? '' : ` and ${spares} spare`;
-  const count = `${nodes} ${target.name} node${nodes === 1 ? '' : 's'}${beside}`;
-  if (endpoints !== undefined) return `${count}, running already: ${endpoints.join(', ')}`;
+  const count = `${plural(nodes, `${target.name} node`)}${beside}`;
+  if (endpoints !== undefined) return `${count}, already running: ${endpoints.join(', ')}`;
   return isInContainers
-    ? `${count}, each in a container of its own`
-    : `${count} on this machine, links through proxies`;
+    ? `${count}, one container each`
+    : `${count} on this machine, with proxied links`;
 }
 
-/** One line of progress. */
 export function describeProgress(progress: RunProgress): string {
   const { counts, activeFault } = progress;
   const fault =
     activeFault === undefined
       ? ''
       : `  fault ${activeFault.kind}:${activeFault.shape}${onVictims(activeFault.victims)}`;
-  // A store that has no terms has no leader to tell of.
+  // Term 0 means that the store reports no terms, so no leader is shown.
   const leader =
     progress.term === 0 ? '' : `  leader ${progress.leader ?? '?'}  term ${progress.term}`;
   return (
@@ -92,9 +90,9 @@ export function describeProgress(progress: RunProgress): string {
   );
 }
 
-/** Judging in the background keeps up, or it is told. */
+/** Returns a note if the background checker has fallen behind, or else ''. */
 export function describeBacklog({ elapsedNs, judgedNs = elapsedNs }: RunProgress): string {
-  return elapsedNs - judgedNs > BACKLOG_NS ? `  judged up to ${seconds(judgedNs)}` : '';
+  return elapsedNs - judgedNs > BACKLOG_NS ? `  checked up to ${seconds(judgedNs)}` : '';
 }
 
 function seconds(ns: number): string {

@@ -3,12 +3,10 @@ import { assertNever } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 /**
- * Reads every `--threshold`.
+ * Parses the `--threshold` options, and rejects those that this run could never satisfy.
  *
- * @param run - what it will do: a threshold on what cannot occur in it would be broken by every run
- * @throws UserError (`usage`): GONG-E171 not a threshold, GONG-E172 an unknown operation, GONG-E173 a
- *   value that does not go with the metric, GONG-E174 a phase that the run will not have, GONG-E175
- *   staleness that cannot be measured
+ * @throws UserError (`usage`): GONG-E171 for bad syntax, GONG-E172 for an unknown operation,
+ *   GONG-E173 for a bad limit, GONG-E174 for a missing phase, GONG-E175 for unmeasurable staleness
  */
 export function thresholdFlags(
   texts: readonly string[],
@@ -16,7 +14,7 @@ export function thresholdFlags(
     readonly functions: readonly string[];
     readonly workload: string;
     readonly hasFaults: boolean;
-    /** Why nobody could tell how stale its reads are; undefined where one can. */
+    /** Why read staleness cannot be measured; undefined if it can. */
     readonly whyNotMeasured?: string | undefined;
   },
 ): readonly Threshold[] {
@@ -28,8 +26,8 @@ export function thresholdFlags(
     if (metric.type === 'staleness' && run.whyNotMeasured !== undefined) {
       throw usageError({
         code: 'GONG-E175',
-        what: `--threshold '${text}' does not go with this run`,
-        why: `how stale its reads are cannot be measured: ${run.whyNotMeasured}`,
+        what: `--threshold '${text}' cannot be used with this run`,
+        why: `read staleness cannot be measured: ${run.whyNotMeasured}`,
         fix: 'use --workload register, kv or staleness, without --values',
       });
     }
@@ -37,9 +35,9 @@ export function thresholdFlags(
     if (!run.hasFaults && (phase === 'fault' || phase === 'recovery')) {
       throw usageError({
         code: 'GONG-E174',
-        what: `--threshold '${text}' asks about the phase ${phase} of a run without faults`,
-        why: 'nothing would be measured there, and every such run would break it',
-        fix: 'pass --nemesis with the faults to inject, or leave the phase out',
+        what: `--threshold '${text}' refers to the ${phase} phase, but the run has no faults`,
+        why: 'the phase would have no measurements, so the threshold would always fail',
+        fix: 'inject faults with --nemesis, or remove the phase from the threshold',
       });
     }
     return threshold;
@@ -53,7 +51,7 @@ function notUnderstood(text: string, problem: ThresholdProblem, workload: string
   return usageError({
     code: CODES[type],
     what: `--threshold '${text}' ${at}`,
-    why: `expected there: ${expected}`,
+    why: `expected ${expected}`,
     fix: fixOf(type, workload),
   });
 }
@@ -69,7 +67,7 @@ function fixOf(type: ThresholdProblem['type'], workload: string): string {
     case 'grammar':
       return `for example --threshold 'p99(read) < 50ms', 'unavailable < 3s', 'ok > 99%' or 'staleness(max) < 200ms'`;
     case 'function':
-      return `name one of them, or another --workload than ${workload}`;
+      return `use one of these operations, or a workload other than ${workload}`;
     case 'value':
       return `for example --threshold 'p99(*) < 50ms', 'ok(*) >= 99.9%', 'rate(*) > 500/s' or 'versions(max) < 2'`;
     default:

@@ -1,7 +1,7 @@
 import { showMeasured } from '../../harness/threshold-result.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 
-/** Each threshold with its value; or why they were not evaluated. */
+/** Formats each threshold with its measured value, or the reason why none was evaluated. */
 export function describeThresholds(
   asked: readonly unknown[],
   result:
@@ -29,5 +29,5 @@ export function describeThresholds(
 function describeThreshold(result: ThresholdResult): string {
   const { text, value, shown, kept } = result;
   const measured = value === null ? shown : showMeasured({ ...result, value });
-  return `threshold  ${text}: ${measured}, ${kept ? 'kept' : 'BROKEN'}\n`;
+  return `threshold  ${text}: ${measured}, ${kept ? 'passed' : 'BROKEN'}\n`;
 }

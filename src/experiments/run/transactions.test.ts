@@ -23,16 +23,16 @@ function gong(...words: readonly string[]): Promise<Ended> {
   });
 }
 
-// The first write skew ends the run, however slow the machine is.
+// The run stops at the first write skew, so the long duration only matters on a slow machine.
 beforeAll(async () => {
   ran = await gong('run', '--defect', 'txn-g2-item', '--duration', '4m');
 }, 300_000);
 afterAll(() => rmSync(cwd, { recursive: true }));
 
-test('a run that breaks its level stops, and every report names the anomaly', async () => {
+test('a run stops when it violates its isolation level, and every report names the anomaly', async () => {
   const [code, stdout] = ran;
   expect(code).toBe(1);
-  expect(stdout).toContain('at the first violation');
+  expect(stdout).toContain('first violation');
   expect(stdout).toContain('ISOLATION BROKEN  serializable');
   const files = ['verdict.json', 'junit.xml', 'summary.md', 'failure/explain.md', 'report.html'];
   for (const text of [stdout, ...files.map((file) => readFileSync(join(RUN, file), 'utf8'))]) {
@@ -40,11 +40,11 @@ test('a run that breaks its level stops, and every report names the anomaly', as
     expect(text).toContain('strong-snapshot-isolation');
     expect(text).toMatch(/line \d+, process \d+/);
   }
-  expect(githubAnnotations(await readRunRecord(RUN))[0]).toContain('G2-item breaks serializable');
+  expect(githubAnnotations(await readRunRecord(RUN))[0]).toContain('G2-item');
   expect((await gong('ls'))[1]).toContain('NOT serializable');
 });
 
-test('at a level that allows the anomaly, reports name it and do not say linearizable', async () => {
+test('reports name an anomaly that the checked level allows, and do not claim linearizability', async () => {
   const [code, stdout] = await gong('check', RUN, '--isolation', 'snapshot-isolation', '--json');
   expect(code).toBe(0);
   const verdict: JudgeVerdict = JSON.parse(stdout);
@@ -56,7 +56,7 @@ test('at a level that allows the anomaly, reports name it and do not say lineari
   }
 });
 
-test('gong check judges at the level of the run, and --expect excuses the violation', async () => {
+test('gong check uses the isolation level of the run, and --expect excuses the violation', async () => {
   const entry = { target: 'planted-store', workload: 'write-skew', check: 'linearizable' };
   writeFileSync(
     join(cwd, 'known.json'),

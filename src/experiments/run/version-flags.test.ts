@@ -14,7 +14,7 @@ test.each([
   ['rolling:upgrade', { first: 'a', older: 'a', newer: 'b' }],
   ['rolling:downgrade', { first: 'a', older: 'b', newer: 'a' }],
   ['rolling:downgrade,rolling:upgrade', { first: 'a', older: 'a', newer: 'b' }],
-])('with %s nodes start with --from and go to --to', async (nemesis, versions) => {
+])('--nemesis %s moves the nodes from the --from version to the --to version', async (nemesis, versions) => {
   const config = await readRunConfig({ ...USUAL_FLAGS, nemesis, from: 'a', to: 'b' });
   expect(config.versions).toEqual(versions);
 });
@@ -24,12 +24,12 @@ test.each<[Partial<RunFlags>, string]>([
   [{ to: '' }, 'needs two different versions'],
   [{ to: '3.4' }, 'needs two different versions'],
   [{ to: '9.9' }, '--to 9.9'],
-  [{ from: '3.5', to: '3.4' }, 'is no upgrade'],
-  [{ nemesis: 'rolling:downgrade', from: '3.5', to: '3.4' }, 'cannot go back from 3.5 to 3.4'],
+  [{ from: '3.5', to: '3.4' }, 'not a valid upgrade'],
+  [{ nemesis: 'rolling:downgrade', from: '3.5', to: '3.4' }, 'downgraded from 3.5 to 3.4'],
   [{ nemesis: 'rolling:upgrade,membership' }, 'spare nodes'],
   [{ cluster: 'docker' }, '--cluster docker'],
-  [{ target: 'consul' }, 'consul cannot do rolling:upgrade'],
-])('an upgrade with %j is refused before anything starts', async (flags, message) => {
+  [{ target: 'consul' }, 'consul does not support'],
+])('an upgrade with %j is rejected as a usage error', async (flags, message) => {
   await expect(readRunConfig({ ...UPGRADE, ...flags })).rejects.toMatchObject({
     kind: 'usage',
     message: expect.stringContaining(message),

@@ -8,7 +8,7 @@ import type { System } from './system.ts';
 export interface VersionFlags {
   /** The version that all nodes start with. */
   readonly from?: string;
-  /** The version that `rolling:upgrade` or `rolling:downgrade` gives them. */
+  /** The version that `rolling:upgrade` or `rolling:downgrade` moves the nodes to. */
   readonly to?: string;
 }
 
@@ -18,9 +18,10 @@ type Run = Pick<System, 'target' | 'endpoints' | 'isInContainers'> & {
 };
 
 /**
- * The two versions of a run; undefined for a run of one version.
+ * Returns the two versions of an upgrade or downgrade, or undefined for any other run.
  *
- * @throws UserError (`usage`): GONG-E520 when flags, faults and target do not fit, GONG-E063 for an unknown version
+ * @throws UserError (`usage`): GONG-E520 if flags, faults and target are incompatible, GONG-E063
+ *   for an unknown version
  */
 export function versionFlags({ from, to }: VersionFlags, run: Run): VersionChange | undefined {
   const { name, versions } = run.target;
@@ -30,7 +31,7 @@ export function versionFlags({ from, to }: VersionFlags, run: Run): VersionChang
     if (from === undefined && to === undefined) return undefined;
     throw refused(
       '--from and --to need a fault that changes versions',
-      'without one, no node would ever run the second version',
+      'without such a fault, no node would run the second version',
       'add rolling:upgrade to --nemesis',
     );
   }
@@ -38,8 +39,8 @@ export function versionFlags({ from, to }: VersionFlags, run: Run): VersionChang
   requireLocal(word, run);
   if (versions === undefined) {
     throw refused(
-      `${name} cannot do ${word}`,
-      'Gong can start only one version of these nodes',
+      `${name} does not support ${word}`,
+      'Gong can start only one version of this target',
       'choose a target for which gong target lists versions, or restart nodes with rolling:stop',
     );
   }
@@ -47,8 +48,8 @@ export function versionFlags({ from, to }: VersionFlags, run: Run): VersionChang
   if (!from || !to || from === to) {
     throw refused(
       `${word} needs two different versions`,
-      '--from names the version that nodes start with, and --to the one that they get',
-      `pass both${known === undefined ? '' : `; ${name} has ${known.join(' and ')}`}`,
+      '--from is the version that nodes start with, and --to is the version that they move to',
+      `pass both --from and --to${known === undefined ? '' : `; ${name} has ${known.join(' and ')}`}`,
     );
   }
   const [older, newer] = shape === 'upgrade' ? [from, to] : [to, from];
@@ -57,7 +58,7 @@ export function versionFlags({ from, to }: VersionFlags, run: Run): VersionChang
     oneOf('--to', to, known);
     if (known.indexOf(older) > known.indexOf(newer)) {
       throw refused(
-        `--from ${from} --to ${to} is no ${shape}`,
+        `--from ${from} --to ${to} is not a valid ${shape}`,
         `${name} ${newer} is older than ${older}`,
         `pass --from ${to} --to ${from}`,
       );
@@ -65,9 +66,9 @@ export function versionFlags({ from, to }: VersionFlags, run: Run): VersionChang
   }
   if (shapes.includes('downgrade') && whyNoDowngrade !== undefined) {
     throw refused(
-      `${name} cannot go back from ${newer} to ${older}`,
+      `${name} cannot be downgraded from ${newer} to ${older}`,
       whyNoDowngrade,
-      `test the upgrade alone: --nemesis rolling:upgrade --from ${older} --to ${newer}`,
+      `test only the upgrade: --nemesis rolling:upgrade --from ${older} --to ${newer}`,
     );
   }
   return { first: from, older, newer };
@@ -77,15 +78,15 @@ function requireLocal(word: string, { isInContainers, spares }: Run): void {
   if (isInContainers) {
     throw refused(
       `${word} does not work with --cluster docker`,
-      'a container keeps the image that it was made from',
+      'the image of an existing container cannot be changed',
       'pass --cluster local',
     );
   }
   if (spares > 0) {
     throw refused(
       `${word} does not work with spare nodes`,
-      'each step waits until all nodes serve, and a spare node does not',
-      'leave membership and --spares out',
+      'each step waits until all nodes serve requests, which a spare node never does',
+      'remove --spares and the membership faults',
     );
   }
 }

@@ -11,27 +11,29 @@ const BAR_COLUMNS = 24;
 const STAGES: Readonly<Record<RunStage, string>> = {
   up: 'starting the cluster',
   settle: 'waiting for the cluster to settle',
-  run: 'clients begin',
-  heal: 'healed; waiting for the cluster to settle',
-  'final-reads': 'final reads at every node',
+  run: 'starting the workload',
+  heal: 'faults healed; waiting for the cluster to settle',
+  'final-reads': 'running final reads on every node',
   down: 'stopping the cluster',
-  judge: 'judging what is left of the history',
+  judge: 'checking the rest of the history',
   report: 'writing the results',
 };
 
-/** What a person sees while a run goes on. */
+/** Shows the progress of a run to the user. */
 export interface RunView {
-  /** A message that stays. */
+  /** Prints a permanent message. */
   say(text: string): void;
   progress(progress: RunProgress): void;
   stage(stage: RunStage): void;
-  /** From here on nothing is drawn; messages still come through. A second call does nothing. */
+  /** Stops drawing progress. Messages are still printed. A second call does nothing. */
   close(): void;
-  /** How often progress is worth showing, nanoseconds; undefined for the harness's own choice. */
+  /** The interval between progress updates; undefined for the harness's default. */
   readonly progressIntervalNs?: number;
 }
 
-/** A block that is drawn in place on a terminal; plain lines everywhere else, and with `--json`. */
+/**
+ * Returns a view that redraws in place on a terminal, or prints lines if piped or with `--json`.
+ */
 export function makeRunView(
   stream: Screen & Pick<WriteStream, 'isTTY'>,
   flags: { readonly json?: boolean } = {},
@@ -74,7 +76,7 @@ function blockView(screen: Screen): RunView {
   };
 }
 
-/** The block while clients run: four short lines, the most wanted first. */
+/** Returns the four progress lines shown during the workload, most important first. */
 export function progressLines(progress: RunProgress): readonly string[] {
   const { elapsedNs, totalNs, okPerSecond, p50Ns, p99Ns, counts, leader, term } = progress;
   const { activeFault: fault } = progress;
@@ -83,14 +85,13 @@ export function progressLines(progress: RunProgress): readonly string[] {
     fault === undefined
       ? 'no fault'
       : `fault ${fault.kind}:${fault.shape}${onVictims(fault.victims)}`;
-  // A store need not have a leader.
   const leadership =
     leader === undefined && term === 0 ? '' : `leader ${leader ?? '?'}   term ${term}   `;
-  // Without a single answer there are no quantiles.
+  // Latency percentiles need at least one successful operation.
   const latency =
     okPerSecond > 0
       ? `p50 ${formatDuration(p50Ns)}   p99 ${formatDuration(p99Ns)}`
-      : 'nothing succeeds';
+      : 'no successful operations';
   return [
     `  ${bar(share, BAR_COLUMNS)}  ${whole(elapsedNs)} of ${whole(totalNs)} s${describeBacklog(progress)}`,
     `  ${Math.round(okPerSecond)} ok/s   ${latency}`,

@@ -2,13 +2,13 @@ import { isVersionStep, meetsMixedVersions } from '../../harness/faults/version-
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { RunConfig } from './options.ts';
 
-/** Fewer operations in a whole run could show nothing. */
+/** A run with fewer operations is unlikely to find anything. */
 const OPERATIONS_MIN = 10;
-/** Shorter than that clients have hardly begun. */
+/** In a shorter run the clients barely start. */
 const DURATION_NS_MIN = 100 * MILLISECOND;
 const OPERATION_TIMEOUT_NS_MIN = MILLISECOND;
 const MEBIBYTE = 1024 ** 2;
-/** What even a short run writes: logs, the nodes' first files, some seconds of history, final reads. */
+/** Even a short run writes this much: logs, initial node data, history and final reads. */
 const LEAST_BYTES = 8 * MEBIBYTE;
 
 type Asked = Pick<
@@ -25,7 +25,7 @@ type Asked = Pick<
   | 'workloadRemark'
 >;
 
-/** What somebody should know of what he asked for before it begins. Nothing is refused for being unwise. */
+/** Returns warnings about options that are valid but probably unintended. */
 export function remarksOfRun(asked: Asked): readonly string[] {
   return [
     ...(asked.workloadRemark === undefined ? [] : [asked.workloadRemark]),
@@ -35,7 +35,7 @@ export function remarksOfRun(asked: Asked): readonly string[] {
     ...remarksOnVersions(asked),
     ...(asked.maxDiskBytes !== undefined && asked.maxDiskBytes < LEAST_BYTES
       ? [
-          `even a short run writes ${LEAST_BYTES / MEBIBYTE} MiB: --max-disk will end this one early`,
+          `even a short run writes ${LEAST_BYTES / MEBIBYTE} MiB, so --max-disk will stop this run early`,
         ]
       : []),
   ];
@@ -46,12 +46,11 @@ function remarksOnClients({ load, nodes, plan, spares }: Asked): readonly string
   const all = nodes + spares;
   return [
     ...(concurrency === 1
-      ? ['one client: its operations never overlap, so only their own order is tested']
+      ? ['with one client, operations never overlap, so only sequential behavior is tested']
       : []),
     ...(plan.length > 0 && concurrency < all
       ? [
-          `${concurrency} clients for ${all} nodes: a fault on a node that no client talks to cannot ` +
-            'be shown to have bitten, and then the run proves nothing',
+          `${concurrency} clients for ${all} nodes: a fault on a node without a client has no ` + 'observable effect, which makes the run inconclusive',
         ]
       : []),
   ];
@@ -60,7 +59,7 @@ function remarksOnClients({ load, nodes, plan, spares }: Asked): readonly string
 function remarksOnVersions({ plan, nodes }: Asked): readonly string[] {
   const hasBoth = plan.some(isVersionStep) && !plan.every(isVersionStep);
   return hasBoth && nodes > 1 && !meetsMixedVersions(plan)
-    ? ['no other fault comes while versions are mixed: a longer --duration has room for that']
+    ? ['no other fault occurs while versions are mixed; increase --duration to make room for one']
     : [];
 }
 
@@ -69,16 +68,16 @@ function remarksOnTime({ durationNs, limits, load }: Asked): readonly string[] {
   const { operationNs = Infinity } = limits;
   return [
     ...(durationNs < DURATION_NS_MIN
-      ? [`in ${formatDuration(durationNs)} clients hardly begin: that proves next to nothing`]
+      ? [`a duration of ${formatDuration(durationNs)} is too short for a meaningful test`]
       : []),
     ...(due < OPERATIONS_MIN
       ? [
-          `--rate makes ${Math.floor(due)} operations in the whole run, which proves next to nothing`,
+          `--rate yields only ${Math.floor(due)} operations in the whole run, too few for a meaningful test`,
         ]
       : []),
     ...(operationNs < OPERATION_TIMEOUT_NS_MIN
       ? [
-          '--operation-timeout is shorter than almost any answer takes: most outcomes will be unknown',
+          '--operation-timeout is shorter than almost any response time, so most outcomes will be unknown',
         ]
       : []),
   ];

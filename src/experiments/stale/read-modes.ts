@@ -26,10 +26,9 @@ interface ReadModesFlags extends Omit<RunFlags, 'values' | 'readMode'> {
   readonly values?: unknown;
 }
 
-/** What one read mode gives, and what it costs. Times are nanoseconds; null: nothing was measured. */
+/** The staleness and performance of one read mode. Times are in nanoseconds; null is unmeasured. */
 export interface ReadModeResult {
   readonly readMode: string;
-  /** What `gong run` ended with. */
   readonly exit: ExitCode;
   readonly directory: string | null;
   readonly reads: number;
@@ -37,23 +36,21 @@ export interface ReadModeResult {
   readonly corrupt: number;
   readonly staleP99Ns: number | null;
   readonly staleMaxNs: number | null;
-  /** Latency of reads that succeeded. */
+  /** The latency of successful reads. */
   readonly readP50Ns: number | null;
   readonly readP99Ns: number | null;
-  /** Share of reads that succeeded, 0 … 1. */
+  /** The share of reads that succeeded, from 0 to 1. */
   readonly readOkRatio: number | null;
   readonly okPerSecond: number | null;
-  /** Longest time in which no operation succeeded. */
+  /** The longest interval in which no operation succeeded. */
   readonly unavailableNs: number | null;
 }
 
 /**
- * Runs a store once in each read mode, with the same load and the same plan of faults, and prints one table.
+ * Runs a store once per read mode, with the same load and faults, and prints one table.
  *
- * @param argv - of this command line, for the manifests of the runs
- * @param perform - performs one run
+ * @param argv - the command line, from which each run's recorded command line is derived
  * @returns the worst exit code of the runs. A violation that the read mode allows is excused
- * @throws UserError (`usage`) before anything starts
  */
 export async function compareReadModes(
   flags: ReadModesFlags,
@@ -108,22 +105,22 @@ export async function compareReadModes(
   return outcome.exit;
 }
 
-/** @throws UserError (`usage`) for what `gong run` refuses, and for reads that cannot be measured */
+/** @throws UserError (`usage`) for invalid run options, or if staleness cannot be measured */
 async function modesOf(flags: ReadModesFlags): Promise<readonly string[]> {
   if (flags.threshold.length > 0) {
     throw usageError({
       code: 'GONG-E293',
-      what: '--threshold does not go with --read-modes',
-      why: 'modes are compared because they promise different things',
-      fix: "judge one of them: gong run --read-mode MODE --threshold 'staleness(max) < 200ms'",
+      what: '--threshold cannot be used with --read-modes',
+      why: 'the read modes give different guarantees, so one threshold cannot apply to all of them',
+      fix: "test one mode: gong run --read-mode MODE --threshold 'staleness(max) < 200ms'",
     });
   }
   const { target, workload } = await readRunConfig(flagsOfRun(flags, { seed: '0' }));
   if (!isMeasurable(workload)) {
     throw usageError({
       code: 'GONG-E290',
-      what: `how stale the reads of the workload ${workload.name} are cannot be measured`,
-      why: `its objects (model ${workload.model}) are no registers`,
+      what: `cannot measure read staleness for the workload ${workload.name}`,
+      why: `staleness is defined only for registers, and the workload uses the model ${workload.model}`,
       fix: 'use --workload register, kv or staleness',
     });
   }
@@ -141,7 +138,7 @@ function flagsOfRun(
   return { ...rest, ...its, stopOnViolation: false };
 }
 
-/** The same run as a command line of its own, which its report tells. */
+/** Returns the equivalent `gong run` command line, which the run's reports show. */
 function argvOfRun(argv: readonly string[], readMode: string, seed: string): readonly string[] {
   const words = argv.filter(
     (word, i) =>
@@ -191,13 +188,13 @@ function resultOf(run: {
 const HEADER = [
   'read mode',
   'stale reads',
-  'late p99',
+  'stale p99',
   'max',
   'read p50',
   'p99',
   'reads ok',
   'ok/s',
-  'nothing ok for',
+  'longest outage',
 ] as const;
 
 function tableOf(results: readonly ReadModeResult[]): readonly string[] {

@@ -5,7 +5,7 @@ import type { ComparedMetric } from '../compare/metrics.ts';
 import { textCell } from '../../report/csv-cells.ts';
 import { OPERATION_COLUMNS, operationCells } from '../compare/runs-csv.ts';
 
-/** `runs.csv` of a sweep: a row for each run, a column for each dimension and each metric. */
+/** Formats the `runs.csv` of a sweep: a row per run, and a column per dimension and metric. */
 export function cellsCsv(
   dimensions: readonly Dimension[],
   metrics: readonly ComparedMetric[],
@@ -28,7 +28,7 @@ export function cellsCsv(
     number,
     ...dimensions.map(({ name: dimension }, i) => {
       const name = combinations[run.variant]?.[i]?.name ?? '';
-      // Of a setting only its value: its name is the column's.
+      // The column header already names the setting, so only its value is written.
       return textCell(name.startsWith(`${dimension}=`) ? name.slice(dimension.length + 1) : name);
     }),
     run.pair,

@@ -14,10 +14,10 @@ import type { SweepPlan } from './plan.ts';
 
 const SWEEP_SCHEMA = 1;
 
-/** `sweep.json`: what was asked for. Shards of one sweep have the same, but for `shard` and `machine`. */
+/** The format of `sweep.json`. Shards of one sweep differ only in `shard` and `machine`. */
 export interface SweepDefinition {
   readonly schema: typeof SWEEP_SCHEMA;
-  /** Of everything that decides what its cells are. */
+  /** A hash of the arguments, dimensions, repetitions and seed. */
   readonly id: string;
   readonly words: readonly string[];
   readonly dimensions: readonly Dimension[];
@@ -26,7 +26,7 @@ export interface SweepDefinition {
   readonly hasFaults: boolean;
   readonly shard: Shard | null;
   readonly machine: string;
-  /** Absent if any stored run is from a version of Gong that did not record them. */
+  /** Absent if any stored run comes from a version of Gong that did not record its inputs. */
   readonly inputs?: Inputs | undefined;
 }
 
@@ -39,7 +39,9 @@ export function definitionOf(plan: SweepPlan): SweepDefinition {
   return { schema: SWEEP_SCHEMA, id, ...its, hasFaults, shard: shard ?? null, machine, inputs };
 }
 
-/** `results/sweep/<id>`, with the shard behind it: the same command line finds it again. */
+/**
+ * Returns `results/sweep/<id>` plus the shard, so the same command line finds the same directory.
+ */
 export function sweepFolder(
   resultsDir: string,
   { id, shard }: Pick<SweepDefinition, 'id' | 'shard'>,
@@ -48,8 +50,8 @@ export function sweepFolder(
 }
 
 /**
- * The cells of a sweep on disk: `cells/<number>.json` is written when the run of a cell is over, so a cell without it was
- * never begun, or not finished.
+ * Stores the results of a sweep. `cells/<number>.json` is written when a run ends, so a run without
+ * that file never started or did not finish.
  */
 export class SweepCells {
   readonly root: string;
@@ -58,23 +60,17 @@ export class SweepCells {
     this.root = root;
   }
 
-  /** @throws UserError (`infrastructure`, GONG-E041) */
   async begin(definition: SweepDefinition): Promise<void> {
     await makeDirectories(join(this.root, 'cells'));
     await writeJson(join(this.root, 'sweep.json'), definition);
   }
 
-  /** The results directory of a cell. Each attempt has its own run directory in it. */
+  /** Returns the results directory of a sweep run. Each attempt creates a run directory in it. */
   runFolder(number: number): string {
     return join(this.root, 'runs', String(number));
   }
 
-  /**
-   * Renames the folder, so that new results do not overwrite the evidence in it.
-   *
-   * @returns the new path
-   * @throws UserError (`infrastructure`, GONG-E041)
-   */
+  /** Moves the directory away, so that new results do not overwrite it. Returns the new path. */
   async setAside(): Promise<string> {
     // A sibling would match `results/sweep/*`, and be merged by mistake.
     const parent = join(dirname(this.root), '..', 'sweep-earlier');
@@ -90,12 +86,12 @@ export class SweepCells {
   }
 
   async save(number: number, run: MeasuredRun): Promise<void> {
-    // The folder may be moved, with its runs in it.
+    // The path is relative, so that the sweep directory can be moved.
     const directory = run.directory === null ? null : relative(this.root, run.directory);
     await writeJson(this.#path(number), { ...run, directory });
   }
 
-  /** Cells that are over, by their numbers. A damaged file counts as missing. */
+  /** Returns the finished runs by number. A damaged file counts as missing. */
   async read(): Promise<ReadonlyMap<number, MeasuredRun>> {
     const names = await readdir(join(this.root, 'cells')).catch(() => []);
     const numbers = names.flatMap((name) => /^(\d+)\.json$/.exec(name)?.[1] ?? []).map(Number);
@@ -127,25 +123,25 @@ function parseCell(text: string): MeasuredRun | undefined {
   }
 }
 
-/** @throws UserError (`usage`, GONG-E363) for a directory that no sweep wrote */
+/** @throws UserError (`usage`, GONG-E363) if the directory was not written by a sweep */
 export async function readDefinition(root: string): Promise<SweepDefinition> {
   const path = join(root, 'sweep.json');
-  let why = 'it has no sweep.json';
+  let why = 'the directory has no sweep.json';
   if (existsSync(path)) {
     try {
       const found: unknown = JSON.parse(await readFile(path, 'utf8'));
       if (typeof found === 'object' && found !== null && 'schema' in found) {
         if (found.schema === SWEEP_SCHEMA) return found as SweepDefinition;
-        why = `its schema is ${JSON.stringify(found.schema)}, this Gong reads ${SWEEP_SCHEMA}`;
-      } else why = 'its sweep.json says no schema';
+        why = `its schema version is ${JSON.stringify(found.schema)}, but this Gong reads version ${SWEEP_SCHEMA}`;
+      } else why = 'its sweep.json has no schema version';
     } catch (error) {
       why = error instanceof Error ? error.message : String(error);
     }
   }
   throw usageError({
     code: 'GONG-E363',
-    what: `${root} is no sweep`,
+    what: `${root} is not a sweep directory`,
     why,
-    fix: `name directories that gong sweep or gong nightly has written, such as those in ${resolve('results/sweep')}`,
+    fix: `pass directories written by gong sweep or gong nightly, such as those in ${resolve('results/sweep')}`,
   });
 }

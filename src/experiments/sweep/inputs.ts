@@ -9,10 +9,9 @@ import { gongRevision } from '../run/revision.ts';
 import type { RunConfig } from '../run/options.ts';
 import { locateProgram } from '../run/tested-program.ts';
 
-/** Everything that the results of a sweep depend on, apart from its command line: a SHA-256 by name. */
+/** The SHA-256 of each input that sweep results depend on besides the command line, by name. */
 export type Inputs = Readonly<Record<string, string>>;
 
-/** One combination of a sweep. */
 export interface PlannedRun {
   readonly config: RunConfig;
   readonly words: readonly string[];
@@ -23,17 +22,20 @@ const SCRIPT = /\.(?:[cm]?[jt]s|py|rb|pl|lua|php|(?:ba)?sh)$/i;
 /** Other files count only if they are executable. A store may rewrite its logs and data at any time. */
 const STATIC = /\.(?:jar|wasm|go|json|ya?ml|toml|conf|cfg|ini|xml|properties|edn)$/i;
 const FILES_MAX = 2000;
-/** These tools select the files of the program themselves. */
+/** These tools locate the program's files themselves, so Gong cannot hash those files. */
 const LAUNCHER =
   /(?:^|[\s/;&|])(?:npm|npx|pnpm|yarn|bun run|deno task|go run|cargo|make|mvnw?|gradlew?|sbt|lein|mix|dotnet|docker|podman|uv|poetry|bundle|python[\d.]* -m)(?:\s|$)/m;
-/** These programs are not the store, so their arguments must name it. */
+/** An interpreter is not the store itself, so its arguments must name the store's files. */
 const INTERPRETER =
   /^(?:node|bun|deno|tsx|python[\d.]*|ruby|perl|php|lua|java|env|(?:ba|da|z)?sh)$/;
 const SHELL_SCRIPT = /\.(?:ba)?sh$/i;
-/** An input of this name means that a change of the program may go unnoticed. */
+/** This stored input name means that a change of the program may go unnoticed. */
 const UNSEEN = 'a program that Gong cannot locate';
 
-/** Whether the inputs cover the store's program. They do not for `--endpoints` or `npm start`. */
+/**
+ * Returns whether the inputs cover the store's program. They do not for `--endpoints` or
+ * `npm start`.
+ */
 export function coversProgram(inputs: Inputs): boolean {
   return !(UNSEEN in inputs);
 }
@@ -56,7 +58,7 @@ export async function digestInputs(runs: readonly PlannedRun[]): Promise<Inputs>
     inputs['the revision of Gong'] = digest(String(await gongRevision()));
   }
   for (const file of files) {
-    // The version identifies Gong's own Node, whose executable is large.
+    // The Node.js executable is large, so its version is hashed instead.
     const content = file === process.execPath ? Buffer.from(process.version) : readFileSync(file);
     inputs[path.relative('.', file)] = digest(content);
     const isScript = SCRIPT.test(file) || content.toString('latin1', 0, 2) === '#!';
@@ -70,7 +72,7 @@ export async function digestInputs(runs: readonly PlannedRun[]): Promise<Inputs>
   return inputs;
 }
 
-/** The names of the inputs that differ. A file may have moved, as it does between machines. */
+/** Returns the names of the inputs that differ. A file that only moved does not count. */
 export function changedInputs(before: Inputs, now: Inputs): readonly string[] {
   const missingFrom = (inputs: Inputs, others: Inputs): readonly string[] => {
     const moved = new Set(
@@ -89,7 +91,7 @@ function namedFiles({ config, words }: PlannedRun): {
 } {
   const isLocal = config.endpoints === undefined && !config.isInContainers;
   const installed = locateProgram(config).path;
-  // The launchers of the other built-in targets prepare data directories, and `installed` is their program.
+  // Launching other built-in targets prepares data directories, and `installed` is their program.
   const isAsked = isLocal && (config.isTargetFile || config.target.name === 'raft');
   const launch = isAsked ? sampleLaunch(config) : undefined;
   const { command = '', args = [], cwd = '.' } = launch ?? {};
@@ -108,7 +110,7 @@ function namedFiles({ config, words }: PlannedRun): {
   };
 }
 
-/** The command of a single node; undefined if the target refuses the request. */
+/** Returns the launch command of a sample node, or undefined if the target throws. */
 function sampleLaunch({ target, settings }: RunConfig): LaunchSpec | undefined {
   const dataDir = mkdtempSync(path.join(tmpdir(), 'gong-'));
   const node = nodeId('n1');
@@ -150,7 +152,7 @@ function isInput(file: string): boolean {
       entry?.isFile() === true && (SCRIPT.test(file) || STATIC.test(file) || isExecutable(file))
     );
   } catch {
-    // The token is no valid path.
+    // The token is not a valid path.
     return false;
   }
 }

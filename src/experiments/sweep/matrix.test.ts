@@ -6,7 +6,7 @@ const matrix = {
   repeat: 2,
 };
 
-test('a sweep has every combination once, then all of them again', () => {
+test('a sweep runs every combination once before it repeats any', () => {
   const cells = cellsOf(matrix, '7');
   expect(countCells(matrix)).toBe(12);
   const names = cells.map(({ choices }) => choices.map(({ name }) => name).join(' '));
@@ -19,7 +19,7 @@ test('a sweep has every combination once, then all of them again', () => {
   expect(cellsOf(matrix, '7')).toEqual(cells);
 });
 
-test('every cell is in exactly one shard', () => {
+test('every run of a sweep belongs to exactly one shard', () => {
   const cells = cellsOf(matrix, '7');
   const shards = [1, 2, 3, 4, 5].map((index) => cellsInShard(cells, { index, count: 5 }));
   const numbers = shards.flat().map(({ number }) => number);

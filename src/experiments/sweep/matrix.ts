@@ -1,21 +1,21 @@
 import { makeRandom } from '../../lib/prng.ts';
 import { type Variant, variantOfSetting } from '../compare/variants.ts';
 
-/** Something that differs between the runs of a sweep: a setting, or `variant`. */
+/** One axis of a sweep: a setting, or the list of variants. */
 export interface Dimension {
   readonly name: string;
-  /** Two or more. */
+  /** A dimension has at least two choices. */
   readonly choices: readonly Variant[];
 }
 
-/** One run of a sweep. */
+/** One planned run of a sweep. */
 export interface Cell {
-  /** From 1, the same in every shard. */
+  /** Runs are numbered from 1 across all shards. */
   readonly number: number;
-  /** Which combination of choices, from 0, and what they are: one for each dimension. */
+  /** The index of the combination, from 0. `choices` has one entry per dimension. */
   readonly combination: number;
   readonly choices: readonly Variant[];
-  /** From 1. */
+  /** Repetitions are numbered from 1. */
   readonly repetition: number;
 }
 
@@ -24,7 +24,7 @@ export interface Matrix {
   readonly repeat: number;
 }
 
-/** Of a setting with several values, parted by commas or given one by one. */
+/** Builds the dimension of a setting whose values are comma-separated or given one by one. */
 export function dimensionOfSetting(name: string, values: readonly string[]): Dimension {
   const each = new Set(values.flatMap((value) => value.split(',')).map((value) => value.trim()));
   return { name, choices: [...each].map((value) => variantOfSetting(name, value)) };
@@ -35,8 +35,8 @@ export function countCells({ dimensions, repeat }: Matrix): number {
 }
 
 /**
- * All cells, in the order in which they are run: every combination once, then all of them again. Each time the order is
- * drawn anew, so that a machine that becomes slower harms none of them.
+ * Returns all runs in execution order: every combination once per repetition. Each repetition is
+ * shuffled, so that a machine that slows down does not penalize one combination.
  */
 export function cellsOf(matrix: Matrix, seed: string): readonly Cell[] {
   const combinations = combinationsOf(matrix.dimensions);
@@ -49,7 +49,7 @@ export function cellsOf(matrix: Matrix, seed: string): readonly Cell[] {
   }).flat();
 }
 
-/** One choice of each dimension; the last dimension changes fastest. */
+/** Returns the Cartesian product of the choices. The last dimension changes fastest. */
 export function combinationsOf(dimensions: readonly Dimension[]): readonly (readonly Variant[])[] {
   return dimensions.reduce<readonly (readonly Variant[])[]>(
     (all, { choices }) => all.flatMap((one) => choices.map((choice) => [...one, choice])),
@@ -57,17 +57,14 @@ export function combinationsOf(dimensions: readonly Dimension[]): readonly (read
   );
 }
 
-/** Part of a sweep: 2 of 4. */
 export interface Shard {
   readonly index: number;
   readonly count: number;
 }
 
 /**
- * The cells of one shard. Every cell is in exactly one; which one is drawn, or else all runs with one value might go to
- * one machine.
- *
- * @param cells - of the whole sweep, in their order
+ * Returns the runs of one shard. Runs are dealt out in their shuffled order, so that the runs with
+ * one value do not all go to the same machine.
  */
 export function cellsInShard(cells: readonly Cell[], { index, count }: Shard): readonly Cell[] {
   return cells.filter((_, position) => position % count === index - 1);

@@ -11,7 +11,6 @@ import { readResults } from './resume.ts';
 
 type Cells = Map<number, MeasuredRun>;
 
-/** The options of `gong merge` as the parser gives them. */
 export interface MergeFlags {
   readonly resultsDir: string;
   readonly force?: boolean;
@@ -20,10 +19,10 @@ export interface MergeFlags {
 }
 
 /**
- * `gong merge`: puts shards of one sweep together, where the same command line without `--shard` would have put it.
+ * Implements `gong merge` for sweeps. The result goes where the unsharded sweep would write it.
  *
  * @returns the worst exit code of the runs; at least 75 if any run is missing
- * @throws UserError (`usage`) for directories that are no sweep, or of different ones
+ * @throws UserError (`usage`) unless all directories are shards of the same sweep
  */
 export async function mergeVerb(
   directories: readonly string[],
@@ -34,7 +33,7 @@ export async function mergeVerb(
   for (const root of directories.flatMap(findSweeps))
     shards.push({ root, definition: await readDefinition(root) });
   const [first] = shards;
-  if (first === undefined) throw new Error('the parser asks for one directory at least');
+  if (first === undefined) throw new Error('the parser requires at least one directory');
   const definitions = shards.map(({ definition }) => definition);
   refuseOthers(
     definitions,
@@ -64,7 +63,7 @@ export async function mergeVerb(
   });
 }
 
-/** The directory itself, or else the sweeps in the results directories and CI artifacts below it. */
+/** Returns the sweeps in a directory, searching results directories and CI artifacts below it. */
 function findSweeps(directory: string): readonly string[] {
   const below = ['sweep.json', '*/sweep.json', '{sweep,*/sweep,*/*/sweep}/*/sweep.json']
     .map((pattern) => globSync(pattern, { cwd: directory }).toSorted())
@@ -72,7 +71,7 @@ function findSweeps(directory: string): readonly string[] {
   return below?.map((file) => join(directory, dirname(file))) ?? [directory];
 }
 
-/** Of two runs of one cell the worse one counts, but a retry replaces an infrastructure error. */
+/** If a run has two results, the worse one counts, but a retry replaces an infrastructure error. */
 function addCells(done: Cells, cells: ReadonlyMap<number, MeasuredRun>): void {
   for (const [number, run] of cells) {
     const known = done.get(number);
@@ -85,8 +84,8 @@ function addCells(done: Cells, cells: ReadonlyMap<number, MeasuredRun>): void {
 }
 
 /**
- * Adds the cells of an incomplete earlier merge of the same runs. Any other results in the folder are
- * set aside: they must neither fill the gap of a missing shard nor be overwritten.
+ * Adds the runs of an incomplete earlier merge of the same shards. Any other results in the
+ * directory are moved away: they must neither stand in for a missing shard nor be overwritten.
  */
 async function handleEarlierResults(
   folder: SweepCells,
@@ -106,7 +105,7 @@ async function handleEarlierResults(
     numbers.every((number) => !done.has(number) || isSameRun(number));
   if (isContinued) addCells(done, earlier);
   else if (!numbers.every(isSameRun)) {
-    process.stderr.write(`the earlier results are now in ${await folder.setAside()}\n`);
+    process.stderr.write(`the earlier results were moved to ${await folder.setAside()}\n`);
   }
 }
 
@@ -120,35 +119,35 @@ function refuseOthers(definitions: readonly SweepDefinition[], roots: readonly s
   if (other < 0) return;
   throw usageError({
     code: 'GONG-E365',
-    what: `${roots[0] ?? ''} and ${roots[other] ?? ''} are not of one sweep`,
-    why: 'they were made with different settings, repetitions or seeds',
-    fix: 'merge shards of one command line, which differ in --shard alone',
+    what: `${roots[0] ?? ''} and ${roots[other] ?? ''} belong to different sweeps`,
+    why: 'their settings, repetitions or seeds differ',
+    fix: 'merge only shards whose command lines differ in nothing but --shard',
   });
 }
 
-/** Why these shards are not comparable; undefined if they are. */
+/** Returns why these shards are not comparable, or undefined if they are. */
 function differencesOf(definitions: readonly SweepDefinition[]): string | undefined {
   const machines = [...new Set(definitions.map(({ machine }) => machine))];
   if (machines.length > 1)
-    return `they ran on machines of different kinds: ${machines.join(' / ')}`;
+    return `the shards ran on different machine types: ${machines.join(' / ')}`;
   const [first = {}, ...others] = definitions
     .map(({ inputs }) => inputs)
     .filter((inputs) => inputs !== undefined);
   const [changed] = others.flatMap((inputs) => changedInputs(first, inputs));
-  return changed === undefined ? undefined : `they tested different stores: ${changed} differs`;
+  return changed === undefined ? undefined : `the shards tested different builds of the store: ${changed} differs`;
 }
 
 function refuseUnequal(definitions: readonly SweepDefinition[], isForced: boolean): void {
   const why = differencesOf(definitions);
   if (why === undefined) return;
   if (isForced) {
-    process.stderr.write(`merged all the same, though ${why}\n`);
+    process.stderr.write(`warning: merging although ${why}\n`);
     return;
   }
   throw usageError({
     code: 'GONG-E366',
     what: 'these shards are not comparable',
     why,
-    fix: 'run all of them with one build of the store on one kind of machine, or pass --force',
+    fix: 'run all shards with the same build of the store on the same machine type, or pass --force',
   });
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { frontOf } from './pareto.ts';
 
-test('what another one beats in something and loses to in nothing is not in the front', () => {
+test('the Pareto front excludes dominated items', () => {
   const items = { quick: [1, 9], calm: [9, 1], middle: [5, 5], bad: [9, 9], worse: [5, 6] };
   expect(frontOf(Object.entries(items), ([, figures]) => figures).map(([name]) => name)).toEqual([
     'quick',
@@ -10,7 +10,7 @@ test('what another one beats in something and loses to in nothing is not in the 
   ]);
 });
 
-test('equals stay together, and what was not measured is not compared', () => {
+test('the Pareto front keeps equal items and excludes items with a missing value', () => {
   const items = [
     [1, 2],
     [1, 2],

@@ -1,8 +1,7 @@
 /**
- * Those that nothing else beats: no other is at least as good in everything and better in something.
+ * Returns the Pareto front: the items that no other item dominates.
  *
- * @param figuresOf - lower is better in each; null where one is not known, and then it is not compared
- * @see Pareto's front
+ * @param getCosts - lower is better in each cost. An item with a null cost is excluded
  */
 export function frontOf<T>(
   items: readonly T[],

@@ -20,26 +20,26 @@ import { readRunConfig } from '../run/options.ts';
 import { digestInputs, type Inputs, type PlannedRun } from './inputs.ts';
 import type { SweepFlags } from './sweep.ts';
 
-/** More cells than that are a mistake, or a plan for more than one machine. */
+/** A sweep with more runs is probably a mistake, or should be sharded. */
 const CELLS_MAX = 1000;
-/** What a run takes beside the time of its clients: nodes start, and the history is judged. */
+/** The estimated time per run for starting the nodes and checking the history. */
 const AROUND_RUN_NS = 6 * SECOND;
 
-/** What a sweep is: the same command line gives the same one. */
+/** The plan of a sweep. The same command line always yields the same plan. */
 export interface SweepPlan extends Matrix {
-  /** The command line of every run, but for what differs. */
+  /** The arguments of `gong run` that all runs share. */
   readonly words: readonly string[];
   readonly seed: string;
   readonly shard: Shard | undefined;
-  /** Those of the shard, in their order. */
+  /** The runs of this shard, in execution order. */
   readonly cells: readonly Cell[];
   readonly metrics: readonly ComparedMetric[];
-  /** How long one run takes, as far as anybody knows before the first one. */
+  /** The estimated duration of one run. */
   readonly runNs: number;
   readonly inputs: Inputs;
 }
 
-/** @throws UserError (`usage`) before anything starts, for whatever `gong run` refuses in any combination, too */
+/** @throws UserError (`usage`) if the sweep or the run options of any combination are invalid */
 export async function planSweep(
   flags: SweepFlags,
   words: readonly string[],
@@ -76,7 +76,6 @@ export async function planSweep(
   return { ...matrix, words: shared, seed, shard, cells, metrics, runNs, inputs };
 }
 
-/** What a combination adds to the command line. */
 export function wordsOf(choices: readonly Variant[]): readonly string[] {
   return choices.flatMap(({ words }) => words);
 }
@@ -108,8 +107,8 @@ function dimensionsOf({ set, variant }: SweepFlags): {
   throw usageError({
     code: 'GONG-E360',
     what:
-      single === undefined ? 'gong sweep has nothing to vary' : `${single.name} has one value only`,
-    why: 'a sweep runs every combination of several values',
+      single === undefined ? 'gong sweep has nothing to vary' : `${single.name} has only one value`,
+    why: 'a sweep needs at least two values in each dimension',
     fix: 'for example gong sweep --set raft.fsync=always,interval --set raft.batchDelay=0ms,2ms',
   });
 }
@@ -122,9 +121,9 @@ function shardFlag(text: string): Shard {
   }
   throw usageError({
     code: 'GONG-E361',
-    what: `--shard ${text} is no part of a sweep`,
-    why: 'it takes the number of the part and how many parts there are',
-    fix: 'for example --shard 1/4 on the first of four machines; gong merge puts them together',
+    what: `invalid --shard ${text}`,
+    why: '--shard takes i/n, where n is the number of shards and i is from 1 to n',
+    fix: 'for example --shard 1/4 on the first of four machines; gong merge combines the shards',
   });
 }
 
@@ -133,8 +132,8 @@ function tooMany(count: number, ns: number): Error {
   const time = days >= 1 ? `${days.toFixed(1)} days` : formatDuration(ns);
   return usageError({
     code: 'GONG-E362',
-    what: `this sweep has ${count} runs, which take ${time}`,
-    why: `more than ${CELLS_MAX} are usually a mistake: every combination is run`,
-    fix: 'name fewer values, part it with --shard 1/N, or pass --force',
+    what: `this sweep has ${count} runs and would take ${time}`,
+    why: `a sweep runs every combination, and more than ${CELLS_MAX} runs are usually a mistake`,
+    fix: 'use fewer values, split the sweep with --shard 1/N, or pass --force',
   });
 }

@@ -18,12 +18,12 @@ import { sweepMarkdown, type SweepResult, sweepText } from './text.ts';
 
 type Cells = ReadonlyMap<number, MeasuredRun>;
 
-/** @param cells - how many there are to be: of a shard only its own */
+/** @param cells - the number of planned runs in this sweep or shard */
 export function resultOf(definition: SweepDefinition, done: Cells, cells: number): SweepResult {
   const { dimensions, repeat, hasFaults } = definition;
   const runs = [...done.values()];
   const metrics = usualMetrics(hasFaults).filter(({ name }) =>
-    // Some loads leave nothing to measure, such as the time without a leader that nobody takes away.
+    // Omit metrics without values, such as leaderless time when no fault hits the leader.
     runs.some(({ values }) => typeof values[name] === 'number'),
   );
   const planned = combinationsOf(dimensions).map(combinationOf);
@@ -49,7 +49,7 @@ export async function publishSweep(
     readonly reused: readonly MeasuredRun[];
     readonly warning?: string | undefined;
     readonly cells: number;
-    /** Without `gong`. */
+    /** The command line without `gong`. */
     readonly argv: readonly string[];
     readonly isJson: boolean;
     readonly problems: readonly Reason[];
@@ -101,12 +101,12 @@ export async function publishSweep(
     },
     () => {
       process.stdout.write(text);
-      process.stderr.write(`all runs, sweep.html, sweep.md, junit.xml and runs.csv: ${root}\n`);
+      process.stderr.write(`runs and reports (sweep.html, sweep.md, junit.xml, runs.csv): ${root}\n`);
     },
   ]);
 }
 
-/** `2 runs are stored results, the oldest from 2026-12-24 03:10 UTC (27 hours ago)`. */
+/** Returns `2 runs are stored results, the oldest from 2026-12-24 03:10 UTC (27 hours ago)`. */
 function describeAge(reused: readonly MeasuredRun[]): string | undefined {
   const [oldest] = reused.flatMap(({ startedAt }) => startedAt ?? []).toSorted();
   if (oldest === undefined) return undefined;

@@ -15,7 +15,7 @@ const NAMES_MAX = 5;
 /** The stored runs that a sweep continues with. */
 export interface Resumption {
   readonly done: Map<number, MeasuredRun>;
-  /** Why the stored runs are set aside instead; undefined if they are reused, or if there are none. */
+  /** Why the stored runs cannot be reused; undefined if they can, or if there are none. */
   readonly outdated: string | undefined;
   readonly warning: string | undefined;
 }
@@ -36,13 +36,13 @@ export async function findResumption(
     return { ...none, outdated: `changed: ${changed.slice(0, NAMES_MAX).join(', ')}${more}` };
   }
   if (before !== undefined && before.machine !== definition.machine) {
-    return { ...none, outdated: `they are from another kind of machine: ${before.machine}` };
+    return { ...none, outdated: `they ran on a different machine type: ${before.machine}` };
   }
   const stored = await readResults(folder, definition);
   const done = new Map([...stored].filter(([, { exit }]) => !isRetried(exit)));
   const isVerified = changed !== undefined && coversProgram(plan.inputs);
   if (done.size === 0 || isVerified) return { ...none, done };
-  // A sweep of an earlier version recorded no inputs. Its results still open.
+  // Earlier versions of Gong recorded no inputs. Their results must remain usable.
   const isLegacy = before !== undefined && before.inputs === undefined;
   const hasPassed = [...done.values()].every(({ exit }) => exit === EXIT.pass);
   if (!isLegacy && hasPassed && done.size === plan.cells.length) {
@@ -54,7 +54,7 @@ export async function findResumption(
 }
 
 /**
- * The stored run of each cell. A run whose cell file is missing or damaged is left out, unless its
+ * Reads the stored runs. A run whose result file is missing or damaged is omitted, unless its run
  * directory records a failure.
  */
 export async function readResults(

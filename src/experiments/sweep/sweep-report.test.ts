@@ -4,7 +4,7 @@ import { usualMetrics } from '../compare/metrics.ts';
 import { combinationOf, reportSweep } from './sweep-report.ts';
 import { refusing } from '../compare/testing/compared.ts';
 
-/** What the front weighs, in milliseconds; undefined for a run that failed. */
+/** Builds a run with the three Pareto metrics, or a failed run if they are omitted. */
 function run(
   variant: number,
   figures?: readonly [elections: number, leaderless: number, p99: number],
@@ -15,7 +15,7 @@ function run(
   return { variant, ...known, kept, values: figures ? { elections, leaderless, p99 } : {} };
 }
 
-test('settings that nothing else beats are named; one that violated, or failed, is never among them', () => {
+test('a sweep marks the Pareto-optimal combinations, and never one with a violation or only failed runs', () => {
   const runs = [
     run(0, [0, 1500, 10]),
     run(0, [1, 1300, 10]),
@@ -36,7 +36,7 @@ test('settings that nothing else beats are named; one that violated, or failed, 
   expect(report[0]?.spreads).toContainEqual({ middle: 0.5, min: 0, max: 1 });
 });
 
-test('settings compete under one load: that the store is quicker without faults says nothing of them', () => {
+test('combinations compete for the Pareto front only with others under the same load', () => {
   const variant = (name: string, ...words: readonly string[]) => ({ name, words });
   const combinations = [variant('calm', '--nemesis', 'none'), variant('slow', '--schedule=s.json')]
     .flatMap((load) => ['a=1', 'a=2'].map((set) => [variant(set, '--set', set), load]))
@@ -47,7 +47,7 @@ test('settings compete under one load: that the store is quicker without faults 
   expect(best.map(({ name }) => name)).toEqual(['a=1 calm', 'a=2 slow']);
 });
 
-test('a combination that refuses operations, proved nothing or broke a threshold is never best', () => {
+test('a combination with a high error rate, an inconclusive run or a failed threshold is disqualified', () => {
   const runs = [
     { ...run(0, [0, 9, 30]), ...refusing(0) },
     { ...run(1, [0, 1, 3]), ...refusing(600) },
@@ -59,7 +59,7 @@ test('a combination that refuses operations, proved nothing or broke a threshold
   expect(report.map(({ isBest, disqualified }) => isBest || disqualified)).toEqual([
     true,
     'its operations fail more often (60 % against 0 %)',
-    'a run proved nothing',
-    'it broke a threshold',
+    'a run was inconclusive',
+    'a run failed a threshold',
   ]);
 });

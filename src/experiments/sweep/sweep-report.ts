@@ -12,37 +12,36 @@ import { frontOf } from './pareto.ts';
 import type { ComparedMetric } from '../compare/metrics.ts';
 import type { Variant } from '../compare/variants.ts';
 
-/** What the runs of one combination measured of one metric. */
+/** The distribution of one metric over the runs of a combination. */
 export interface Spread {
-  /** The median; of counts the mean, because most of them are 0. */
+  /** The median, or the mean for counts, because most counts are 0. */
   readonly middle: number;
   readonly min: number;
   readonly max: number;
 }
 
-/** One choice of each dimension. */
+/** One choice from each dimension of a sweep. */
 export interface Combination {
   readonly name: string;
-  /** Those that set the store. */
+  /** The names of the choices that configure the store. */
   readonly settings: string;
-  /** The choices in it that change what the store has to bear; empty where none does. */
+  /** The names of the choices that change the workload or the faults; may be empty. */
   readonly load: string;
 }
 
-/** All runs of one combination of choices. */
 export interface CombinationReport extends Combination {
   readonly correctness: Correctness;
   readonly failed: number;
-  /** In the order of the metrics; null where nothing was measured. */
+  /** One entry per metric; null if the metric was not measured. */
   readonly spreads: readonly (Spread | null)[];
   readonly operations: OperationCounts | null;
-  /** Why it is never best; null if nothing speaks against it. */
+  /** Why the combination cannot be Pareto-optimal; null if it can. */
   readonly disqualified: string | null;
-  /** Nothing else beats it in what is weighed, among those with the same load. */
+  /** Whether the combination is Pareto-optimal among those with the same load. */
   readonly isBest: boolean;
 }
 
-/** Options of `gong run` that say what the store has to bear, and not how it is set. */
+/** Matches the options of `gong run` that change the load rather than the store's configuration. */
 const LOAD =
   /^--(nemesis|nemesis-interval|schedule|rate|duration|concurrency|workload|key-ops|values|read-from)\b/;
 
@@ -53,7 +52,7 @@ export function combinationOf(choices: readonly Variant[]): Combination {
   return { name: named(choices), settings: named(settings), load: named(loads) };
 }
 
-/** @param runs - whose `variant` is the position of their combination */
+/** @param runs - the `variant` of each run is the index of its combination */
 export function reportSweep(
   combinations: readonly Combination[],
   runs: readonly MeasuredRun[],
@@ -85,7 +84,7 @@ export function reportSweep(
   return all.map((one) => ({ ...one, isBest: best.has(one) }));
 }
 
-/** A store that acknowledges writes and drops them has few errors, and is no yardstick for others. */
+/** A store that drops acknowledged writes has few errors, so it is no reference for error rates. */
 function isSound(runs: readonly MeasuredRun[]): boolean {
   return runs.every(({ kept }) => kept !== false);
 }
@@ -95,7 +94,7 @@ function bestOf(
   metrics: readonly ComparedMetric[],
 ): readonly CombinationReport[] {
   const measured = all.filter(({ correctness, failed }) => correctness.runs > failed);
-  // What has no rival yet is no best.
+  // A single combination is not called optimal.
   if (measured.length < 2) return [];
   const places = weighedIn(metrics)
     .map((metric) => metrics.indexOf(metric))
@@ -106,10 +105,10 @@ function bestOf(
   );
 }
 
-/** What speaks against each other: with faults patience against speed, without them only speed. */
+/** With faults, unnecessary elections trade off against failover time and tail latency. */
 const WEIGHED = ['elections', 'leaderless', 'p99'] as const;
 
-/** The metrics in which combinations compete: lower is better in each. */
+/** Returns the metrics that define the Pareto front. Lower is better in each. */
 export function weighedIn(metrics: readonly ComparedMetric[]): readonly ComparedMetric[] {
   return metrics.filter(({ name }) => WEIGHED.some((one) => one === name));
 }

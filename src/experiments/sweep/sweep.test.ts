@@ -21,10 +21,10 @@ function gong(...args: readonly string[]) {
 const HUNDRED = Array.from({ length: 100 }, (_, i) => i + 1).join();
 
 test.each([
-  ['nothing to vary', ['--set', 'raft.fsync=always'], 'GONG-E360'],
-  ['the same value twice', ['--set', 'raft.fsync=always,always'], 'raft.fsync has one value only'],
+  ['no varied setting', ['--set', 'raft.fsync=always'], 'GONG-E360'],
+  ['the same value twice', ['--set', 'raft.fsync=always,always'], 'raft.fsync has only one value'],
   ['an unknown value in one combination', ['--set', 'raft.fsync=always,often'], 'GONG-E052'],
-  ['a shard that is none', [...MATRIX, '--shard', '5/4'], 'GONG-E361'],
+  ['an invalid shard', [...MATRIX, '--shard', '5/4'], 'GONG-E361'],
   [
     '10,000 runs',
     [
@@ -35,15 +35,15 @@ test.each([
       '--repeat',
       '1',
     ],
-    'this sweep has 10000 runs, which take 1.3 days',
+    '10000 runs and would take 1.3 days',
   ],
-])('%s: refused before anything starts', (_, args, said) => {
+])('gong sweep with %s fails with a usage error', (_, args, said) => {
   const { status, stderr } = gong('sweep', ...args);
   expect(stderr).toContain(said);
   expect(status).toBe(64);
 });
 
-test('--dry-run says how many runs there are, and how long they take', () => {
+test('gong sweep --dry-run prints the number of runs and the estimated time', () => {
   const { status, stderr } = gong('sweep', ...MATRIX, '--shard', '1/2', '--dry-run');
   expect(stderr).toMatch(/^gong sweep {2}6 runs: about 66.0 s\n {2}.*-1-of-2$/m);
   expect(status).toBe(0);
@@ -61,7 +61,7 @@ const DEFINITION: SweepDefinition = {
   machine: 'one',
 };
 
-/** A shard that has run this one cell. */
+/** Writes a shard directory that contains one finished run. */
 async function shard(name: string, cell: number, its: Partial<SweepDefinition> = {}) {
   const root = path.join(place, name);
   const cells = new SweepCells(root);
@@ -72,7 +72,7 @@ async function shard(name: string, cell: number, its: Partial<SweepDefinition> =
   return root;
 }
 
-test('merged shards are one sweep, and its CSV keeps text a text', async () => {
+test('gong merge combines shards into one sweep and escapes spreadsheet formulas in runs.csv', async () => {
   const shards = [await shard('first', 1), await shard('second', 2)];
   const { status, stdout } = gong('merge', ...shards);
   expect(stdout).toMatch(/a==1 +1 +- +1.00 ms/);
@@ -82,7 +82,7 @@ test('merged shards are one sweep, and its CSV keeps text a text', async () => {
   expect(csv[2]).toMatch(/^2,2,1,1-1,/);
 });
 
-test('shards of other sweeps and other machines are not merged', async () => {
+test('gong merge rejects shards of different sweeps or machine types', async () => {
   const first = await shard('one', 1);
   const other = gong('merge', first, await shard('other', 2, { id: 'def' }));
   expect([other.status, other.stderr]).toEqual([64, expect.stringContaining('GONG-E365')]);

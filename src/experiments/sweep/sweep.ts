@@ -20,7 +20,7 @@ import { publishSweep, resultOf } from './results.ts';
 import { findResumption } from './resume.ts';
 import { sweepTable } from './text.ts';
 
-/** The options of `gong sweep` as the parser gives them, and those of `gong run` that it takes. */
+/** The parsed options of `gong sweep`, including those inherited from `gong run`. */
 export interface SweepFlags extends Omit<RunFlags, 'duration' | 'rate'> {
   readonly variant: readonly string[];
   readonly repeat: string;
@@ -41,10 +41,9 @@ export interface SweepRequest {
 }
 
 /**
- * `gong sweep`: runs every combination of several values, and says which of them nothing else beats. A run that fails ends
- * nothing. The same command line continues an earlier sweep, unless the store or its settings have changed.
- *
- * @returns the worst of what the runs ended with
+ * Implements `gong sweep`: runs every combination and reports the Pareto-optimal ones. A failed run
+ * does not stop the sweep. The same command line resumes an earlier sweep, unless the store or its
+ * settings have changed. Returns the worst exit code of the runs.
  */
 export async function sweepVerb(request: SweepRequest): Promise<ExitCode> {
   const { flags, words, readRunWords, argv, perform = runVerb } = request;
@@ -57,15 +56,15 @@ export async function sweepVerb(request: SweepRequest): Promise<ExitCode> {
   const view = new ComparisonView(process.stderr, flags);
   const { cells, runNs } = plan;
   const missing = cells.length - done.size;
-  const left = missing === 0 ? 'nothing left' : `about ${formatDuration(missing * runNs)}`;
-  const known = done.size === 0 ? '' : `, ${done.size} of them done before`;
+  const left = missing === 0 ? 'nothing left to run' : `about ${formatDuration(missing * runNs)}`;
+  const known = done.size === 0 ? '' : `, ${done.size} already done`;
   view.say(`gong sweep  ${cells.length} runs${known}: ${left}\n  ${root}\n`);
   if (outdated !== undefined)
     view.say(`  the stored runs are not reused: ${printable(outdated)}\n`);
   if (warning !== undefined) view.say(`  warning: ${warning}\n`);
   if (flags.dryRun === true) return EXIT.pass;
   if (existsSync(root)) await (await lockFolder(root, 'this sweep'))[Symbol.asyncDispose]();
-  if (outdated !== undefined) view.say(`  they are now in ${await folder.setAside()}\n`);
+  if (outdated !== undefined) view.say(`  the stored runs were moved to ${await folder.setAside()}\n`);
   await folder.begin(definition);
   await using _lock = await lockFolder(root, 'this sweep');
   for (const [number, run] of done) await folder.save(number, run);
@@ -105,7 +104,7 @@ async function runCells(parts: CellsParts): Promise<void> {
     const table = sweepTable(resultOf(definition, done, plan.cells.length));
     const title = `${done.size + 1}/${plan.cells.length}, ${left} left  ${nameOf(cell)}`;
     const run = await runCell(parts, cell, view.ofRun(title, table));
-    // An interrupted run is repeated by the next call.
+    // An interrupted run is repeated when the sweep is resumed.
     if (signals.exit !== undefined && !outranksInterruption(run)) return;
     await folder.save(cell.number, run);
     done.set(cell.number, run);
@@ -124,7 +123,7 @@ async function runCell(
   const { number, combination, choices, repetition } = cell;
   const words = [...plan.words, ...wordsOf(choices)];
   const place = { variant: combination, pair: repetition };
-  // The same operations and faults for all combinations of a repetition.
+  // All combinations of a repetition get the same operations and faults.
   const seed = `${plan.seed}-${repetition}`;
   const resultsDir = folder.runFolder(number);
   const { metrics } = plan;

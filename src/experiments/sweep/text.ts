@@ -8,7 +8,7 @@ import { formatTable } from '../../report/text/table.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 
-/** A sweep as far as it went. */
+/** The results of a sweep so far. */
 export interface SweepResult {
   readonly metrics: readonly ComparedMetric[];
   readonly combinations: readonly CombinationReport[];
@@ -16,11 +16,10 @@ export interface SweepResult {
   readonly done: number;
   readonly repeat: number;
   readonly programs: readonly string[];
-  /** How old the results are that this command did not measure itself, and any doubt about them. */
+  /** Notes on the age and reliability of results that were reused from an earlier command. */
   readonly notes?: readonly string[];
 }
 
-/** All combinations in a table, then what is best. */
 export function sweepText(result: SweepResult, outcome: SetOutcome): string {
   return [...sweepTable(result), ...sentencesOf(result), outcomeText(outcome)].join('\n');
 }
@@ -29,7 +28,6 @@ export function sweepTable(result: SweepResult): readonly string[] {
   return formatTable([headerOf(result), ...rowsOf(result)]);
 }
 
-/** The same for a pull request. */
 export function sweepMarkdown(result: SweepResult, outcome: SetOutcome, command: string): string {
   return [
     ...outcomeMarkdown(outcome),
@@ -63,7 +61,7 @@ function rowsOf({ metrics, combinations }: SweepResult): readonly (readonly stri
   });
 }
 
-/** `1.42 s (1.10 to 1.90)`. */
+/** Returns `1.42 s (1.10 s to 1.90 s)`. */
 function spreadText(metric: ComparedMetric, spread: Spread | null): string {
   if (spread === null) return '-';
   const { middle, min, max } = spread;
@@ -71,7 +69,7 @@ function spreadText(metric: ComparedMetric, spread: Spread | null): string {
   return min === max ? shown : `${shown} (${showValue(metric, min)} to ${showValue(metric, max)})`;
 }
 
-/** What is best, and what is to be known of the rest. */
+/** Returns the lines below the table: the Pareto front, disqualifications, errors and notes. */
 export function sentencesOf(result: SweepResult): readonly string[] {
   const { metrics, combinations, cells, done, repeat, programs, notes = [] } = result;
   const loads = [...new Set(combinations.map(({ load }) => load))];
@@ -81,11 +79,11 @@ export function sentencesOf(result: SweepResult): readonly string[] {
       const best = combinations.filter((one) => one.isBest && one.load === load);
       if (best.length === 0) return [];
       const settings = best.map((one) => one.settings || one.name).join('; ');
-      return [`* nothing else beats${load === '' ? '' : `, with ${load}`}: ${settings}`];
+      return [`* Pareto-optimal${load === '' ? '' : ` with ${load}`}: ${settings}`];
     }),
-    ...(combinations.some(({ isBest }) => isBest) ? [`  weighed: ${weighed.join(', ')}`] : []),
+    ...(combinations.some(({ isBest }) => isBest) ? [`  compared by: ${weighed.join(', ')}`] : []),
     ...combinations.flatMap(({ name, disqualified }) =>
-      disqualified === null ? [] : [`never best: ${name}, because ${disqualified}`],
+      disqualified === null ? [] : [`disqualified: ${name}, because ${disqualified}`],
     ),
     ...combinations.flatMap(({ name, operations }) => {
       const errors = summarizeErrors(operations);
@@ -95,9 +93,9 @@ export function sentencesOf(result: SweepResult): readonly string[] {
     ...notes,
     ...(done === cells
       ? []
-      : [`${done} of ${cells} runs are done; gong sweep with the same options does the rest`]),
+      : [`${done} of ${cells} runs are done; repeat gong sweep with the same options to resume`]),
     ...(repeat === 1
-      ? ['one run of each tells no difference from noise: --repeat 5, or gong compare for two']
+      ? ['one run per combination cannot separate differences from noise; use --repeat 5, or ' + 'gong compare for two variants']
       : []),
   ];
 }

@@ -5,13 +5,13 @@ import type { ComparisonResult } from '../result.ts';
 
 const MS = 1e6;
 
-/** Pairs of runs with a little noise; the second variant takes so many times the latency of the first. */
+/** Builds a comparison of noisy pairs in which the second variant has `times` the latency. */
 export function compared(parts: {
   readonly times: number;
   readonly pairs: number;
-  /** Whether the second variant keeps what the store promises. */
+  /** Whether the second variant is free of violations. */
   readonly kept?: boolean;
-  /** Replaces fields of each run. */
+  /** Overrides fields of each run. */
   readonly change?: (run: MeasuredRun) => Partial<MeasuredRun>;
   readonly names?: readonly [string, string];
 }): ComparisonResult {
@@ -35,7 +35,7 @@ export function compared(parts: {
   };
 }
 
-/** The counts of a run in which the store refused so many of 1000 operations. */
+/** Returns the counts of a run in which `failed` of 1000 operations failed. */
 export function refusing(failed: number): { readonly operations: OperationCounts } {
   const refused = { outcome: 'failed', kind: 'overloaded', count: failed, maxNs: 0 } as const;
   const errorKinds = failed === 0 ? [] : [refused];
