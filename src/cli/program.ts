@@ -15,7 +15,7 @@ import { addNightly } from './nightly/commands.ts';
 import { printFailure } from '../report/text/print-failure.ts';
 import type { ReportFlags } from './report.ts';
 import type { NemesesFlags } from './nemeses.ts';
-import type { PerformRun, RunHooks, runVerb } from '../experiments/run/run.ts';
+import type { PerformRun, RunHooks } from '../experiments/run/run.ts';
 import { USUAL_FLAGS } from '../experiments/run/defaults.ts';
 import type { RunFlags } from '../experiments/run/options.ts';
 import type { ServeFlags } from './serve.ts';
@@ -23,6 +23,7 @@ import type { SimFlags } from './sim/flags.ts';
 import { addStale } from './stale/commands.ts';
 import { addSweep } from './sweep/commands.ts';
 import type { WorkloadsFlags } from './workloads.ts';
+import { JSON_HELP, repeatableOption, VERBOSE_HELP } from './run-args.ts';
 
 /**
  * Runs one command line and returns its exit code. Commands are loaded on demand, so `gong --help`
@@ -38,9 +39,9 @@ export async function runProgram(
   let code: ExitCode = EXIT.pass;
   const names = await historyNames(argv);
   try {
-    const words = await withDefectWords(argv);
-    const program = makeProgram({ argv: words, hooks, names, setExit: (exit) => (code = exit) });
-    await program.parseAsync([...words], { from: 'user' });
+    const args = await withDefectWords(argv);
+    const program = makeProgram({ argv: args, hooks, names, setExit: (exit) => (code = exit) });
+    await program.parseAsync([...args], { from: 'user' });
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return onParserExit(error);
@@ -81,18 +82,24 @@ interface ProgramParts {
 
 function makeProgram({ argv, hooks, names, setExit }: ProgramParts): Command {
   const program = new Command('gong')
-    .description('Tests the consistency of replicated data stores under faults, and measures their performance.')
+    .description(
+      'Tests the consistency of replicated data stores under faults, and measures their performance.',
+    )
     .version(packageJson.version, '-V, --version', 'print the version')
     .exitOverride()
     .configureOutput({ outputError: () => {} })
     .showSuggestionAfterError(true);
-  addRun(program, (flags, runVerb) => runVerb(flags, argv, hooks).then(setExit));
+  const run = addRun(program).action(async (flags: RunFlags) => {
+    const { performRun } = await import('../experiments/run/run.ts');
+    setExit((await performRun({ flags, argv, hooks })).exit);
+  });
+  const context = { program, run, argv, perform: hooks.perform, setExit };
   addHistoryCommands(program, names, setExit);
-  addStale(program, argv, names, setExit, hooks.perform);
+  addStale(context, names);
   addNightly(program, setExit);
   addInit(program, setExit);
-  addCompare(program, argv, setExit, hooks.perform);
-  addSweep(program, argv, setExit, hooks.perform);
+  addCompare(context);
+  addSweep(context);
   addBench(program, argv, setExit);
   addSim(program, setExit);
   addList(program, setExit);
@@ -107,40 +114,43 @@ function makeProgram({ argv, hooks, names, setExit }: ProgramParts): Command {
   return program;
 }
 
-function addRun(
-  program: Command,
-  begin: (flags: RunFlags, verb: typeof runVerb) => Promise<void>,
-): void {
-  program
+function addRun(program: Command): Command {
+  return program
     .command('run')
     .description('run a workload against a cluster, inject faults, and check the history')
-    .addOption(
-      new Option('--target <name>', 'system under test: a name from gong target ls, or a target file such as ./my-target.ts').default(
-        USUAL_FLAGS.target,
-      ),
+    .option(
+      '--target <name>',
+      'system under test: a name from gong target ls, or a target file such as ./my-target.ts',
+      USUAL_FLAGS.target,
     )
     .option(
       '--defect <name>',
       'plant a known bug and add the flags that expose it; flags that you pass take precedence',
     )
-    .addOption(
-      new Option('--cluster <kind>', 'where to start the nodes: local or docker').default(
-        USUAL_FLAGS.cluster,
-      ),
+    .option('--cluster <kind>', 'where to start the nodes: local or docker', USUAL_FLAGS.cluster)
+    .option(
+      '--endpoints <urls>',
+      'test a running cluster instead of starting one: comma-separated node URLs',
     )
-    .option('--endpoints <urls>', 'test a running cluster instead of starting one: comma-separated node URLs')
     .option(
       '--nodes <n>',
       'number of nodes (default: 5 unless the target has its own default; required to start a target file)',
     )
-    .option('--workload <name>', 'workload to run, from gong workloads (default: register, or another workload that the target supports)')
+    .option(
+      '--workload <name>',
+      'workload to run, from gong workloads (default: register, or another workload that the target supports)',
+    )
     .option('--duration <time>', 'how long the workload runs', USUAL_FLAGS.duration)
     .option(
       '--concurrency <n>',
       'number of clients; with --rate, the maximum number of operations in flight',
       USUAL_FLAGS.concurrency,
     )
-    .option('--rate <n/s>', 'start operations at a fixed rate, such as 500/s (open loop); latency is measured from ' + 'the scheduled start')
+    .option(
+      '--rate <n/s>',
+      'start operations at a fixed rate, such as 500/s (open loop); latency is measured from ' +
+        'the scheduled start',
+    )
     .option(
       '--operation-timeout <time>',
       'how long a client waits for a response',
@@ -157,25 +167,39 @@ function addRun(
       'comma-separated faults from gong nemeses, such as partition,kill or partition:leader-minority',
       USUAL_FLAGS.nemesis,
     )
-    .option('--nemesis-interval <time>', 'time from one fault to the next', USUAL_FLAGS.nemesisInterval)
+    .option(
+      '--nemesis-interval <time>',
+      'time from one fault to the next',
+      USUAL_FLAGS.nemesisInterval,
+    )
     .option(
       '--hook-timeout <time>',
       'timeout for each call of a fault script (--nemesis exec:FILE)',
       USUAL_FLAGS.hookTimeout,
     )
     .option('--schedule <file>', 'replay the faults of a run directory or a schedule file')
-    .option('--from <version>', 'version that the nodes start with, for --nemesis rolling:upgrade or rolling:downgrade')
-    .option('--to <version>', 'version that --nemesis rolling:upgrade or rolling:downgrade moves the nodes to')
+    .option(
+      '--from <version>',
+      'version that the nodes start with, for --nemesis rolling:upgrade or rolling:downgrade',
+    )
+    .option(
+      '--to <version>',
+      'version that --nemesis rolling:upgrade or rolling:downgrade moves the nodes to',
+    )
     .addOption(
-      new Option(
+      repeatableOption(
         '--threshold <condition>',
         "exit with 3 unless the condition holds, such as 'p99(read) < 50ms', 'unavailable < 3s', 'ok(write) > 99%', 'staleness(max) < 200ms', 'versions(max) < 2'; repeatable",
-      )
-        .argParser(append)
-        .default([], 'none'),
+      ),
     )
-    .option('--spares <n>', 'number of extra nodes that membership faults can add (default: 2 with such faults, otherwise 0)')
-    .option('--read-mode <mode>', "read mode of the target, such as linearizable, lease or stale (default: the target's first mode)")
+    .option(
+      '--spares <n>',
+      'number of extra nodes that membership faults can add (default: 2 with such faults, otherwise 0)',
+    )
+    .option(
+      '--read-mode <mode>',
+      "read mode of the target, such as linearizable, lease or stale (default: the target's first mode)",
+    )
     .option(
       '--isolation <level>',
       'transaction isolation level: one that the target offers, or a weaker level than it promises',
@@ -186,27 +210,34 @@ function addRun(
       USUAL_FLAGS.readFrom,
     )
     .addOption(
-      new Option('--set <name=value>', 'change a target setting, or a workload setting as workload.NAME=VALUE; repeatable')
-        .argParser(collect)
-        .default([], 'none'),
+      repeatableOption(
+        '--set <name=value>',
+        'change a target setting, or a workload setting as workload.NAME=VALUE; repeatable',
+      ).argParser(collectSetting),
     )
     .option('--base-port <port>', 'use consecutive ports from this one instead of any free ports')
-    .option('--seed <seed>', 'seed for the fault plan and the generated operations (default: random)')
+    .option(
+      '--seed <seed>',
+      'seed for the fault plan and the generated operations (default: random)',
+    )
     .option('--budget <time,size>', 'time and memory limits of the checker', USUAL_FLAGS.budget)
     .option('--expect <file>', 'JSON file of known violations that do not fail the run')
     .option('--stop-on-violation', 'stop the run at the first violation (default with --defect)')
     .option('--no-stop-on-violation', 'continue after a violation, even with --defect')
-    .option('--max-disk <size>', 'stop the run before it writes more than this to disk, such as 2GiB')
+    .option(
+      '--max-disk <size>',
+      'stop the run before it writes more than this to disk, such as 2GiB',
+    )
     .option('--no-html', 'do not write report.html')
     .option('--dry-run', 'print the plan and exit without starting anything')
     .option('--results-dir <dir>', 'directory to write results to', USUAL_FLAGS.resultsDir)
-    .option('--suite <name>', 'subdirectory of the results directory to store the run in', USUAL_FLAGS.suite)
-    .option('--json', 'print the result as JSON on standard output')
-    .option('--verbose', 'print stack traces of errors on standard error')
-    .action(async (flags: RunFlags) => {
-      const verb = await import('../experiments/run/run.ts');
-      await begin(flags, verb.runVerb);
-    });
+    .option(
+      '--suite <name>',
+      'subdirectory of the results directory to store the run in',
+      USUAL_FLAGS.suite,
+    )
+    .option('--json', JSON_HELP)
+    .option('--verbose', VERBOSE_HELP);
 }
 
 function addSim(program: Command, setExit: (code: ExitCode) => void): void {
@@ -221,20 +252,32 @@ function addSim(program: Command, setExit: (code: ExitCode) => void): void {
     .option('--workload <name>', 'workload to run (default: chosen by each seed)')
     .option(
       '--drift-beyond-bound',
-      'use lease reads with more clock drift than raft.leaseDrift allows; the search is ' + 'expected to find a violation',
+      'use lease reads with more clock drift than raft.leaseDrift allows; the search is ' +
+        'expected to find a violation',
     )
     .option('--defect <name>', 'plant a known bug in every node')
     .option('--defects', 'search for every planted bug and report which check detects it')
     .option('--duration <time>', 'start no new seed after this much real time')
     .option('--threads <n>', 'number of worker threads (default: one per core)')
     .option('--trace <file>', 'write a trace of a single run to this file, with one lane per node')
-    .option('--trace-level <level>', 'trace detail: story (main events) or full (every step)', 'story')
-    .option('--shrink', 'shrink a failure to the smallest schedule that fails in the same way', true)
+    .option(
+      '--trace-level <level>',
+      'trace detail: story (main events) or full (every step)',
+      'story',
+    )
+    .option(
+      '--shrink',
+      'shrink a failure to the smallest schedule that fails in the same way',
+      true,
+    )
     .option('--no-shrink', 'do not shrink a failing schedule')
-    .option('--no-corpus', 'skip the corpus of minimal schedules that exposed planted bugs, which otherwise runs first')
+    .option(
+      '--no-corpus',
+      'skip the corpus of minimal schedules that exposed planted bugs, which otherwise runs first',
+    )
     .option('--results-dir <dir>', 'directory to write failed runs to', 'results')
-    .option('--json', 'print the result as JSON on standard output')
-    .option('--verbose', 'more of what happens, on standard error')
+    .option('--json', JSON_HELP)
+    .option('--verbose', VERBOSE_HELP)
     .action(async (flags: SimFlags) => {
       const { simVerb } = await import('./sim/sim.ts');
       setExit(await simVerb(flags));
@@ -247,8 +290,8 @@ function addList(program: Command, setExit: (code: ExitCode) => void): void {
     .description('list stored runs, newest first')
     .option('--results-dir <dir>', 'directory to read runs from', 'results')
     .option('--limit <n>', 'maximum number of runs to list', '20')
-    .option('--json', 'print the list as JSON on standard output')
-    .option('--verbose', 'more of what happens, on standard error')
+    .option('--json', JSON_HELP)
+    .option('--verbose', VERBOSE_HELP)
     .action(async (flags: ListFlags) => {
       const { listVerb } = await import('./ls.ts');
       setExit(await listVerb(flags));
@@ -261,7 +304,7 @@ function addServe(program: Command, setExit: (code: ExitCode) => void): void {
     .description('serve stored runs and their reports to a local browser')
     .option('--results-dir <dir>', 'directory to read runs from', 'results')
     .option('--port <n>', 'port to listen on at 127.0.0.1; 0 selects a free port', '4664')
-    .option('--verbose', 'more of what happens, on standard error')
+    .option('--verbose', VERBOSE_HELP)
     .action(async (flags: ServeFlags) => {
       const { serveVerb } = await import('./serve.ts');
       setExit(await serveVerb(flags));
@@ -274,8 +317,8 @@ function addReport(program: Command, setExit: (code: ExitCode) => void): void {
     .description('regenerate the reports of a run directory, including ops.csv')
     .argument('<dir>', 'run directory, such as results/latest')
     .option('--no-html', 'do not write report.html')
-    .option('--json', 'print the result as JSON on standard output')
-    .option('--verbose', 'more of what happens, on standard error')
+    .option('--json', JSON_HELP)
+    .option('--verbose', VERBOSE_HELP)
     .action(async (directory: string, flags: ReportFlags) => {
       const { reportVerb } = await import('./report.ts');
       setExit(await reportVerb(directory, flags));
@@ -285,11 +328,9 @@ function addReport(program: Command, setExit: (code: ExitCode) => void): void {
 function addNemeses(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('nemeses')
-    .description(
-      'list the fault kinds, or show the shapes and required evidence of one kind',
-    )
+    .description('list the fault kinds, or show the shapes and required evidence of one kind')
     .argument('[kind]', 'fault kind to describe, such as partition')
-    .option('--json', 'print the list as JSON on standard output')
+    .option('--json', JSON_HELP)
     .action(async (kind: string | undefined, flags: NemesesFlags) => {
       const { nemesesVerb } = await import('./nemeses.ts');
       setExit(nemesesVerb(kind, flags));
@@ -301,7 +342,7 @@ function addWorkloads(program: Command, setExit: (code: ExitCode) => void): void
     .command('workloads')
     .description('list the workloads, or show the purpose and settings of one workload')
     .argument('[name]', 'workload to describe, such as queue')
-    .option('--json', 'print the list as JSON on standard output')
+    .option('--json', JSON_HELP)
     .action(async (name: string | undefined, flags: WorkloadsFlags) => {
       const { workloadsVerb } = await import('./workloads.ts');
       setExit(workloadsVerb(name, flags));
@@ -323,15 +364,16 @@ function addDoctor(program: Command, setExit: (code: ExitCode) => void): void {
 function addImage(program: Command, setExit: (code: ExitCode) => void): void {
   const image = program
     .command('image')
-    .description(
-      'build or list the container images for --cluster docker',
-    );
+    .description('build or list the container images for --cluster docker');
   image
     .command('build')
-    .description('build missing images ahead of a run; uses local packages if no registry is reachable')
+    .description(
+      'build missing images ahead of a run; uses local packages if no registry is reachable',
+    )
     .argument(
       '[names...]',
-      'images to build: raft, tools, etcd:3.4, etcd:3.5 (or etcd), consul, redis, postgres, ' + 'reaper (default: all)',
+      'images to build: raft, tools, etcd:3.4, etcd:3.5 (or etcd), consul, redis, postgres, ' +
+        'reaper (default: all)',
     )
     .addOption(
       new Option('--from <source>', 'rebuild the images from this source only').choices([
@@ -348,7 +390,7 @@ function addImage(program: Command, setExit: (code: ExitCode) => void): void {
   image
     .command('ls')
     .description('list the images and whether the Docker engine has them')
-    .option('--json', 'print the list as JSON on standard output')
+    .option('--json', JSON_HELP)
     .action(async (flags: { readonly json?: boolean }) => {
       const { imageListVerb } = await import('./image.ts');
       setExit(await imageListVerb(flags));
@@ -362,14 +404,17 @@ function addTarget(program: Command, setExit: (code: ExitCode) => void): void {
   target
     .command('ls', { isDefault: true })
     .description('list the built-in targets and the paths of their programs')
-    .option('--json', 'print the list as JSON on standard output')
+    .option('--json', JSON_HELP)
     .action(async (flags: { readonly json?: boolean }) => {
       const { targetListVerb } = await import('./target.ts');
       setExit(targetListVerb(flags));
     });
   target
     .command('fetch')
-    .description('download the Debian packages of a target and unpack them into your cache; needs no root ' + 'and installs nothing')
+    .description(
+      'download the Debian packages of a target and unpack them into your cache; needs no root ' +
+        'and installs nothing',
+    )
     .argument('<names...>', 'targets to fetch, such as consul, or etcd@3.4 for a specific version')
     .option('--dry-run', 'print what would be downloaded and exit')
     .action(async (names: string[], flags: { readonly dryRun?: boolean }) => {
@@ -389,11 +434,7 @@ function addCompletion(program: Command, setExit: (code: ExitCode) => void): voi
     });
 }
 
-function append(value: string, before: readonly string[]): readonly string[] {
-  return [...before, value];
-}
-
-function collect(value: string, before: readonly string[]): readonly string[] {
+function collectSetting(value: string, before: readonly string[]): readonly string[] {
   if (!/^[^=]+=/.test(value)) throw new InvalidArgumentError('expected NAME=VALUE.');
   return [...before, value];
 }

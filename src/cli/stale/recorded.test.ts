@@ -88,18 +88,21 @@ test('session guarantees are checked even if the staleness of no read can be mea
 test.each([
   ['a crashed compare-and-set from a value that never existed', 6],
   ['a read of a value that nobody wrote', 99],
-])('a history with %s is neither Δ-atomic nor k-atomic, and satisfies no session guarantee', (_, value) => {
-  const history = events(
-    ['invoke', 4, 'cas', [5, 6]],
-    ['info', 4, 'cas', [5, 6]],
-    ...completed(0, 'write', 2),
-    ...completed(0, 'read', value),
-  );
-  const { stdout } = stale('impossible.jsonl', history);
-  expect(stdout).toMatch(/^Δ-atomic for no Δ: .*\nk-atomic for no k$/m);
-  expect(stdout).toContain('read your writes: not decided');
-  expect(stdout).not.toMatch(/: (kept|passed|satisfied)/);
-});
+])(
+  'a history with %s is neither Δ-atomic nor k-atomic, and satisfies no session guarantee',
+  (_, value) => {
+    const history = events(
+      ['invoke', 4, 'cas', [5, 6]],
+      ['info', 4, 'cas', [5, 6]],
+      ...completed(0, 'write', 2),
+      ...completed(0, 'read', value),
+    );
+    const { stdout } = stale('impossible.jsonl', history);
+    expect(stdout).toMatch(/^Δ-atomic for no Δ: .*\nk-atomic for no k$/m);
+    expect(stdout).toContain('read your writes: not decided');
+    expect(stdout).not.toMatch(/: (kept|passed|satisfied)/);
+  },
+);
 
 test('gong stale finds a key with appends and an unknown initial value linearizable', () => {
   const history = events(...completed(0, 'append', 'b'), ...completed(0, 'get', 'ab'));

@@ -44,7 +44,10 @@ export async function staleVerb(
   if ((file === undefined) === (readModes === undefined)) {
     throw usageError({
       code: 'GONG-E291',
-      what: file === undefined ? 'gong stale needs a history file or --read-modes' : `--read-modes cannot be used with the history ${file}`,
+      what:
+        file === undefined
+          ? 'gong stale needs a history file or --read-modes'
+          : `--read-modes cannot be used with the history ${file}`,
       why: 'gong stale either measures a recorded history or runs a store in several read modes',
       fix: 'for example gong stale results/latest, or gong stale --read-modes all',
     });
@@ -106,7 +109,9 @@ function thresholdsOf(
       why: result.ok
         ? 'other metrics are available only in gong run'
         : `expected at position ${result.problem.position}: ${result.problem.expected}`,
-      fix: "for example --threshold 'staleness(max) < 200ms' or 'versions(max) < 2'; the " + `statistics are ${STALENESS_STATISTICS.join(', ')}`,
+      fix:
+        "for example --threshold 'staleness(max) < 200ms' or 'versions(max) < 2'; the " +
+        `statistics are ${STALENESS_STATISTICS.join(', ')}`,
     });
   });
   return (staleness) =>
@@ -141,6 +146,8 @@ function documentOf(report: StalenessReport) {
 
 function nothingMeasured(file: string): string {
   return (
-    `GONG-E292  no read in ${file} could be measured\n  why   no read succeeded, or every ` + 'value was written more than once\n  fix   measure a history in which every write has a ' + 'unique value\n'
+    `GONG-E292  no read in ${file} could be measured\n  why   no read succeeded, or every ` +
+    'value was written more than once\n  fix   measure a history in which every write has a ' +
+    'unique value\n'
   );
 }

@@ -52,7 +52,7 @@ export class ScriptedRuns implements Disposable {
   readonly #templates = new Map<string, string>();
   readonly #stack = new DisposableStack();
 
-  readonly perform: PerformRun = async ({ resultsDir, seed = '1' }, _argv, hooks) => {
+  readonly perform: PerformRun = async ({ flags: { resultsDir, seed = '1' } }) => {
     const name = this.next.shift() ?? 'pass';
     const script = SCRIPTS[name] ?? { exit: 0 };
     this.performed.push({ script: name, task: resultsDir });
@@ -68,8 +68,7 @@ export class ScriptedRuns implements Disposable {
     writeFileSync(paths.manifest, JSON.stringify(manifest));
     // Only the command's own listener, which is the newest one, sees the signal.
     if (script.interrupts === true) process.listeners('SIGINT').at(-1)?.('SIGINT');
-    hooks?.onReported?.(paths.root);
-    return exitOfProcess(script.exit);
+    return { exit: exitOfProcess(script.exit), directory: paths.root };
   };
 
   async #template(name: string, script: Script): Promise<string> {

@@ -1,6 +1,7 @@
 import { formatDuration } from '../../lib/duration.ts';
 import type { ComparedMetric } from './metrics.ts';
 import type { MetricComparison, OtherComparison } from './comparison-report.ts';
+import { formatPercent, plural } from '../../lib/text.ts';
 
 /** Longer estimates of the remaining time are not shown. */
 const MINUTES_MAX = 120;

@@ -3,6 +3,7 @@ import type { MeasuredRun } from './comparison-report.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { readAsUtf8 } from '../../results/text-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 /** The baseline runs of one machine type. */
 export interface KeptRuns {
@@ -31,7 +32,7 @@ export function readBaseline(file: string): BaselineFile | undefined {
     const found: unknown = JSON.parse(readAsUtf8(file).toString());
     if (isBaseline(found)) return found;
   } catch (error) {
-    why = error instanceof Error ? error.message : String(error);
+    why = errorMessage(error);
   }
   throw usageError({
     code: 'GONG-E352',

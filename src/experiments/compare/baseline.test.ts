@@ -31,9 +31,10 @@ test('a baseline is used only for the metrics and the machine type that it recor
   scripted.next = ['pass', 'slow'];
   expect((await compare(project)).exit, 'one run failed a threshold').toBe(3);
   expect((await compare(project)).exit, 'the baseline omits the failed run').toBe(0);
-  expect((await compare(project, '--metric', 'p99(read)')).exit, 'the metric is read from the run directories').toBe(
-    0,
-  );
+  expect(
+    (await compare(project, '--metric', 'p99(read)')).exit,
+    'the metric is read from the run directories',
+  ).toBe(0);
 
   rmSync(`${project.root}/results`, { recursive: true });
   const other = await compare(project, '--metric', 'p99(read)');

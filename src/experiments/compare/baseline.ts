@@ -13,18 +13,22 @@ import { usageError } from '../../lib/failure-message.ts';
 import { decideOutcome, interruption, type Reason } from '../outcome/outcome.ts';
 import { publish } from '../outcome/publish.ts';
 import { outcomeText } from '../outcome/render.ts';
-import { readRunConfig } from '../run/options.ts';
 import { manifestOf } from '../run/manifest.ts';
-import { runVerb } from '../run/run.ts';
-import { onSignals } from '../../lib/processes/signals.ts';
 import { type BaselineFile, type KeptRuns, readBaseline } from './baseline-file.ts';
-import type { CompareRequest } from './compare.ts';
-import { doRun, outranksInterruption } from './do-run.ts';
-import { type ComparisonView, ON_SIGNAL } from './live.ts';
+import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
-import type { PairsParts } from './pairs.ts';
-import { type ComparisonPlan, metricsWith, wordsOfRuns } from './plan.ts';
-import { refuseUnequal } from './refuse-unequal.ts';
+import { refuseUnequal } from './comparable.ts';
+import type { ComparisonOptions } from './pairs.ts';
+import { type ComparisonPlan, metricsWith } from './plan.ts';
+import {
+  buildSharedArgs,
+  createRunTemplate,
+  type RunSeries,
+  type RunTemplate,
+  type SeriesRequest,
+} from './series.ts';
+import type { Manifest } from '../../results/manifest.ts';
+import { plural } from '../../lib/text.ts';
 
 /** The number of runs in a baseline. This many pairs usually resolve a small difference. */
 const RUNS_KEPT = 50;
@@ -34,7 +38,7 @@ const UPDATE = '--update-baseline';
 export interface BaselinePlan {
   readonly plan: ComparisonPlan;
   /** The stored runs to compare with; undefined if new runs are to be recorded. */
-  readonly kept: KeptRuns | undefined;
+  readonly baselineRuns: KeptRuns | undefined;
   /** Why the stored runs cannot decide the comparison. */
   readonly problems: readonly Reason[];
 }
@@ -46,8 +50,9 @@ export interface BaselinePlan {
  */
 export async function planWithBaseline(
   file: string,
-  { flags, words, readRunWords }: CompareRequest,
+  request: SeriesRequest<CompareFlags>,
 ): Promise<BaselinePlan> {
+  const { flags } = request;
   if (flags.variant.length > 0) {
     throw usageError({
       code: 'GONG-E351',
@@ -56,34 +61,27 @@ export async function planWithBaseline(
       fix: 'remove one of the two options; use --set to change settings',
     });
   }
-  const allWords = [...wordsOfRuns(flags, words), ...flags.set.flatMap((pair) => ['--set', pair])];
-  const runFlags = { ...readRunWords(allWords), seed: '0' };
-  const config = await readRunConfig(runFlags);
+  const template = await createRunTemplate(request, buildSharedArgs(request, flags.set));
+  const { config } = template;
   const usual = usualMetrics(config.plan.length > 0);
   const metrics = metricsWith(flags.metric, usual, config.workload.functions);
-  const planFor = (name: string): ComparisonPlan => {
-    const variant = { words: [], allWords, config };
-    return {
-      variants: [
-        { ...variant, name },
-        { ...variant, name: 'now' },
-      ],
-      metrics,
-    };
-  };
+  const now = { ...template, name: 'now' };
+  const planFor = (name: string): ComparisonPlan => ({
+    variants: [{ ...now, name }, now],
+    metrics,
+  });
   const baseline = readBaseline(file);
   if (baseline === undefined || flags.updateBaseline === true) {
-    return { plan: planFor('a new baseline'), kept: undefined, problems: [] };
+    return { plan: planFor('a new baseline'), baselineRuns: undefined, problems: [] };
   }
-  const identity = { flags: runFlags, argv: allWords, startedAt: new Date(), suite: COMPARE_SUITE };
-  const manifest = await manifestOf(config, identity);
+  const manifest = await buildBaselineManifest(template, new Date());
   const stored = baseline.machines[machineKind()];
   const problem = (text: string): Reason => ({ exit: EXIT.provedNothing, subject: null, text });
   if (stored === undefined) {
     const others = Object.keys(baseline.machines).join('; ') || 'none';
     const text = `${file} has no runs for this machine type; ${UPDATE} adds them. This machine: ${machineKind()}. In the file: ${others}`;
-    const kept = { manifest, seed: '0', runs: [] };
-    return { plan: planFor('the baseline'), kept, problems: [problem(text)] };
+    const baselineRuns = { manifest, seed: '0', runs: [] };
+    return { plan: planFor('the baseline'), baselineRuns, problems: [problem(text)] };
   }
   refuseUnequal([stored.manifest, manifest], flags.force === true);
   const [{ name, title }] = metrics;
@@ -92,7 +90,7 @@ export async function planWithBaseline(
   const text = `${file} has ${usable.length} runs with ${title}, and a comparison needs ${PAIRS_MIN}; ${UPDATE} records new ones`;
   return {
     plan: planFor(`the baseline of ${stored.manifest.startedAt.slice(0, 10)}`),
-    kept: { ...stored, runs: usable },
+    baselineRuns: { ...stored, runs: usable },
     problems: usable.length < PAIRS_MIN ? [problem(text)] : [],
   };
 }
@@ -117,39 +115,30 @@ async function addMissingValues(
 }
 
 /** Performs the baseline runs and stores those that passed in the file. */
-export async function recordBaseline(options: {
-  readonly file: string;
-  readonly request: CompareRequest;
-  readonly plan: ComparisonPlan;
-  readonly maxTime: PairsParts['maxTime'];
-  readonly view: ComparisonView;
-}): Promise<ExitCode> {
-  const { file, request, plan, maxTime, view } = options;
-  const { flags, readRunWords, perform = runVerb } = request;
-  using signals = onSignals(ON_SIGNAL, (text) => view.say(text));
+export async function recordBaseline(
+  series: RunSeries,
+  { plan, maxTime }: ComparisonOptions,
+  { file, flags }: { readonly file: string; readonly flags: CompareFlags },
+): Promise<ExitCode> {
+  const { signals } = series;
   const seed = flags.seed ?? String(randomInt(1_000_000_000));
   const startedAt = new Date();
-  const { allWords: words, config } = plan.variants[0];
-  const identity = { flags: readRunWords(words), argv: words, startedAt, suite: COMPARE_SUITE };
-  const manifest = await manifestOf(config, identity);
-  const place = { resultsDir: flags.resultsDir, seed, startedAt };
-  const { folders } = await createComparisonDir(place, ['baseline', 'now']);
+  const [template] = plan.variants;
+  const manifest = await buildBaselineManifest(template, startedAt);
+  const location = { resultsDir: flags.resultsDir, seed, startedAt };
+  const { folders } = await createComparisonDir(location, ['baseline', 'now']);
   const runs: MeasuredRun[] = [];
   const endMs = performance.now() + maxTime.ns / 1e6;
   while (runs.length < RUNS_KEPT && (runs.length === 0 || performance.now() < endMs)) {
     const pair = runs.length + 1;
-    const run = await doRun({
-      place: { variant: 0, pair },
-      words,
+    const run = await series.measure(template, {
+      variant: 0,
+      pair,
       seed: runsOfPair(seed, pair)[0]?.seed ?? seed,
       resultsDir: folders[0],
-      metrics: plan.metrics,
-      readRunWords,
-      perform,
-      signals,
-      view: view.ofRun(`run ${pair} of ${RUNS_KEPT}`),
+      title: `run ${pair} of ${RUNS_KEPT}`,
     });
-    if (signals.exit === undefined || outranksInterruption(run)) runs.push(run);
+    if (series.counts(run)) runs.push(run);
     if (signals.exit !== undefined || !isMeasured(run)) break;
   }
   const outcome = decideOutcome(
@@ -170,11 +159,15 @@ export async function recordBaseline(options: {
   ]);
 }
 
+function buildBaselineManifest(template: RunTemplate, startedAt: Date): Promise<Manifest> {
+  const { config, flags, args } = template;
+  return manifestOf(config, { flags, argv: args, startedAt, suite: COMPARE_SUITE });
+}
+
 function describeRecorded(file: string, count: number): string {
   const next =
     count < PAIRS_MIN
       ? `warning: a comparison needs ${PAIRS_MIN} runs and would end with exit code 5; repeat with ${UPDATE} and a longer --max-time`
       : 'run the same command again to compare with this baseline';
-  const runs = count === 1 ? '1 run is' : `${count} runs are`;
-  return `${runs} now the baseline of this kind of machine: ${file}\n${next}\n`;
+  return `recorded ${plural(count, 'run')} as the baseline for this machine type: ${file}\n${next}\n`;
 }

@@ -1,5 +1,7 @@
 import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
+import { onOneLine } from '../../lib/one-line.ts';
+import { usageError } from '../../lib/failure-message.ts';
 
 /** A property that must be equal in all compared runs but is not. */
 export interface Unequal {
@@ -75,4 +77,21 @@ function valuesOf(runs: readonly Manifest[], name: string): readonly string[] {
 
 function text(value: Json): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
+}
+
+/** Rejects runs of different machines, versions or loads (GONG-E350). `--force` only warns. */
+export function refuseUnequal(runs: readonly Manifest[], isForced: boolean): void {
+  const unequal = unequalIn(runs);
+  if (unequal.length === 0) return;
+  const named = unequal.map(({ name, values }) => `${name}: ${values.map(onOneLine).join(' / ')}`);
+  if (isForced) {
+    process.stderr.write(`warning: comparing runs that differ in\n  ${named.join('\n  ')}\n`);
+    return;
+  }
+  throw usageError({
+    code: 'GONG-E350',
+    what: 'these runs are not comparable',
+    why: `they differ in ${named.join('; ')}`,
+    fix: 'repeat both with the same load on the same machine, or pass --force to compare them anyway',
+  });
 }

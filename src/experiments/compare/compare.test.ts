@@ -25,7 +25,11 @@ test.each([
   ['both a baseline and a variant', ['--baseline', 'x.json', '--variant', 'a: b=1'], 'GONG-E351'],
   ['an invalid baseline file', ['--baseline', 'package.json'], 'GONG-E352'],
   ['--update-baseline without --baseline', [...FSYNC, '--update-baseline'], 'GONG-E600'],
-  ['a Markdown path whose parent is a file', [...FSYNC, '--markdown', 'package.json/pr.md'], 'GONG-E601'],
+  [
+    'a Markdown path whose parent is a file',
+    [...FSYNC, '--markdown', 'package.json/pr.md'],
+    'GONG-E601',
+  ],
   ['only one directory', ['results/monday'], 'GONG-E347'],
   ['directories without runs', ['src', 'docs'], 'GONG-E349'],
 ])('gong compare with %s fails with a usage error', (_, args, said) => {

@@ -5,7 +5,7 @@ import type { ComparisonResult } from './result.ts';
 import { quoted } from '../../report/index.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import { createComparisonDir } from '../../results/run-dir.ts';
-import { writeWhole } from '../../results/whole-file.ts';
+import { writeJson, writeWhole } from '../../results/whole-file.ts';
 import { coloured } from '../../report/text/coloured.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -14,18 +14,20 @@ import { interruption, type Reason, type SetOutcome } from '../outcome/outcome.t
 import { publish } from '../outcome/publish.ts';
 import type { RunFlags } from '../run/options.ts';
 import { appendToJobSummary } from '../run/save.ts';
-import { type PerformRun, runVerb } from '../run/run.ts';
 import { locateProgram } from '../run/tested-program.ts';
-import { onSignals } from '../../lib/processes/signals.ts';
 import { comparisonDocument } from './document.ts';
-import { ComparisonView, ON_SIGNAL } from './live.ts';
+import { ComparisonView } from './live.ts';
 import { decideComparison } from './outcome.ts';
-import type { KeptRuns } from './baseline-file.ts';
-import { comparePairsOfRuns, type PairsParts } from './pairs.ts';
-import { type ComparisonPlan, planComparison, type PlanParts } from './plan.ts';
-import { precisionFlag } from './precision-flag.ts';
-import { saveComparison } from './save.ts';
 import { comparisonMarkdown, comparisonText, describeComparisonPlan } from './text.ts';
+import { comparePairsOfRuns, type ComparisonOptions } from './pairs.ts';
+import { planComparison } from './plan.ts';
+import { RunSeries, type SeriesRequest } from './series.ts';
+import { comparisonPage } from './page.ts';
+import { runsCsv } from './runs-csv.ts';
+import { outcomeJunit } from '../outcome/junit.ts';
+import { planWithBaseline, recordBaseline } from './baseline.ts';
+import { compareDirectories } from './directories.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 /** The parsed options of `gong compare`, including those inherited from `gong run`. */
 export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
@@ -41,24 +43,18 @@ export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
   readonly updateBaseline?: boolean;
 }
 
-/** What the command line asks for. */
-export interface CompareRequest extends PlanParts {
-  readonly directories: readonly string[];
-  /** Without `gong`. */
-  readonly argv: readonly string[];
-  /** Performs one run; `runVerb` by default. */
-  readonly perform?: PerformRun | undefined;
-}
-
 /**
  * Implements `gong compare`: alternates runs of two variants until the result is conclusive, or
  * compares stored runs.
  *
  * @returns 4 if the second variant is worse, 2 if inconclusive, or a more severe code of a run
  */
-export async function compareVerb(request: CompareRequest): Promise<ExitCode> {
-  const { flags, directories } = request;
-  const precision = precisionFlag(flags.precision);
+export async function compareVerb(
+  directories: readonly string[],
+  request: SeriesRequest<CompareFlags>,
+): Promise<ExitCode> {
+  const { flags } = request;
+  const precision = parsePrecision(flags.precision);
   const { baseline, markdown } = flags;
   if (flags.updateBaseline === true && baseline === undefined) {
     throw usageError({
@@ -70,65 +66,59 @@ export async function compareVerb(request: CompareRequest): Promise<ExitCode> {
   }
   if (markdown !== undefined && flags.dryRun !== true) await prepareOutput('--markdown', markdown);
   if (directories.length > 0) {
-    const { compareDirectories } = await import('./directories.ts');
     const result = await compareDirectories({ directories, flags, precision });
     const outcome = decideComparison(result, []);
     return publish(outcome, [() => printComparison(result, { flags, directory: null, outcome })]);
   }
   const maxTime = { text: flags.maxTime, ns: durationFlag('--max-time', flags.maxTime) };
   const view = new ComparisonView(process.stderr, flags);
-  if (baseline === undefined) {
-    const plan = await planComparison(request);
-    view.say(describeComparisonPlan(plan, flags));
-    if (flags.dryRun === true) return EXIT.pass;
-    for (const { config } of plan.variants) locateProgram(config);
-    return compareLive({ request, plan, precision, maxTime, view, problems: [] });
-  }
-  const { planWithBaseline, recordBaseline } = await import('./baseline.ts');
-  const { plan, kept, problems } = await planWithBaseline(baseline, request);
+  const { plan, baselineRuns, problems } =
+    baseline === undefined
+      ? { plan: await planComparison(request), baselineRuns: undefined, problems: [] }
+      : await planWithBaseline(baseline, request);
   view.say(describeComparisonPlan(plan, flags));
   if (flags.dryRun === true) {
     for (const { text } of problems) view.say(`warning: ${text}\n`);
     return EXIT.pass;
   }
-  if (kept !== undefined) {
-    return compareLive({ request, plan, precision, maxTime, view, kept, problems });
-  }
-  await prepareOutput('--baseline', baseline);
-  return recordBaseline({ file: baseline, request, plan, maxTime, view });
+  const isRecording = baseline !== undefined && baselineRuns === undefined;
+  if (baseline === undefined) for (const { config } of plan.variants) locateProgram(config);
+  if (isRecording) await prepareOutput('--baseline', baseline);
+  using series = new RunSeries(request, view, plan.metrics);
+  const options = { plan, precision, maxTime, baseline: baselineRuns };
+  return isRecording
+    ? await recordBaseline(series, options, { file: baseline, flags })
+    : await runComparison(series, { ...options, problems }, request);
 }
 
-async function compareLive(parts: {
-  readonly request: CompareRequest;
-  readonly plan: ComparisonPlan;
-  readonly precision: number;
-  readonly maxTime: PairsParts['maxTime'];
-  readonly view: ComparisonView;
-  readonly kept?: KeptRuns;
-  readonly problems: readonly Reason[];
-}): Promise<ExitCode> {
-  const { request, plan, precision, maxTime, view, kept, problems } = parts;
-  const { flags, argv, readRunWords, perform = runVerb } = request;
-  using signals = onSignals(ON_SIGNAL, (text) => view.say(text));
-  const seed = kept?.seed ?? flags.seed ?? String(randomInt(1_000_000_000));
-  const { resultsDir } = flags;
+async function runComparison(
+  series: RunSeries,
+  options: ComparisonOptions & { readonly problems: readonly Reason[] },
+  { flags, argv }: SeriesRequest<CompareFlags>,
+): Promise<ExitCode> {
+  const { plan, baseline, problems } = options;
+  const seed = baseline?.seed ?? flags.seed ?? String(randomInt(1_000_000_000));
+  const location = { resultsDir: flags.resultsDir, seed, startedAt: new Date() };
   const [base, other] = plan.variants;
-  const { root, folders } = await createComparisonDir({ resultsDir, seed, startedAt: new Date() }, [
-    base.name,
-    other.name,
-  ]);
-  const shared = { plan, readRunWords, perform, seed, precision, maxTime, folders, signals, view };
-  const result = await comparePairsOfRuns(
-    kept === undefined ? shared : { ...shared, kept: kept.runs },
-  );
-  const outcome = decideComparison(result, [...problems, ...interruption(signals.exit)]);
+  const { root, folders } = await createComparisonDir(location, [base.name, other.name]);
+  const result = await comparePairsOfRuns(series, options, { seed, folders });
+  const outcome = decideComparison(result, [...problems, ...interruption(series.signals.exit)]);
   const document = comparisonDocument(result, { directory: root, outcome });
   const command = ['npx', 'gong', ...argv].map(quoted).join(' ');
+  const startedAt = result.runs.at(-1)?.startedAt ?? undefined;
+  const save = (name: string, text: string): Promise<void> => writeWhole(join(root, name), text);
+  const files = 'comparison.html, comparison.md, junit.xml, runs.csv';
   return await publish(outcome, [
-    () => saveComparison(root, result, { document, command }),
+    async () => {
+      await writeJson(join(root, 'comparison.json'), document);
+      await save('comparison.md', comparisonMarkdown(result, outcome, command));
+      await save('comparison.html', comparisonPage(result, outcome));
+      await save('junit.xml', outcomeJunit(outcome, { command: 'compare', startedAt }));
+      await save('runs.csv', runsCsv(result.names, plan.metrics, result.runs));
+    },
     () => printComparison(result, { flags, directory: root, outcome }),
     () => appendToJobSummary(join(root, 'comparison.md')),
-    () => view.say(`runs and reports (comparison.html, comparison.md, junit.xml, runs.csv): ${root}\n`),
+    () => series.view.say(`runs and reports (${files}): ${root}\n`),
   ]);
 }
 
@@ -164,8 +154,20 @@ async function prepareOutput(flag: string, file: string): Promise<void> {
     throw usageError({
       code: 'GONG-E601',
       what: `cannot write ${flag} ${file}`,
-      why: cause instanceof Error ? cause.message : String(cause),
+      why: errorMessage(cause),
       fix: 'choose a file in a writable directory',
     });
   }
+}
+
+/** Parses a percentage such as `5%` into a share such as 0.05. */
+function parsePrecision(text: string): number {
+  const share = Number(/^(\d+(?:\.\d+)?)\s*%$/.exec(text)?.[1]) / 100;
+  if (share >= 0.005 && share <= 0.5) return share;
+  throw usageError({
+    code: 'GONG-E345',
+    what: `--precision ${text} is not a percentage from 0.5% to 50%`,
+    why: 'the precision is the smallest relative difference that the comparison must detect',
+    fix: 'for example --precision 5%',
+  });
 }

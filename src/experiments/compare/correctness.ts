@@ -1,5 +1,6 @@
 import { shareAtMost } from '../../analysis/statistics/proportion.ts';
 import { type MeasuredRun, runsOfVariant } from './comparison-report.ts';
+import { plural } from '../../lib/text.ts';
 
 /** The violation counts of one variant. Violations are counted, never averaged. */
 export interface Correctness {

@@ -1,7 +1,7 @@
 import { basename, resolve } from 'node:path';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { namesBySettings } from './comparable.ts';
+import { namesBySettings, refuseUnequal } from './comparable.ts';
 import { compareRuns, type MeasuredRun } from './comparison-report.ts';
 import { usualMetrics } from './metrics.ts';
 import type { ComparisonResult } from './result.ts';
@@ -14,7 +14,6 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import { metricsWith } from './plan.ts';
-import { refuseUnequal } from './refuse-unequal.ts';
 
 /** The stored runs of one directory, ordered by start time. */
 interface Group {

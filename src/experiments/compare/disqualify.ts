@@ -19,7 +19,8 @@ export function findDisqualification(
   runs: readonly MeasuredRun[],
   rivals: readonly (readonly MeasuredRun[])[],
 ): string | undefined {
-  if (runs.some(({ kept }) => kept === false)) return 'it violated the consistency that the store promises';
+  if (runs.some(({ kept }) => kept === false))
+    return 'it violated the consistency that the store promises';
   const rival = rivals.find((others) => failsMoreOften(runs, others));
   if (rival !== undefined) return `its operations ${describeHigherErrorRate(runs, rival)}`;
   return [...FAILURES].find(([code]) => runs.some(({ exit }) => exit === code))?.[1];

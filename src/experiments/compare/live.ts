@@ -5,7 +5,8 @@ import { bar, isLive, LiveBlock, type Screen } from '../../report/text/live-bloc
 import type { RunView } from '../run/view.ts';
 
 /** The message printed when a signal interrupts a series of runs. */
-export const ON_SIGNAL = 'healing faults, stopping and reporting partial results (interrupt again to exit immediately)';
+export const ON_SIGNAL =
+  'healing faults, stopping and reporting partial results (interrupt again to exit immediately)';
 
 const BAR_COLUMNS = 24;
 /** A longer table would scroll out of a small terminal window. */

@@ -1,30 +1,29 @@
 import { compareRuns, isMeasured, type MeasuredRun, runsOfVariant } from './comparison-report.ts';
 import { runsOfPair } from './order.ts';
 import { type ComparisonResult, describeVerdict, type Ending } from './result.ts';
-import type { Signals } from '../../lib/processes/signals.ts';
-import { doRun, outranksInterruption, type RunToDo } from './do-run.ts';
-import type { ComparisonView } from './live.ts';
 import type { ComparisonPlan } from './plan.ts';
+import type { RunSeries } from './series.ts';
+import type { KeptRuns } from './baseline-file.ts';
 
 /** A comparison stops after this many failed runs of a variant, or if its first run fails. */
 const FAILED_MAX = 3;
 
-export interface PairsParts extends Pick<RunToDo, 'readRunWords' | 'perform'> {
+/** The validated options of a comparison that performs runs. */
+export interface ComparisonOptions {
   readonly plan: ComparisonPlan;
-  readonly seed: string;
   readonly precision: number;
   readonly maxTime: { readonly text: string; readonly ns: number };
-  /** The results directory of each variant. */
-  readonly folders: readonly [string, string];
   /** Stored runs of the first variant. If present, only the second variant is run. */
-  readonly kept?: readonly MeasuredRun[];
-  readonly signals: Signals;
-  readonly view: ComparisonView;
+  readonly baseline?: KeptRuns | undefined;
 }
 
 /** Runs pairs until the result is conclusive, the time is up, or a variant keeps failing. */
-export async function comparePairsOfRuns(parts: PairsParts): Promise<ComparisonResult> {
-  const { plan, precision, maxTime, seed, signals, view } = parts;
+export async function comparePairsOfRuns(
+  series: RunSeries,
+  { plan, precision, maxTime, baseline }: ComparisonOptions,
+  { seed, folders }: { readonly seed: string; readonly folders: readonly [string, string] },
+): Promise<ComparisonResult> {
+  const { signals, view } = series;
   const [base, other] = plan.variants;
   const runs: MeasuredRun[] = [];
   const beganMs = performance.now();
@@ -36,8 +35,8 @@ export async function comparePairsOfRuns(parts: PairsParts): Promise<ComparisonR
     return { names, runs, report, precision, ending, pairNs };
   };
   for (let pair = 1; ; pair++) {
-    if (pair > (parts.kept?.length ?? Infinity)) return ended({ type: 'all-read' });
-    const known = parts.kept?.[pair - 1];
+    if (pair > (baseline?.runs.length ?? Infinity)) return ended({ type: 'all-read' });
+    const known = baseline?.runs[pair - 1];
     // A baseline omits runs that did not pass, so its pair numbers may have gaps.
     for (const planned of runsOfPair(seed, known?.pair ?? pair)) {
       if (signals.exit !== undefined) return ended({ type: 'interrupted' });
@@ -45,23 +44,14 @@ export async function comparePairsOfRuns(parts: PairsParts): Promise<ComparisonR
         runs.push({ ...known, pair });
         continue;
       }
-      const { name, allWords } = plan.variants[planned.variant];
-      const run = await doRun({
-        place: { variant: planned.variant, pair },
-        words: allWords,
-        seed: planned.seed,
-        resultsDir: parts.folders[planned.variant],
-        metrics: plan.metrics,
-        readRunWords: parts.readRunWords,
-        perform: parts.perform,
-        signals,
-        view: view.ofRun(`pair ${pair}  ${name}`),
-      });
-      if (signals.exit === undefined || outranksInterruption(run)) runs.push(run);
+      const { variant } = planned;
+      const template = plan.variants[variant];
+      const title = `pair ${pair}  ${template.name}`;
+      const resultsDir = folders[variant];
+      const run = await series.measure(template, { ...planned, pair, resultsDir, title });
+      if (series.counts(run)) runs.push(run);
       if (signals.exit !== undefined) return ended({ type: 'interrupted' });
-      if (isHopeless(runs, planned.variant)) {
-        return ended({ type: 'failed', variant: planned.variant });
-      }
+      if (isHopeless(runs, variant)) return ended({ type: 'failed', variant });
     }
     report = compareRuns(runs, plan.metrics, precision);
     pairNs = elapsedNs() / pair;

@@ -2,16 +2,15 @@ import type { ComparedMetric } from './metrics.ts';
 import { metricNamed, usualMetrics } from './metrics.ts';
 import { parseVariant, partSettings, type Variant, variantOfSetting } from './variants.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { readRunConfig, type RunConfig } from '../run/options.ts';
 import type { CompareFlags } from './compare.ts';
-import type { ReadRunWords } from './run-words.ts';
+import {
+  buildSharedArgs,
+  createRunTemplate,
+  type RunTemplate,
+  type SeriesRequest,
+} from './series.ts';
 
-/** A variant whose every word is known. */
-export interface PlannedVariant extends Variant {
-  /** The whole command line of its runs, but for `run`, the seed and the results directory. */
-  readonly allWords: readonly string[];
-  readonly config: RunConfig;
-}
+export type PlannedVariant = RunTemplate & { readonly name: string };
 
 export interface ComparisonPlan {
   readonly variants: readonly [PlannedVariant, PlannedVariant];
@@ -19,45 +18,22 @@ export interface ComparisonPlan {
   readonly metrics: readonly [ComparedMetric, ...ComparedMetric[]];
 }
 
-/** What the command line asks for. @param parts.words - what it says to every run */
-export interface PlanParts {
-  readonly flags: CompareFlags;
-  readonly words: readonly string[];
-  readonly readRunWords: ReadRunWords;
-}
-
 /** @throws UserError (`usage`) unless there are exactly two variants with valid run options */
-export async function planComparison(parts: PlanParts): Promise<ComparisonPlan> {
-  const { flags, words, readRunWords } = parts;
+export async function planComparison(
+  request: SeriesRequest<CompareFlags>,
+): Promise<ComparisonPlan> {
+  const { flags } = request;
   const { common, variants } = variantsOf(flags);
-  const shared = [...wordsOfRuns(flags, words), ...common.flatMap((pair) => ['--set', pair])];
-  const plan = async (variant: Variant): Promise<PlannedVariant> => {
-    const allWords = [...shared, ...variant.words];
-    const config = await readRunConfig({ ...readRunWords(allWords), seed: '0' });
-    return { ...variant, allWords, config };
-  };
+  const shared = buildSharedArgs(request, common);
+  const plan = async (variant: Variant): Promise<PlannedVariant> => ({
+    name: variant.name,
+    ...(await createRunTemplate(request, [...shared, ...variant.words])),
+  });
   const planned = [await plan(variants[0]), await plan(variants[1])] as const;
   const hasFaults = planned.some(({ config }) => config.plan.length > 0);
   const { functions } = planned[0].config.workload;
   const metrics = metricsWith(flags.metric, usualMetrics(hasFaults), functions);
   return { variants: planned, metrics };
-}
-
-/** Prepends the defaults for short repeated runs to the arguments that every run gets. */
-export function wordsOfRuns(
-  flags: Pick<CompareFlags, 'nemesis' | 'schedule' | 'metric'>,
-  words: readonly string[],
-): readonly string[] {
-  // Throughput can be compared only in a closed loop.
-  const isClosed = /^rate\b/.test(flags.metric ?? '');
-  const rate = isClosed ? [] : ['--rate', '200/s'];
-  return ['--no-html', '--duration', `${secondsOf(flags)}s`, ...rate, ...words];
-}
-
-/** Returns the shortest duration that fits the faults. Many short runs beat a few long ones. */
-function secondsOf({ nemesis, schedule }: Pick<CompareFlags, 'nemesis' | 'schedule'>): number {
-  if (schedule !== undefined) return 30;
-  return nemesis === 'none' ? 5 : Math.max(12, 6 * nemesis.split(',').length);
 }
 
 export function readVariant(text: string): Variant {
@@ -86,7 +62,9 @@ function variantsOf({ set, variant: texts }: CompareFlags): {
     throw usageError({
       code: 'GONG-E340',
       what:
-        variants.length === 0 ? 'gong compare has nothing to compare' : 'gong compare needs two variants, but got one',
+        variants.length === 0
+          ? 'gong compare has nothing to compare'
+          : 'gong compare needs two variants, but got one',
       why: 'a comparison needs two values of one setting, two variants, or two directories of runs',
       fix: 'for example gong compare --set raft.fsync=always --set raft.fsync=interval',
     });
@@ -124,7 +102,9 @@ export function metricsWith(
   throw usageError({
     code: 'GONG-E344',
     what: `unknown --metric ${named}`,
-    why: 'valid metrics are those of --threshold, cpu, leaderless and elections; the operations ' + `are ${functions.join(', ')}`,
+    why:
+      'valid metrics are those of --threshold, cpu, leaderless and elections; the operations ' +
+      `are ${functions.join(', ')}`,
     fix: "for example --metric p99, --metric 'p50(read)', --metric rate or --metric unavailable",
   });
 }

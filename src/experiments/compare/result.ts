@@ -11,6 +11,7 @@ import {
 import { correctnessOf, describeCorrectness } from './correctness.ts';
 import { describeHigherErrorRate, findDisqualification } from './disqualify.ts';
 import { failsMoreOften, sumOperations } from './error-rate.ts';
+import { plural } from '../../lib/text.ts';
 
 /** Why a comparison stopped. */
 export type Ending =
@@ -119,7 +120,9 @@ function describeEnding({ ending, report, precision, names }: ComparisonResult):
     case 'interrupted':
       return `interrupted after ${counted}`;
     case 'all-read':
-      return pairs === 1 ? 'only one run of each variant: more runs are needed' : `compared all ${counted}`;
+      return pairs === 1
+        ? 'only one run of each variant: more runs are needed'
+        : `compared all ${counted}`;
     case 'failed':
       return `stopped after ${counted}: the runs of ${names[ending.variant] ?? ''} keep failing`;
     default:

@@ -9,30 +9,30 @@ export function runsCsv(
   metrics: readonly ComparedMetric[],
   runs: readonly MeasuredRun[],
 ): string {
-  const header = ['variant', 'pair', 'seed', 'started_at', 'exit', 'violated', 'directory'];
   const rows = runs.map((run) => [
     textCell(names[run.variant]),
     run.pair,
+    ...runCells(run, metrics),
+  ]);
+  return stringify([['variant', 'pair', ...runColumns(metrics)], ...rows]);
+}
+
+const COUNTS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
+
+/** Returns the columns that the `runs.csv` of a comparison and of a sweep have in common. */
+export function runColumns(metrics: readonly ComparedMetric[]): readonly string[] {
+  const titles = metrics.map(({ name, unit }) => textCell(`${name}${unit === 'ns' ? '_ns' : ''}`));
+  return ['seed', 'started_at', 'exit', 'violated', 'directory', ...titles, ...COUNTS];
+}
+
+export function runCells(run: MeasuredRun, metrics: readonly ComparedMetric[]): readonly unknown[] {
+  return [
     textCell(run.seed),
     run.startedAt ?? '',
     run.exit,
     run.kept === null ? '' : String(!run.kept),
     textCell(run.directory),
     ...metrics.map(({ name }) => run.values[name] ?? ''),
-    ...operationCells(run),
-  ]);
-  const titles = metrics.map(({ name, unit }) => textCell(`${name}${unit === 'ns' ? '_ns' : ''}`));
-  return stringify([[...header, ...titles, ...OPERATION_COLUMNS], ...rows]);
-}
-
-export const OPERATION_COLUMNS: readonly string[] = [
-  'started',
-  'succeeded',
-  'failed',
-  'unanswered',
-];
-
-export function operationCells({ operations }: MeasuredRun): readonly (number | '')[] {
-  const { started, succeeded, failed, unanswered } = operations ?? {};
-  return [started, succeeded, failed, unanswered].map((count) => count ?? '');
+    ...COUNTS.map((name) => run.operations?.[name] ?? ''),
+  ];
 }

@@ -14,10 +14,16 @@ test('a variant is parsed into a name and arguments, and quotes keep an argument
   });
 });
 
-test.each(['quick', 'quick:', ': a=1', 'a=1 b=2', ''])('the text %j is rejected as a variant', (text) => {
-  expect(parseVariant(text)).toBeUndefined();
-});
+test.each(['quick', 'quick:', ': a=1', 'a=1 b=2', ''])(
+  'the text %j is rejected as a variant',
+  (text) => {
+    expect(parseVariant(text)).toBeUndefined();
+  },
+);
 
-test.each(['--defect vote-twice', '--defect=vote-twice'])('a variant with %s shows the planted bug in its name', (words) => {
-  expect(parseVariant(`bad: ${words} a=1`)?.name).toBe('bad (planted bug vote-twice)');
-});
+test.each(['--defect vote-twice', '--defect=vote-twice'])(
+  'a variant with %s shows the planted bug in its name',
+  (words) => {
+    expect(parseVariant(`bad: ${words} a=1`)?.name).toBe('bad (planted bug vote-twice)');
+  },
+);

@@ -4,6 +4,7 @@ import { plain, printable, shortened } from '../../report/markdown.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import type { Excused, Reason, SetOutcome } from './outcome.ts';
+import { plural } from '../../lib/text.ts';
 
 /** JUnit reports these exit codes as failures of the store, and all others as test errors. */
 const FAILURES: ReadonlySet<ExitCode> = new Set([
@@ -80,8 +81,7 @@ export function outcomeSuite({ reasons, excused }: SetOutcome): Suite {
 }
 
 function describeScope({ subject, runs }: Pick<Reason, 'subject' | 'runs'>): string {
-  const counted =
-    runs === undefined ? null : `${runs.count} of ${plural(runs.of, 'run')}`;
+  const counted = runs === undefined ? null : `${runs.count} of ${plural(runs.of, 'run')}`;
   return [subject, counted].filter((part) => part !== null).join(', ');
 }
 

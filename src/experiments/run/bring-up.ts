@@ -98,7 +98,10 @@ async function withoutHooks(parts: BringUpParts): Promise<Cluster> {
   const cluster = await launchLocalCluster({
     target: {
       launch(request) {
-        const spec = defined(target.launch?.(request), 'the launch function that readSystem required');
+        const spec = defined(
+          target.launch?.(request),
+          'the launch function that readSystem required',
+        );
         executables.add(requireCommand(spec));
         return spec;
       },

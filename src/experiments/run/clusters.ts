@@ -10,7 +10,8 @@ export interface ClusterKind {
 
 export const LOCAL: ClusterKind = {
   about:
-    'local processes with proxied links (--cluster local); membership, leadership and damage ' + 'faults need support from the target',
+    'local processes with proxied links (--cluster local); membership, leadership and damage ' +
+    'faults need support from the target',
   capabilities: new Set<Capability>([
     'processes',
     'links',
@@ -25,7 +26,8 @@ export const LOCAL: ClusterKind = {
 
 export const DOCKER: ClusterKind = {
   about:
-    'Docker containers (--cluster docker); membership, leadership and damage faults need ' + 'support from the target; clock faults need nodes that read the time through libc',
+    'Docker containers (--cluster docker); membership, leadership and damage faults need ' +
+    'support from the target; clock faults need nodes that read the time through libc',
   capabilities: new Set<Capability>([
     'processes',
     'links',

@@ -7,7 +7,9 @@ import { runProgram } from '../../cli/program.ts';
 // The timeout is long because the first test loads all modules of `gong run`.
 vi.setConfig({ testTimeout: 120_000 });
 
-const SEEN = defined(DEFECTS.get('forwarded-twice')?.seenWith, 'the flags of the defect').split(' ');
+const SEEN = defined(DEFECTS.get('forwarded-twice')?.seenWith, 'the flags of the defect').split(
+  ' ',
+);
 
 test("the flags that expose a planted bug are inserted before the user's flags", async () => {
   const own = ['--nodes', '5', '--defect=forwarded-twice'];
@@ -45,17 +47,23 @@ test.each([
 
 const SEEN_BY_CLIENTS = [...DEFECTS.values()].filter(({ seenWith }) => seenWith !== undefined);
 
-test.each(SEEN_BY_CLIENTS)('gong run --defect $name accepts the flags $seenWith', async ({ name }) => {
-  let said = '';
-  vi.spyOn(process.stderr, 'write').mockImplementation((text) => {
-    said += String(text);
-    return true;
-  });
-  onTestFinished(() => void vi.restoreAllMocks());
-  expect(await runProgram(['run', '--defect', name, '--dry-run'])).toBe(0);
-  expect(said).toMatch(new RegExp(`PLANTED BUG ${name}`));
-  // The banner shows the full command for the same run without the defect.
-  const sound = defined(/without +npx gong run (.*)/.exec(said)?.[1], 'the command without the defect');
-  expect(sound).toContain(' --seed ');
-  expect(sound).not.toContain('--defect');
-});
+test.each(SEEN_BY_CLIENTS)(
+  'gong run --defect $name accepts the flags $seenWith',
+  async ({ name }) => {
+    let said = '';
+    vi.spyOn(process.stderr, 'write').mockImplementation((text) => {
+      said += String(text);
+      return true;
+    });
+    onTestFinished(() => void vi.restoreAllMocks());
+    expect(await runProgram(['run', '--defect', name, '--dry-run'])).toBe(0);
+    expect(said).toMatch(new RegExp(`PLANTED BUG ${name}`));
+    // The banner shows the full command for the same run without the defect.
+    const sound = defined(
+      /without +npx gong run (.*)/.exec(said)?.[1],
+      'the command without the defect',
+    );
+    expect(sound).toContain(' --seed ');
+    expect(sound).not.toContain('--defect');
+  },
+);

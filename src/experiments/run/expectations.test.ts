@@ -65,7 +65,9 @@ test('a known violation is excused on its expiry date but not on the day after',
   const known = apply([ENTRY], verdict, { ...RUN, today: '2026-12-31' });
   expect(known).toMatchObject({ excuses: true, entries: [{ outcome: 'seen', keys: 1 }] });
   expect(exitOfVerdict(verdict, known)).toBe(EXIT.pass);
-  expect(describeExpectations(known)).toEqual([expect.stringMatching(/2026-12-31.*raft\/register.*reads of a cut-off leader \(1 key\)/)]);
+  expect(describeExpectations(known)).toEqual([
+    expect.stringMatching(/2026-12-31.*raft\/register.*reads of a cut-off leader \(1 key\)/),
+  ]);
   const expired = apply([ENTRY], verdict, { ...RUN, today: '2027-01-01' });
   expect(expired).toMatchObject({ excuses: false, entries: [{ outcome: 'expired' }] });
   expect(exitOfVerdict(verdict, expired)).toBe(EXIT.violation);

@@ -15,6 +15,7 @@ import { findFaultProblem } from './documented-anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { Misplaced, parseDocument } from '../../results/json-document.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 /** The parsed file of known violations that `--expect` names. */
 export interface ExpectationFile {
@@ -54,7 +55,7 @@ export async function readExpectations(file: string): Promise<ExpectationFile> {
     throw usageError({
       code: 'GONG-E182',
       what: `cannot read --expect ${file}`,
-      why: cause instanceof Error ? cause.message : String(cause),
+      why: errorMessage(cause),
       fix: 'pass a JSON file of known violations, or remove --expect',
     });
   }
@@ -86,7 +87,9 @@ export async function expectationsOf(flags: {
     throw usageError({
       code: 'GONG-E185',
       what: '--expect cannot be used with --stop-on-violation',
-      why: 'a run that stops at a known violation skips the sanity checks, so it would pass ' + 'without testing anything',
+      why:
+        'a run that stops at a known violation skips the sanity checks, so it would pass ' +
+        'without testing anything',
       fix: 'remove one of the two options',
     });
   }

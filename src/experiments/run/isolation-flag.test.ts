@@ -39,7 +39,9 @@ test("--isolation changes the target's setting, and the run is checked at the le
   const settings = withIsolation(WITH_LEVELS, {}, 'repeatable-read');
   expect(settings).toEqual({ 'db.isolation': 'repeatable-read' });
   expect(() => withIsolation(WITH_LEVELS, settings, 'read-committed')).toThrow('conflicts');
-  expect(() => withIsolation(WITH_LEVELS, {}, 'serializable')).toThrow('not a level that raft offers');
+  expect(() => withIsolation(WITH_LEVELS, {}, 'serializable')).toThrow(
+    'not a level that raft offers',
+  );
   const promise = { consistency: 'linearizable', isolation: 'snapshot-isolation' } as const;
   const run = { target: WITH_LEVELS, promise, workload: listAppend };
   expect(judgingLevel(run, 'repeatable-read')).toBe('snapshot-isolation');

@@ -89,7 +89,11 @@ export function promiseFor(promise: ConsistencyPromise, workload: Workload): Con
   const { isolation = STRICT, consistency } = promise;
   const needsStrict = workload.functions.includes('txn') && workload.isolationBy === undefined;
   if (!needsStrict || isolation === STRICT || consistency === 'weaker') return promise;
-  return { ...promise, consistency: 'weaker', note: `its transactions guarantee only ${isolation}` };
+  return {
+    ...promise,
+    consistency: 'weaker',
+    note: `its transactions guarantee only ${isolation}`,
+  };
 }
 
 function notOfTransactions(workload: string): Error {

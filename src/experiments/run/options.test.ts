@@ -38,7 +38,8 @@ describe('spare nodes', () => {
 
   test('are required by membership:add, and the error states how many', async () => {
     await expect(read({ nemesis: 'membership:add', spares: '0' })).rejects.toMatchObject({
-      code: 'GONG-E024', fix: expect.stringContaining('--spares 1') as unknown,
+      code: 'GONG-E024',
+      fix: expect.stringContaining('--spares 1') as unknown,
     });
     const words = await read({ nemesis: 'membership', spares: '0', duration: '60s' });
     const shapes = new Set(words.plan.map(({ shape }) => shape));

@@ -10,7 +10,10 @@ const LISTED_MAX = 20;
 export function describeFaults(plan: readonly PlannedFault[]): readonly string[] {
   if (plan.length === 0) return ['  faults    none'];
   if (plan.length > LISTED_MAX) return summed(plan);
-  return ['  faults    times are relative to the start of the workload', ...plan.map(describePlanned)];
+  return [
+    '  faults    times are relative to the start of the workload',
+    ...plan.map(describePlanned),
+  ];
 }
 
 function describePlanned(fault: PlannedFault, position: number): string {

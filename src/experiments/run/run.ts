@@ -47,6 +47,7 @@ import { describePromise } from './system.ts';
 import { borrowed, onSignals, type Signals } from '../../lib/processes/signals.ts';
 import { describeThresholds } from './threshold-text.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
 const INTERRUPTED_BUDGET_NS = 5_000_000_000;
@@ -64,23 +65,31 @@ export interface RunHooks {
   /** A task that runs alongside the clients. The clients stop when it finishes. */
   readonly beside?: (cluster: Cluster, signal: AbortSignal) => Promise<void>;
   readonly seeksOverlap?: boolean;
-  /** Takes the run directory in place of standard output: for who does several runs, and tells of them together. */
-  readonly onReported?: (directory: string) => void;
+  /** If true, the summary is not printed, because the caller reports several runs together. */
+  readonly isQuiet?: boolean;
   /** Replaces the terminal output of the run, except for error messages. */
   readonly view?: RunView;
   /** The signal handlers of a command that performs several runs. */
   readonly signals?: Signals;
 }
 
-/** Performs one run for a command that aggregates several. */
-export type PerformRun = typeof runVerb;
+export interface RunRequest {
+  readonly flags: RunFlags;
+  /** The command line to record in the manifest, without `gong`. */
+  readonly argv: readonly string[];
+  readonly hooks?: RunHooks;
+}
 
-/** `gong run`: one run from the plan to the verdict. */
-export async function runVerb(
-  flags: RunFlags,
-  argv: readonly string[],
-  hooks: RunHooks = {},
-): Promise<ExitCode> {
+export interface PerformedRun {
+  readonly exit: ExitCode;
+  /** The run directory. A dry run has none. */
+  readonly directory?: string;
+}
+
+export type PerformRun = typeof performRun;
+
+/** Performs one run, from planning the faults to writing the reports. */
+export async function performRun({ flags, argv, hooks = {} }: RunRequest): Promise<PerformedRun> {
   const planned = await readRunConfig(flags);
   const expected = await expectationsOf(flags);
   const config = await applyServerSettings(planned, flags, hooks.signals?.signal);
@@ -91,12 +100,15 @@ export async function runVerb(
   if (flags.dryRun === true) {
     say(plan);
     if (flags.json === true) process.stdout.write(`${JSON.stringify({ plan: config.plan })}\n`);
-    return EXIT.pass;
+    return { exit: EXIT.pass };
   }
   if (config.isInContainers) await requireEngine();
   using signals =
     hooks.signals === undefined
-      ? onSignals('healing faults, stopping and saving results (interrupt again to exit immediately)', say)
+      ? onSignals(
+          'healing faults, stopping and saving results (interrupt again to exit immediately)',
+          say,
+        )
       : borrowed(hooks.signals);
   const startedAt = new Date();
   const paths = await openRunDir(config, { flags, argv, startedAt, suite: flags.suite });
@@ -104,7 +116,8 @@ export async function runVerb(
   const clock = systemClock();
   const parts = { config, paths, signals, hooks, view, clock };
   const outcome = await runAndJudge(parts).finally(() => view.close());
-  return await report({ ...parts, flags, ...(await assess(parts, outcome, expected, startedAt)) });
+  const assessed = await assess(parts, outcome, expected, startedAt);
+  return { exit: await report({ ...parts, flags, ...assessed }), directory: paths.root };
 }
 
 interface Assessed extends Partial<Assessment> {
@@ -322,7 +335,7 @@ async function makeDataDir(): Promise<string> {
       kind: 'infrastructure',
       code: 'GONG-E042',
       what: `cannot create a data directory for the nodes in ${tmpdir()}`,
-      why: cause instanceof Error ? cause.message : String(cause),
+      why: errorMessage(cause),
       fix: 'make the directory writable, or set TMPDIR to a writable directory',
       cause,
     });
@@ -369,9 +382,7 @@ async function report(parts: Parts & Assessed & { readonly flags: RunFlags }): P
   ].join('');
   sayErrors(errors, parts);
   const isJson = flags.json === true;
-  if (!isJson && hooks.onReported === undefined) {
-    process.stdout.write(coloured(text, process.stdout));
-  }
+  if (!isJson && hooks.isQuiet !== true) process.stdout.write(coloured(text, process.stdout));
   const time = clock.now();
   const late = await saveReports({
     paths,
@@ -386,7 +397,6 @@ async function report(parts: Parts & Assessed & { readonly flags: RunFlags }): P
   sayErrors(late, parts);
   const exit = worstExit([known, ...late.map((error) => exitCodeOf(error))]);
   if (WITHOUT_DATA.has(exit)) await rm(paths.archiveDir, { recursive: true, force: true });
-  hooks.onReported?.(paths.root);
   if (isJson) {
     const { seed, nodes, target, workload } = config;
     const names = { target: target.name, program, workload: workload.name };

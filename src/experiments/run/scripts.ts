@@ -41,7 +41,8 @@ function cannotRun(script: string): string | undefined {
     return cannotInterpret(script);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT') return 'the file does not exist (relative paths start at the current directory)';
+    if (code === 'ENOENT')
+      return 'the file does not exist (relative paths start at the current directory)';
     return code === 'EACCES' ? 'the file is not executable' : String(error);
   }
 }

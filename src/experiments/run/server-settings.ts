@@ -3,6 +3,7 @@ import { DEFAULT_LIMITS } from '../../harness/run-options.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 const ATTEMPT_TIMEOUT_NS = 5 * SECOND;
 const RETRY_PAUSE_MS = 200;
@@ -46,7 +47,7 @@ function noResponse(cause: unknown, waitedNs: number): UserError {
     kind: 'infrastructure',
     code: 'GONG-E033',
     what: `a server did not respond within ${formatDuration(waitedNs)}`,
-    why: cause instanceof Error ? cause.message : String(cause),
+    why: errorMessage(cause),
     fix: 'check that every server in --endpoints is running and reachable from this machine',
     cause,
   });

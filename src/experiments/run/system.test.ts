@@ -87,9 +87,7 @@ test('--read-mode stale weakens the consistency promise and selects the lagging 
   expect(describePromise({ ...system, workload: register })).toMatch(
     /--read-mode stale .* only stale-read$/,
   );
-  expect(describePromise({ ...system, workload: staleness })).toMatch(
-    /staleness is measured/,
-  );
+  expect(describePromise({ ...system, workload: staleness })).toMatch(/staleness is measured/);
   expect(modelOf(staleness, system.promise)).toBe('lagging-register');
   expect(modelOf(staleness, (await read({})).promise)).toBe('cas-register');
   expect(modelOf(register, system.promise)).toBe('cas-register');

@@ -82,15 +82,18 @@ describe('a missing program', () => {
   test.each([
     ['run', 'consul', 'GONG-E402'],
     ['bench', 'etcd', 'GONG-E225'],
-  ])('makes gong %s --target %s exit with 75 and create no run directory', (command, target, code) => {
-    using project = new ScratchProject();
-    vi.stubEnv('PATH', project.root);
-    vi.stubEnv('XDG_CACHE_HOME', project.root);
-    const { status, stdout, stderr } = project.gong(command, '--target', target);
-    expect({ status, stdout }).toEqual({ status: 75, stdout: '' });
-    expect(stderr).toContain(`${code}  ${target} `);
-    expect(readdirSync(project.root)).toEqual([]);
-  });
+  ])(
+    'makes gong %s --target %s exit with 75 and create no run directory',
+    (command, target, code) => {
+      using project = new ScratchProject();
+      vi.stubEnv('PATH', project.root);
+      vi.stubEnv('XDG_CACHE_HOME', project.root);
+      const { status, stdout, stderr } = project.gong(command, '--target', target);
+      expect({ status, stdout }).toEqual({ status: 75, stdout: '' });
+      expect(stderr).toContain(`${code}  ${target} `);
+      expect(readdirSync(project.root)).toEqual([]);
+    },
+  );
 
   test("in a target file's launch command leaves no run directory", () => {
     using project = new ScratchProject();

@@ -6,6 +6,7 @@ import { describeFaults } from './plan-text.ts';
 import type { RunConfig } from './options.ts';
 import { remarksOfRun } from './warnings.ts';
 import { describePromise } from './system.ts';
+import { plural } from '../../lib/text.ts';
 
 /** The background checker normally lags by up to this much, because of buffering and polling. */
 const BACKLOG_NS = 3_000_000_000;

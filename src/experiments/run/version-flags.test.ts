@@ -14,10 +14,13 @@ test.each([
   ['rolling:upgrade', { first: 'a', older: 'a', newer: 'b' }],
   ['rolling:downgrade', { first: 'a', older: 'b', newer: 'a' }],
   ['rolling:downgrade,rolling:upgrade', { first: 'a', older: 'a', newer: 'b' }],
-])('--nemesis %s moves the nodes from the --from version to the --to version', async (nemesis, versions) => {
-  const config = await readRunConfig({ ...USUAL_FLAGS, nemesis, from: 'a', to: 'b' });
-  expect(config.versions).toEqual(versions);
-});
+])(
+  '--nemesis %s moves the nodes from the --from version to the --to version',
+  async (nemesis, versions) => {
+    const config = await readRunConfig({ ...USUAL_FLAGS, nemesis, from: 'a', to: 'b' });
+    expect(config.versions).toEqual(versions);
+  },
+);
 
 test.each<[Partial<RunFlags>, string]>([
   [{ nemesis: 'partition,rolling' }, 'need a fault that changes versions'],

@@ -50,7 +50,8 @@ function remarksOnClients({ load, nodes, plan, spares }: Asked): readonly string
       : []),
     ...(plan.length > 0 && concurrency < all
       ? [
-          `${concurrency} clients for ${all} nodes: a fault on a node without a client has no ` + 'observable effect, which makes the run inconclusive',
+          `${concurrency} clients for ${all} nodes: a fault on a node without a client has no ` +
+            'observable effect, which makes the run inconclusive',
         ]
       : []),
   ];

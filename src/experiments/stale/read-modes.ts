@@ -18,8 +18,9 @@ import { type CountedRun, decideOutcome, interruption } from '../outcome/outcome
 import { outcomeText } from '../outcome/render.ts';
 import { printFailure, runError } from '../../report/text/print-failure.ts';
 import { readRunConfig, type RunFlags } from '../run/options.ts';
-import { type PerformRun, runVerb } from '../run/run.ts';
+import { type PerformRun, performRun } from '../run/run.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
+import { formatPercent } from '../../lib/text.ts';
 
 interface ReadModesFlags extends Omit<RunFlags, 'values' | 'readMode'> {
   readonly readModes: string;
@@ -55,7 +56,7 @@ export interface ReadModeResult {
 export async function compareReadModes(
   flags: ReadModesFlags,
   argv: readonly string[],
-  perform: PerformRun = runVerb,
+  perform: PerformRun = performRun,
 ): Promise<ExitCode> {
   const seed = flags.seed ?? String(randomInt(1_000_000_000));
   const modes = await modesOf(flags);
@@ -67,21 +68,17 @@ export async function compareReadModes(
     if (signals.exit !== undefined) break;
     process.stderr.write(`\n--read-mode ${readMode}, ${i + 1} of ${modes.length}\n`);
     const subject = `read mode ${readMode}`;
-    let directory: string | undefined;
     let why: string | undefined;
-    const exit = await perform(
-      flagsOfRun(flags, { readMode, seed }),
-      argvOfRun(argv, readMode, seed),
-      {
-        onReported: (root) => (directory = root),
-        signals,
-      },
-    ).catch((error: unknown) => {
+    const { exit, directory } = await perform({
+      flags: flagsOfRun(flags, { readMode, seed }),
+      argv: argvOfRun(argv, readMode, seed),
+      hooks: { isQuiet: true, signals },
+    }).catch((error: unknown) => {
       // An error in a later run must not mask the violation of an earlier one.
       if (i === 0 || flags.dryRun === true) throw error;
       printFailure(error);
       why = `${runError(error).code} ${runError(error).what}`;
-      return exitCodeOf(error);
+      return { exit: exitCodeOf(error), directory: undefined };
     });
     if (flags.dryRun === true) continue;
     const record = directory === undefined ? undefined : await readRunRecord(directory);
@@ -208,7 +205,7 @@ function tableOf(results: readonly ReadModeResult[]): readonly string[] {
       time(result.staleMaxNs),
       time(result.readP50Ns),
       time(result.readP99Ns),
-      readOkRatio === null ? '-' : `${(100 * readOkRatio).toFixed(1)} %`,
+      readOkRatio === null ? '-' : formatPercent(readOkRatio, 1),
       okPerSecond === null ? '-' : okPerSecond.toFixed(0),
       unavailableNs === null ? '-' : formatDuration(unavailableNs),
     ];

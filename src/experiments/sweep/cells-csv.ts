@@ -3,7 +3,7 @@ import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { combinationsOf, type Dimension } from './matrix.ts';
 import type { ComparedMetric } from '../compare/metrics.ts';
 import { textCell } from '../../report/csv-cells.ts';
-import { OPERATION_COLUMNS, operationCells } from '../compare/runs-csv.ts';
+import { runCells, runColumns } from '../compare/runs-csv.ts';
 
 /** Formats the `runs.csv` of a sweep: a row per run, and a column per dimension and metric. */
 export function cellsCsv(
@@ -12,18 +12,8 @@ export function cellsCsv(
   cells: ReadonlyMap<number, MeasuredRun>,
 ): string {
   const combinations = combinationsOf(dimensions);
-  const header = [
-    'cell',
-    ...dimensions.map(({ name }) => textCell(name)),
-    'repetition',
-    'seed',
-    'started_at',
-    'exit',
-    'violated',
-    'directory',
-    ...metrics.map(({ name, unit }) => textCell(`${name}${unit === 'ns' ? '_ns' : ''}`)),
-    ...OPERATION_COLUMNS,
-  ];
+  const names = dimensions.map(({ name }) => textCell(name));
+  const header = ['cell', ...names, 'repetition', ...runColumns(metrics)];
   const rows = [...cells].map(([number, run]) => [
     number,
     ...dimensions.map(({ name: dimension }, i) => {
@@ -32,13 +22,7 @@ export function cellsCsv(
       return textCell(name.startsWith(`${dimension}=`) ? name.slice(dimension.length + 1) : name);
     }),
     run.pair,
-    textCell(run.seed),
-    run.startedAt ?? '',
-    run.exit,
-    run.kept === null ? '' : String(!run.kept),
-    textCell(run.directory),
-    ...metrics.map(({ name }) => run.values[name] ?? ''),
-    ...operationCells(run),
+    ...runCells(run, metrics),
   ]);
   return stringify([header, ...rows]);
 }

@@ -11,6 +11,7 @@ import { cannotWrite } from '../../results/write-error.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { Inputs } from './inputs.ts';
 import type { SweepPlan } from './plan.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 const SWEEP_SCHEMA = 1;
 
@@ -31,8 +32,8 @@ export interface SweepDefinition {
 }
 
 export function definitionOf(plan: SweepPlan): SweepDefinition {
-  const { words, dimensions, repeat, seed, shard, metrics, inputs } = plan;
-  const its = { words, dimensions, repeat, seed };
+  const { sharedArgs, dimensions, repeat, seed, shard, metrics, inputs } = plan;
+  const its = { words: sharedArgs, dimensions, repeat, seed };
   const id = createHash('sha256').update(JSON.stringify(its)).digest('hex').slice(0, 10);
   const hasFaults = metrics.some(({ name }) => name === 'leaderless');
   const machine = machineKind();
@@ -135,7 +136,7 @@ export async function readDefinition(root: string): Promise<SweepDefinition> {
         why = `its schema version is ${JSON.stringify(found.schema)}, but this Gong reads version ${SWEEP_SCHEMA}`;
       } else why = 'its sweep.json has no schema version';
     } catch (error) {
-      why = error instanceof Error ? error.message : String(error);
+      why = errorMessage(error);
     }
   }
   throw usageError({

@@ -62,6 +62,12 @@ export interface Shard {
   readonly count: number;
 }
 
+/** Parses `2/4`. Returns undefined unless the text is `i/n` with i from 1 to n. */
+export function parseShard(text: string): Shard | undefined {
+  const [, index = NaN, count = NaN] = (/^(\d+)\/(\d+)$/.exec(text) ?? []).map(Number);
+  return index >= 1 && index <= count ? { index, count } : undefined;
+}
+
 /**
  * Returns the runs of one shard. Runs are dealt out in their shuffled order, so that the runs with
  * one value do not all go to the same machine.

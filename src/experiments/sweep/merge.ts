@@ -134,7 +134,9 @@ function differencesOf(definitions: readonly SweepDefinition[]): string | undefi
     .map(({ inputs }) => inputs)
     .filter((inputs) => inputs !== undefined);
   const [changed] = others.flatMap((inputs) => changedInputs(first, inputs));
-  return changed === undefined ? undefined : `the shards tested different builds of the store: ${changed} differs`;
+  return changed === undefined
+    ? undefined
+    : `the shards tested different builds of the store: ${changed} differs`;
 }
 
 function refuseUnequal(definitions: readonly SweepDefinition[], isForced: boolean): void {

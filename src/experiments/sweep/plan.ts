@@ -8,17 +8,22 @@ import {
   type Dimension,
   dimensionOfSetting,
   type Matrix,
+  parseShard,
   type Shard,
 } from './matrix.ts';
-import { partSettings, type Variant } from '../compare/variants.ts';
+import { partSettings } from '../compare/variants.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
-import { readVariant, wordsOfRuns } from '../compare/plan.ts';
-import type { ReadRunWords } from '../compare/run-words.ts';
+import { readVariant } from '../compare/plan.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { integerFlag } from '../run/flag-values.ts';
-import { readRunConfig } from '../run/options.ts';
-import { digestInputs, type Inputs, type PlannedRun } from './inputs.ts';
+import { digestInputs, type Inputs } from './inputs.ts';
 import type { SweepFlags } from './sweep.ts';
+import {
+  buildSharedArgs,
+  createRunTemplate,
+  type RunTemplate,
+  type SeriesRequest,
+} from '../compare/series.ts';
 
 /** A sweep with more runs is probably a mistake, or should be sharded. */
 const CELLS_MAX = 1000;
@@ -28,7 +33,9 @@ const AROUND_RUN_NS = 6 * SECOND;
 /** The plan of a sweep. The same command line always yields the same plan. */
 export interface SweepPlan extends Matrix {
   /** The arguments of `gong run` that all runs share. */
-  readonly words: readonly string[];
+  readonly sharedArgs: readonly string[];
+  /** The run options of each combination, by its index. */
+  readonly templates: readonly RunTemplate[];
   readonly seed: string;
   readonly shard: Shard | undefined;
   /** The runs of this shard, in execution order. */
@@ -40,28 +47,25 @@ export interface SweepPlan extends Matrix {
 }
 
 /** @throws UserError (`usage`) if the sweep or the run options of any combination are invalid */
-export async function planSweep(
-  flags: SweepFlags,
-  words: readonly string[],
-  readRunWords: ReadRunWords,
-): Promise<SweepPlan> {
+export async function planSweep(request: SeriesRequest<SweepFlags>): Promise<SweepPlan> {
+  const { flags } = request;
   const repeat = integerFlag('--repeat', flags.repeat, { min: 1, max: 1000 });
-  const shard = flags.shard === undefined ? undefined : shardFlag(flags.shard);
+  const shard = flags.shard === undefined ? undefined : parseShardFlag(flags.shard);
   const { common, dimensions } = dimensionsOf(flags);
   const matrix = { dimensions, repeat };
   const count = Math.ceil(countCells(matrix) / (shard?.count ?? 1));
-  const shared = [...wordsOfRuns(flags, words), ...common.flatMap((pair) => ['--set', pair])];
+  const sharedArgs = buildSharedArgs(request, common);
   if (count > CELLS_MAX && flags.force !== true) {
-    const { durationNs } = await readRunConfig({ ...readRunWords(shared), seed: '0' });
-    throw tooMany(count, count * (durationNs + AROUND_RUN_NS));
+    const { config } = await createRunTemplate(request, sharedArgs);
+    throw tooMany(count, count * (config.durationNs + AROUND_RUN_NS));
   }
-  const planned: PlannedRun[] = [];
+  const templates: RunTemplate[] = [];
   for (const choices of combinationsOf(dimensions)) {
-    const allWords = [...shared, ...wordsOf(choices)];
-    const config = await readRunConfig({ ...readRunWords(allWords), seed: '0' });
-    planned.push({ config, words: allWords });
+    const args = [...sharedArgs, ...choices.flatMap((choice) => choice.words)];
+    templates.push(await createRunTemplate(request, args));
   }
-  const configs = planned.map(({ config }) => config);
+  const configs = templates.map(({ config }) => config);
+  const planned = templates.map(({ config, args }) => ({ config, words: args }));
   const runNs =
     configs.reduce((max, { durationNs }) => Math.max(max, durationNs), 0) + AROUND_RUN_NS;
   // A dry run needs no installed program.
@@ -73,11 +77,7 @@ export async function planSweep(
   const all = cellsOf(matrix, seed);
   const cells = shard === undefined ? all : cellsInShard(all, shard);
   const metrics = usualMetrics(configs.some(({ plan }) => plan.length > 0));
-  return { ...matrix, words: shared, seed, shard, cells, metrics, runNs, inputs };
-}
-
-export function wordsOf(choices: readonly Variant[]): readonly string[] {
-  return choices.flatMap(({ words }) => words);
+  return { ...matrix, sharedArgs, templates, seed, shard, cells, metrics, runNs, inputs };
 }
 
 function dimensionsOf({ set, variant }: SweepFlags): {
@@ -113,12 +113,9 @@ function dimensionsOf({ set, variant }: SweepFlags): {
   });
 }
 
-/** `2/4`. */
-function shardFlag(text: string): Shard {
-  const [, index, count] = (/^(\d+)\/(\d+)$/.exec(text) ?? []).map(Number);
-  if (index !== undefined && count !== undefined && index >= 1 && index <= count) {
-    return { index, count };
-  }
+function parseShardFlag(text: string): Shard {
+  const shard = parseShard(text);
+  if (shard !== undefined) return shard;
   throw usageError({
     code: 'GONG-E361',
     what: `invalid --shard ${text}`,

@@ -101,7 +101,9 @@ export async function publishSweep(
     },
     () => {
       process.stdout.write(text);
-      process.stderr.write(`runs and reports (sweep.html, sweep.md, junit.xml, runs.csv): ${root}\n`);
+      process.stderr.write(
+        `runs and reports (sweep.html, sweep.md, junit.xml, runs.csv): ${root}\n`,
+      );
     },
   ]);
 }

@@ -95,7 +95,10 @@ export function sentencesOf(result: SweepResult): readonly string[] {
       ? []
       : [`${done} of ${cells} runs are done; repeat gong sweep with the same options to resume`]),
     ...(repeat === 1
-      ? ['one run per combination cannot separate differences from noise; use --repeat 5, or ' + 'gong compare for two variants']
+      ? [
+          'one run per combination cannot separate differences from noise; use --repeat 5, or ' +
+            'gong compare for two variants',
+        ]
       : []),
   ];
 }

@@ -1,6 +1,7 @@
 import { type Cluster, isCapableOf } from '../../contracts/cluster.ts';
 import type { Nemesis } from '../../contracts/nemesis.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 /**
  * Lets every nemesis that this cluster supports undo whatever its faults may have left. When one
@@ -23,7 +24,7 @@ export async function healEverything(cluster: Cluster, nemeses: Iterable<Nemesis
   if (first === undefined) return;
   if (failed.length === 1 && first.error instanceof UserError) throw first.error;
   const reasons = failed.map(({ kind, error }) => {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     return `${kind}: ${reason}`;
   });
   throw new UserError({

@@ -26,6 +26,7 @@ import { LinkWatch } from './link-watch.ts';
 import type { ClusterObservations } from '../observer.ts';
 import { openPaths } from './open-paths.ts';
 import { requestsOf, type SteeringEvidence, SteeringWatch } from './steering-watch.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 /**
  * How long a cut lasts after the election. Both sides then serve clients, so that a stale side is
@@ -410,7 +411,7 @@ export class FaultInjection {
         kind: 'infrastructure',
         code: 'GONG-E034',
         what: `fault ${fault + 1} (${kind}:${shape}) did not ${what}`,
-        why: cause instanceof Error ? cause.message : String(cause),
+        why: errorMessage(cause),
         fix: 'look into the logs of the nodes, and run again',
         cause,
       });

@@ -5,6 +5,7 @@ import { parseDuration } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
 import { readTextFile } from '../../results/text-file.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 type JsonRecord = Readonly<Record<string, Json>>;
 
@@ -49,7 +50,7 @@ export function readScheduleFile(path: string): ScheduleFile {
     isDirectory = statSync(path).isDirectory();
     if (!isDirectory) text = readTextFile(path);
   } catch (cause) {
-    throw malformed(path, cause instanceof Error ? cause.message : String(cause), cause);
+    throw malformed(path, errorMessage(cause), cause);
   }
   if (isDirectory) return ofRunDirectory(path);
   let parsed: unknown;
@@ -57,7 +58,7 @@ export function readScheduleFile(path: string): ScheduleFile {
     parsed = JSON.parse(text);
   } catch (cause) {
     if (isClusterLog(text)) return ofClusterLog(path, text);
-    throw malformed(path, cause instanceof Error ? cause.message : String(cause), cause);
+    throw malformed(path, errorMessage(cause), cause);
   }
   return isEvent(parsed) ? ofClusterLog(path, text) : ofJson(path, parsed);
 }

@@ -1,0 +1,61 @@
+import { Command, Option } from 'commander';
+import type { SeriesRequest } from '../experiments/compare/series.ts';
+import type { RunFlags } from '../experiments/run/options.ts';
+import type { ExitCode } from '../lib/exit-codes.ts';
+
+export const JSON_HELP = 'print the result as JSON on standard output';
+export const VERBOSE_HELP = 'print stack traces of errors on standard error';
+
+/** A comparison or sweep applies these options itself instead of passing them on to its runs. */
+const SERIES_OPTIONS = new Set(['--set', '--seed', '--results-dir', '--dry-run', '--json']);
+
+/** The context of a command that is built on `gong run`. */
+export interface CommandContext extends Pick<SeriesRequest, 'argv' | 'perform'> {
+  readonly program: Command;
+  readonly run: Command;
+  readonly setExit: (code: ExitCode) => void;
+}
+
+export function repeatableOption(flags: string, help: string, defaultHelp = 'none'): Option {
+  return new Option(flags, help)
+    .argParser((text: string, previous: readonly string[]) => [...previous, text])
+    .default([], defaultHelp);
+}
+
+/** Adds the options of `gong run` that `command` neither defines itself nor omits. */
+export function inheritRunOptions(
+  command: Command,
+  run: Command,
+  omitted: readonly string[] = ['--suite', '--defect', '--no-html'],
+): void {
+  const skipped = new Set([...omitted, ...command.options.map(({ long }) => long)]);
+  for (const option of run.options) if (!skipped.has(option.long)) command.addOption(option);
+}
+
+/** Returns the arguments that `command` passes on to its runs, and the parser of `gong run`. */
+export function readRunArgs(
+  command: Command,
+  run: Command,
+): Pick<SeriesRequest, 'runArgs' | 'parseRunArgs'> {
+  const names = new Set(run.options.map(({ long }) => long));
+  const runArgs = command.options.flatMap((option) => {
+    const { long } = option;
+    const name = option.attributeName();
+    if (typeof long !== 'string' || !names.has(long) || SERIES_OPTIONS.has(long)) return [];
+    if (command.getOptionValueSource(name) !== 'cli') return [];
+    const value: unknown = command.getOptionValue(name);
+    // A flag and its --no- form share one value.
+    if (typeof value === 'boolean') return value === option.negate ? [] : [long];
+    return [value].flat().flatMap((each) => [long, String(each)]);
+  });
+  return { runArgs, parseRunArgs: (args) => parseRunArgs(run, args) };
+}
+
+/** Parses arguments as `gong run` does, but also accepts `a=1` as a setting without `--set`. */
+function parseRunArgs(run: Command, args: readonly string[]): RunFlags {
+  const parser = new Command('run').exitOverride().configureOutput({ outputError: () => {} });
+  for (const option of run.options) parser.addOption(option);
+  parser.argument('[settings...]').parse(args, { from: 'user' });
+  const flags = parser.opts<RunFlags>();
+  return { ...flags, set: [...flags.set, ...parser.args] };
+}

@@ -1,0 +1,106 @@
+import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
+import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
+import { onSignals, type Signals } from '../../lib/processes/signals.ts';
+import { runError } from '../../report/text/print-failure.ts';
+import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
+import { type PerformRun, performRun } from '../run/run.ts';
+import type { MeasuredRun } from './comparison-report.ts';
+import { type ComparisonView, ON_SIGNAL } from './live.ts';
+import { readMeasuredRun } from './measured-run.ts';
+import type { ComparedMetric } from './metrics.ts';
+
+type SeriesFlags = Pick<RunFlags, 'nemesis' | 'schedule'> & { readonly metric?: string };
+
+/** The command line of `gong compare` or `gong sweep`, which both perform a series of runs. */
+export interface SeriesRequest<Flags extends SeriesFlags = SeriesFlags> {
+  readonly flags: Flags;
+  /** The whole command line without `gong`. */
+  readonly argv: readonly string[];
+  /** The arguments that are passed on to every run. */
+  readonly runArgs: readonly string[];
+  readonly parseRunArgs: (args: readonly string[]) => RunFlags;
+  /** Replaces `performRun` in tests. */
+  readonly perform?: PerformRun | undefined;
+}
+
+/** The validated options of a variant. Its runs differ only in seed and results directory. */
+export interface RunTemplate {
+  /** The arguments of `gong run` that the manifest of each run records. */
+  readonly args: readonly string[];
+  readonly flags: RunFlags;
+  readonly config: RunConfig;
+}
+
+export async function createRunTemplate(
+  { parseRunArgs }: SeriesRequest,
+  args: readonly string[],
+): Promise<RunTemplate> {
+  const flags = parseRunArgs(args);
+  return { args, flags, config: await readRunConfig({ ...flags, seed: '0' }) };
+}
+
+/** Returns the arguments common to all variants. They are part of the sweep id, in this order. */
+export function buildSharedArgs(request: SeriesRequest, settings: readonly string[]): string[] {
+  const { nemesis, schedule, metric = '' } = request.flags;
+  // Use the shortest duration that fits the faults: many short runs beat a few long ones.
+  const planned = nemesis === 'none' ? 5 : Math.max(12, 6 * nemesis.split(',').length);
+  const duration = `${schedule === undefined ? planned : 30}s`;
+  // Throughput can be compared only in a closed loop.
+  const rate = /^rate\b/.test(metric) ? [] : ['--rate', '200/s'];
+  const sets = settings.flatMap((setting) => ['--set', setting]);
+  return ['--no-html', '--duration', duration, ...rate, ...request.runArgs, ...sets];
+}
+
+interface SeriesRun extends Pick<MeasuredRun, 'variant' | 'pair' | 'seed'> {
+  readonly resultsDir: string;
+  /** The label of the progress line. `table` holds the results so far, drawn above it. */
+  readonly title: string;
+  readonly table?: readonly string[];
+}
+
+/** Performs and measures the runs of a series, and handles signals until it is disposed. */
+export class RunSeries implements Disposable {
+  readonly signals: Signals;
+  readonly view: ComparisonView;
+  readonly #perform: PerformRun;
+  readonly #metrics: readonly ComparedMetric[];
+
+  constructor(request: SeriesRequest, view: ComparisonView, metrics: readonly ComparedMetric[]) {
+    this.signals = onSignals(ON_SIGNAL, (text) => view.say(text));
+    this.view = view;
+    this.#perform = request.perform ?? performRun;
+    this.#metrics = metrics;
+  }
+
+  /** Performs one run on a fresh cluster. If it throws, the error is printed and has no metrics. */
+  async measure({ args, flags }: RunTemplate, run: SeriesRun): Promise<MeasuredRun> {
+    const { variant, pair, seed, resultsDir } = run;
+    const view = this.view.ofRun(run.title, run.table);
+    const unmeasured = (exit: ExitCode, why: string | null): MeasuredRun => {
+      const unknown = { directory: null, startedAt: null };
+      return { variant, pair, seed, ...unknown, exit, kept: null, values: {}, why };
+    };
+    try {
+      const { exit, directory } = await this.#perform({
+        flags: { ...flags, seed, resultsDir },
+        argv: ['run', ...args, '--seed', seed],
+        hooks: { isQuiet: true, view, signals: this.signals, seeksOverlap: true },
+      });
+      if (directory === undefined) return unmeasured(exit, null);
+      return await readMeasuredRun(directory, { variant, pair }, this.#metrics, exit);
+    } catch (error) {
+      view.say(failureMessage(error));
+      const { code, what } = runError(error);
+      return unmeasured(exitCodeOf(error), `${code} ${what}`);
+    }
+  }
+
+  /** Returns whether a run counts. After a signal, only a violation or a crash still does. */
+  counts({ exit }: MeasuredRun): boolean {
+    return this.signals.exit === undefined || exit === EXIT.violation || exit === EXIT.nodeCrashed;
+  }
+
+  [Symbol.dispose](): void {
+    this.signals[Symbol.dispose]();
+  }
+}
