@@ -35,9 +35,9 @@ import { shapeOf } from './faults/selection.ts';
 import { TransactionContention } from './transaction-contention.ts';
 
 const PROGRESS_INTERVAL_NS = 2_000_000_000;
-/** How long clients stay with their node after it was removed from the cluster. */
+/** How long clients keep using a node after it was removed from the cluster. */
 const LINGER_NS = 1_000_000_000;
-/** Assumed when a target does not say how long its nodes need to notice a dead leader. */
+/** The default if a target does not declare how long its nodes take to detect a dead leader. */
 const ELECTION_TIMEOUT_NS_MAX = 5_000_000_000;
 
 export interface ClientStageParts {
@@ -49,13 +49,13 @@ export interface ClientStageParts {
   readonly recorder: HistoryRecorder;
   readonly ports: ClientPorts;
   readonly log: (event: ClusterEvent) => void;
-  /** Ends this stage early: something else has failed, or the user pressed Ctrl-C. */
+  /** Ends this stage early, after an error or Ctrl-C. */
   readonly stop: AbortSignal;
   /** Reports the error of one task. This aborts `stop`, which ends the other tasks. */
   readonly fail: (error: unknown) => void;
 }
 
-/** The stage in which clients work while faults are injected. */
+/** The stage of a run in which clients execute the workload while faults are injected. */
 export class ClientStage {
   readonly #parts: ClientStageParts;
   readonly #beganNs: number;
@@ -63,9 +63,9 @@ export class ClientStage {
   readonly #statistics: RunStatistics;
   readonly #victimOperations = new VictimOperationCounter();
   readonly #contention: Contention;
-  /** Undefined unless an isolation level judges the run. */
+  /** Undefined unless the run is checked for an isolation level. */
   readonly #transactions: TransactionContention | undefined;
-  /** Measures how stale reads are. Undefined unless the workload writes version numbers. */
+  /** Measures read staleness. Undefined unless the workload writes version numbers. */
   readonly #staleness: StalenessWatch | undefined;
   readonly #nemesis: NemesisRunner;
   readonly #meter: ProgressMeter;
@@ -73,9 +73,9 @@ export class ClientStage {
   readonly #load: LoadMeter;
   readonly #tally: Tally;
   readonly #mutations: ReadonlySet<string>;
-  /** For each operation type `f`: the error of the last operation that did not succeed. */
+  /** The most recent error of each operation type. */
   readonly #lastErrors = new Map<string, string>();
-  /** When the clients stopped; undefined while they work. */
+  /** When the clients stopped; undefined while they are running. */
   #endedNs: number | undefined;
 
   constructor(parts: ClientStageParts) {
@@ -83,7 +83,7 @@ export class ClientStage {
     const { clock, durationNs, workload, load, isolation } = parts.options;
     const { ratePerSecond } = load;
     const { nodes, processes } = parts.cluster;
-    // It takes some milliseconds, which are not the clients'.
+    // Creating the CPU meter takes milliseconds, so it comes before the clients' start time.
     const nodesCpu = new GroupCpu(nodes.flatMap((node) => processes?.pid(node) ?? []));
     this.#beganNs = clock.now();
     const isPaired = (): boolean =>
@@ -115,11 +115,7 @@ export class ClientStage {
     });
   }
 
-  /**
-   * Runs clients and faults to their ends. An error goes to `fail`, which stops the others.
-   *
-   * @returns the first process id that no client has used
-   */
+  /** Runs the clients and the faults to completion, and returns the first unused process id. */
   async run(): Promise<number> {
     const { options, cluster, generator, ports, stop } = this.#parts;
     const { clock, load } = options;
@@ -165,7 +161,7 @@ export class ClientStage {
     });
   }
 
-  /** Counts a finished operation. Final reads, which come after the clients, are not measured. */
+  /** Counts a finished operation. Final reads are not measured. */
   record(operation: FinishedOperation): void {
     if (this.#endedNs !== undefined) return;
     const { invocation, intendedNs, completedNs, completion } = operation;
@@ -203,8 +199,8 @@ export class ClientStage {
   }
 
   /**
-   * Also reports operations that are still under way. A client that waits for a victim shows that
-   * the fault works, before it gets an answer.
+   * Wraps the recorder to track operations in flight. A client that waits for a victim shows that
+   * the fault works even before the response arrives.
    */
   #watched(recorder: OperationRecorder): OperationRecorder {
     return {
@@ -220,7 +216,7 @@ export class ClientStage {
     };
   }
 
-  /** What the gates need to know of clients and faults. Complete once the clients have stopped. */
+  /** Returns the input of the sanity gates. It is complete once the clients have stopped. */
   gateInput(): GateInput {
     const { cluster, options } = this.#parts;
     const { workload, load, target, settings, okMin } = options;
@@ -252,7 +248,7 @@ export class ClientStage {
     };
   }
 
-  /** The evidence that any fault of the plan may have to leave. */
+  /** Returns all kinds of evidence that the planned faults may be required to show. */
   #evidence(): EvidenceByName {
     const { plan, nemeses } = this.#parts.options;
     const owed = plan.flatMap(({ kind, shape }) => {
@@ -272,7 +268,7 @@ export class ClientStage {
     });
   }
 
-  /** When each fault so far was in force. */
+  /** The intervals in which faults were active so far. */
   get faultIntervals(): readonly FaultStretch[] {
     return this.#phases.stretches;
   }
@@ -324,8 +320,8 @@ export class ClientStage {
   }
 
   /**
-   * Stops the clients when their time is over and they have seen the recovery from the last fault; or when
-   * what works beside them is done.
+   * Stops the clients when the duration and the recovery from the last fault are over, or when the
+   * task that runs alongside them finishes.
    */
   async #endInTime(faults: Promise<number>, issuing: AbortController): Promise<void> {
     const { options, stop, cluster } = this.#parts;

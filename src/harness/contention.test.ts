@@ -54,7 +54,7 @@ function countedBy(workload: Workload, operations: readonly Told[]): Contention 
   return contention;
 }
 
-test('operations on the same key overlap when one begins before the other has ended', () => {
+test('two operations on a key overlap if one starts before the other ends', () => {
   const first = { process: 0, f: 'read', from: 0, to: 10 };
   const second = { process: 1, f: 'read', from: 9, to: 20 };
   expect(counted(first, second).overlaps).toBe(1);
@@ -67,7 +67,7 @@ test('a client that continues under a new process id after a timeout does not ov
   expect(counted(lost, { process: 10, f: 'read', from: 10, to: 20 }).overlaps).toBe(0);
 });
 
-test('a read counts as contention when it returns what another process wrote', () => {
+test('a read counts as contention if it returns a value that another process wrote', () => {
   const write = { process: 0, f: 'write', asked: 7, from: 0, to: 1 };
   const read = { process: 1, f: 'read', answered: 7, from: 2, to: 3 };
   expect(counted(write, read).readsOfOthers).toBe(1);
@@ -77,7 +77,7 @@ test('a read counts as contention when it returns what another process wrote', (
   expect(counted({ ...write, type: 'info' }, read).readsOfOthers).toBe(0);
 });
 
-test('a CAS counts as a write when it was applied, and as refused when it found another value', () => {
+test('a CAS counts as a write only if it was applied', () => {
   const cas = { process: 0, f: 'cas', asked: [1, 2], from: 0, to: 1 };
   const read = { process: 1, f: 'read', answered: 2, from: 2, to: 3 };
   const applied = counted(cas, read);
@@ -86,7 +86,7 @@ test('a CAS counts as a write when it was applied, and as refused when it found 
   expect([refused.readsOfOthers, refused.refused('cas')]).toEqual([0, 1]);
 });
 
-test('reads that return older writes of another process count, as they do in queues and sets', () => {
+test("a queue or set read of another process's older write counts as contention", () => {
   const put = (f: string) =>
     [1, 2, 3].map((asked) => ({ process: 0, f, asked, from: asked, to: asked + 1 }));
   const take = { process: 1, f: 'dequeue', answered: 1, from: 9, to: 10 };
@@ -98,6 +98,6 @@ test('reads that return older writes of another process count, as they do in que
   expect(countedBy(set, [...put('add'), { ...read, answered: [] }]).readsOfOthers).toBe(0);
 });
 
-test('reads of other processes are not counted when the workload does not say what it reads and writes', () => {
+test("reads of other processes' writes are not counted if the workload declares no effects", () => {
   expect(new Contention({}).readsOfOthers).toBeUndefined();
 });

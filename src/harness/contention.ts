@@ -2,14 +2,9 @@ import type { Json } from '../../checker/index.ts';
 import type { Effect, Workload } from '../contracts/workload.ts';
 import type { FinishedOperation } from './recorder.ts';
 
-/**
- * How many keys are remembered. Workloads use few keys at a time and replace them with new ones.
- */
+/** The number of keys to track. Workloads use few keys at a time and then replace them. */
 const KEYS_MAX = 1_000;
-/**
- * How many written values are remembered per key. The last one is not enough: a queue returns older
- * ones.
- */
+/** The number of written values to track per key. A queue returns older values than the last. */
 const WRITTEN_MAX = 16;
 
 interface KeySeen {
@@ -20,11 +15,10 @@ interface KeySeen {
 }
 
 /**
- * Counts, as operations complete, how often clients met on a key. A run in which every client works
- * alone tells little about a store.
+ * Counts how often clients contend for a key. A run without contention says little about a store.
  *
- * Only the last operations on each key are remembered, so the counts may be too low. That does no
- * harm: where clients meet, they meet often.
+ * Only recent operations are tracked, so the counts may be too low. That is harmless, because
+ * contention is frequent wherever it occurs at all.
  */
 export class Contention {
   readonly #effects: Workload['effects'];
@@ -38,23 +32,20 @@ export class Contention {
     this.#effects = workload.effects;
   }
 
-  /** How many operations were under way when another process completed one on the same key. */
+  /** The number of operations during which another process completed one on the same key. */
   get overlaps(): number {
     return this.#overlaps;
   }
 
   /**
-   * How many reads returned what another process had written. Undefined when the workload does not
-   * say what its operations read and write.
+   * The number of reads that returned another process's write. Undefined if the workload does not
+   * declare what its operations read and write.
    */
   get readsOfOthers(): number | undefined {
     return this.#effects === undefined ? undefined : this.#readsOfOthers;
   }
 
-  /**
-   * How many operations of `f` ended ok but changed nothing, such as a CAS that found another
-   * value.
-   */
+  /** Returns how many `f` operations succeeded without effect, such as a CAS that did not match. */
   refused(f: string): number {
     return this.#refused.get(f) ?? 0;
   }
@@ -62,9 +53,9 @@ export class Contention {
   record({ invocation, invokedNs, completedNs, completion, process }: FinishedOperation): void {
     const { f, key = '' } = invocation;
     const seen = this.#keys.get(key) ?? { completedNs: -Infinity, written: [] };
-    // Not `<=`: a client that continues under a new process id starts at the time at which its old
-    // operation ended. A process has one operation at a time, so whatever completed during this
-    // operation belongs to another process.
+    // The comparison is strict, because a client that continues under a new process id starts
+    // exactly when its old operation ended. A process runs one operation at a time, so any
+    // operation that completed during this one belongs to another process.
     if (invokedNs < seen.completedNs) this.#overlaps++;
     seen.completedNs = completedNs;
     this.#keys.delete(key);
@@ -73,7 +64,7 @@ export class Contention {
     if (completion.type !== 'ok') return;
     if (completion.applied === false) this.#refused.set(f, this.refused(f) + 1);
     const effects = this.#effects?.(invocation, completion) ?? [];
-    // `===` is enough to compare them: unique written values are numbers or strings.
+    // `===` suffices, because unique written values are numbers or strings.
     const isOfOther = ({ type, value }: Effect): boolean =>
       type === 'read' && seen.written.some((one) => one.value === value && one.process !== process);
     if (effects.some(isOfOther)) this.#readsOfOthers++;

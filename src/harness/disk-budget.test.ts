@@ -11,7 +11,7 @@ function scene(perSecond: number) {
   return { clock, usedBytes };
 }
 
-test('a disk budget counts as spent early enough to leave room for the end of the run', async () => {
+test('the disk limit triggers early enough to leave room for the end of the run', async () => {
   const { clock, usedBytes } = scene(3 * MIB);
   const budget = { maxBytes: 100 * MIB, usedBytes };
   const used = await clock.drive(untilSpent(budget, clock, new AbortController().signal));
@@ -20,13 +20,13 @@ test('a disk budget counts as spent early enough to leave room for the end of th
   expect(used).toBe(await usedBytes());
 });
 
-test('a disk budget that is spent from the beginning is noticed at once', async () => {
+test('a disk limit that is already exceeded triggers immediately', async () => {
   const { clock, usedBytes } = scene(0);
   const budget = { maxBytes: 5 * MIB, usedBytes };
   expect(await untilSpent(budget, clock, new AbortController().signal)).toBe(5 * MIB);
 });
 
-test('watching the disk budget stops when the signal aborts', async () => {
+test('the disk usage watcher stops when its signal aborts', async () => {
   const { clock, usedBytes } = scene(MIB);
   const stop = new AbortController();
   const spent = untilSpent({ maxBytes: 1024 * MIB, usedBytes }, clock, stop.signal);

@@ -2,19 +2,12 @@ import type { Clock } from '../contracts/clock.ts';
 import { SECOND } from '../lib/duration.ts';
 
 const INTERVAL_NS = SECOND;
-/**
- * Reserved for what is written after the clients have stopped: final reads, last log lines,
- * verdict.
- */
+/** Space reserved for the final reads, the last log lines and the verdict. */
 const RESERVE_BYTES = 1024 ** 2;
 
-/**
- * How many seconds of writing must still fit: one until the next look, the others for clients to
- * finish.
- */
+/** This many seconds of writes must still fit: one until the next check, the rest for shutdown. */
 const SECONDS_AHEAD = 3;
 
-/** Limits how much a run may write to disk. */
 export interface DiskBudget {
   readonly maxBytes: number;
   /** Returns how many bytes the run has written so far. */
@@ -22,11 +15,10 @@ export interface DiskBudget {
 }
 
 /**
- * Checks once a second how much the run has written.
+ * Checks the run's disk usage once per second.
  *
- * @returns the bytes written, as soon as the budget is nearly spent: at the current rate, the next
- *   second and the end of the clients would use up the rest. Undefined when `signal` aborts first.
- * @throws what `usedBytes` throws
+ * @returns the bytes written, as soon as the current write rate would exhaust the budget before the
+ *   clients could stop. Undefined if `signal` aborts first
  */
 export async function untilSpent(
   { maxBytes, usedBytes }: DiskBudget,

@@ -28,7 +28,7 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(results, { recursive: true, force: true }));
 
-/** A judge that finds a violation when the test calls `find`. */
+/** Creates a background checker that finds a violation when the test calls `find`. */
 function fakeJudge() {
   const violated = new AbortController();
   const finished: { readonly key: string; readonly line: number }[] = [];
@@ -93,8 +93,8 @@ function expectTidy(store: FakeStore): void {
   expect([store.isDisposed, store.cuts, store.down, store.openClients]).toEqual([true, 0, [], 0]);
 }
 
-describe('a violation', () => {
-  test('found during the run ends it at once, without more faults, final reads or gates', async () => {
+describe('a violation found by the background checker', () => {
+  test('ends the run immediately and skips the remaining faults, final reads and gates', async () => {
     const { judge, find } = fakeJudge();
     const { clock, store, options, go } = scene({ judge, okMin: 1_000_000 });
     const first = defined(options.plan[0], 'a planned fault');
@@ -108,7 +108,7 @@ describe('a violation', () => {
       options.plan.map((_, i) => (i === 0 ? 'injected' : 'skipped')),
     );
     expect(stages()).toEqual(['up', 'settle', 'run', 'heal', 'down']);
-    // Operations under way may finish, but no new one starts.
+    // Operations in flight may finish, but no new operation starts.
     const last = lines<HistoryEvent>(paths.history).findLast(({ type }) => type === 'invoke');
     expect(last?.time).toBeLessThanOrEqual(endedEarly?.atNs ?? 0);
     expect(clock.now()).toBeLessThan(foundNs + 4 * SECOND);
@@ -116,7 +116,7 @@ describe('a violation', () => {
     expectTidy(store);
   });
 
-  test('found before clients begin ends the run as soon as they do', async () => {
+  test('ends the run at the start of the workload if it was found earlier', async () => {
     const { judge, find } = fakeJudge();
     find();
     const { go, store } = scene({ judge });
@@ -125,10 +125,10 @@ describe('a violation', () => {
   });
 });
 
-describe('disk budget', () => {
+describe('the disk limit of a run', () => {
   const MIB = 1024 ** 2;
 
-  /** A run that writes one MiB per second. */
+  /** Sets up a run that writes one MiB per second. */
   function spent(maxBytes: number) {
     const { clock, store, options } = scene();
     const usedBytes = async (): Promise<number> => (clock.now() / SECOND) * MIB;
@@ -136,7 +136,7 @@ describe('disk budget', () => {
     return { clock, store, go };
   }
 
-  test('a spent disk budget ends the run after faults have healed and every node was read', async () => {
+  test('ends the workload early, but faults still heal and the final reads still run', async () => {
     const { clock, store, go } = spent(12 * MIB);
     const { endedEarly, faults, silentNodes, settledAgain } = await go();
     expect(endedEarly).toMatchObject({ type: 'disk', maxBytes: 12 * MIB });
@@ -148,31 +148,31 @@ describe('disk budget', () => {
     expectTidy(store);
   });
 
-  test('a fault that had no turn fails its gate, which blames the spent disk budget', async () => {
-    // With 12 MiB one fault of each word is injected in time. With 8 MiB only the first fault is.
+  test('is named by the failed gate of a fault that it prevented', async () => {
+    // With 12 MiB, one fault of each kind is injected in time. With 8 MiB, only the first is.
     expect((await spent(12 * MIB).go()).gateFailures).toEqual([]);
     rmSync(paths.history);
     const { gateFailures, faults } = await spent(8 * MIB).go();
     expect(faults.filter(({ outcome }) => outcome === 'injected')).toHaveLength(1);
     expect(gateFailures.map(({ sentence }) => sentence)).toEqual([
-      expect.stringContaining('the disk budget was spent before its turn'),
+      expect.stringContaining('disk limit'),
     ]);
   });
 
-  test('a disk budget that cannot be measured is an error of the run', async () => {
+  test('fails the run if disk usage cannot be measured', async () => {
     const usedBytes = (): Promise<number> => Promise.reject(new Error('no such disk'));
     const { store, go } = scene({ disk: { maxBytes: 12 * MIB, usedBytes } });
     await expect(go()).rejects.toThrow('no such disk');
     expectTidy(store);
   });
 
-  test('a disk budget that is not reached does not end the run', async () => {
+  test('does not end a run that stays below it', async () => {
     const { go } = scene({ disk: { maxBytes: 12 * MIB, usedBytes: async () => MIB } });
     expect(await go()).toMatchObject({ endedEarly: undefined, gateFailures: [] });
   });
 });
 
-test('the judge is told of every complete key, and no operation on that key follows in the history', async () => {
+test("the background checker is notified once of each finished key, after the key's last operation", async () => {
   const { judge, finished } = fakeJudge();
   await scene({ judge }).go();
   const events = lines<HistoryEvent>(paths.history);

@@ -7,11 +7,11 @@ interface EarlyEndParts {
   readonly clock: Clock;
   readonly judge: RunningJudge | undefined;
   readonly disk: DiskBudget | undefined;
-  /** Called once, when there is a reason to end the run early. */
+  /** Called once, when the run must end early. */
   readonly onEnd: (end: EarlyEnd) => void;
 }
 
-/** Watches for what ends a run early while clients work: a violation or a spent disk budget. */
+/** Detects the conditions that end the workload early: a violation, or the disk limit. */
 export class EarlyEndWatch {
   readonly #parts: EarlyEndParts;
   readonly #ended = new AbortController();
@@ -21,21 +21,17 @@ export class EarlyEndWatch {
     this.#parts = parts;
   }
 
-  /** The first reason to end the run early; undefined when there is none. */
+  /** The first reason to end the run early, if any. */
   get end(): EarlyEnd | undefined {
     return this.#end;
   }
 
-  /** Aborted as soon as there is a reason to end the run early. */
+  /** Aborted as soon as the run must end early. */
   get signal(): AbortSignal {
     return this.#ended.signal;
   }
 
-  /**
-   * Watches until `signal` aborts or there is a reason to end the run early.
-   *
-   * @throws what `usedBytes` of the disk budget throws
-   */
+  /** Watches until `signal` aborts or the run must end. Rejects if disk usage cannot be read. */
   async run(signal: AbortSignal): Promise<void> {
     const { judge, disk, clock } = this.#parts;
     const stop = AbortSignal.any([signal, this.signal]);

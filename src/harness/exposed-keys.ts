@@ -2,16 +2,16 @@ import { SECOND } from '../lib/duration.ts';
 import { type FaultStretch, RECOVERY_NS } from '../analysis/statistics/phase.ts';
 import type { FinishedOperation } from './recorder.ts';
 
-/** A write that was acknowledged this long before a fault may not be replicated or synced yet. */
+/** A write acknowledged up to this long before a fault may not be replicated or synced yet. */
 const BEFORE_FAULT_NS = 2 * SECOND;
-/** The judge holds the operations of these keys in memory until the end of the run. */
+/** The checker holds the operations of retained keys in memory until the end of the run. */
 const KEYS_MAX = 1_000;
 const OPERATIONS_MAX = 200_000;
 
 interface KeyUse {
   readonly key: string;
   operations: number;
-  /** From the start of the first acknowledged write to the end of the last one. */
+  /** The interval from the start of the first acknowledged write to the end of the last one. */
   firstWriteNs: number;
   lastWriteNs: number;
 }
@@ -31,7 +31,9 @@ export interface ExposedKeysOptions {
 export class ExposedKeys {
   readonly #options: ExposedKeysOptions;
   readonly #active = new Map<string, KeyUse>();
-  /** Finished keys, oldest first, that a fault may still follow closely. */
+  /**
+   * Finished keys, oldest first, whose last write is recent enough for a new fault to affect it.
+   */
   readonly #recent = new Set<KeyUse>();
   readonly #exposed = new Set<KeyUse>();
   #operations = 0;
@@ -53,7 +55,7 @@ export class ExposedKeys {
     use.lastWriteNs = completedNs;
   }
 
-  /** The workload will not use this key again. */
+  /** Reports that the workload will not use this key again. */
   finish(key: string): void {
     const use = this.#active.get(key);
     this.#active.delete(key);
@@ -62,7 +64,7 @@ export class ExposedKeys {
     this.#decide(this.#options.nowNs() - BEFORE_FAULT_NS);
   }
 
-  /** The retained keys, the newest first. Call it after the last fault. */
+  /** Returns the retained keys, newest first. Must be called after the last fault. */
   take(): readonly string[] {
     this.#decide(Infinity);
     return Array.from(this.#exposed, ({ key }) => key).reverse();

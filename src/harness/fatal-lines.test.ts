@@ -25,7 +25,7 @@ const fault = (kind: string, victim: string) =>
     healedNs: SECOND,
   }) as unknown as FaultRecord;
 
-test('a fatal line is found once, in colours, in two writes, and behind a very long line', () => {
+test('a fatal log line is reported once, even if it is colored, split across writes and follows a long line', () => {
   const { watch, log } = watched();
   log(`${'x'.repeat(100_000)}\n\u001B[31mPAN`);
   expect(watch.unexplained([])).toEqual([]);
@@ -46,14 +46,14 @@ test.each([
   "store: log.c:12: append: Assertion `term > 0' failed.",
   'AssertionError [ERR_ASSERTION]: term went back',
   "thread 'main' panicked at src/log.rs:4:5:",
-])('without a pattern, %j explains an exit but is no finding alone', (line) => {
+])('the assertion message %j explains an exit but is not a finding by itself', (line) => {
   const { watch, log } = watched();
   log(`${line}\n${'goroutine 7 [select]:\n'.repeat(5_000)}`);
   expect(watch.unexplained([])).toEqual([]);
   expect(watch.takeCauseOfExit('n1')).toBe(line);
 });
 
-test('a disk fault explains a fatal line only on its victim, and only at its time', async () => {
+test('a disk fault explains a fatal log line only on its victim and only around the time of the fault', async () => {
   const { watch, log, clock } = watched();
   log('PANIC: no space left\n');
   expect(watch.unexplained([fault('disk', 'n1')])).toEqual([]);

@@ -4,25 +4,25 @@ import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { LogFollower, readable } from '../lib/log-tail.ts';
 
 const LOOK_NS = 200 * MILLISECOND;
-/** A line may explain an exit that follows within this time. Writing a core dump takes seconds. */
+/** A log line may explain an exit that follows within this time. A core dump takes seconds. */
 const DYING_NS = 10 * SECOND;
-/** Faults that give a node good reason to stop. */
+/** These faults can legitimately make a node log a fatal error and stop. */
 const STOPPING_KINDS: ReadonlySet<string> = new Set(['damage', 'disk', 'memory', 'power']);
-/** Such a fault explains lines for this long after its end, since its heal takes time too. */
+/** Such a fault also explains lines for this long after its end, because healing takes time. */
 const HEALING_NS = 5 * SECOND;
 /**
- * How C, Go, Java, JavaScript, Python and Rust announce a failed assertion. A long dump often follows and
- * pushes it out of the last lines. These only explain an exit: alone they are no finding.
+ * Matches failed assertions of C, Go, Java, JavaScript, Python and Rust. A long dump often pushes
+ * them out of the log's tail. A match only explains an exit; alone it is not a finding.
  */
 const ASSERTION =
   /^(panic|fatal error): |panicked at |\bAssertionError\b|assertion\b.{0,200}\bfail/i;
 
-/** A line of a node's log, and when it was seen: nanoseconds since the run began. */
+/** A line of a node's log. `atNs` is the time since the start of the run at which it was read. */
 export interface FatalLine {
   readonly node: string;
   readonly text: string;
   readonly atNs: number;
-  /** True when one of the target's own patterns matches it. */
+  /** True if one of the target's `fatalPatterns` matches the line. */
   readonly isFatal: boolean;
 }
 
@@ -33,7 +33,7 @@ export interface FatalLineParts {
   readonly patterns: readonly RegExp[];
 }
 
-/** Follows the logs of all nodes, and keeps the lines that tell of a crash. */
+/** Follows the logs of all nodes and collects the lines that indicate a crash. */
 export class FatalLineWatch {
   readonly #parts: FatalLineParts;
   readonly #followers: readonly (readonly [node: string, LogFollower])[];
@@ -44,7 +44,7 @@ export class FatalLineWatch {
     this.#followers = Array.from(parts.logs, ([node, file]) => [node, new LogFollower(file)]);
   }
 
-  /** Reads what the nodes log until `signal` aborts. */
+  /** Polls the logs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       this.#look();
@@ -52,7 +52,7 @@ export class FatalLineWatch {
     }
   }
 
-  /** The line that explains why a node has just ended, if any. It is not reported a second time. */
+  /** Removes and returns the log line that explains why a node just exited, if there is one. */
   takeCauseOfExit(node: string): string | undefined {
     this.#look();
     const sinceNs = this.#parts.clock.now() - DYING_NS;
@@ -61,7 +61,7 @@ export class FatalLineWatch {
     return (recent.find(({ isFatal }) => isFatal) ?? recent[0])?.text;
   }
 
-  /** The first fatal line of each node that belongs to no exit, and that no fault explains. */
+  /** Returns each node's first fatal line that neither belongs to an exit nor is due to a fault. */
   unexplained(faults: readonly FaultRecord[]): readonly FatalLine[] {
     this.#look();
     const lines = this.#lines.filter(
@@ -70,14 +70,14 @@ export class FatalLineWatch {
     return this.#followers.flatMap(([node]) => lines.find((line) => line.node === node) ?? []);
   }
 
-  /** Keeps one line per node and look, so that a flood of them takes little memory. */
+  /** Stores at most one line per node and poll, so that a flood of errors uses little memory. */
   #look(): void {
     const { clock, patterns } = this.#parts;
     for (const [node, follower] of this.#followers) {
       let fatal: string | undefined;
       let assertion: string | undefined;
       for (const line of follower.newLines()) {
-        // Not `test`: a pattern with the flag g would go on where its last match ended.
+        // `pattern.test` would resume after its last match if the pattern has the g flag.
         if (patterns.some((pattern) => line.search(pattern) >= 0)) fatal ??= line;
         else if (ASSERTION.test(line)) assertion ??= line;
       }

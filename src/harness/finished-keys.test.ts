@@ -9,7 +9,7 @@ const ASKED = { process: 0, client: 0, nowNs: 0 };
 
 function draw({ generator }: FinishedKeys): Invocation {
   const drawn = generator.next(ASKED);
-  if (drawn.type !== 'invoke') throw new Error(`it draws ${drawn.type}`);
+  if (drawn.type !== 'invoke') throw new Error(`expected an invocation, got ${drawn.type}`);
   return drawn.invocation;
 }
 
@@ -17,7 +17,7 @@ function end({ generator }: FinishedKeys, invocation: Invocation): void {
   generator.completed?.(0, invocation, { type: 'info', error: 'no answer in time' });
 }
 
-test('a key is reported complete once, when it is no longer used and has no operation under way', () => {
+test('a key is reported as finished once, after the generator retires it and its operations end', () => {
   const told: string[] = [];
   const options = { keyOps: 10, concurrency: 8, values: undefined };
   const generator = register.generator(options, makeRandom('1'));
@@ -30,14 +30,14 @@ test('a key is reported complete once, when it is no longer used and has no oper
     const invocation = draw(keys);
     const { key = '' } = invocation;
     counts.set(key, (counts.get(key) ?? 0) + 1);
-    if (told.includes(key)) wrong.push(`${key} was drawn`);
+    if (told.includes(key)) wrong.push(`${key} was used after it was reported`);
     open.push(invocation);
     if (open.length < 8) continue;
     const [ended] = open.splice(random.integer(0, open.length - 1), 1);
     const before = told.length;
-    end(keys, defined(ended, 'one of them'));
+    end(keys, defined(ended, 'an open operation'));
     for (const finished of told.slice(before)) {
-      if (open.some((each) => each.key === finished)) wrong.push(`${finished} is under way`);
+      if (open.some((each) => each.key === finished)) wrong.push(`${finished} still has an operation in flight`);
     }
   }
   expect(wrong).toEqual([]);
@@ -49,7 +49,7 @@ test('a key is reported complete once, when it is no longer used and has no oper
   expect(counts.size - told.length).toBeLessThan(50);
 });
 
-test('an operation that never ends keeps its key incomplete', () => {
+test('a key is not reported as finished while one of its operations is in flight', () => {
   const told: string[] = [];
   const finished = ['k0', 'k1'];
   let drawn = 0;

@@ -3,17 +3,15 @@ import type { Generator } from '../contracts/workload.ts';
 
 /**
  * Reports each key once, when its history is complete: the generator will not use the key again,
- * and every operation drawn for it has ended. An operation that never ends keeps its key open.
+ * and all its operations have ended. An operation that never ends keeps its key open.
  */
 export class FinishedKeys {
   readonly #tell: (key: string) => void;
-  /** For each key: how many operations were drawn and have not ended. */
+  /** The number of generated operations on each key that have not ended. */
   readonly #underWay = new Map<string, number>();
-  /** Keys that the generator has finished with, but that still have operations under way. */
+  /** Keys that the generator has retired but that still have operations in flight. */
   readonly #finishing = new Set<string>();
-  /**
-   * Wraps the original generator, and must be used in its place: it sees every draw and completion.
-   */
+  /** The wrapped generator. Callers must use it instead of the original one. */
   readonly generator: Generator;
 
   constructor(generator: Generator, tell: (key: string) => void) {

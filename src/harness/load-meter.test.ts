@@ -20,7 +20,7 @@ function finished(intendedNs: number, invokedNs: number, completedNs: number): F
   };
 }
 
-test('due and started operations are counted until the clients stop', () => {
+test('the load meter counts due and started operations until the clients stop', () => {
   const pace = openLoop(clock, 10);
   const meter = new LoadMeter({ concurrency: 2, ratePerSecond: 10, pace, beganNs: 0 }, cpu);
   for (let i = 0; i < 6; i++) {
@@ -39,11 +39,11 @@ test('due and started operations are counted until the clients stop', () => {
     generatorCpuShare: 0.25,
   });
   expect(report.lateNs.max).toBe(50 * MILLISECOND);
-  // Six operations of 950 ms, by two clients in three seconds.
+  // Two clients ran six operations of 950 ms in three seconds.
   expect(report.clientsBusyShare).toBeCloseTo((6 * 0.95) / 6, 5);
 });
 
-test('a closed loop has no operations that are due, late or left out', () => {
+test('a closed loop reports no due, late or skipped operations', () => {
   const meter = new LoadMeter(
     { concurrency: 1, ratePerSecond: undefined, pace: closedLoop(), beganNs: 0 },
     cpu,
@@ -58,7 +58,7 @@ test('a closed loop has no operations that are due, late or left out', () => {
   });
 });
 
-test('the load meter measures how busy its own thread is', () => {
+test('the load meter measures the CPU share of its own thread', () => {
   const meter = new LoadMeter({
     concurrency: 1,
     ratePerSecond: undefined,

@@ -8,20 +8,19 @@ export interface LoadMeterParts {
   /** The requested rate of an open loop; undefined for a closed loop. */
   readonly ratePerSecond: number | undefined;
   readonly pace: Pace;
-  /** When the clients began. */
   readonly beganNs: number;
-  /** What the nodes have used since; undefined where nobody knows. */
+  /** Returns the CPU time that the nodes have used since `beganNs`, or undefined if unknown. */
   readonly nodesCpuNs?: () => number | undefined;
 }
 
-/** Measures which share of a CPU core the calling thread has used since the meter was made. */
+/** Measures the share of a CPU core that the calling thread has used since the meter's creation. */
 interface CpuMeter {
   share(): number;
 }
 
 /**
- * Compares the requested load with the load that clients produced. When the machine or the store
- * was too slow, the user must know: the latencies then belong to another load.
+ * Compares the requested load with the load that the clients achieved. If they fell behind, the
+ * user must know, because the latencies then describe a different load.
  */
 export class LoadMeter {
   readonly #parts: LoadMeterParts;
@@ -58,7 +57,7 @@ export class LoadMeter {
     };
   }
 
-  /** @param nowNs - when the last operation has ended */
+  /** @param nowNs - the time at which the last operation ended */
   report(nowNs: number): LoadReport {
     this.end(nowNs);
     const { ns = nowNs, due = null, cpu = 0, nodesCpuNs = null } = this.#ended ?? {};
@@ -85,10 +84,7 @@ export class LoadMeter {
   }
 }
 
-/**
- * Measures this thread only: threads that judge in the background have their own cores and do not
- * slow the clients.
- */
+/** Measures only this thread, because background checker threads run on other cores. */
 function threadCpu(): CpuMeter {
   const began = process.threadCpuUsage();
   const beganMs = performance.now();

@@ -9,7 +9,7 @@ import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { ExposedKeys } from './exposed-keys.ts';
 import { SuspectKeys } from './suspect-keys.ts';
 
-/** More than 32 new keys follow this fault. */
+/** The workload uses more than 32 new keys after this fault. */
 const DROPS = { fromNs: 3 * SECOND, untilNs: 4 * SECOND };
 const RUN = { seed: '1', durationNs: 10 * SECOND, flaws: { drops: DROPS } };
 
@@ -44,7 +44,7 @@ test('the final reads cover the keys written during a fault or just before it, a
 });
 
 test.each(['register', 'kv', 'set', 'counter', 'txn'])(
-  'a correct store gets one final read of each key from each node: %s',
+  'the %s workload reads each key of a correct store once per node at the end',
   async (workload) => {
     const { events, finalReadsNs } = await simulateRun({ seed: '2', workload, flaws: {} });
     const reads = events.filter(({ type, time }) => type === 'invoke' && time >= finalReadsNs);
@@ -68,7 +68,7 @@ const MODEL_OF = [
 test.each([
   [400 * MILLISECOND, 'lost-write'],
   [6 * SECOND, 'other'],
-])('final reads of %d ns do not turn a loss into stale reads', async (finalReadNs, kind) => {
+])('slow final reads (%d ns) do not make a lost write look like a stale read', async (finalReadNs, kind) => {
   const flaws = { drops: { fromNs: 0, untilNs: Infinity }, finalReadNs };
   const run = await simulateRun({
     seed: '3',
@@ -79,13 +79,13 @@ test.each([
   expect(await weakKinds('register', run)).toContain(kind);
 });
 
-test.each(MODEL_OF)('an early loss without a fault is found: %s', async (workload, model) => {
+test.each(MODEL_OF)('the %s workload detects an early lost write in a run without faults', async (workload, model) => {
   const flaws = { drops: { fromNs: 0, untilNs: SECOND }, dropsWithoutFault: true };
   const run = await simulateRun({ ...RUN, workload, durationNs: 6 * SECOND, flaws });
   expect(await weakKinds(model, run)).toContain('lost-write');
 });
 
-test.each(MODEL_OF)('a correct store has no retired key read again: %s', async (workload) => {
+test.each(MODEL_OF)('the %s workload rereads no retired key of a correct store', async (workload) => {
   const run = await simulateRun({
     ...RUN,
     workload,
@@ -99,7 +99,7 @@ test.each(MODEL_OF)('a correct store has no retired key read again: %s', async (
   expect(reads).toHaveLength(run.plannedReads);
 });
 
-test('writes that appear after a fixed lag are not lost', async () => {
+test('writes that become visible after a fixed lag are classified as stale, not lost', async () => {
   const flaws = { lagNs: 3_500 * MILLISECOND };
   const kinds = await weakKinds(
     'register',
@@ -108,13 +108,13 @@ test('writes that appear after a fixed lag are not lost', async () => {
   expect(new Set(kinds).difference(new Set(['stale-or-lost']))).toEqual(new Set(['stale-read']));
 });
 
-test('a loss does not prolong the wait for convergence', async () => {
+test('a lost write does not prolong the wait for replicas to converge', async () => {
   const flaws = { drops: { fromNs: 0, untilNs: Infinity } };
   const { events, finalReadsNs } = await simulateRun({ seed: '4', workload: 'rw-register', flaws });
   expect(events.at(-1)?.time).toBeLessThan(finalReadsNs + 4 * SECOND);
 });
 
-test('the suspect keys are a bounded sample of the whole run', () => {
+test('the keys suspected of a lost write are a bounded, even sample of the whole run', () => {
   const released: string[] = [];
   const suspects = new SuspectKeys((key) => void released.push(key));
   for (let i = 0; i < 1_000; i++) suspects.offer(`k${i}`, 1);
@@ -122,7 +122,7 @@ test('the suspect keys are a bounded sample of the whole run', () => {
   expect(new Set(released).size).toBe(750);
 });
 
-test('a long fault retains the newest 1,000 keys', () => {
+test('a long fault retains only the newest 1,000 keys for the final reads', () => {
   const released: string[] = [];
   const keys = new ExposedKeys({
     mutations: ['write'],

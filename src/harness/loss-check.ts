@@ -12,16 +12,16 @@ import type { FinishedOperation } from './recorder.ts';
 import { SuspectKeys } from './suspect-keys.ts';
 import { WriteLog } from './write-log.ts';
 
-/** The limit for the reads of the retained keys, and for repeated reads that make no progress. */
+/** The time limit for reading the retained keys, and for repeated reads that make no progress. */
 const STEP_NS_MAX = 10 * SECOND;
-/** The limit for repeated reads that make progress. */
+/** The time limit for repeated reads that keep returning new values. */
 const CONVERGENCE_NS_MAX = 30 * SECOND;
 const STALENESS_NS_MAX = 10 * SECOND;
 /** Reads are repeated for this many keys at a time, so that a slow store still gets a conclusion. */
 const BATCH_KEYS = 32;
 const CLIENTS_PER_NODE = 8;
 const PAUSE_NS = 20 * MILLISECOND;
-/** How many elements each node is asked for in one round, until the queue is empty. */
+/** The number of dequeues sent to each node per round, until the queue is empty. */
 const DEQUEUES_PER_ROUND = 4;
 const SEARCH_NS = SECOND;
 const SEARCH_BYTES_MAX = 64 * 1024 ** 2;
@@ -30,7 +30,7 @@ export interface LossCheckOptions extends Omit<ExposedKeysOptions, 'mutations'> 
   readonly workload: Workload;
   /** Whether the run plans any fault. */
   readonly hasFaults: boolean;
-  /** Such a run has no final reads after a violation, and the judge must get each key at once. */
+  /** If true, no final reads follow a violation, so the checker must get each key immediately. */
   readonly stopsOnViolation?: boolean;
 }
 
@@ -91,18 +91,18 @@ export class LossCheck {
     } else if (operation.completion.type === 'ok') this.#reads.push(operation);
   }
 
-  /** The workload will not use this key again. */
+  /** Reports that the workload will not use this key again. */
   finish(key: string): void {
     if (this.#exposed === undefined) this.#retire(key);
     else this.#exposed.finish(key);
   }
 
-  /** Call it before the final reads of the workload. */
+  /** Must be called before the workload's final reads. */
   beginFinalReads(): void {
     this.#reads = [];
   }
 
-  /** Call it after the final reads of the workload. */
+  /** Performs the additional reads. Must be called after the workload's final reads. */
   async readFurther(options: LossReadOptions): Promise<void> {
     if (options.nodes.length === 0) return;
     const { lookAt } = this.#options.workload;
@@ -145,7 +145,7 @@ export class LossCheck {
     }
   }
 
-  /** @param settledNs - the time after which no write is expected to appear any more */
+  /** @param settledNs - returns the time after which no missing write is expected to appear */
   async #awaitConvergence(settledNs: () => number, options: LossReadOptions): Promise<void> {
     const { clock, convergeNs, signal } = options;
     await this.#updateMissing(options);
@@ -167,7 +167,7 @@ export class LossCheck {
     }
   }
 
-  /** Evaluates the reads of the last round. A key without a result stays as it is. */
+  /** Evaluates the reads of the last round. A key without a successful read keeps its state. */
   async #updateMissing({ clock, signal }: LossReadOptions): Promise<void> {
     const byKey = Map.groupBy(this.#reads ?? [], ({ invocation }) => invocation.key ?? '');
     this.#reads = [];
@@ -214,7 +214,7 @@ export class LossCheck {
   }
 }
 
-/** Aborts the work at a time that may move later meanwhile. */
+/** Runs `work` and aborts it at a deadline, which may be extended in the meantime. */
 async function until(
   limitNs: () => number,
   options: LossReadOptions,

@@ -4,8 +4,8 @@ import { canonicalJson, listOf } from '../../checker/internal.ts';
 const ADDS: ReadonlySet<string> = new Set(['add', 'append']);
 
 /**
- * The acknowledged mutations that a read of the whole key has evidently missed. The test needs no
- * search, so a run can apply it to every key. It only guides the final reads and proves nothing.
+ * Returns the acknowledged mutations that a read of the whole key evidently missed. This heuristic
+ * needs no search, so it can run on every key. It only guides the final reads.
  */
 export function missedWrites(
   read: Operation,

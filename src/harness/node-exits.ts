@@ -14,11 +14,11 @@ export interface NodeExitParts {
   readonly fail: (error: unknown) => void;
 }
 
-/** Records the nodes that end by themselves or log a fatal error, and decides which of them have crashed. */
+/** Records nodes that exit unexpectedly or log a fatal error, and decides which ones crashed. */
 export class NodeExits {
   readonly all: (UnexpectedExit & NodeExit)[] = [];
   readonly #parts: NodeExitParts;
-  /** Nodes that have answered at least once. */
+  /** The nodes that have responded to a probe at least once. */
   readonly #ready = new Set<string>();
   #fatalLines: FatalLineWatch | undefined;
 
@@ -39,7 +39,7 @@ export class NodeExits {
     return this.#fatalLines.run(signal);
   }
 
-  /** Call it once, before the cluster stops: what nodes log while all of them end does not count. */
+  /** Must be called once, before the cluster stops. Errors logged during shutdown do not count. */
   reportFatalLines(faults: readonly FaultRecord[]): void {
     for (const { node, text, atNs } of this.#fatalLines?.unexplained(faults) ?? []) {
       if (!this.#ready.has(node)) continue;
@@ -49,9 +49,8 @@ export class NodeExits {
   }
 
   /**
-   * Records that a node exited on its own. This counts as a crash of the store only if the node had
-   * answered before and its exit code or signal is known. Otherwise the fault may lie with how it
-   * was started, or with whoever ran it.
+   * Records an unexpected exit. It counts as a crash of the store only if the node had responded
+   * before and its exit code or signal is known. Otherwise the launcher may be at fault.
    */
   #noteExit(ended: UnexpectedExit): void {
     const { node, code, signal, explainedBy } = ended;
@@ -73,10 +72,10 @@ export class NodeExits {
     this.#parts.options.onNodeExit?.(exit);
     try {
       this.#parts.files.cluster.append({ time: atNs, type: 'unexpected-exit', ...event });
-      const ended = `ended by itself (code ${code}, signal ${signal})`;
+      const ended = `exited unexpectedly (code ${code}, signal ${signal})`;
       this.#parts.files.log.line(`${node} ${isLoggedOnly ? 'logged a fatal error' : ended}`);
     } catch (error) {
-      // The cluster calls this function, and can do nothing about an error such as a full disk.
+      // The caller is the cluster, which cannot handle an error such as a full disk.
       this.#parts.fail(error);
     }
   }

@@ -24,7 +24,7 @@ function observed() {
     probe: async (node) => store.status(node),
     record: (event) => void events.push(event),
   });
-  /** Observes the cluster for this long. */
+  /** Runs the observer for this long. */
   const watch = async (ns: number): Promise<void> => {
     const stop = new AbortController();
     void clock.sleep(ns).then(() => stop.abort());
@@ -33,7 +33,7 @@ function observed() {
   return { clock, store, events, observer, watch };
 }
 
-test('the leader is unknown until the nodes were first asked for their status', async () => {
+test('the observer knows no leader before its first probe', async () => {
   const { observer, watch } = observed();
   expect(observer.view().leader).toBeUndefined();
   await watch(100 * MILLISECOND);
@@ -41,7 +41,7 @@ test('the leader is unknown until the nodes were first asked for their status', 
   expect(observer.isSettled()).toBe(true);
 });
 
-test('the status of every node is recorded about five times per second', async () => {
+test('the observer records the status of every node about five times per second', async () => {
   const { store, events, watch } = observed();
   store.mute.add(n2);
   await watch(2 * SECOND - 1);
@@ -49,7 +49,7 @@ test('the status of every node is recorded about five times per second', async (
   expect(events.filter(({ type }) => type === 'unreachable')).toHaveLength(10);
 });
 
-test('when two nodes claim to lead, the one with the higher term counts', async () => {
+test('if two nodes claim leadership, the observer picks the one with the higher term', async () => {
   const { store, observer, watch } = observed();
   await watch(100 * MILLISECOND);
   await store.links.cut(
@@ -90,7 +90,7 @@ test.each([
   ['two followers name it in one term', true, [2, 2]],
   ['one follower names it', false, [2]],
   ['its followers are in different terms', false, [2, 3]],
-])('a leader of five that does not respond is elected if %s: %s', async (_, isElected, terms) => {
+])("a five-node cluster's unresponsive leader counts as elected if %s: %s", async (_, isElected, terms) => {
   const nodes = [n1, n2, n3, nodeId('n4'), nodeId('n5')];
   let statuses: (NodeStatus | undefined)[] = nodes.map((node) => ({ id: `server-${node}` }));
   const observer = new Observer({
@@ -109,7 +109,7 @@ test.each([
   expect(observer.transitions.filter(({ node }) => node === n2)).toHaveLength(isElected ? 1 : 0);
 });
 
-test('waiting for a condition ends when it holds, when its time is up, or on abort', async () => {
+test('Observer.until resolves when the condition holds, the time is up, or the signal aborts', async () => {
   const { clock, observer } = observed();
   const never = new AbortController();
   const atOneSecond = (): boolean => clock.now() >= SECOND;
@@ -121,7 +121,7 @@ test('waiting for a condition ends when it holds, when its time is up, or on abo
   expect(clock.now()).toBe(2 * SECOND);
 });
 
-test('a leader no longer counts when any node has been seen in a higher term', async () => {
+test('the observer discards a leader once any node is seen in a higher term', async () => {
   const { clock, store, observer, watch } = observed();
   await watch(100 * MILLISECOND);
   await store.links.cut(
@@ -139,7 +139,7 @@ test('a leader no longer counts when any node has been seen in a higher term', a
   expect(observer.leader()).toBeUndefined();
 });
 
-test('a late answer to an older probe does not replace a newer answer', async () => {
+test('a late response to an older probe does not replace a newer status', async () => {
   const { clock, store } = observed();
   let isSlow = true;
   const observer = new Observer({
@@ -160,7 +160,7 @@ test('a late answer to an older probe does not replace a newer answer', async ()
   expect(observer.status(n1)?.role).toBe('leader');
 });
 
-test('a cluster without leaders is settled when every node answers', async () => {
+test('a leaderless cluster is settled when every node responds', async () => {
   const clock = new SimulatedClock();
   const events: ClusterEvent[] = [];
   const refusing = new Set([n2]);
@@ -187,7 +187,7 @@ test('a cluster without leaders is settled when every node answers', async () =>
   expect(events.at(-1)).toMatchObject({ type: 'status', role: null, term: null });
 });
 
-test('a cluster whose nodes name their leader is not settled while a node names none', async () => {
+test('a cluster whose nodes report their leader is not settled while one node reports none', async () => {
   const clock = new SimulatedClock();
   const names = new Map([[n1, n1]]);
   const observer = new Observer({
@@ -209,7 +209,7 @@ test('a cluster whose nodes name their leader is not settled while a node names 
   expect(observer.isSettled()).toBe(true);
 });
 
-/** A cluster of three members and one spare node. */
+/** Sets up a cluster of three members and one spare node. */
 function withSpare() {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 3, 1);
@@ -224,13 +224,13 @@ function withSpare() {
     record: (event) => void events.push(event),
   });
   const change = async (...names: readonly string[]): Promise<void> => {
-    await clock.drive(defined(membership, 'it can').change(names.map(nodeId)));
+    await clock.drive(defined(membership, 'membership control').change(names.map(nodeId)));
     await clock.drive(observer.refresh());
   };
   return { clock, store, events, observer, change };
 }
 
-test('a node that is not a member has no vote and need not be in the term of the leader', async () => {
+test("a spare node is not a voter and need not be in the leader's term", async () => {
   const { clock, store, observer } = withSpare();
   await clock.drive(observer.refresh());
   expect(observer.status(nodeId('n4'))?.term).toBe(0);
@@ -241,7 +241,7 @@ test('a node that is not a member has no vote and need not be in the term of the
   expect(observer.isSettled()).toBe(false);
 });
 
-test('the members are those that the leader reports, and each change is recorded once', async () => {
+test('the observer takes the membership from the leader and records each change once', async () => {
   const { events, observer, change } = withSpare();
   await change('n1', 'n2', 'n3', 'n4');
   expect(observer.view().voters).toEqual(['n1', 'n2', 'n3', 'n4']);
@@ -252,7 +252,7 @@ test('the members are those that the leader reports, and each change is recorded
   expect(told).toEqual(['n1,n2,n3,n4', 'n2,n4']);
 });
 
-test('a removed node that campaigns for ever does not unsettle the cluster', async () => {
+test('a cluster stays settled while a removed node keeps campaigning', async () => {
   const { clock, store, observer, change } = withSpare();
   await change('n1', 'n2');
   store.claim(nodeId('n3'), 99);

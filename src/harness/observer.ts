@@ -10,13 +10,13 @@ import type { ClusterEvent } from '../results/cluster-log.ts';
 
 const INTERVAL_NS = 200 * MILLISECOND;
 const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
-/** How long a node's answer about its role is believed. After that the role is unknown. */
+/** A node's status expires after this time. */
 const FRESH_NS = SECOND;
-/** How often a condition is checked while somebody waits for it. */
+/** The polling interval while waiting for a condition. */
 const WAIT_STEP_NS = 20 * MILLISECOND;
 const TRANSITIONS_MAX = 10_000;
 
-/** A node was seen in another role or term than before, or its followers reported that it leads. */
+/** An observed change of a node's role or term, or a leadership inferred from its followers. */
 export interface Transition {
   readonly atNs: number;
   readonly node: NodeId;
@@ -24,24 +24,21 @@ export interface Transition {
   readonly role: Role;
 }
 
-/** What fault injection needs to know about the cluster. */
+/** The observed cluster state that fault injection depends on. */
 export interface ClusterObservations {
   view(): ClusterView;
-  /** Highest term seen so far. Terms of nodes that neither vote nor lead do not count. */
+  /** The highest term seen so far, ignoring nodes that neither vote nor lead. */
   readonly termMax: number;
-  /**
-   * The latest membership that a leader reported. Undefined when no leader was asked or has
-   * answered yet.
-   */
+  /** The latest membership that a leader reported, if any. */
   readonly members: Members | undefined;
   status(node: NodeId): NodeStatus | undefined;
   /**
-   * True when every node answers, no membership change is under way and, in a cluster with leaders,
-   * every voter is in the term of a known leader. If nodes name their leader, they must name this
-   * one.
+   * Returns true if every node responds, no membership change is in progress and, in a cluster with
+   * leaders, every voter is in the term of a known leader. Nodes that name their leader must name
+   * that one.
    */
   isSettled(): boolean;
-  /** Asks every node for its status now. Resolves when all have answered or timed out. */
+  /** Probes every node now. Resolves when all have responded or timed out. */
   refresh(): Promise<void>;
   election(query: ElectionQuery): ElectionEvidence | undefined;
   /**
@@ -58,11 +55,11 @@ export interface ElectionQuery {
 }
 
 interface Sample {
-  /** When the node was asked for its status. */
+  /** When the probe was sent. */
   readonly askedNs: number;
   readonly atNs: number;
   readonly status: NodeStatus | undefined;
-  /** Why there is no status, if the target said. */
+  /** Why the probe failed, if the target gave a reason. */
   readonly failure: string | undefined;
 }
 
@@ -73,29 +70,26 @@ export interface ObserverOptions {
   readonly hasLeader?: boolean;
   readonly roles?: RolesByNode;
   readonly onlyFollowersDial?: boolean | undefined;
-  /** The nodes that vote at the beginning; by default all. */
+  /** The initial voters; by default all nodes. */
   readonly first?: readonly NodeId[] | undefined;
-  /**
-   * Asks a node, the leader, who the members are. Without it, the first members count for the whole
-   * run.
-   */
+  /** Requests the membership from the leader. If absent, the initial voters never change. */
   readonly members?: ((node: NodeId) => Promise<Members | undefined>) | undefined;
-  /** Asks a node for its status; undefined when it does not answer in time. */
+  /** Requests a node's status. Resolves to undefined on a timeout. */
   readonly probe: (
     node: NodeId,
     timeoutNs: number,
   ) => Promise<NodeStatus | ProbeFailure | undefined>;
-  /** While it says true, nobody is asked. */
+  /** Probing is suspended while this returns true. */
   readonly isMeasuring?: (() => boolean) | undefined;
   /** Writes an observation to `cluster.jsonl`. */
   readonly record: (event: ClusterEvent) => void;
 }
 
-/** Asks each node for its status about five times a second, and remembers which node led when. */
+/** Probes each node about five times per second and records changes of leadership. */
 export class Observer implements ClusterObservations {
   readonly #options: ObserverOptions;
   readonly #latest = new Map<NodeId, Sample>();
-  /** Nodes by the names that they use for themselves and for their leader. */
+  /** Maps the ids that nodes report for themselves and their leader to Gong's node names. */
   readonly #nodesById = new Map<string, NodeId>();
   #transitions: Transition[] = [];
   #termMax = 0;
@@ -107,10 +101,7 @@ export class Observer implements ClusterObservations {
     this.#voters = this.#inOrder(options.first ?? options.nodes);
   }
 
-  /**
-   * Observes until `signal` aborts. Nodes are asked independently, so a slow one does not delay the
-   * others.
-   */
+  /** Probes until `signal` aborts. Each node has its own loop, so a slow node delays no other. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, nodes, isMeasuring = () => false } = this.#options;
     const again = async (look: () => Promise<void>): Promise<void> => {
@@ -127,7 +118,7 @@ export class Observer implements ClusterObservations {
     return this.#termMax;
   }
 
-  /** The nodes that vote now, in the order of the cluster's nodes. */
+  /** The current voters, in the order of the cluster's nodes. */
   get voters(): readonly NodeId[] {
     return this.#voters;
   }
@@ -147,7 +138,7 @@ export class Observer implements ClusterObservations {
     return sample.status;
   }
 
-  /** Why the node's last probe gave no status, if the target said. */
+  /** Returns why the node's last probe failed, if the target gave a reason. */
   failure(node: NodeId): string | undefined {
     return this.#latest.get(node)?.failure;
   }
@@ -167,8 +158,8 @@ export class Observer implements ClusterObservations {
   }
 
   /**
-   * The node that claims to lead in the highest term seen. A leader of an older term has been
-   * replaced, even if it does not know yet: a fault that hits it would only hit a follower.
+   * Returns the node that claims leadership in the highest term seen. A leader of an older term has
+   * been replaced, even if it does not know yet, so a fault on it would hit only a follower.
    */
   leader(): NodeId | undefined {
     return this.#options.nodes.find((node) => {
@@ -185,11 +176,9 @@ export class Observer implements ClusterObservations {
     if (statuses.includes(undefined) || outgoing.length > 0 || !isCommitted) return false;
     const leader = this.leader();
     if (leader === undefined) return false;
-    // In some targets, nodes name the leader they follow. There, a node that names none cannot
-    // serve yet.
+    // If the target's nodes report their leader, a node that reports none cannot serve yet.
     const isNamed = this.status(leader)?.leader === leader;
-    // Voters must be in the leader's term, the highest one seen. Nodes without a vote may lag
-    // behind.
+    // Voters must be in the leader's term. Non-voting nodes may lag behind.
     const isBehind = (node: NodeId): boolean => {
       const status = this.status(node);
       // Some roles take no part in elections.
@@ -224,16 +213,15 @@ export class Observer implements ClusterObservations {
   }
 
   /**
-   * Asks the leader for the members, if a leader is known. Another node may have been cut off and
-   * still report members that were removed.
+   * Requests the membership from the leader, if one is known. Any other node may be partitioned and
+   * still report removed members.
    */
   async #askMembers(): Promise<void> {
     const { clock, members, record } = this.#options;
     const leader = this.leader();
     if (members === undefined || leader === undefined) return;
     const told = await members(leader);
-    // Ignore the answer of a leader that was deposed meanwhile: its change may never have been
-    // committed.
+    // Ignore a leader that was deposed meanwhile: its change may never have been committed.
     if (told === undefined || this.leader() !== leader) return;
     const [voters, outgoing, learners] = [told.voters, told.outgoing, told.learners].map((some) =>
       this.#inOrder(some),
@@ -258,8 +246,8 @@ export class Observer implements ClusterObservations {
   }
 
   /**
-   * A leader may serve clients while its status request hangs. Its election is proven all the same when it
-   * forms a majority with the voters that follow it in one term.
+   * A leader may serve clients while its status request hangs. Its election is still proven if it
+   * forms a majority with the voters that follow it in the same term.
    */
   #inferLeader({ leader, term }: NodeStatus, atNs: number): void {
     if (leader === undefined || term === undefined) return;
@@ -285,7 +273,7 @@ export class Observer implements ClusterObservations {
     const time = clock.now();
     const latest = this.#latest.get(node);
     const before = latest?.status;
-    // Two probes of one node may overlap. An older answer must not replace a newer one.
+    // Two probes of a node may overlap. An older response must not replace a newer one.
     if (latest === undefined || latest.askedNs <= askedNs) {
       this.#latest.set(node, { askedNs, atNs: time, status, failure });
     }
@@ -301,8 +289,7 @@ export class Observer implements ClusterObservations {
     }
     if (status.id !== undefined) this.#nodesById.set(status.id, node);
     this.#inferLeader(status, time);
-    // Ignore the terms of removed nodes. Such a node may campaign for ever, but nobody votes for
-    // it.
+    // Ignore the terms of removed nodes, which may campaign forever without getting votes.
     const counts = role === 'leader' || this.#voters.includes(node);
     if (counts) this.#termMax = Math.max(this.#termMax, term ?? 0);
     record({

@@ -5,31 +5,24 @@ import type { ActiveFault } from './faults/runner.ts';
 import type { Observer } from './observer.ts';
 import type { FinishedOperation } from './recorder.ts';
 
-/** How the run is going, for the progress line on the terminal. Times are in nanoseconds. */
+/** The data for the progress line on the terminal. Times are in nanoseconds. */
 export interface RunProgress {
-  /** Time since the clients began. */
+  /** The time since the workload started. */
   readonly elapsedNs: number;
-  /** Planned length of the run. It lasts longer when a fault is held longer than planned. */
+  /** The planned duration. The run takes longer if a fault is extended. */
   readonly totalNs: number;
-  /**
-   * Ok operations per second in the last interval. The latencies below belong to the same
-   * operations. All are 0 when there were none.
-   */
+  /** The throughput and latencies of successful operations in the last interval; 0 without any. */
   readonly okPerSecond: number;
   readonly p50Ns: number;
   readonly p99Ns: number;
-  /** How many operations have ended ok, fail and info since the clients began. */
+  /** The totals of ok, fail and info operations since the workload started. */
   readonly counts: OutcomeCounts;
-  /** Whether the cluster is undisturbed, in a fault, or recovering from one. */
   readonly phase: Phase;
   readonly activeFault: ActiveFault | undefined;
   readonly leader: string | undefined;
-  /** Highest term seen in the cluster. */
+  /** The highest term seen in the cluster. */
   readonly term: number;
-  /**
-   * How much of the run has been judged in the background, as time since the clients began. Absent
-   * when nothing is judged during the run.
-   */
+  /** How far the background checker has got, on the scale of `elapsedNs`. Absent without one. */
   readonly judgedNs?: number;
 }
 
@@ -43,7 +36,6 @@ export interface ProgressParts {
   readonly observer: Observer;
 }
 
-/** Measures the progress of a run, one interval after the other. */
 export class ProgressMeter {
   readonly #parts: ProgressParts;
   readonly #interval = new LatencyHistogram();

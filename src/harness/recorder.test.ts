@@ -87,7 +87,7 @@ function read(key: string) {
   return { f: 'read', key, value: null };
 }
 
-test('any text or value is recorded as JSON that says the same', () => {
+test('arbitrary strings and values survive the round trip through a history line', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), fc.jsonValue(), (text, value) => {
       const { recorder, lines, events } = recorderOnLines();
@@ -109,7 +109,7 @@ test('any text or value is recorded as JSON that says the same', () => {
   );
 });
 
-test('a history that breaks off within a line is complete up to that line', () => {
+test('a history that is truncated within a line still has all earlier lines intact', () => {
   const directory = mkdtempSync(join(tmpdir(), 'gong-recorder-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const path = join(directory, 'history.jsonl');

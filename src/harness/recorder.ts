@@ -7,7 +7,7 @@ import type {
   StartedOperation,
 } from './interpreter/ports.ts';
 
-/** Appends lines to a file. Throws when an earlier line could not be written. */
+/** Appends lines to a file. `append` throws if an earlier line could not be written. */
 export interface LineSink {
   append(line: string): void;
 }
@@ -19,9 +19,9 @@ export interface FinishedOperation extends StartedOperation {
 }
 
 /**
- * The only writer of `history.jsonl`. The order of its calls is the order of the lines, which the
- * checker takes for the real-time order. Lines are built by hand to save time: every operation
- * writes two, on the thread that runs the clients.
+ * The only writer of `history.jsonl`. Lines appear in call order, which the checker treats as the
+ * real-time order. They are built by concatenation for speed: every operation writes two lines on
+ * the thread that runs the clients.
  */
 export class HistoryRecorder implements OperationRecorder {
   readonly #clock: Clock;
@@ -40,7 +40,7 @@ export class HistoryRecorder implements OperationRecorder {
     this.#onFinished = parts.onFinished;
   }
 
-  /** How many events have been recorded so far. */
+  /** The number of events recorded so far. */
   get events(): number {
     return this.#index;
   }
@@ -50,8 +50,7 @@ export class HistoryRecorder implements OperationRecorder {
     const { process, node, invocation, intendedNs = invokedNs } = operation;
     let line = `${this.#head(invokedNs, 'invoke', operation)},"value":${json(invocation.value)}`;
     line += `,"node":${json(node)}`;
-    // Record when the operation was meant to start: latency counts from there, and the history
-    // alone must be enough to compute it.
+    // Latency counts from the intended start, and must be computable from the history alone.
     if (intendedNs !== invokedNs) line += `,"intended":${intendedNs}`;
     this.#sink.append(`${line}}`);
     return { process, node, invocation, intendedNs, invokedNs };
@@ -60,8 +59,7 @@ export class HistoryRecorder implements OperationRecorder {
   complete(operation: StartedOperation, completion: Completion): void {
     const completedNs = this.#clock.now();
     const { type } = completion;
-    // A failed or unknown operation has no result. Its line repeats the requested value, as
-    // Jepsen's do.
+    // A fail or info completion has no result, so it repeats the invocation's value, as in Jepsen.
     const value = type === 'ok' ? completion.value : operation.invocation.value;
     let line = `${this.#head(completedNs, type, operation)},"value":${json(value)}`;
     line += `,"node":${json(operation.node)}`;
@@ -76,11 +74,7 @@ export class HistoryRecorder implements OperationRecorder {
     this.#onFinished({ ...operation, completion, completedNs });
   }
 
-  /**
-   * Records an event of the nemesis.
-   *
-   * @returns the time of the event
-   */
+  /** Records a nemesis event and returns its time. */
   nemesis(f: string, value: Json): number {
     const time = this.#clock.now();
     const head = `{"index":${this.#index++},"time":${time},"type":"info","process":"nemesis"`;

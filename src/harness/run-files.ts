@@ -3,7 +3,7 @@ import { LineWriter } from '../results/line-writer.ts';
 import type { RunPaths } from '../results/paths.ts';
 import { RunLog } from '../results/run-log.ts';
 
-/** The files that a run appends to while it goes on. */
+/** The files that a run appends to. */
 export interface RunFiles extends Disposable {
   readonly history: LineWriter;
   readonly cluster: ClusterLog;
@@ -11,10 +11,9 @@ export interface RunFiles extends Disposable {
 }
 
 /**
- * Opens the files of a run.
+ * Opens the files of a run. Throws GONG-E041 if one of them cannot be written.
  *
- * @param waitMs - how long lines of history and cluster wait for others; see `LineWriter`
- * @throws UserError (`infrastructure`, GONG-E041) when one of them cannot be written
+ * @param waitMs - how long history and cluster lines may stay buffered; see `LineWriter`
  */
 export function openRunFiles(paths: RunPaths, waitMs?: number): RunFiles {
   using opening = new DisposableStack();

@@ -16,10 +16,10 @@ import type { RunProgress } from './progress.ts';
 import type { Threshold } from './threshold.ts';
 import type { IsolationLevel } from '../../checker/index.ts';
 
-/** The stages of a run, in their order. */
+/** The stages of a run, in order. */
 export type HarnessStage = 'up' | 'settle' | 'run' | 'heal' | 'final-reads' | 'down';
 
-/** The load that clients produce. */
+/** The load that the clients generate. */
 export interface Load {
   readonly concurrency: number;
   readonly keyOps: number;
@@ -27,28 +27,27 @@ export interface Load {
   readonly values: number | undefined;
   /** Operations per second of an open loop; undefined for a closed loop. */
   readonly ratePerSecond: number | undefined;
-  /** Settings that only this workload has. Those not given have their defaults. */
+  /** Workload-specific settings. Omitted settings take their defaults. */
   readonly settings?: Readonly<Record<string, number>>;
 }
 
-/** How long a run waits for things, in nanoseconds. */
+/** The timeouts of a run, in nanoseconds. */
 export interface RunLimits {
-  /** Deadline of one client operation. */
+  /** The deadline of one client operation. */
   readonly operationNs: number;
-  /** How long a new cluster may take until every node answers and there is a leader. */
+  /** How long a new cluster may take until every node responds and a leader is elected. */
   readonly settleNs: number;
   /**
-   * How long the cluster may take to settle again after the last heal. Exceeding this limit does
-   * not fail the run by itself.
+   * How long the cluster may take to settle after the last heal. A timeout alone is not a failure.
    */
   readonly settleAgainNs: number;
   /** How long a client pauses after a `fail`. */
   readonly pauseAfterFailNs: number;
-  /** Limit for all final reads together. */
+  /** The time limit for all final reads together. */
   readonly finalReadsNs: number;
   /** How long a final read that misses an acknowledged write is repeated. */
   readonly convergeNs: number;
-  /** How much longer than planned the clients may run because faults are held. */
+  /** How far extended faults may prolong the workload beyond its planned duration. */
   readonly extensionNs: number;
 }
 
@@ -62,127 +61,108 @@ export const DEFAULT_LIMITS: RunLimits = {
   extensionNs: 60 * SECOND,
 };
 
-/** Judges the history while it is being written. */
+/** A checker that processes the history while it is being written. */
 export interface RunningJudge {
   /**
    * Reports that no operation on the key begins at this line of the history (counted from 0) or
    * later.
    */
   keyFinished?(key: string, line: number): void;
-  /** How much has been judged so far. Absent where the history is judged as a whole. */
+  /** The checker's progress. Absent if the history can be checked only as a whole. */
   readonly counts?: LiveCounts;
-  /**
-   * The first violation found. Undefined when there is none, or when a violation is not to end the
-   * run.
-   */
+  /** The first violation found. Always undefined unless a violation should end the run. */
   readonly violation: Violation | undefined;
   /** Aborted when `violation` is set. */
   readonly violated: AbortSignal;
 }
 
-/**
- * The options of one run. Cluster, target, workload and nemeses are passed in: the harness knows
- * none itself.
- */
+/** The options of one run. The harness itself knows no cluster, target, workload or nemesis. */
 export interface RunOptions {
   readonly seed: string;
   readonly target: Target;
-  /** The bug planted in every node on purpose. All that the run writes must mention it. */
+  /** The bug planted in every node. Every output file of the run must mention it. */
   readonly plantedBug?: string | undefined;
-  /** Settings of the target, from `--set`. */
+  /** The target's settings, from `--set`. */
   readonly settings: Readonly<Record<string, string>>;
   readonly readMode: string;
   /** Which nodes clients read from; by default each client reads from its own node. */
   readonly readFrom?: ReadFrom | undefined;
-  /** Starts the cluster. On abort it stops what it has started, and rejects. */
+  /** Starts the cluster. On abort, it stops the nodes that it has started and rejects. */
   readonly up: (signal: AbortSignal) => Promise<Cluster>;
   readonly workload: Workload;
-  /** The level that judges the transactions of the workload, if one does. */
+  /** The isolation level that the workload's transactions are checked for, if any. */
   readonly isolation?: IsolationLevel | undefined;
   readonly load: Load;
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly plan: readonly PlannedFault[];
   readonly durationNs: number;
   /**
-   * Works beside the clients, on a cluster that has settled. The clients end when it resolves, instead of
-   * after `durationNs`. When the signal aborts, the run ends early, and this should too.
+   * A task that runs alongside the clients once the cluster has settled. The clients stop when it
+   * resolves, instead of after `durationNs`. The task should end when the signal aborts.
    */
   readonly beside?: ((cluster: Cluster, signal: AbortSignal) => Promise<void>) | undefined;
   /**
-   * An open loop starts its operations in pairs until two of them have overlapped on a key. Otherwise a
-   * store that responds faster than the interval between operations passes the overlap gate only by chance.
+   * If true, an open loop starts operations in pairs until two have overlapped on a key. Otherwise
+   * a store that responds before the next operation starts passes the overlap gate only by chance.
    */
   readonly seeksOverlap?: boolean | undefined;
-  /** Paths in the run directory. The caller has created it and written the manifest. */
+  /** The caller has already created the run directory and written the manifest. */
   readonly paths: RunPaths;
   /**
-   * How long lines of history and cluster log may wait until they are written, in milliseconds. Each write may
-   * stop this process while a disk syncs, and with it the load that is measured. By default they wait only briefly.
+   * How long history and cluster log lines may stay buffered; by default only briefly. A write can
+   * block this process during a disk sync, and with it the measured load.
    */
   readonly linesWaitMs?: number | undefined;
-  /** While it says true, nodes are not asked for their status: what they do is being measured. */
+  /** Nodes are not probed while this returns true, so that probes do not disturb a measurement. */
   readonly isMeasuring?: (() => boolean) | undefined;
   /** A clock that starts at 0 when the run begins. */
   readonly clock: Clock;
-  /**
-   * Aborted by Ctrl-C. The run then heals its faults, stops the cluster and keeps what was
-   * recorded.
-   */
+  /** Aborted by Ctrl-C. The run then heals its faults, stops the cluster and saves its data. */
   readonly signal: AbortSignal;
   readonly onProgress?: (progress: RunProgress) => void;
   readonly progressIntervalNs?: number | undefined;
-  /**
-   * Called as soon as a node exits on its own. The result may not come: a run that fails later has
-   * none.
-   */
+  /** Called as soon as a node exits unexpectedly, because a run that fails later has no result. */
   readonly onNodeExit?: (exit: NodeExit) => void;
-  /** Called at the beginning of each stage. An error that it throws is an error of that stage. */
+  /** Called at the start of each stage. If it throws, the stage fails. */
   readonly onStage?: (stage: HarnessStage) => void | Promise<void>;
   readonly limits?: Partial<RunLimits>;
-  /** Fewest ok operations required of each `f`; by default the number grows with the run. */
+  /** The minimum of ok operations per operation type; by default it grows with the run. */
   readonly okMin?: number;
-  /** Limits for what the run measures. They are evaluated only when the run was not interrupted. */
+  /** The `--threshold` conditions. They are evaluated only if the run completes. */
   readonly thresholds?: readonly Threshold[];
   /**
-   * Judges the history during the run. It is told which keys are complete; a violation that it
-   * finds ends the run.
+   * The background checker. It is notified of finished keys, and may end the run at a violation.
    */
   readonly judge?: RunningJudge;
-  /** Whether the judge ends the run at its first violation. */
+  /** Whether the first violation ends the run. */
   readonly stopOnViolation?: boolean;
-  /**
-   * How much the run may write. When that is spent, clients stop, faults heal and the final reads
-   * follow.
-   */
+  /** The disk limit. When it is reached, clients stop, faults heal and the final reads follow. */
   readonly disk?: DiskBudget;
 }
 
-/**
- * What came of a run. Whether the store kept its promises is not in here: the history is judged for
- * that.
- */
+/** The result of executing a run. It has no verdict: the history is checked separately. */
 export interface RunResult {
   readonly interrupted: boolean;
-  /** Why the run ended early although nothing failed; undefined when it did not end early. */
+  /** Why the run ended early without an error, if it did. */
   readonly endedEarly: EarlyEnd | undefined;
-  /** What was measured, with evaluated thresholds; undefined when the clients never began. */
+  /** The measurements and threshold results; undefined if the workload never started. */
   readonly statistics: RunStatisticsSnapshot | undefined;
-  /** The load that clients produced, compared with the requested load. */
+  /** The achieved load, compared with the requested load. */
   readonly load: LoadReport | undefined;
-  /** How many lines the history has. */
+  /** The number of lines in the history. */
   readonly events: number;
   readonly faults: readonly FaultRecord[];
   /**
-   * The gates that failed. If there are any, the run proved nothing (exit 5). Gates are not checked
-   * when the run was interrupted or stopped at a violation.
+   * The failed sanity gates. Any failure makes the run inconclusive (exit 5). Gates are not checked
+   * if the run was interrupted or stopped at a violation.
    */
   readonly gateFailures: readonly GateFailure[];
-  /** Names of the gates that were checked and passed. */
+  /** The names of the gates that passed. */
   readonly gatesKept: readonly string[];
-  /** Nodes that exited on their own. An exit with a `finding` is a fault of the store. */
+  /** The nodes that exited unexpectedly. An exit with a `finding` is a crash of the store. */
   readonly unexpectedExits: readonly NodeExit[];
-  /** Whether every node answered and a leader was known after the last heal. */
+  /** Whether every node responded and a leader was known after the last heal. */
   readonly settledAgain: boolean;
-  /** Nodes that did not answer every final read. */
+  /** The nodes that failed at least one final read. */
   readonly silentNodes: readonly string[];
 }

@@ -84,11 +84,11 @@ function expectTidy(store: FakeStore): void {
   expect([store.isDisposed, store.cuts, store.down, store.openClients]).toEqual([true, 0, [], 0]);
 }
 
-describe('a run of nodes that differ', () => {
+describe('a run on nodes with different roles', () => {
   const load = { concurrency: 10, keyOps: 200, values: undefined, ratePerSecond: 100 };
   const askedNodes = () => history().flatMap(({ type, node }) => (type === 'invoke' ? [node] : []));
 
-  test('sends clients only to roles that serve them, and faults to all', async () => {
+  test('sends clients only to roles that serve clients, but injects faults on all roles', async () => {
     const roles = [{ name: 'pd', nodes: 4, servesClients: false }, { name: 'kv' }];
     const { goWith } = scene({ load }, 'partition:leader,kill:leader,pause:leader');
     const { faults, gateFailures } = await goWith({ roles });
@@ -97,13 +97,13 @@ describe('a run of nodes that differ', () => {
     expect(gateFailures).toEqual([]);
   });
 
-  test('sends final reads only to the leader when the others would refuse them', async () => {
+  test('sends final reads only to the leader if followers cannot serve them', async () => {
     await scene({ load }, 'none').goWith({ needsLeader: () => true });
     expect(askedNodes().slice(-8)).toEqual(Array(8).fill('n1'));
   });
 
   test.each([true, false])(
-    'accepts a cut that no client felt only if answersAlone (%s)',
+    'accepts a partition that no client noticed only if the target sets answersAlone (%s)',
     async (answersAlone) => {
       const connect: Target['connect'] = () => ({
         invoke: async ({ value }) => ({ type: 'ok', value }),
@@ -119,7 +119,7 @@ describe('a run of nodes that differ', () => {
 });
 
 describe('a run', () => {
-  test('measures how stale reads are when the workload writes version numbers', async () => {
+  test('measures read staleness if the workload writes version numbers', async () => {
     const { go } = scene({ workload: staleness }, 'kill');
     const { statistics, gateFailures } = await go();
     expect(gateFailures).toEqual([]);
@@ -131,7 +131,7 @@ describe('a run', () => {
     expect(nodes.reduce((sum, one) => sum + one.reads, 0)).toBe(reads);
   });
 
-  test('injects the planned faults, finds their evidence, heals them and reads everything again', async () => {
+  test('injects the planned faults, collects their evidence, heals them and performs final reads', async () => {
     const { store, plan, go } = scene();
     const result = await go();
     expect(result).toMatchObject({
@@ -164,7 +164,7 @@ describe('a run', () => {
     expectTidy(store);
   });
 
-  test('writes a history in order, with one open operation per process at most', async () => {
+  test('writes an ordered history with at most one open operation per process', async () => {
     await scene().go();
     const events = history();
     expect(events.map(({ index }) => index)).toEqual(events.map((_, i) => i));
@@ -187,7 +187,7 @@ describe('a run', () => {
     );
   });
 
-  test('ends with reads of every node by new processes, which the statistics leave out', async () => {
+  test('performs final reads on every node with new process ids and excludes them from the statistics', async () => {
     const { store, go } = scene();
     const result = await go();
     const events = history();
@@ -219,7 +219,7 @@ describe('a run', () => {
     expect(readFileSync(paths.runLog, 'utf8')).toContain('stage settle');
   });
 
-  test('reports its progress: rate, latencies, fault in force, leader and term', async () => {
+  test('reports throughput, latency, active fault, leader and term as progress', async () => {
     const seen: RunProgress[] = [];
     await scene({ onProgress: (progress) => void seen.push(progress) }, 'partition:one').go();
     expect(seen.length).toBeGreaterThanOrEqual(9);
@@ -234,7 +234,7 @@ describe('a run', () => {
     );
   });
 
-  test('writes the same history again for the same seed and a simulated cluster', async () => {
+  test('writes an identical history for the same seed on a simulated cluster', async () => {
     await scene().go();
     const first = readFileSync(paths.history, 'utf8');
     rmSync(paths.history);
@@ -242,13 +242,13 @@ describe('a run', () => {
     expect(readFileSync(paths.history, 'utf8')).toBe(first);
   });
 
-  test('starts operations at the requested rate, whatever the number of clients', async () => {
+  test('starts operations at the requested rate, regardless of the number of clients', async () => {
     const load = { concurrency: 10, keyOps: 200, values: undefined, ratePerSecond: 150 };
     const { statistics } = await scene({ load }, 'none').go();
     expect(statistics?.okPerSecond).toBeCloseTo(150, 0);
   });
 
-  test('ends its clients with what works beside them, however long it was to last', async () => {
+  test('stops its clients when the concurrent task finishes, regardless of the duration', async () => {
     const { clock, go, store } = scene({
       plan: [],
       durationNs: 3600 * SECOND,
@@ -302,7 +302,7 @@ describe('the statistics of a run', () => {
     return parsed.threshold;
   });
 
-  test('include every threshold with its measured value, whether kept or broken', async () => {
+  test('include the measured value of every threshold, passed or failed', async () => {
     const { statistics } = await scene({ thresholds }).go();
     expect(statistics?.thresholds.map(({ text, kept }) => [text, kept])).toEqual([
       [asked[0], true],
@@ -329,8 +329,8 @@ describe('the statistics of a run', () => {
   });
 });
 
-describe('the gates of a run', () => {
-  test('say which evidence of which fault is missing', async () => {
+describe('the sanity gates of a run', () => {
+  test('name the fault and the evidence that is missing', async () => {
     const { store, go } = scene({}, 'partition:leader-minority');
     store.electsNobody = true;
     const { gateFailures } = await go();
@@ -339,7 +339,7 @@ describe('the gates of a run', () => {
     expectTidy(store);
   });
 
-  test('fail when there are several clients and they never met on a key', async () => {
+  test('fail if several clients never overlapped on a key', async () => {
     const load = { concurrency: 10, keyOps: 200, values: undefined, ratePerSecond: 10 };
     const gates = async (change: Partial<typeof load>): Promise<readonly string[]> => {
       const { gateFailures } = await scene({ load: { ...load, ...change } }, 'none').go();
@@ -349,12 +349,12 @@ describe('the gates of a run', () => {
     expect(await gates({ concurrency: 1 })).toEqual([]);
   });
 
-  test('pass when written values are not unique, so that nobody can tell who wrote a value', async () => {
+  test('pass with non-unique values, although reads cannot be attributed to a writer', async () => {
     const load = { concurrency: 10, keyOps: 200, values: 2, ratePerSecond: undefined };
     expect((await scene({ load }, 'none').go()).gateFailures).toEqual([]);
   });
 
-  test('pass when only repeated leader faults had no time left', async () => {
+  test('pass if only repeated leader faults were skipped for lack of time', async () => {
     const durationNs = 120 * SECOND;
     const { go } = scene({ durationNs, limits: { extensionNs: 0 } }, 'partition:leader', 2);
     const { gateFailures, faults } = await go();
@@ -363,7 +363,7 @@ describe('the gates of a run', () => {
   });
 
   test.each(['partition:one', 'partition:halves', 'partition'])(
-    'fail when %s cuts nothing, though it claims to',
+    'fail if the fault %s reports success but cuts no links',
     async (words) => {
       const { store, plan, go } = scene({ up: async () => ({ ...store.cluster(), links }) }, words);
       const cut = async (): Promise<AsyncDisposable> => ({
@@ -426,7 +426,7 @@ describe('errors during a run', () => {
   });
 
   test.each(['history', 'cluster'] as const)(
-    'an error in writing the %s file ends the run, because a file with gaps is no evidence',
+    'a failed write to the %s file ends the run with GONG-E041',
     async (file) => {
       const { store, go } = scene({ paths: { ...paths, [file]: '/dev/full' } });
       await expect(go()).rejects.toMatchObject({ kind: 'infrastructure', code: 'GONG-E041' });
@@ -474,7 +474,7 @@ describe('errors during a run', () => {
     expectTidy(store);
   });
 
-  test('when links can neither be read nor healed, the first of the two errors is reported', async () => {
+  test('if links can be neither inspected nor healed, the run reports the first error', async () => {
     const gone = (what: string) =>
       new UserError({ kind: 'infrastructure', code: 'GONG-E036', what, why: 'w', fix: 'f' });
     const { store, go } = scene(
@@ -520,7 +520,7 @@ describe('errors during a run', () => {
     await expect(go()).rejects.toThrow('no ports');
   });
 
-  test('a cluster that cannot do the planned faults is refused before clients begin', async () => {
+  test('a cluster that does not support the planned faults is rejected before the workload starts', async () => {
     const { store } = scene();
     const { links: _links, ...cluster } = store.cluster();
     const { go } = scene({ up: async () => cluster });
@@ -530,20 +530,20 @@ describe('errors during a run', () => {
 });
 
 describe('a cluster that does not settle', () => {
-  test('fails the run with an error that says who answered and which log to read', async () => {
+  test('fails the run with an error that lists the responding nodes and the log to read', async () => {
     const { store, go } = scene();
     store.mute.add(nodeId('n3'));
     await expect(go()).rejects.toMatchObject({
       kind: 'infrastructure',
       code: 'GONG-E033',
-      message: 'n3 did not answer within 15.0 s',
+      message: 'n3 did not respond within 15.0 s',
       why: expect.stringMatching(/n1 leader in term 1.*n5 follower/),
       log: join(paths.logsDir, 'n3.log'),
     });
     expectTidy(store);
   });
 
-  test('is not waited for once a node has exited', async () => {
+  test('fails the run immediately if a node has exited', async () => {
     const { clock, store, go } = scene();
     void clock.sleep(SECOND / 10).then(() => store.crash(nodeId('n2')));
     store.mute.add(nodeId('n2'));
@@ -551,15 +551,15 @@ describe('a cluster that does not settle', () => {
     writeFileSync(join(paths.logsDir, 'n2.log'), 'no such disk\n\u001B[31mgood bye\u001B[0m\n');
     await expect(go()).rejects.toMatchObject({
       code: 'GONG-E033',
-      message: expect.stringMatching(/^ended before the cluster was up: n2 \((exit|by) \w+\)$/),
-      why: expect.stringMatching(/; n2 wrote last:\n +\| no such disk\n +\| good bye$/),
+      message: expect.stringMatching(/^nodes exited during startup: n2 \((exit|signal) \w+\)$/),
+      why: expect.stringMatching(/; last log lines of n2:\n +\| no such disk\n +\| good bye$/),
       log: join(paths.logsDir, 'n2.log'),
     });
     expect(clock.now()).toBeLessThan(SECOND);
   });
 });
 
-test('after a run that kills nodes, a node that crashed on its own is restarted and reported', async () => {
+test('a node that crashes during a run with kill faults is restarted and reported', async () => {
   const { clock, store, go } = scene({}, 'kill:one');
   void clock.sleep(18 * SECOND).then(() => store.crash(nodeId('n4')));
   const result = await go();
@@ -570,7 +570,7 @@ test('after a run that kills nodes, a node that crashed on its own is restarted 
   expect(clusterLog().filter(({ type }) => type === 'unexpected-exit')).toHaveLength(1);
 });
 
-test('after a run that kills no nodes, a node that crashed on its own stays down', async () => {
+test('a node that crashes during a run without kill faults stays down', async () => {
   const { clock, store, go } = scene({}, 'none');
   void clock.sleep(5 * SECOND).then(() => store.crash(nodeId('n4')));
   const result = await go();
@@ -579,10 +579,10 @@ test('after a run that kills no nodes, a node that crashed on its own stays down
   expect(store.down).toEqual(['n4']);
 });
 
-describe('a node that exits on its own', () => {
+describe('a node that exits unexpectedly', () => {
   const CRASH = { finding: 'node-crashed' };
 
-  test('counts as crashed whatever its exit code, and its last log lines are kept', async () => {
+  test('counts as crashed even with exit code 0, and its last log lines are recorded', async () => {
     const { clock, store, go } = scene({}, 'none');
     const lastLines = ['panic: no such page'];
     void clock.sleep(5 * SECOND).then(() => store.crash(nodeId('n4'), { code: 0, lastLines }));
@@ -590,7 +590,7 @@ describe('a node that exits on its own', () => {
     const told = clusterLog().filter(({ type }) => type === 'unexpected-exit');
     expect(result.unexpectedExits).toMatchObject([{ node: 'n4', code: 0, lastLines, ...CRASH }]);
     expect(told).toMatchObject([{ node: 'n4', code: 0, signal: null, lastLines, ...CRASH }]);
-    // The other nodes went on serving.
+    // The other nodes continued to serve requests.
     const last = history().findLast(({ type, process }) => type === 'ok' && process !== 'nemesis');
     expect(last?.time).toBeGreaterThan(DURATION_NS);
   });
@@ -653,7 +653,7 @@ describe('a node that exits on its own', () => {
     expect([exit?.node, exit?.finding, more]).toEqual(['n4', undefined, []]);
   });
 
-  test('does not count as crashed if it had never answered', async () => {
+  test('does not count as crashed if it never responded to a probe', async () => {
     const exits: NodeExit[] = [];
     const { clock, store, go } = scene({ onNodeExit: (exit) => exits.push(exit) });
     store.mute.add(nodeId('n2'));
@@ -662,7 +662,7 @@ describe('a node that exits on its own', () => {
     expect(exits.map(({ node, finding }) => [node, finding])).toEqual([['n2', undefined]]);
   });
 
-  test('counts as crashed if it had answered, even if other nodes never did', async () => {
+  test('counts as crashed if it had responded, even if other nodes never did', async () => {
     const exits: NodeExit[] = [];
     const { clock, store, go } = scene({ onNodeExit: (exit) => exits.push(exit) });
     store.mute.add(nodeId('n2'));
@@ -674,7 +674,7 @@ describe('a node that exits on its own', () => {
 
 describe('an interrupted run', () => {
   test.each(STAGES)(
-    'stops the cluster and keeps its data, if interrupted at the beginning of %s',
+    'stops the cluster and saves its data if the interruption comes at the start of the stage %s',
     async (stage) => {
       const abort = new AbortController();
       const { store, go } = scene({
@@ -693,7 +693,7 @@ describe('an interrupted run', () => {
     },
   );
 
-  test('heals the fault in force at once', async () => {
+  test('heals the active fault immediately', async () => {
     const { clock, store, plan, abort, go } = scene();
     const inFault = (plan[0]?.atNs ?? 0) + 0.3 * SECOND;
     void clock.sleep(inFault).then(() => {

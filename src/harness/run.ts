@@ -37,15 +37,13 @@ import { notSettled } from './settle.ts';
 import { evaluateThreshold } from './threshold-result.ts';
 
 /**
- * Performs one run: starts the cluster, runs clients and faults, heals everything, does the final
- * reads and stops the cluster. After an error, too, the faults heal, the cluster stops and the
- * recorded data stays in the run directory; then the error propagates.
+ * Executes one run: starts the cluster, runs clients and faults, heals everything, performs the
+ * final reads and stops the cluster. After an error it still heals the faults, stops the cluster
+ * and saves the recorded data, and then rethrows. An interrupted run returns a partial result.
  *
- * @returns the result; for an interrupted run, whatever there is
- * @throws UserError (`infrastructure`): GONG-E033 when the cluster does not settle, GONG-E034 when
- *   a fault does not take effect, GONG-E128 when something cannot be healed, GONG-E041 when the run
- *   directory cannot be written; (`usage`): GONG-E024 for a fault that this cluster cannot do; and
- *   what `up` throws
+ * @throws UserError (`infrastructure`): GONG-E033 if the cluster does not settle, GONG-E034 if a
+ *   fault does not take effect, GONG-E128 if healing fails, GONG-E041 if the run directory cannot
+ *   be written; (`usage`): GONG-E024 for an unsupported fault; and any error of `up`
  */
 export async function run(options: RunOptions): Promise<RunResult> {
   const files = openRunFiles(options.paths, options.linesWaitMs);
@@ -73,7 +71,7 @@ class RunSession {
    * Aborted with the error when a background task fails, so that the current stage stops waiting.
    */
   readonly #failed = new AbortController();
-  /** Ends every wait: something has failed, or the user pressed Ctrl-C. */
+  /** Ends every wait after an error or Ctrl-C. */
   readonly #stop: AbortSignal;
   readonly #early: EarlyEndWatch;
   readonly #keys: FinishedKeys;
@@ -133,8 +131,7 @@ class RunSession {
     this.#throwIfFailed();
     const faults = this.#clients?.faults() ?? [];
     const input = this.#clients?.gateInput();
-    // Without clients, the run was interrupted. Gates are not checked then, nor after a violation:
-    // it matters more than what a gate would say.
+    // Gates are skipped after an interruption, and after a violation, which takes precedence.
     const isAsked = input !== undefined && !signal.aborted && !this.#isViolated;
     const isDiskSpent = this.#early.end?.type === 'disk';
     const gateFailures = isAsked ? checkGates({ ...input, finalAnswers, isDiskSpent }) : [];
@@ -165,7 +162,7 @@ class RunSession {
     const first = firstError(error);
     this.#fail(first);
     const text = first instanceof Error ? (first.stack ?? first.message) : String(first);
-    if (error instanceof SuppressedError) this.#noteQuietly(`after an error: ${error.error}`);
+    if (error instanceof SuppressedError) this.#noteQuietly(`cleanup failed: ${error.error}`);
     const steps: (() => void | Promise<void>)[] = [
       () => this.#files.log.line(`error: ${text}`),
       () => this.#owned.disposeAsync(),
@@ -176,15 +173,12 @@ class RunSession {
       try {
         await step();
       } catch (next) {
-        this.#noteQuietly(`then: ${String(next)}`);
+        this.#noteQuietly(`cleanup failed: ${String(next)}`);
       }
     }
   }
 
-  /**
-   * Records the planted bug before anything else, so that even the files of a broken-off run
-   * mention it.
-   */
+  /** Records the planted bug first, so that even the files of an aborted run mention it. */
   #notePlantedBug(): void {
     const { plantedBug: name, clock } = this.#options;
     if (name === undefined) return;
@@ -193,7 +187,7 @@ class RunSession {
     this.#recorder.nemesis(PLANTED_BUG, name);
   }
 
-  /** Starts the cluster; undefined when the run was interrupted meanwhile. */
+  /** Starts the cluster. Returns undefined if the run was interrupted meanwhile. */
   async #up(): Promise<Cluster | undefined> {
     await this.#enter('up');
     const { up, signal, plan, nemeses } = this.#options;
@@ -203,11 +197,11 @@ class RunSession {
       cluster = await up(this.#stop);
     } catch (error) {
       if (!signal.aborted) throw error;
-      this.#files.log.line(`interrupted while the cluster came up: ${String(error)}`);
+      this.#files.log.line(`interrupted during cluster startup: ${String(error)}`);
       return undefined;
     }
     this.#owned.use(cluster);
-    // Heals the faults of a run that fails before its regular heal.
+    // This heals the faults of a run that fails before its heal stage.
     this.#owned.defer(() => this.#healAll(cluster));
     this.#runInBackground((ended) => this.#exits.watch(cluster, ended));
     this.#owned.defer(() => this.#exits.reportFatalLines(this.#clients?.faults() ?? []));
@@ -253,7 +247,7 @@ class RunSession {
     await this.#enter('settle');
     const { clock, paths, signal } = this.#options;
     const beganNs = clock.now();
-    // Stop waiting when a node has exited: it will not answer any more.
+    // Stop waiting if a node has exited, because it will never respond.
     const isOver = (): boolean => observer.isSettled() || this.#exits.all.length > 0;
     await observer.until(isOver, this.#limits.settleNs, this.#stop);
     this.#throwIfFailed();
@@ -288,7 +282,7 @@ class RunSession {
     this.#throwIfFailed();
   }
 
-  /** Whether the plan changes the members. If not, nobody needs to ask the nodes who they are. */
+  /** Whether the plan has membership faults. If not, the membership is never requested. */
   get #isMembershipPlanned(): boolean {
     const { plan, nemeses } = this.#options;
     return plan.some(({ kind }) => nemeses.get(kind)?.requires === 'membership');
@@ -298,14 +292,13 @@ class RunSession {
     return this.#early.end?.type === 'violation';
   }
 
-  /** Heals every remaining fault, and waits for a limited time until the cluster has settled. */
+  /** Heals all remaining faults, and returns whether the cluster settled within the time limit. */
   async #heal(cluster: Cluster, observer: Observer): Promise<boolean> {
     await this.#enter('heal');
     await this.#healAll(cluster);
     // After a violation no final reads follow, so there is no need to wait for the cluster.
     if (this.#isViolated) return observer.isSettled();
-    // Ask the nodes again: the last answers are from before the heal. They may show a settled
-    // cluster under a leader that the heal has just removed.
+    // Probe again: statuses from before the heal may show a leader that the heal just removed.
     if (this.#isMembershipPlanned) await observer.refresh();
     const settled = await observer.until(
       () => observer.isSettled(),
@@ -319,9 +312,8 @@ class RunSession {
   }
 
   /**
-   * Heals once only: a second heal would disturb the cluster while it stops. Do not restart nodes
-   * in a run that kills none: they crashed on their own, and data lost that way would count as a
-   * violation.
+   * Heals only once, because a second heal would disturb the stopping cluster. Nodes are restarted
+   * only if the plan kills some: data lost in a spontaneous crash would count as a violation.
    */
   async #healAll(cluster: Cluster): Promise<void> {
     if (this.#isHealed) return;
@@ -335,7 +327,7 @@ class RunSession {
     this.#isHealed = true;
   }
 
-  /** Reads everything from every member once more. Nodes that are not members cannot answer. */
+  /** Sends the final reads to every member. Non-members cannot serve them. */
   async #finalReads(
     cluster: Cluster,
     observer: Observer,
@@ -343,13 +335,13 @@ class RunSession {
   ): Promise<readonly FinalAnswers[]> {
     if (this.#isViolated) return [];
     await this.#enter('final-reads');
-    // The heal may have changed the members since they were last asked for.
+    // The heal may have changed the membership since the last probe.
     if (this.#isMembershipPlanned) await observer.refresh();
     const { clock, target, readMode } = this.#options;
     const { voters, leader, roles } = observer.view();
     const invocations = generator.finalReads();
     const needsLeader = invocations.every(({ f }) => target.needsLeader?.(f, readMode) === true);
-    // Followers that are not asked must at least answer their probes.
+    // A follower that gets no final reads must at least respond to probes.
     const isAsked = (node: NodeId): boolean =>
       !needsLeader ||
       leader === undefined ||
@@ -418,11 +410,11 @@ class RunSession {
     try {
       this.#files.log.line(text);
     } catch {
-      // Ignore that the log cannot be written: the first error is already on its way to the user.
+      // Ignore a failure to log, because the first error is already being reported to the user.
     }
   }
 
-  /** Reads the history once more, so only where a threshold asks how stale reads were. */
+  /** Measures staleness only if a threshold needs it, because that rereads the history. */
   async #staleness(): Promise<StalenessReport | undefined> {
     const { thresholds = [], paths, workload, readMode } = this.#options;
     if (!thresholds.some(({ metric }) => metric.type === 'staleness')) return undefined;
@@ -430,7 +422,7 @@ class RunSession {
     return stalenessOfRun(paths, { model: workload.model, config: { readMode } });
   }
 
-  /** Thresholds are evaluated only for a whole run. For part of a run they would mean nothing. */
+  /** Thresholds are evaluated only for a complete run. They are meaningless for a partial one. */
   #statistics({
     isWhole,
     staleness,
@@ -471,8 +463,8 @@ function cannotDo(kind: string, requires: string | undefined): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E024',
-    what: `this cluster cannot do ${kind}`,
-    why: `it gives no control of ${requires ?? 'what that needs'}`,
-    fix: `leave ${kind} out of --nemesis`,
+    what: `this cluster does not support ${kind} faults`,
+    why: `the cluster lacks the capability ${requires ?? 'that they require'}`,
+    fix: `remove ${kind} from --nemesis`,
   });
 }

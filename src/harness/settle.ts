@@ -7,17 +7,16 @@ import { nodeLogPath, type RunPaths } from '../results/paths.ts';
 import type { Observer } from './observer.ts';
 
 /**
- * Builds the error `GONG-E033` for a cluster that does not settle: which nodes answered, what a
- * silent node logged last, and where to look.
+ * Builds the error GONG-E033 for a cluster that does not settle. It lists the responding nodes and
+ * the last log lines of an unresponsive one.
  */
 export function notSettled(parts: {
   readonly cluster: Cluster;
   readonly observer: Observer;
   readonly paths: RunPaths;
   readonly waitedNs: number;
-  /** Nodes that have exited on their own. */
   readonly exits: readonly UnexpectedExit[];
-  /** Notes of the target on how it started the nodes. */
+  /** The target's notes on how it started the nodes. */
   readonly notes: readonly string[];
 }): UserError {
   const { cluster, observer, paths, waitedNs, exits, notes } = parts;
@@ -33,44 +32,44 @@ export function notSettled(parts: {
     const failure = observer.failure(node);
     return failure === undefined ? [] : [`${node}: ${failure}`];
   });
-  const said = answers.length === 0 ? 'no node answered' : `these answered: ${answers.join(', ')}`;
+  const said = answers.length === 0 ? 'no node responded' : `responding nodes: ${answers.join(', ')}`;
   const why = [said, ...failures, ...notes].join('; ');
   const [firstExit] = exits;
   if (firstExit !== undefined) {
     const ends = exits.map(
-      ({ node, code, signal }) => `${node} (${signal === null ? `exit ${code}` : `by ${signal}`})`,
+      ({ node, code, signal }) => `${node} (${signal === null ? `exit ${code}` : `signal ${signal}`})`,
     );
     return new UserError({
       kind: 'infrastructure',
       code: 'GONG-E033',
-      what: `ended before the cluster was up: ${ends.join(', ')}`,
+      what: `nodes exited during startup: ${ends.join(', ')}`,
       why: why + lastWords(paths, firstExit.node),
-      fix: 'see in its log why it ended, and run again',
+      fix: "check the node's log for the cause, and run again",
       log: nodeLogPath(paths, firstExit.node),
     });
   }
   const suspect = silent[0] ?? nodes[0];
   const log = suspect === undefined ? undefined : nodeLogPath(paths, suspect);
-  // There are no logs of nodes that somebody else started.
+  // Gong has logs only of nodes that it started.
   const hasLog = cluster.processes !== undefined;
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E033',
     what:
       silent.length > 0
-        ? `${silent.join(', ')} did not answer within ${formatDuration(waitedNs)}`
+        ? `${silent.join(', ')} did not respond within ${formatDuration(waitedNs)}`
         : `the nodes did not agree on a leader within ${formatDuration(waitedNs)}`,
     why: hasLog && suspect !== undefined ? why + lastWords(paths, suspect) : why,
     fix: hasLog
-      ? 'look into the log of the node, and run again when the machine is less busy'
-      : 'see that it runs and can be reached from here, and that its probe asks it the right thing',
+      ? "check the node's log, and run again when the machine is less busy"
+      : "check that the node is running and reachable, and that the target's probe sends the right request",
     log: hasLog ? log : undefined,
   });
 }
 
-/** The last lines of a node's log, indented as the screen shows them below the reason. */
+/** Formats the last lines of a node's log, indented to fit below the error's reason. */
 function lastWords(paths: RunPaths, node: NodeId): string {
   const lines = lastLines(nodeLogPath(paths, node));
-  if (lines.length === 0) return `; ${node} wrote nothing`;
-  return [`; ${node} wrote last:`, ...lines.map((line) => `        | ${line}`)].join('\n');
+  if (lines.length === 0) return `; the log of ${node} is empty`;
+  return [`; last log lines of ${node}:`, ...lines.map((line) => `        | ${line}`)].join('\n');
 }

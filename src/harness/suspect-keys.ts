@@ -1,4 +1,4 @@
-/** The judge holds the operations of these keys in memory until the end of the run. */
+/** The checker holds the operations of retained keys in memory until the end of the run. */
 const KEYS_MAX = 256;
 const WRITES_MAX = 20_000;
 

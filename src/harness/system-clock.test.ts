@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { systemClock } from './system-clock.ts';
 
-test('the clock starts at zero and never runs backwards', () => {
+test('the system clock starts at zero and never runs backwards', () => {
   const clock = systemClock();
   const times = Array.from({ length: 1_000 }, () => clock.now());
   expect(times[0]).toBeGreaterThanOrEqual(0);
@@ -15,7 +15,7 @@ test('a sleep lasts at least as long as requested', async () => {
   expect(clock.now()).toBeGreaterThanOrEqual(3.4 * MILLISECOND);
 });
 
-test('an abort ends a sleep under way, and later sleeps end at once', async () => {
+test('an abort ends a sleep in progress, and later sleeps return immediately', async () => {
   const clock = systemClock();
   const abort = new AbortController();
   const sleeping = clock.sleep(3_600 * SECOND, abort.signal);

@@ -1,7 +1,7 @@
 import type { Clock } from '../contracts/clock.ts';
 
 const MILLISECOND_NS = 1e6;
-/** Longest wait that one timer can hold: setTimeout takes 31 bits of milliseconds. */
+/** The longest delay that `setTimeout` supports: 31 bits of milliseconds. */
 const TIMER_NS_MAX = 0x7fff_ffff * MILLISECOND_NS;
 
 /**
@@ -34,7 +34,7 @@ async function timer(ns: number, signal: AbortSignal | undefined): Promise<void>
       signal?.removeEventListener('abort', end);
       resolve();
     };
-    // Round up: a timer that fires a fraction early would have to be set again for the rest.
+    // Round up, because a timer that fires slightly early would have to be set again.
     const timeout = setTimeout(end, Math.ceil(ns / MILLISECOND_NS));
     signal?.addEventListener('abort', end, { once: true });
   });

@@ -28,7 +28,7 @@ describe('parsing a threshold', () => {
     ['rate(read) >= 100.5 / s', 'rate', '>=', 100.5, 'perSecond'],
     ['staleness( max ) < 200ms', 'staleness', '<', 200 * MS, 'ns'],
     ['versions(p99) <= 0', 'staleness', '<=', 0, 'count'],
-  ])('%s is read correctly', (text, type, comparator, limit, unit) => {
+  ])('accepts %s', (text, type, comparator, limit, unit) => {
     expect(parsed(text)).toMatchObject({ metric: { type }, comparator, limit, unit });
     expect(parsed(text).text).toBe(text.trim());
   });
@@ -62,7 +62,7 @@ describe('parsing a threshold', () => {
     ['ok >= 0%', 'value', 7],
     ['rate > 5/m', 'value', 8],
     [`rate > ${'9'.repeat(400)}/s`, 'value', 8],
-  ])('%j is refused with the position of the error', (text, type, position) => {
+  ])('rejects %j and reports the position of the error', (text, type, position) => {
     expect(parseThreshold(text, FUNCTIONS)).toMatchObject({
       ok: false,
       problem: { type, position },
@@ -72,7 +72,7 @@ describe('parsing a threshold', () => {
 
 type Recorded = readonly [f: string, outcome: 'ok' | 'fail' | 'info', fromMs: number, toMs: number];
 
-/** Statistics of a run of ten seconds, with a fault in force from 4 s to 6 s. */
+/** Builds the statistics of a ten-second run with a fault from 4 s to 6 s. */
 function snapshotOf(operations: readonly Recorded[]): RunStatisticsSnapshot {
   const phases = new PhaseTracker();
   const statistics = new RunStatistics({ startNs: 0, phases });
@@ -92,7 +92,7 @@ function snapshotOf(operations: readonly Recorded[]): RunStatisticsSnapshot {
 const judged = (text: string, operations: readonly Recorded[]) =>
   evaluateThreshold(parsed(text), snapshotOf(operations));
 
-/** 1,000 operations in a row that take 1 ms each, except every hundredth, which takes 20 ms. */
+/** 1,000 consecutive operations of 1 ms each, except that every hundredth takes 20 ms. */
 const STEADY = Array.from({ length: 1_000 }, (_, i): Recorded => {
   return ['read', 'ok', i, i + (i % 100 === 99 ? 20 : 1)];
 }).toSorted((a, b) => a[3] - b[3]);
@@ -105,12 +105,12 @@ describe('evaluating a threshold', () => {
     ['p99 >= 20ms', 1 * MS, false],
     ['rate(read) > 99/s', 100, true],
     ['rate > 100/s', 100, false],
-  ])('%s is compared with the measured value', (text, value, kept) => {
+  ])('compares %s with the measured value', (text, value, kept) => {
     expect(judged(text, STEADY)).toMatchObject({ kept, value });
   });
 
   test.each([999, 998, 570, 290, 1])(
-    'a share of %i in 1000 is computed exactly, so that it equals its limit',
+    'computes a share of %i in 1000 exactly, so that it equals its limit',
     (ok) => {
       const operations = STEADY.map(([f, , from, to], i): Recorded => {
         return [f, i < ok ? 'ok' : 'fail', from, to];
@@ -123,7 +123,7 @@ describe('evaluating a threshold', () => {
     },
   );
 
-  test('unsuccessful operations lower the ok share, but are left out of latencies', () => {
+  test('counts unsuccessful operations in the ok share but not in latencies', () => {
     const operations: Recorded[] = [
       ['read', 'ok', 0, 10],
       ['write', 'fail', 10, 900],
@@ -135,7 +135,7 @@ describe('evaluating a threshold', () => {
     expect(judged('max < 11ms', operations)).toMatchObject({ value: 10 * MS, kept: true });
   });
 
-  test('a phase is measured by its own operations and its own time', () => {
+  test('uses only the operations and the duration of the named phase', () => {
     const operations: Recorded[] = [
       ['read', 'ok', 0, 1],
       ['read', 'ok', 3_990, 4_010],
@@ -149,7 +149,7 @@ describe('evaluating a threshold', () => {
     expect(judged('rate(*, recovery) < 1/s', operations).value).toBe(0.5);
   });
 
-  test('unavailability that does not end lasts until the end of the run, for each operation type', () => {
+  test('counts an outage that never ends until the end of the run, per operation type', () => {
     const operations: Recorded[] = [
       ['read', 'ok', 0, 5],
       ['write', 'info', 5, 1_505],
@@ -165,15 +165,15 @@ describe('evaluating a threshold', () => {
 
 describe('a threshold without anything to measure', () => {
   test.each([
-    ['p99(cas) < 1h', /no cas ended ok/],
-    ['p99(cas) > 1ns', /no cas ended ok/],
+    ['p99(cas) < 1h', /no cas succeeded/],
+    ['p99(cas) > 1ns', /no cas succeeded/],
     ['ok(write) > 1%', /no write completed/],
     ['ok(write) < 99%', /no write completed/],
     ['rate(write) < 9/s', /no write completed/],
     ['unavailable(write) < 1h', /no write completed/],
     ['unavailable(mutations) < 1h', /no mutations completed/],
-    ['p50(read, fault) < 1h', /no read ended ok in the phase fault/],
-  ])('is broken, whichever way it compares: %s', (text, shown) => {
+    ['p50(read, fault) < 1h', /no read succeeded in the fault phase/],
+  ])('fails regardless of its comparator: %s', (text, shown) => {
     expect(judged(text, STEADY)).toMatchObject({
       kept: false,
       value: null,
@@ -181,20 +181,20 @@ describe('a threshold without anything to measure', () => {
     });
   });
 
-  test('is broken in a run in which no operation completed', () => {
+  test('fails in a run in which no operation completed', () => {
     for (const text of ['unavailable < 1h', 'ok < 99%', 'rate < 1/s', 'p50 < 1h']) {
       expect(judged(text, []), text).toMatchObject({ kept: false, value: null });
     }
   });
 
-  test('is broken in a run that never was in its phase', () => {
+  test("fails in a run that never entered the threshold's phase", () => {
     const statistics = new RunStatistics({ startNs: 0 });
     const result = evaluateThreshold(parsed('ok(read, fault) < 99%'), statistics.snapshot(SECOND));
     expect(result).toMatchObject({ kept: false, shown: expect.stringMatching(/spent no time/) });
   });
 });
 
-describe('a threshold on how stale reads were', () => {
+describe('a staleness threshold', () => {
   const late = { p50Ns: 0, p99Ns: 150 * MS, maxNs: 250 * MS, versionsMax: 3, worstAtNs: SECOND };
   const rows = [{ node: null, reads: 100, stale: 5, versionsP50: 0, versionsP99: 2, ...late }];
   const read = { line: 7, key: 'k1', process: '1', atNs: 0, node: 'n1', role: null, term: null };
@@ -234,15 +234,15 @@ describe('a threshold on how stale reads were', () => {
     ['versions(max) < 3', false, 3],
     ['versions(p99) <= 2', true, 2],
     ['versions(p50) < 1', true, 0],
-  ])('%s is compared with the history', (text, kept, value) => {
+  ])('compares %s with the measured staleness', (text, kept, value) => {
     expect(judge(text, report)).toMatchObject({ kept, value });
   });
 
-  test('is broken by a value that was never there, and where nothing was measured', () => {
+  test('fails if a read returned a corrupt value or if nothing was measured', () => {
     expect(judge('staleness(max) < 1h', { ...report, corrupt: [corrupt] })).toMatchObject({
       kept: false,
       value: null,
-      shown: '1 read returned what was never there',
+      shown: '1 read returned a corrupt value',
     });
     expect(judge('staleness(max) < 1h')).toMatchObject({ kept: false, value: null });
   });

@@ -12,16 +12,14 @@ import {
   type Metric,
   type Threshold,
 } from './threshold.ts';
+import { plural } from '../lib/text.ts';
 
 type StalenessMetric = Extract<Metric, { readonly type: 'staleness' }>;
 
 /** A measured value, or the reason why there is none. */
 export type Measured = number | { readonly why: string };
 
-/**
- * Compares what a run measured with a threshold. Where nothing was measured, the threshold is
- * broken.
- */
+/** Evaluates a threshold. A threshold with nothing to measure fails. */
 export function evaluateThreshold(
   threshold: Threshold,
   statistics: RunStatisticsSnapshot,
@@ -33,10 +31,9 @@ export function evaluateThreshold(
 }
 
 /**
- * The same for a threshold on how late reads were. A read that returned what was never there breaks it: that
- * is worse than any delay.
+ * Evaluates a staleness threshold. A corrupt read fails it, because that is worse than any delay.
  *
- * @param staleness - undefined: it could not be measured
+ * @param staleness - undefined if staleness could not be measured
  */
 export function evaluateStaleness(
   threshold: Threshold,
@@ -57,14 +54,14 @@ function measureStaleness(
   const [all] = staleness?.rows ?? [];
   const corrupt = staleness?.corrupt.length ?? 0;
   if (corrupt > 0) {
-    return { why: `${corrupt} ${corrupt === 1 ? 'read' : 'reads'} returned what was never there` };
+    return { why: `${plural(corrupt, 'read')} returned a corrupt value` };
   }
   if (all === undefined || all.reads === 0) return { why: 'no read could be measured' };
   if (name === 'versions') {
     return { p50: all.versionsP50, p99: all.versionsP99, max: all.versionsMax }[statistic];
   }
   const late = { p50: all.p50Ns, p99: all.p99Ns, max: all.maxNs }[statistic];
-  return late ?? { why: `the history has no times; set a limit on versions(${statistic}) instead` };
+  return late ?? { why: `the history has no timestamps; set a limit on versions(${statistic}) instead` };
 }
 
 function resultOf(threshold: Threshold, name: string, measured: Measured): ThresholdResult {
@@ -77,10 +74,7 @@ function resultOf(threshold: Threshold, name: string, measured: Measured): Thres
   return { text, value: measured, shown, limit, unit, kept };
 }
 
-/**
- * Formats a measured value for people. If rounding would make it equal to its limit, it is shown in
- * full.
- */
+/** Formats a measured value. It is shown unrounded if rounding would make it equal its limit. */
 export function showMeasured({
   value,
   limit,
@@ -122,10 +116,10 @@ function holds(value: number, comparator: Comparator, limit: number): boolean {
   }
 }
 
-/** What the clients of a run have measured themselves. */
+/** A metric that the clients measure during the run, without analyzing the history. */
 export type ClientMetric = Exclude<Metric, StalenessMetric>;
 
-/** As in a threshold: `p99(read)`. */
+/** Formats a metric in threshold syntax, such as `p99(read)`. */
 export function nameOf(metric: ClientMetric): string {
   const name = metric.type === 'latency' ? metric.statistic : metric.type;
   const phase = metric.type === 'unavailable' ? undefined : metric.phase;
@@ -133,7 +127,6 @@ export function nameOf(metric: ClientMetric): string {
   return metric.f === EVERY_F ? name : `${name}(${metric.f})`;
 }
 
-/** What a run measured of it. */
 export function measure(metric: ClientMetric, statistics: RunStatisticsSnapshot): Measured {
   switch (metric.type) {
     case 'latency':
@@ -177,12 +170,12 @@ function measureLatency(
 ): Measured {
   const rows = rowsOf(of, statistics).filter(({ outcome }) => outcome === 'ok');
   const [first, ...others] = rows;
-  if (first === undefined) return nothing('ended ok', of, statistics);
+  if (first === undefined) return nothing('succeeded', of, statistics);
   if (others.length === 0) return first.latency[FIELDS[statistic]];
   // Quantiles cannot be averaged, so the histograms of all rows are merged first.
   const together = new LatencyHistogram();
   for (const { histogram } of rows) together.merge(LatencyHistogram.decode(histogram));
-  // A stored histogram has its largest value only as a bucket. The rows have it exactly.
+  // A stored histogram knows only the bucket of its maximum. The rows have the exact value.
   const maxNs = Math.max(...rows.map(({ latency }) => latency.maxNs));
   return statistic === 'max' ? maxNs : Math.min(together.summary()[FIELDS[statistic]], maxNs);
 }
@@ -196,7 +189,7 @@ function measureUnavailable(f: string, statistics: RunStatisticsSnapshot): Measu
   return seen?.longest.durationNs ?? nothing('completed', { f }, statistics);
 }
 
-/** The rows of one phase, or of the whole run when no phase is given. */
+/** Returns the rows of one phase, or of the whole run if no phase is given. */
 function rowsOf({ f, phase }: Of, { rows, phases }: RunStatisticsSnapshot) {
   const all = phase === undefined ? rows : phases.filter((row) => row.phase === phase);
   return all.filter((row) => f === EVERY_F || row.f === f);
@@ -213,8 +206,8 @@ function countsOf(of: Of, statistics: RunStatisticsSnapshot) {
 
 function nothing(what: string, { f, phase }: Of, { phaseNs }: RunStatisticsSnapshot): Measured {
   if (phase !== undefined && phaseNs[phase] <= 0) {
-    return { why: `the run spent no time in the phase ${phase}` };
+    return { why: `the run spent no time in the ${phase} phase` };
   }
   const name = f === EVERY_F ? 'operation' : f;
-  return { why: `no ${name} ${what}${phase === undefined ? '' : ` in the phase ${phase}`}` };
+  return { why: `no ${name} ${what}${phase === undefined ? '' : ` in the ${phase} phase`}` };
 }

@@ -31,7 +31,7 @@ test.each<[string, unknown]>([
   ['ok >= 100 %', [{ type: 'ok', f: '*' }, '>=', 1, 'ratio']],
   ['rate(read) > 100/s', [{ type: 'rate', f: 'read' }, '>', 100, 'perSecond']],
   ['rate(*, steady) > 0.5 / s', [{ type: 'rate', f: '*', phase: 'steady' }, '>', 0.5, 'perSecond']],
-])('the threshold %j is read correctly', (text, expected) => {
+])('the threshold %j is parsed into metric, comparator, limit and unit', (text, expected) => {
   const { metric, comparator, limit, unit, text: kept } = read(text);
   expect([metric, comparator, limit, unit]).toEqual(expected);
   expect(kept).toBe(text.trim());
@@ -56,17 +56,17 @@ test.each<[string, string, number, string, RegExp]>([
   ['p99(read) < 0ms', 'value', 13, '0ms', /a duration above 0/],
   ['p99(read) < -5ms', 'value', 13, '-5ms', /a duration/],
   ['unavailable < 3/s', 'value', 15, '3/s', /a duration/],
-  ['ok > 5ms', 'value', 6, '5ms', /a share in percent/],
+  ['ok > 5ms', 'value', 6, '5ms', /a percentage/],
   ['ok > 101%', 'value', 6, '101%', /from 0% to 100%/],
   ['ok > -1%', 'value', 6, '-1%', /from 0% to 100%/],
-  ['ok > 100%', 'value', 6, '100%', /none keeps this/],
-  ['ok < 0%', 'value', 6, '0%', /none keeps this/],
-  ['ok <= 100%', 'value', 7, '100%', /every run keeps this/],
-  ['ok >= 0%', 'value', 7, '0%', /every run keeps this/],
+  ['ok > 100%', 'value', 6, '100%', /no run meets/],
+  ['ok < 0%', 'value', 6, '0%', /no run meets/],
+  ['ok <= 100%', 'value', 7, '100%', /every run meets/],
+  ['ok >= 0%', 'value', 7, '0%', /every run meets/],
   ['rate > 500', 'value', 8, '500', /a rate per second/],
   ['rate > 0/s', 'value', 8, '0/s', /a rate above 0/],
 ])(
-  'the threshold %j is refused with a %s error at position %d',
+  'the threshold %j is rejected with a %s error at position %d',
   (text, type, position, found, expected) => {
     const parsed = parseThreshold(text, FUNCTIONS);
     expect(parsed).toEqual({
@@ -77,8 +77,8 @@ test.each<[string, string, number, string, RegExp]>([
 );
 
 /**
- * Statistics of a run of ten seconds. Reads take 1 to 100 ms and every tenth fails; during a fault
- * one write takes 2 s.
+ * Builds the statistics of a ten-second run. Reads take 1 to 100 ms and every tenth fails. One
+ * write takes 2 s during a fault.
  */
 function measured(): RunStatisticsSnapshot {
   const phases = new PhaseTracker(1_000 * MS);
@@ -114,7 +114,7 @@ test.each<[string, number, string, boolean]>([
   ['rate(read) > 10/s', 9, 'rate(read) 9.00/s', false],
   ['rate > 9/s', 9.2, 'rate 9.20/s', true],
   ['rate(write, fault) > 0.4/s', 1 / 2.001, 'rate(write, fault) 0.50/s', true],
-])('the threshold %j measures %d', (text, value, shown, kept) => {
+])('the threshold %j is evaluated with the measured value %d', (text, value, shown, kept) => {
   const result = evaluateThreshold(read(text), measured());
   expect(result).toMatchObject({ text, shown, kept });
   const digits = result.unit === 'ns' ? -5 : 9;
@@ -122,23 +122,23 @@ test.each<[string, number, string, boolean]>([
 });
 
 test.each([
-  ['p99(cas) < 50ms', 'no cas ended ok'],
-  ['p99(read, fault) < 50ms', 'no read ended ok in the phase fault'],
+  ['p99(cas) < 50ms', 'no cas succeeded'],
+  ['p99(read, fault) < 50ms', 'no read succeeded in the fault phase'],
   ['unavailable(cas) < 5s', 'no cas completed'],
   ['ok(cas) > 1%', 'no cas completed'],
   ['rate(cas) < 100/s', 'no cas completed'],
-])('the threshold %j is broken and says so when there were no such operations', (text, shown) => {
+])('the threshold %j fails with an explanation if no such operation occurred', (text, shown) => {
   const { value, kept, shown: said } = evaluateThreshold(read(text), measured());
   expect([value, kept, said]).toEqual([null, false, shown]);
 });
 
-test('a threshold is broken when there were no operations, and says if its phase never occurred', () => {
+test('a threshold fails in a run without operations, and reports a phase that never occurred', () => {
   const nothing = new RunStatistics({ startNs: 0 }).snapshot(5_000 * MS);
   for (const text of ['p50 < 1s', 'unavailable < 1s', 'unavailable(mutations) < 1s', 'ok > 1%']) {
     expect(evaluateThreshold(read(text), nothing)).toMatchObject({ value: null, kept: false });
   }
   const { shown } = evaluateThreshold(read('p50(read, recovery) < 1s'), nothing);
-  expect(shown).toBe('the run spent no time in the phase recovery');
+  expect(shown).toBe('the run spent no time in the recovery phase');
 });
 
 test('a measured value that rounds to its limit is shown in full', () => {

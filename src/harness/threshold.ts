@@ -5,32 +5,34 @@ import type { ThresholdResult } from '../analysis/statistics/snapshot.ts';
 export const LATENCY_STATISTICS = ['p50', 'p90', 'p95', 'p99', 'p999', 'max', 'mean'] as const;
 export type LatencyStatistic = (typeof LATENCY_STATISTICS)[number];
 
-/** Statistics of `staleness(…)` and `versions(…)`; see `StaleRow`. */
+/** The statistics of `staleness(…)` and `versions(…)`; see `StaleRow`. */
 export const STALENESS_STATISTICS = ['p50', 'p99', 'max'] as const;
 export type StalenessStatistic = (typeof STALENESS_STATISTICS)[number];
 
-/** Stands for all operations, whatever their `f`. */
+/** The wildcard for all operation types. */
 export const EVERY_F = '*';
 
 /**
- * What a threshold measures. `f` is one of the workload's functions, or `*` for all. Without a
- * phase the whole run is measured.
+ * The quantity that a threshold limits. `f` is an operation type of the workload, or `*` for all.
+ * Without a phase, the whole run is measured.
  */
 export type Metric =
-  /** Latency of ok operations, counted from the intended start. */
+  /** The latency of ok operations, counted from the intended start. */
   | {
       readonly type: 'latency';
       readonly statistic: LatencyStatistic;
       readonly f: string;
       readonly phase?: Phase;
     }
-  /** Longest time in which operations waited and none completed ok. `f` may also be `mutations`. */
+  /**
+   * The longest time in which operations were pending and none succeeded. `f` may be `mutations`.
+   */
   | { readonly type: 'unavailable'; readonly f: string }
-  /** Share of ok operations among all that completed. */
+  /** The share of ok operations among all completed ones. */
   | { readonly type: 'ok'; readonly f: string; readonly phase?: Phase }
-  /** Ok operations per second. */
+  /** The number of ok operations per second. */
   | { readonly type: 'rate'; readonly f: string; readonly phase?: Phase }
-  /** How stale reads provably were, in time or in versions. A read that is not stale counts as 0. */
+  /** The provable staleness of reads, in time or in versions. A fresh read counts as 0. */
   | {
       readonly type: 'staleness';
       readonly name: 'staleness' | 'versions';
@@ -49,17 +51,14 @@ export interface Threshold {
   readonly unit: ThresholdResult['unit'];
 }
 
-/** Why a text is not a valid threshold. */
+/** A syntax or value error in a threshold. */
 export interface ThresholdProblem {
   readonly type: 'grammar' | 'function' | 'value';
-  /**
-   * Where the problem is in the text, counted from 1. When something is missing at the end, it is
-   * the position after the last character.
-   */
+  /** The position in the text, from 1. It is just past the end if something is missing there. */
   readonly position: number;
-  /** The text found where the problem is; empty at the end of the text. */
+  /** The text at that position; empty at the end of the input. */
   readonly found: string;
-  /** What was expected there instead. */
+  /** A description of the valid input at that position. */
   readonly expected: string;
 }
 
@@ -78,14 +77,14 @@ const METRICS: readonly string[] = [
 const NAME = /[^\s(),<>=]+/y;
 
 /**
- * Reads a threshold of the form `metric comparator value`. Spaces do not matter. Examples:
+ * Parses a threshold of the form `metric comparator value`. Spaces are ignored. Examples:
  * - `p99(read) < 50ms`, `max(*) <= 2s`, `p50(write, steady) < 5ms`; also p90, p95, p999, mean
  * - `unavailable < 3s`, `unavailable(mutations) < 3s`, `unavailable(write) < 3s`
  * - `ok(write) > 99%`, `ok > 99%`, `ok(read, fault) > 50%`
  * - `rate(read) > 100/s`, `rate > 500/s`
  * - `staleness(max) < 200ms`, `versions(max) < 2`; also p50, p99
  *
- * @param functions - every f of the workload
+ * @param functions - the operation types of the workload
  */
 export function parseThreshold(text: string, functions: readonly string[]): ParsedThreshold {
   const reader = new Reader(text);
@@ -101,7 +100,7 @@ export function parseThreshold(text: string, functions: readonly string[]): Pars
   }
 }
 
-/** Reads the metric alone: `p99(read)`. @returns undefined where the text is none, or more than one */
+/** Parses a metric such as `p99(read)`. Returns undefined unless the text is exactly one metric. */
 export function parseMetric(text: string, functions: readonly string[]): Metric | undefined {
   const reader = new Reader(text);
   try {
@@ -113,7 +112,6 @@ export function parseMetric(text: string, functions: readonly string[]): Metric 
   }
 }
 
-/** In what a metric is measured. */
 export function unitOf(metric: Metric): Threshold['unit'] {
   const { type } = metric;
   if (type === 'staleness' && metric.name === 'versions') return 'count';
@@ -181,13 +179,13 @@ function readComparator(reader: Reader): Comparator {
 
 const FORMS = {
   ns: 'a duration with its unit (ns, us, ms, s, m, h), such as 50ms',
-  ratio: 'a share in percent, such as 99.9%',
+  ratio: 'a percentage, such as 99.9%',
   perSecond: 'a rate per second, such as 500/s',
-  count: 'a whole number without a unit, such as 2',
+  count: 'an integer without a unit, such as 2',
 } as const;
 
 function readLimit(reader: Reader, comparator: Comparator, unit: keyof typeof FORMS): number {
-  // Read to the end, line breaks included: text behind the limit must be an error, not ignored.
+  // Read to the end, including line breaks, so that text after the limit is an error.
   const value = reader.take(/\S.*/sy);
   if (value === undefined) throw reader.unexpected('grammar', FORMS[unit]);
   const limit = limitOf(value.text.trim(), unit);
@@ -209,8 +207,7 @@ function limitOf(text: string, unit: keyof typeof FORMS): number | undefined {
 }
 
 /**
- * Says which limits make sense, if this one does not: a limit that every run meets, or none.
- * Undefined for a sensible limit.
+ * Describes the valid range if every run or no run would meet this limit. Else returns undefined.
  */
 function boundOf(
   limit: number,
@@ -225,20 +222,20 @@ function boundOf(
     const isSensible = limit > 0 && Number.isFinite(limit);
     return isSensible ? undefined : `${unit === 'ns' ? 'a duration' : 'a rate'} above 0`;
   }
-  if (limit < 0 || limit > 1) return 'a share from 0% to 100%';
+  if (limit < 0 || limit > 1) return 'a percentage from 0% to 100%';
   const isNever = comparator === (limit === 1 ? '>' : '<');
   const isAlways = comparator === (limit === 1 ? '<=' : '>=');
   if ((limit !== 0 && limit !== 1) || (!isNever && !isAlways)) return undefined;
-  return `a share that a run can both keep and break: ${isNever ? 'none' : 'every run'} keeps this`;
+  return `a percentage that a run can both meet and miss: ${isNever ? 'no run' : 'every run'} meets this one`;
 }
 
 interface Token {
   readonly text: string;
-  /** Position in the text, counted from 0. */
+  /** The position in the text, from 0. */
   readonly at: number;
 }
 
-/** Reads a text from left to right and ignores spaces. */
+/** A tokenizer that skips spaces. */
 class Reader {
   readonly #text: string;
   #at = 0;
@@ -247,11 +244,7 @@ class Reader {
     this.#text = text;
   }
 
-  /**
-   * Reads the next token; undefined, and nothing is read, when it does not match.
-   *
-   * @param pattern - a sticky regular expression
-   */
+  /** Consumes the next token if it matches the sticky `pattern`. Otherwise returns undefined. */
   take(pattern: RegExp): Token | undefined {
     this.#at += /^\s*/.exec(this.#text.slice(this.#at))?.[0].length ?? 0;
     const at = this.#at;
@@ -262,7 +255,7 @@ class Reader {
     return { text, at };
   }
 
-  /** @param token - the unexpected token; by default whatever comes next */
+  /** @param token - the unexpected token; by default the rest of the text */
   unexpected(type: ThresholdProblem['type'], expected: string, token?: Token): Unexpected {
     const { text, at } = token ?? { text: this.#text.slice(this.#at).trim(), at: this.#at };
     return new Unexpected({ type, position: at + 1, found: text.trim(), expected });

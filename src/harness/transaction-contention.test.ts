@@ -53,7 +53,7 @@ test.each<[string, Done[], string[]]>([
     [OVERLAP, SEE],
   ],
   [
-    'meet an aborted one',
+    'overlap only with an aborted transaction',
     [
       [0, 0, [WRITE], 'fail'],
       [1, 5, [READ]],
@@ -68,7 +68,7 @@ test.each<[string, Done[], string[]]>([
     ],
     [OVERLAP, SEE],
   ],
-])('gates judge transactions that %s', (_, done, failed) => {
+])('the contention gates give the expected result for transactions that %s', (_, done, failed) => {
   const transactions = new TransactionContention(listAppend);
   for (const [process, invokedNs, value, type] of done) {
     transactions.record({

@@ -2,14 +2,16 @@ import type { Json } from '../../checker/index.ts';
 import type { Workload } from '../contracts/workload.ts';
 import type { FinishedOperation } from './recorder.ts';
 
-/** Workloads use few keys at a time, so what is known of older ones can be dropped. */
+/** Workloads use few keys at a time, so the state of older keys can be dropped. */
 const KEYS_MAX = 10_000;
 
-/** Whether committed transactions met. Where they did not, any isolation level looks like any other. */
+/**
+ * Whether committed transactions conflicted. Without conflicts, all isolation levels look alike.
+ */
 export interface TransactionMeetings {
-  /** Two of them used one key at the same time, and at least one wrote it. */
+  /** True if two transactions used a key concurrently and at least one of them wrote it. */
   readonly hasOverlap: boolean;
-  /** One of them read what another process had committed. */
+  /** True if a transaction read a value that another process had committed. */
   readonly hasReadOfOther: boolean;
 }
 
@@ -19,14 +21,14 @@ type Completed = Pick<
 >;
 
 interface KeySeen {
-  /** When the last transaction committed that used the key, and the last that wrote it. */
+  /** The commit times of the last transaction that used the key and of the last that wrote it. */
   usedNs: number;
   writtenNs: number;
   /** The process that wrote each value. */
   readonly writers: Map<Json, number>;
 }
 
-/** Watches transactions as they complete, until it has seen them meet. Only committed ones count. */
+/** Watches committed transactions until it has seen both kinds of conflict. */
 export class TransactionContention implements TransactionMeetings {
   readonly #effects: Workload['effects'];
   readonly #keys = new Map<string, KeySeen>();
@@ -47,7 +49,7 @@ export class TransactionContention implements TransactionMeetings {
       this.hasOverlap ||= invokedNs < (type === 'wrote' ? seen.usedNs : seen.writtenNs);
       this.hasReadOfOther ||= type === 'read' && (seen.writers.get(value) ?? process) !== process;
     }
-    // In a loop of its own, so that a transaction does not meet itself.
+    // Update in a second loop, so that a transaction does not conflict with itself.
     for (const { type, value, seen } of effects) {
       seen.usedNs = completedNs;
       if (type === 'read') continue;

@@ -8,10 +8,10 @@ import type { FinishedOperation } from './recorder.ts';
 /** The log of a register is compacted whenever it has grown by this many writes. */
 const COMPACTION_WRITES = 256;
 
-/** The mutations of the keys that may get a final read, to tell whether such a read misses one. */
+/** Stores the mutations of keys that may get a final read, to detect a read that misses one. */
 export class WriteLog {
   readonly #model: Model;
-  /** Only the keys of registers may live as long as the run. */
+  /** Only register keys can stay in use for the whole run, so only their logs are compacted. */
   readonly #isRegister: boolean;
   readonly #mutations = new Map<string, FinishedOperation[]>();
   readonly #lastReads = new Map<string, FinishedOperation>();
@@ -33,7 +33,7 @@ export class WriteLog {
     if (log === undefined) this.#mutations.set(key, [operation]);
     else if (log.push(operation) % COMPACTION_WRITES === 0 && this.#isRegister) {
       this.#mutations.set(key, dropOverwritten(log));
-      // The write that this read returned may have left the log.
+      // Compaction may have removed the write that the last read returned.
       this.#lastReads.delete(key);
     }
   }
@@ -47,7 +47,7 @@ export class WriteLog {
     return this.#mutations.get(key)?.length ?? 0;
   }
 
-  /** The age of the oldest write that the last read of the key missed; undefined if it missed none. */
+  /** Returns the age of the oldest write that the key's last read missed, if it missed any. */
   stalenessNs(key: string): number | undefined {
     const last = this.#lastReads.get(key);
     if (last === undefined) return undefined;
@@ -58,7 +58,7 @@ export class WriteLog {
     return oldest && read.invoke - oldest.return;
   }
 
-  /** Whether every one of these successful reads of the key misses a write. */
+  /** Returns whether each of these successful reads of the key misses a write. */
   isMissedBy(
     key: string,
     reads: readonly FinishedOperation[],
@@ -73,15 +73,15 @@ export class WriteLog {
     return allMissWrites(operations, mutations, this.#model, limits);
   }
 
-  /** The judge reports a response that the model cannot read. */
+  /** A response that the model cannot parse is left for the checker to report. */
   #areReadable(operations: readonly Operation[]): boolean {
     return operations.every((each) => this.#model.malformed(each) === undefined);
   }
 }
 
 /**
- * Keeps the writes that the last acknowledged one has not replaced. An earlier write without a response
- * may still take effect later, but that is rare enough to be worth another read.
+ * Drops the writes that the last acknowledged write replaced. An earlier write without a response
+ * may still take effect later, but that is rare and only costs another read.
  */
 function dropOverwritten(log: readonly FinishedOperation[]): FinishedOperation[] {
   const newestNs = log
@@ -93,7 +93,7 @@ function dropOverwritten(log: readonly FinishedOperation[]): FinishedOperation[]
   );
 }
 
-/** The times serve as positions. */
+/** Converts an operation for the checker, using timestamps as positions in the history. */
 function toOperation(finished: FinishedOperation): Operation {
   const { process, node, invocation, completion, invokedNs, completedNs } = finished;
   const ok = completion.type === 'ok' ? completion : undefined;

@@ -14,7 +14,7 @@ function scene() {
     about: '',
     band: { label: '', light: '', dark: '' },
     shapes: [],
-    inject: () => Promise.reject(new Error('it only heals')),
+    inject: () => Promise.reject(new Error('this nemesis only heals')),
     async healAll() {
       healed.push(kind);
       if (error !== undefined) throw error;
@@ -24,7 +24,7 @@ function scene() {
   return { healed, nemesis, cluster: cluster as Cluster };
 }
 
-test('only nemeses that this cluster supports are asked to heal', async () => {
+test('the final heal skips nemeses that the cluster does not support', async () => {
   const { healed, nemesis, cluster } = scene();
   await healEverything(cluster, [nemesis('a', 'links'), nemesis('b', 'hooks')]);
   expect(healed).toEqual(['a']);

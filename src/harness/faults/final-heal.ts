@@ -4,11 +4,10 @@ import { UserError } from '../../lib/user-error.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 /**
- * Lets every nemesis that this cluster supports undo whatever its faults may have left. When one
- * fails, the others still heal.
+ * Lets every supported nemesis undo its remaining faults, even if another one fails to.
  *
- * @throws UserError (`infrastructure`, GONG-E128) when one or more failed. If only one failed, and
- *   with a `UserError`, that error is thrown instead.
+ * @throws UserError (`infrastructure`, GONG-E128) if any failed. A single failure that is already a
+ *   `UserError` is rethrown unchanged
  */
 export async function healEverything(cluster: Cluster, nemeses: Iterable<Nemesis>): Promise<void> {
   const failed: { readonly kind: string; readonly error: unknown }[] = [];
@@ -30,9 +29,9 @@ export async function healEverything(cluster: Cluster, nemeses: Iterable<Nemesis
   throw new UserError({
     kind: 'infrastructure',
     code: 'GONG-E128',
-    what: `what ${failed.map(({ kind }) => kind).join(', ')} did cannot be undone for certain`,
+    what: `could not heal the faults of ${failed.map(({ kind }) => kind).join(', ')}`,
     why: reasons.join('; '),
-    fix: 'look into the logs of the nodes, see that nothing is left stopped or cut, and run again',
+    fix: 'check the node logs, make sure that no node is still stopped or partitioned, and run again',
     cause: first.error,
   });
 }

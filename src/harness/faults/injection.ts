@@ -28,53 +28,41 @@ import { openPaths } from './open-paths.ts';
 import { requestsOf, type SteeringEvidence, SteeringWatch } from './steering-watch.ts';
 import { errorMessage } from '../../lib/text.ts';
 
-/**
- * How long a cut lasts after the election. Both sides then serve clients, so that a stale side is
- * caught.
- */
+/** How long a partition lasts after the election, so that clients can catch a stale old leader. */
 const BOTH_SIDES_SERVE_NS = 2 * SECOND;
-/**
- * When a busy machine injects a scheduled fault late, the fault is shortened to heal on time, by
- * this much at most.
- */
+/** A scheduled fault that is injected late is shortened by at most this much to heal on time. */
 const LATE_NS_MAX = 100 * MILLISECOND;
-/** How often a fault that has lasted long enough is checked for evidence that it works. */
+/** The interval between checks for evidence once a fault has reached its planned duration. */
 const LOOK_NS = 50 * MILLISECOND;
 /**
- * How much longer a fault lasts after it was held for its evidence. It then shows the same evidence
- * when a schedule repeats it at these times, exact to 100 ms.
+ * A fault that was extended for its evidence lasts this much longer. A replay, which is accurate to
+ * 100 ms, then shows the same evidence.
  */
 const MARGIN_NS = 200 * MILLISECOND;
-/**
- * How many election timeouts a fault is held for its evidence, at most. Split votes may need a few.
- */
+/** A fault is extended for at most this many election timeouts. Split votes may need several. */
 export const ELECTION_TIMEOUTS_MAX = 5;
 
-/** What it takes to inject a fault and to collect evidence that it works. */
+/** The dependencies for injecting a fault and collecting evidence that it works. */
 export interface InjectionPorts {
   readonly clock: Clock;
   readonly cluster: Cluster;
   readonly observer: ClusterObservations;
-  /**
-   * Writes an event of the nemesis to the history.
-   *
-   * @returns the time of the event
-   */
+  /** Writes a nemesis event to the history and returns its time. */
   readonly recordEvent: (f: string, value: Json) => number;
   readonly windows: VictimOperationCounter;
-  /** Longest time that a healthy cluster needs to notice a dead leader. */
+  /** The longest time that a healthy cluster needs to detect a dead leader. */
   readonly electionTimeoutNsMax: number;
   /** See `Target.answersAlone`. */
   readonly answersAlone?: boolean | undefined;
-  /** When the clients began. The times of the plan count from there. */
+  /** The start of the workload. The times in the plan are relative to it. */
   readonly beganNs: number;
-  /** Told when a fault begins, just before its injection, and when its heal is complete. */
+  /** Notified just before a fault is injected and when its heal is complete. */
   readonly phases?: FaultListener;
 }
 
-/** Wants to know when faults are in force. Times are in nanoseconds since the run began. */
+/** Receives the start and end of each fault, in nanoseconds since the start of the run. */
 export interface FaultListener {
-  /** @param name - kind and shape of the fault, such as `partition:leader-minority` */
+  /** @param name - the kind and shape of the fault, such as `partition:leader-minority` */
   began(fault: number, name: string, timeNs: number): void;
   healed(fault: number, timeNs: number): void;
 }
@@ -87,28 +75,28 @@ export interface PlannedStep {
   readonly shape: NemesisShape;
 }
 
-/** Which nodes a fault will hit, and what was known when they were chosen. */
+/** The victims of a fault, and the cluster state when they were chosen. */
 export interface Hit {
   readonly resolved: ResolvedFault;
-  /** Highest term seen when the victims were chosen. */
+  /** The highest term seen when the victims were chosen. */
   readonly termBefore: number;
-  /** Earliest time of the injection. A scheduled fault is prepared a little before its time. */
+  /** The earliest time of the injection. A scheduled fault is prepared slightly ahead of it. */
   readonly notBeforeNs?: number;
 }
 
-/** What is known of an injected fault before the operations of its victims have been counted. */
+/** The record of an injected fault before the operations on its victims are counted. */
 export type InjectedProgress = Omit<
   Extract<FaultRecord, { outcome: 'injected' }>,
   'victimOperations' | 'otherOperations' | 'asked'
 >;
 
-/** What collects evidence while a fault is in force. */
+/** The watchers that collect evidence while a fault is active. */
 interface Watches {
   readonly links: LinkWatch | undefined;
   readonly steering: SteeringWatch | undefined;
 }
 
-/** What happened to a fault. Times are in nanoseconds since the run began. */
+/** The timeline and evidence of a fault. Times are in nanoseconds since the start of the run. */
 interface Seen {
   readonly begunNs: number;
   readonly startedNs: number;
@@ -119,7 +107,6 @@ interface Seen {
   readonly steering: SteeringEvidence | undefined;
 }
 
-/** Whether any of these nodes is not a victim. */
 export function hasOthers(nodes: readonly NodeId[], victims: readonly string[]): boolean {
   return nodes.some((node) => !victims.includes(node));
 }
@@ -132,7 +119,7 @@ export function nameOf({ fault, planned: { kind, shape } }: PlannedStep): {
   return { fault, kind, shape };
 }
 
-/** One fault, from its injection to its heal. */
+/** Manages one fault from its injection to its heal. */
 export class FaultInjection {
   readonly #ports: InjectionPorts;
   readonly #step: PlannedStep;
@@ -142,13 +129,13 @@ export class FaultInjection {
   readonly #before: ClusterView;
   #seen: Seen | undefined;
   #hook: readonly HookCall[] | undefined;
-  /** The injected fault, if it can report what happens to its victims. */
+  /** The injected fault, if it can report observations of its victims. */
   #witness: SeenFault | undefined;
-  /** All requests that the fault sent to the cluster, those of its heal included. */
+  /** All admin requests that the fault sent to the cluster, including those of its heal. */
   #requests: readonly AdminRequest[] | undefined;
   #disks: readonly DiskLook[] | undefined;
 
-  /** @param onActive - told when the fault is in force, and when its heal begins */
+  /** @param onActive - notified when the fault takes effect and when its heal begins */
   constructor(
     ports: InjectionPorts,
     step: PlannedStep,
@@ -164,12 +151,10 @@ export class FaultInjection {
   }
 
   /**
-   * Injects the fault, holds it and heals it. It also heals when an error ends the holding.
+   * Injects the fault, holds it until its end or until `signal` aborts, and always heals it.
    *
-   * @param signal - ends the holding early
-   * @returns false when `signal` aborted before the injection, so that nothing was injected
-   * @throws UserError (`infrastructure`, GONG-E034) when the fault does not take effect or does not
-   *   heal
+   * @returns false if `signal` aborted before the injection
+   * @throws UserError (`infrastructure`, GONG-E034) if the fault does not take effect or heal
    */
   async run(signal: AbortSignal): Promise<boolean> {
     const { clock, cluster, observer, recordEvent, windows, phases } = this.#ports;
@@ -179,7 +164,7 @@ export class FaultInjection {
     await clock.sleep(Math.max(0, notBeforeNs - clock.now()), signal);
     if (signal.aborted) return false;
     await using healing = new AsyncDisposableStack();
-    // Count from before the injection: a cut already works a moment before this is known.
+    // Start timing before the injection, because a partition takes effect before it is confirmed.
     const begunNs = clock.now();
     phases?.began(fault, `${planned.kind}:${planned.shape}`, begunNs);
     healing.defer(() => phases?.healed(fault, clock.now()));
@@ -222,7 +207,7 @@ export class FaultInjection {
     return true;
   }
 
-  /** The record of the fault, even if it did not heal; undefined when it never took effect. */
+  /** Returns the fault's record, even if it did not heal, or undefined if it never took effect. */
   progress(): InjectedProgress | undefined {
     return this.#seen === undefined ? undefined : this.#record(this.#seen);
   }
@@ -262,8 +247,7 @@ export class FaultInjection {
   }
 
   /**
-   * What to look for in operations besides their outcome: which nodes still reach each other, and
-   * how much a slow link must delay them.
+   * Returns the effects to check operations against: the remaining connectivity and added delay.
    */
   #lookedFor() {
     const { nemesis, shape } = this.#step;
@@ -279,7 +263,7 @@ export class FaultInjection {
     };
   }
 
-  /** Watches the links that the fault acts on; undefined when it acts on none. */
+  /** Starts watching the links that the fault affects, if there are any. */
   async #watchLinks(): Promise<LinkWatch | undefined> {
     const control = this.#ports.cluster.links;
     const links = this.#step.nemesis.links?.(this.#hit.resolved);
@@ -287,9 +271,7 @@ export class FaultInjection {
     return this.#explained('take effect', () => LinkWatch.begin(control, links));
   }
 
-  /**
-   * Watches the change that the fault requests from the cluster; undefined when it requests none.
-   */
+  /** Starts watching the membership or leader change that the fault requests, if there is one. */
   async #watchSteering(injected: AsyncDisposable): Promise<SteeringWatch | undefined> {
     const requests = requestsOf(injected);
     if (requests === undefined) return undefined;
@@ -299,9 +281,9 @@ export class FaultInjection {
   }
 
   /**
-   * Holds the fault for its duration. A fault that must cause an election is held until the
-   * election is seen: otherwise a split vote would fail the run at random. A scheduled fault ends
-   * when the schedule says.
+   * Holds the fault for its duration. A fault that must cause an election is held until one is
+   * seen, because a split vote would otherwise fail the run at random. A scheduled fault ends on
+   * schedule.
    */
   async #hold(
     { begunNs, startedNs }: { readonly begunNs: number; readonly startedNs: number },
@@ -313,8 +295,7 @@ export class FaultInjection {
     const query = { sinceNs: begunNs, termBefore, victims: resolved.victims };
     const election = (): ElectionEvidence | undefined => observer.election(query);
     if (planned.resolved !== undefined) {
-      // Heal on time even if the injection was a little late, but do not make the fault much
-      // shorter for that.
+      // Heal on time after a slightly late injection, but never shorten the fault by much.
       const lateNs = Math.min(begunNs - (this.#hit.notBeforeNs ?? begunNs), LATE_NS_MAX);
       const endNs = begunNs + planned.durationNs - lateNs;
       await clock.sleep(Math.max(0, endNs - clock.now()), signal);
@@ -335,7 +316,7 @@ export class FaultInjection {
     return seen;
   }
 
-  /** Waits for the last step of a fault that is a series of steps. */
+  /** Waits for the last step of a multi-step fault. */
   async #untilDone(signal: AbortSignal): Promise<void> {
     const done = this.#witness?.done;
     if (done === undefined || signal.aborted) return;
@@ -347,8 +328,8 @@ export class FaultInjection {
   }
 
   /**
-   * Holds a planned fault until there is evidence that it works. With few clients, at a low rate or
-   * on a busy machine, a short fault may end before any client has asked its victims. That would
+   * Extends a planned fault until there is evidence that it works. With few clients, a low rate or
+   * a busy machine, a short fault could end before any request reaches its victims, which would
    * fail the run at random.
    */
   async #untilShown(startedNs: number, watches: Watches, signal: AbortSignal): Promise<void> {
@@ -383,12 +364,12 @@ export class FaultInjection {
   }
 
   async #lookAtVictims(): Promise<void> {
-    await this.#explained('show in its victims', async () => this.#witness?.look?.());
+    await this.#explained('show an effect on its victims', async () => this.#witness?.look?.());
   }
 
   #linksSeen(watch: LinkWatch | undefined): Promise<LinkEvidence | undefined> {
     const { victims } = this.#hit.resolved;
-    return this.#explained('show in the links', async () => watch?.evidence(victims));
+    return this.#explained('show an effect on the links', async () => watch?.evidence(victims));
   }
 
   #pids(): (number | undefined)[] {
@@ -396,9 +377,9 @@ export class FaultInjection {
     return this.#hit.resolved.victims.map((node: NodeId) => processes?.pid(node));
   }
 
-  /** Gives an error of the cluster a code and a next step, unless it already has them. */
+  /** Runs a step of the fault, and wraps any error other than a `UserError` as GONG-E034. */
   async #explained<T>(
-    what: 'take effect' | 'show in the links' | 'show in its victims' | 'heal',
+    what: 'take effect' | 'show an effect on the links' | 'show an effect on its victims' | 'heal',
     act: () => Promise<T>,
   ): Promise<T> {
     try {
@@ -412,21 +393,21 @@ export class FaultInjection {
         code: 'GONG-E034',
         what: `fault ${fault + 1} (${kind}:${shape}) did not ${what}`,
         why: errorMessage(cause),
-        fix: 'look into the logs of the nodes, and run again',
+        fix: 'check the node logs, and run again',
         cause,
       });
     }
   }
 }
 
-/** A fault that runs a script, and reports its calls and their output. */
+/** A fault that runs a script and reports the script's calls and output. */
 interface Hooked {
   readonly calls: readonly HookCall[];
 }
 
 /**
- * The evidence that a fault must leave. A scheduled fault hits the nodes that it names, whoever
- * leads, so it need not cause an election.
+ * Returns the evidence that a fault must show. A scheduled fault hits the nodes that it names,
+ * whichever one leads, so it need not cause an election.
  */
 function requiredOf({ planned, shape }: PlannedStep): NemesisShape['evidence'] {
   return planned.resolved === undefined

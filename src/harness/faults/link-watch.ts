@@ -8,15 +8,9 @@ type Figure = keyof LinkTraffic;
 export class LinkWatch {
   readonly #control: LinkControl;
   readonly #links: readonly Link[];
-  /**
-   * Counters before the fault. Whatever it holds, delays or resets from the first moment on is
-   * evidence.
-   */
+  /** The counters before the fault. All traffic held, delayed or reset since then is evidence. */
   readonly #before: readonly LinkTraffic[];
-  /**
-   * Counters as soon as the fault was in force. Bytes that the kernel already had by then are no
-   * leak.
-   */
+  /** The counters when the fault took effect. Bytes that the kernel had by then are not a leak. */
   #inForce: readonly LinkTraffic[] = [];
 
   private constructor(
@@ -29,17 +23,19 @@ export class LinkWatch {
     this.#before = before;
   }
 
-  /** Reads the traffic counters for the first time. Call this before the fault is injected. */
+  /** Takes the first reading of the counters. Must be called before the fault is injected. */
   static async begin(control: LinkControl, links: readonly Link[]): Promise<LinkWatch> {
     return new LinkWatch(control, links, await read(control, links));
   }
 
-  /** Reads the traffic counters again. Call this when the fault has taken effect. */
+  /** Takes the second reading. Must be called when the fault has taken effect. */
   async isInForce(): Promise<void> {
     this.#inForce = await read(this.#control, this.#links);
   }
 
-  /** What the counters show so far. Call this before the fault is healed. */
+  /**
+   * Returns the traffic since the first two readings. Must be called before the fault is healed.
+   */
   async evidence(victims: readonly NodeId[]): Promise<LinkEvidence> {
     const after = await read(this.#control, this.#links);
     const since = (earlier: readonly LinkTraffic[], figure: Figure) => (i: number) =>

@@ -1,12 +1,12 @@
 import type { Link, NodeId } from '../../contracts/names.ts';
 
-/** Whether a message can get from one node to another, through other nodes if need be. */
+/** Returns whether a message can get from one node to another, possibly through other nodes. */
 export type Reaches = (from: string, to: string) => boolean;
 
 /**
- * Finds out which nodes still reach each other when some links are cut. An open connection carries
- * data both ways, so two nodes count as connected while either direction works. Nodes that count as
- * separated therefore cannot exchange messages, however a store uses its links.
+ * Computes which nodes can still reach each other when some links are cut. An open connection
+ * carries data both ways, so two nodes count as connected while either direction works. Nodes that
+ * count as separated therefore cannot exchange messages, however a store uses its links.
  */
 export function openPaths(nodes: readonly NodeId[], cut: readonly Link[]): Reaches {
   const isCut = new Set(cut.map(({ from, to }) => `${from} ${to}`));
@@ -14,7 +14,7 @@ export function openPaths(nodes: readonly NodeId[], cut: readonly Link[]): Reach
   for (const [group, first] of nodes.entries()) {
     if (groupOf.has(first)) continue;
     const reached = [first];
-    // The loop extends its own list: every node that is reached may reach others.
+    // Breadth-first search: the loop appends to the list that it iterates over.
     for (const one of reached) {
       groupOf.set(one, group);
       for (const other of nodes) {

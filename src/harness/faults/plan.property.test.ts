@@ -38,7 +38,7 @@ const requests = fc
   })
   .map((drawn) => ({ ...request, ...drawn, words: drawn.words.join(',') }));
 
-test('a plan has every word of --nemesis at least once, and no other faults', () => {
+test('a fault plan contains every entry of --nemesis at least once, and no other faults', () => {
   fc.assert(
     fc.property(requests, (some) => {
       const plan = planFaults(some);
@@ -53,7 +53,7 @@ test('a plan has every word of --nemesis at least once, and no other faults', ()
   );
 });
 
-test('a plan hits the leader at least once if its words allow that', () => {
+test('a fault plan hits the leader at least once if --nemesis allows it', () => {
   fc.assert(
     fc.property(requests, (some) => {
       const plan = planFaults(some);
@@ -67,7 +67,7 @@ test('a plan hits the leader at least once if its words allow that', () => {
   );
 });
 
-test('planned faults do not overlap, start after clients have worked, and leave time to recover', () => {
+test('planned faults do not overlap, start after a warm-up, and leave time to recover', () => {
   fc.assert(
     fc.property(requests, (some) => {
       const plan = planFaults(some);
@@ -83,7 +83,7 @@ test('planned faults do not overlap, start after clients have worked, and leave 
   );
 });
 
-test('fault lengths spread from 15 to 60 % of the interval, and leader faults last at least half of it', () => {
+test('fault durations range from 15 to 60 % of the interval, and leader faults last at least 50 %', () => {
   const plan = planFaults({ ...request, durationNs: 3_000 * SECOND });
   const shares = plan.map((fault) => ({
     share: fault.durationNs / request.intervalNs,
@@ -99,12 +99,12 @@ test('fault lengths spread from 15 to 60 % of the interval, and leader faults la
   expect(leaders.length).toBeGreaterThan(50);
 });
 
-test('in a short interval a fault still lasts two fifths of it', () => {
+test('a fault lasts at least two fifths of a short --nemesis-interval', () => {
   const plan = planFaults({ ...request, words: 'kill:one', intervalNs: SECOND });
   expect(Math.min(...plan.map(({ durationNs }) => durationNs))).toBeGreaterThan(399 * MILLISECOND);
 });
 
-test('the same request gives the same plan, and another seed gives another plan', () => {
+test('the same seed gives the same fault plan, and different seeds give different plans', () => {
   fc.assert(
     fc.property(requests, (some) => {
       expect(planFaults(some)).toEqual(planFaults(some));
@@ -114,7 +114,7 @@ test('the same request gives the same plan, and another seed gives another plan'
   expect(new Set(seeds.map((plan) => JSON.stringify(plan))).size).toBe(10);
 });
 
-test('a long plan with one kind of fault has all shapes of that kind except follower', () => {
+test('a long partition plan contains every partition shape except follower', () => {
   const plan = planFaults({ ...request, words: 'partition', durationNs: 60 * SECOND });
   const all = nemeses
     .get('partition')
@@ -123,7 +123,7 @@ test('a long plan with one kind of fault has all shapes of that kind except foll
   expect(new Set(plan.map(({ shape }) => shape))).toEqual(new Set(all));
 });
 
-test('a plan of one minute with five kinds of fault has each kind at least twice', () => {
+test('a one-minute plan with five fault kinds contains each kind at least twice', () => {
   const words = 'partition,kill,pause,slow,reset';
   for (let seed = 0; seed < 50; seed++) {
     const plan = planFaults({ ...request, words, seed: `${seed}`, durationNs: 60 * SECOND });
@@ -145,7 +145,7 @@ const scripted = new Map([
   ],
 ]);
 
-test('a kind of fault whose shapes are named by the user takes any name, even with colons, but needs one', () => {
+test('the exec fault requires a script path, which may contain colons', () => {
   const capabilities = new Set(['hooks'] as const);
   const change = { nemeses: scripted, capabilities, words: 'exec:./a:b.sh' };
   expect(new Set(planFaults({ ...request, ...change }).map(({ shape }) => shape))).toEqual(
@@ -154,7 +154,7 @@ test('a kind of fault whose shapes are named by the user takes any name, even wi
   for (const words of ['exec', 'exec:']) {
     expect(refusal({ ...change, words })).toMatchObject({
       code: 'GONG-E023',
-      fix: 'name it, as in --nemesis exec:./cut.sh',
+      fix: expect.stringContaining('--nemesis exec:./cut.sh'),
     });
   }
 });
@@ -170,10 +170,10 @@ function refusal(change: Partial<PlanRequest>): UserError {
   } catch (error) {
     return error as UserError;
   }
-  throw new Error('it was not refused');
+  throw new Error('expected the plan to be rejected');
 }
 
-test('a duration that is too short for the plan is refused, and the suggested one is enough', () => {
+test('a duration that is too short for the plan is rejected, and the suggested duration suffices', () => {
   fc.assert(
     fc.property(requests, fc.integer({ min: 0, max: 4_000 }), (some, ms) => {
       const error = refusal({ ...some, durationNs: ms * MILLISECOND });
@@ -188,14 +188,14 @@ test.each([
   ['an unknown kind', { words: 'fire' }, 'GONG-E021', 'partition, disk'],
   ['an unknown shape', { words: 'kill:two' }, 'GONG-E023', 'one, minority, majority, all, leader'],
   ['an empty shape', { words: 'kill:' }, 'GONG-E023', 'one, minority, majority, all, leader'],
-  ['a shape with too few nodes', { words: 'partition', nodes: 2 }, 'GONG-E024', '3 at least'],
+  ['a shape with too few nodes', { words: 'partition', nodes: 2 }, 'GONG-E024', 'at least 3'],
   [
     'a cluster without the capability',
     { words: 'kill', capabilities: new Set(['links'] as const) },
     'GONG-E024',
     'processes',
   ],
-])('a plan with %s is refused, and the error says what is possible', (_, change, code, why) => {
+])('a fault plan with %s is rejected, and the error lists the valid choices', (_, change, code, why) => {
   expect(refusal(change)).toMatchObject({
     kind: 'usage',
     code,
@@ -203,7 +203,7 @@ test.each([
   });
 });
 
-test('a plan for a kind without a shape has only shapes that the number of nodes allows', () => {
+test('a fault kind without a shape uses only the shapes that the node count allows', () => {
   const plan = planFaults({ ...request, words: 'kill', nodes: 1, durationNs: 60 * SECOND });
   expect(new Set(plan.map(({ shape }) => shape))).toEqual(new Set(['one']));
 });

@@ -4,44 +4,41 @@ import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom, type Random } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { type Selection, type SelectionRequest, selectNemeses } from './selection.ts';
+import { plural } from '../../lib/text.ts';
 
-/** How long clients work before the first fault, to show that everything worked without it. */
+/**
+ * The workload runs this long before the first fault, to show that the cluster works without it.
+ */
 export const FIRST_FAULT_NS: number = 1_500 * MILLISECOND;
-/** How long clients go on after the last heal: recovery is part of what is tested. */
+/** The workload continues this long after the last heal, so that recovery is tested too. */
 export const RECOVERY_NS: number = 2 * SECOND;
 export const DEFAULT_INTERVAL_NS: number = 5 * SECOND;
 
-/** Random delay and length of faults, as shares of the interval between them. */
+/** The random delay and the duration of a fault, as shares of the interval between faults. */
 const JITTER_MAX = 0.1;
 const DURATION_MIN = 0.15;
 const DURATION_MAX = 0.6;
-/**
- * Faults that hit the leader last at least this share of the interval, so that the new leader
- * serves for a while.
- */
+/** A leader fault lasts at least this share of the interval, so that the new leader gets load. */
 const LEADER_DURATION_MIN = 0.5;
 /**
- * Faults last at least this long, because a shorter one shows in few operations. Where the interval
- * is short, two fifths of it are enough.
+ * Faults last at least this long, or two fifths of a short interval, to affect enough operations.
  */
 const SHORTEST_NS = 500 * MILLISECOND;
 const SHORTEST_SHARE = 0.4;
 
 export interface PlanRequest extends SelectionRequest {
   readonly seed: string;
-  /** How long clients run. */
   readonly durationNs: number;
-  /** Time from the earliest start of one fault to that of the next. */
+  /** The time from the earliest start of one fault to that of the next. */
   readonly intervalNs: number;
 }
 
 /**
- * Plans the faults of a run in random order, drawn from the seed. Every word of `--nemesis` comes
- * at least once and, if the words allow it, so does a fault that hits the leader. Faults do not
- * overlap, and the same request gives the same plan.
+ * Generates the fault plan of a run from its seed. Every entry of `--nemesis` occurs at least once,
+ * and so does a leader fault if the entries allow one. Faults do not overlap.
  *
- * @returns faults in the order of their times; empty when no nemesis is named
- * @throws UserError (`usage`) as `selectNemeses` does, and GONG-E022 when the duration is too short
+ * @returns the faults in time order; empty if no nemesis is named
+ * @throws UserError (`usage`) as `selectNemeses` does, and GONG-E022 if the duration is too short
  */
 export function planFaults(request: PlanRequest): readonly PlannedFault[] {
   const selections = selectNemeses(request);
@@ -67,9 +64,8 @@ export function planFaults(request: PlanRequest): readonly PlannedFault[] {
 }
 
 /**
- * Draws the length of a fault, evenly on a logarithmic scale: as many faults last 15 to 30 % of the
- * interval as last 30 to 60 %. Some are over before a client times out, others last for many
- * elections.
+ * Draws a log-uniform fault duration: as many faults last 15 to 30 % of the interval as 30 to 60 %.
+ * Some end before a client times out, and others span many elections.
  */
 function drawLength(parts: {
   readonly shape: NemesisShape;
@@ -82,7 +78,7 @@ function drawLength(parts: {
   return Math.floor(least * (DURATION_MAX / least) ** random.float() * intervalNs);
 }
 
-/** Longest time from the earliest start of a fault to its heal. */
+/** Returns the longest time from the earliest start of a fault to its heal. */
 function lastingNsMax(intervalNs: number): number {
   return Math.ceil((JITTER_MAX + DURATION_MAX) * intervalNs);
 }
@@ -93,10 +89,7 @@ interface Drawn {
   readonly shape: NemesisShape;
 }
 
-/**
- * Draws faults in rounds. Each round has every word once, in random order. At least the first round
- * fits into the run.
- */
+/** Draws faults in rounds, each with every `--nemesis` entry once. The first round always fits. */
 function drawShapes(selections: readonly Selection[], slots: number, random: Random): Drawn[] {
   const decks = new Map(selections.map((one) => [one, new Deck(one.shapes, random)]));
   const withLeader = selections.filter(({ shapes }) => shapes.some((one) => one.hitsLeader));
@@ -136,7 +129,7 @@ class Deck {
 
   draw(): NemesisShape {
     if (this.#left.length === 0) this.#left = this.#random.shuffle(this.#shapes);
-    return defined(this.#left.pop(), 'a selection has a shape');
+    return defined(this.#left.pop(), 'every selection has a shape');
   }
 }
 
@@ -147,8 +140,7 @@ function tooShort(request: PlanRequest, leastNs: number, faults: number): UserEr
     code: 'GONG-E022',
     what: `${formatDuration(request.durationNs)} is too short for --nemesis ${request.words}`,
     why:
-      `each of its ${faults} fault${faults === 1 ? '' : 's'} must come once, ` +
-      `${formatDuration(request.intervalNs)} apart, with time to recover`,
-    fix: `pass --duration ${least} at least, or a shorter --nemesis-interval`,
+      `${plural(faults, 'fault')} must fit, ${formatDuration(request.intervalNs)} apart and ` + 'followed by time to recover',
+    fix: `pass at least --duration ${least}, or a shorter --nemesis-interval`,
   });
 }

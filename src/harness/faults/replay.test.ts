@@ -15,7 +15,7 @@ type Injected = Extract<FaultRecord, { outcome: 'injected' }>;
 
 const BEGAN_NS = 3 * SECOND;
 
-/** Runs a plan, and collects the starts and heals that it writes to the history. */
+/** Runs a plan and collects the start and heal events that it writes to the history. */
 function scene(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptions> = {}) {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
@@ -64,7 +64,7 @@ function scene(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
   return { clock, store, said, phases, run, stop, runner };
 }
 
-/** Turns a recorded fault into a scheduled one, as reading a schedule does. */
+/** Converts a recorded fault into a scheduled one, as `readSchedule` does. */
 function again({ kind, shape, atNs, durationNs, victims, value }: Injected): PlannedFault {
   const resolved = { victims: victims.map(nodeId), leader: undefined, value };
   return { kind, shape, atNs, durationNs, seed: 'another', resolved };
@@ -76,14 +76,14 @@ function planned(name: string, atMs: number, durationMs: number): PlannedFault {
   return { kind, shape, atNs, durationNs, seed: name };
 }
 
-/** A scheduled fault that names its victim. */
+/** Builds a scheduled fault that names its victim. */
 function at(name: string, victim: string, atMs: number, durationMs: number): PlannedFault {
   const value = { nodes: [victim] };
   const resolved = { victims: [nodeId(victim)], leader: undefined, value };
   return { ...planned(name, atMs, durationMs), resolved };
 }
 
-const own = (kind: string): Nemesis => defined(nemeses.get(kind), `there is a nemesis ${kind}`);
+const own = (kind: string): Nemesis => defined(nemeses.get(kind), `the nemesis ${kind}`);
 
 test('a schedule made from a recorded run hits the same nodes at the same times', async () => {
   const first = scene([
@@ -95,7 +95,7 @@ test('a schedule made from a recorded run hits the same nodes at the same times'
   const records = (await first.run()).filter((one) => one.outcome === 'injected');
   expect(records).toHaveLength(4);
   const second = scene(records.map(again));
-  // Start with another leader: the schedule must hit the recorded nodes all the same.
+  // Start with a different leader. The schedule must still hit the recorded nodes.
   second.store.depose();
   const replayed = await second.run();
   expect(replayed.map((one) => ({ ...one, seed: undefined }))).toMatchObject(
@@ -106,7 +106,7 @@ test('a schedule made from a recorded run hits the same nodes at the same times'
   expect(second.said).toEqual(first.said);
 });
 
-test('a replayed leader fault need not cause an election, but must leave all other evidence', async () => {
+test('a replayed leader fault need not cause an election, but must show all other evidence', async () => {
   const [record] = await scene([planned('kill:leader', 1_000, 500)]).run();
   expect(record).toMatchObject({ required: ['new-process', 'election'] });
   const [replayed] = await scene([again(record as Injected)]).run();
@@ -164,10 +164,10 @@ test.each([
   ['a little', 80, 3_000],
   ['far too', 700, 3_600],
 ])(
-  'a scheduled fault that is injected %s late heals as close to its time as allowed',
+  'a scheduled fault that is injected %s late heals as close to its scheduled time as allowed',
   async (_, lateMs, healMs) => {
     const { run, said, clock, store } = scene([at('pause:one', 'n2', 1_000, 2_000)]);
-    // Wake the sleeper that waits for the injection too late, as a busy machine would.
+    // Delay the timer for the injection, as a busy machine would.
     const sleep = clock.sleep.bind(clock);
     clock.sleep = async (ns, signal) => {
       const isIt = clock.now() + ns === BEGAN_NS + SECOND && ns < SECOND;
@@ -196,7 +196,7 @@ test('a scheduled fault that names no nodes waits for the faults before it', asy
   expect(said[4]).toMatchObject({ phase: 'start', atMs: 8_000 });
 });
 
-test('an abort heals the scheduled fault in force and skips the rest', async () => {
+test('an abort heals the active scheduled fault and skips the remaining ones', async () => {
   const { run, clock, stop, store } = scene([
     at('pause:one', 'n2', 1_000, 5_000),
     at('kill:one', 'n3', 7_000, 500),

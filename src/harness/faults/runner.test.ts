@@ -67,7 +67,7 @@ function planned(kind: string, shape: string, atMs: number, durationMs: number):
   return { kind, shape, atNs, durationNs, seed: `${kind}${atMs}` };
 }
 
-test('the history records the start of a fault with its victims, and its heal', async () => {
+test('the history records the start of a fault with its victims, and then its heal', async () => {
   const { run, history, store } = scene([planned('partition', 'one', 1_000, 2_000)]);
   await run();
   expect(history).toMatchObject([
@@ -83,7 +83,7 @@ test('the history records the start of a fault with its victims, and its heal', 
   expect(store.cuts).toBe(0);
 });
 
-test('a cut around the leader lasts until two seconds after the election of another leader', async () => {
+test('a leader partition lasts until two seconds after a new leader is elected', async () => {
   const { run } = scene([planned('partition', 'leader-minority', 1_000, 100)]);
   const [record] = await run();
   expect(record).toMatchObject({
@@ -99,7 +99,7 @@ test('a cut around the leader lasts until two seconds after the election of anot
   expect(injected.victims).not.toContain(injected.election?.node);
 });
 
-test('a leader fault heals after five election timeouts when no election comes', async () => {
+test('a leader fault heals after five election timeouts if no election occurs', async () => {
   const { run, store } = scene([planned('kill', 'leader', 1_000, 100)]);
   store.electsNobody = true;
   const [record] = await run();
@@ -110,7 +110,7 @@ test('a leader fault heals after five election timeouts when no election comes',
   });
 });
 
-/** An operation that has been sent to a node and has no answer yet. */
+/** Builds an operation that was sent to a node and has no response yet. */
 const sent = (node: NodeId, invokedNs: number): StartedOperation => ({
   process: 0,
   node,
@@ -119,7 +119,7 @@ const sent = (node: NodeId, invokedNs: number): StartedOperation => ({
   invokedNs,
 });
 
-test('a short fault is held until a waiting client shows that it works', async () => {
+test('a short fault is extended until a waiting client shows that it works', async () => {
   const { run, clock, windows, store } = scene([planned('pause', 'all', 1_000, 200)]);
   // The operation starts after the planned end of the fault.
   const askedNs = 1_500 * MILLISECOND;
@@ -135,7 +135,7 @@ test('a short fault is held until a waiting client shows that it works', async (
   expect(store.impaired).toBe(0);
 });
 
-test('a short cut is not held longer when clients on both sides already wait to cross it', async () => {
+test('a short partition is not extended if clients on both sides are already waiting', async () => {
   const { run, windows, clock, store } = scene([planned('partition', 'one', 1_000, 400)]);
   void clock
     .sleep(900 * MILLISECOND)
@@ -157,7 +157,7 @@ test('a killed leader stays down until another node leads, and then restarts wit
   expect(store.down).toEqual([]);
 });
 
-test('a fault that is held long delays the next one, so that they do not overlap', async () => {
+test('an extended fault delays the next fault, so that they do not overlap', async () => {
   const { run, history } = scene([
     planned('partition', 'leader', 1_000, 500),
     planned('partition', 'one', 2_000, 500),
@@ -172,7 +172,7 @@ test('a fault that is held long delays the next one, so that they do not overlap
     ]),
   );
   const at = history.map(({ time }) => time / MILLISECOND);
-  // The planned gap of half a second is kept, and the third fault is on time again.
+  // The planned gap of half a second is preserved, and the third fault is on time again.
   expect((at[2] ?? 0) - (at[1] ?? 0)).toBe(500);
   expect(at[4]).toBe(20_000);
 });
@@ -191,7 +191,7 @@ test('a leader fault waits until a leader is known, and is not injected when non
   expect(never.history).toEqual([]);
 });
 
-test('an abort heals the fault in force at once and skips the rest', async () => {
+test('an abort heals the active fault immediately and skips the remaining ones', async () => {
   const { run, stop, clock, store, runner } = scene([
     planned('kill', 'one', 1_000, 5_000),
     planned('partition', 'one', 10_000, 5_000),
@@ -296,7 +296,7 @@ test('an operation sent after the heal does not count for the fault', async () =
   expect(runner.records()).toMatchObject([{ victimOperations: { fail: 0 } }]);
 });
 
-test('an operation counts for a fault when it is sent to a victim while the fault is in force', () => {
+test('an operation counts for a fault if it is sent to a victim while the fault is active', () => {
   const windows = new VictimOperationCounter();
   const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(nodeId);
   const victims = [n1, n2].filter((node) => node !== undefined);
@@ -328,7 +328,7 @@ test('an operation counts for a fault when it is sent to a victim while the faul
   expect(windows.operations(1)).toMatchObject({ ok: 0, fail: 0, info: 1, servedElsewhere: 0 });
 });
 
-test('a leader fault hits the current leader, not the one seen when nodes were last asked', async () => {
+test('a leader fault hits the current leader, not the leader at the last periodic probe', async () => {
   const { run, clock, store } = scene([planned('partition', 'leader', 950, 500)]);
   // n2 replaces n1 as the leader between two samples.
   void clock.sleep(850 * MILLISECOND).then(() => store.depose());
@@ -350,7 +350,7 @@ test('the next fault waits until every node has recovered from the last one', as
   expect(starts[1]?.time).toBeLessThan(back + SECOND);
 });
 
-test('a node that never recovers delays the next fault by ten seconds at most', async () => {
+test('a node that never recovers delays the next fault by at most ten seconds', async () => {
   const faults = [planned('kill', 'one', 500, 1_500), planned('partition', 'one', 2_500, 500)];
   const mute = async (change: Partial<NemesisRunnerOptions>): Promise<number | undefined> => {
     const { run, clock, store, history } = scene(faults, change);

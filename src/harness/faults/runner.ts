@@ -19,11 +19,11 @@ import { isVersionStep } from './version-steps.ts';
 
 /** How long a fault waits until its victims can be chosen. */
 const RESOLVE_NS_MAX = 10 * SECOND;
-/** Time between two attempts to choose victims. */
+/** The time between two attempts to choose victims. */
 const RESOLVE_STEP_NS = 20 * MILLISECOND;
-/** How long a fault waits for the cluster to recover from the fault before it. */
+/** How long a fault waits for the cluster to recover from the previous fault. */
 const SETTLE_NS_MAX = 10 * SECOND;
-/** Time between a heal and the start of the next fault when the plan runs late. */
+/** The time between a heal and the start of the next fault when the plan is behind schedule. */
 const BREATH_NS = SECOND;
 /** How long before its time a scheduled fault is prepared. */
 const PREPARATION_NS = 100 * MILLISECOND;
@@ -32,18 +32,17 @@ export interface NemesisRunnerOptions extends InjectionPorts {
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly plan: readonly PlannedFault[];
   readonly log: (event: ClusterEvent) => void;
-  /** No fault starts later than this, except where a schedule says so. */
+  /** No generated fault starts after this time. Scheduled faults are exempt. */
   readonly latestNs: number;
 }
 
-/** A fault that is in force. */
 export interface ActiveFault {
   readonly kind: string;
   readonly shape: string;
   readonly victims: readonly NodeId[];
 }
 
-/** What is known of a planned fault before the operations of its victims have been counted. */
+/** The record of a planned fault before the operations on its victims are counted. */
 type Progress = Exclude<FaultRecord, { outcome: 'injected' }> | InjectedProgress;
 
 /**
@@ -54,7 +53,7 @@ export class NemesisRunner {
   readonly #options: NemesisRunnerOptions;
   readonly #progress: Progress[] = [];
   #active: ActiveFault | undefined;
-  /** When the last heal was done. */
+  /** When the last heal finished. */
   #healedNs: number;
 
   constructor(options: NemesisRunnerOptions) {
@@ -67,11 +66,10 @@ export class NemesisRunner {
   }
 
   /**
-   * Runs all faults. When `signal` aborts, faults in force heal at once and the rest is skipped.
+   * Runs all faults. If `signal` aborts, active faults heal immediately and the rest are skipped.
    *
-   * @returns when the last heal was done; `beganNs` when nothing was injected
-   * @throws UserError (`infrastructure`, GONG-E034) when a fault does not take effect or does not
-   *   heal
+   * @returns when the last heal finished; `beganNs` if nothing was injected
+   * @throws UserError (`infrastructure`, GONG-E034) if a fault does not take effect or heal
    */
   async run(signal: AbortSignal): Promise<number> {
     const failed = new AbortController();
@@ -86,8 +84,7 @@ export class NemesisRunner {
         scheduled.push(this.#replay(step, stop).catch(note));
       } else {
         await Promise.all(scheduled);
-        // A fault that was held longer than planned delays the next ones, so that they never
-        // overlap.
+        // An extended fault delays the following ones, so that faults never overlap.
         const gapNs = Math.min(BREATH_NS, planned.atNs - previousEndNs);
         const earliestNs = fault === 0 ? 0 : this.#healedNs + gapNs;
         await this.#inTurn(step, earliestNs, stop).catch(note);
@@ -99,7 +96,7 @@ export class NemesisRunner {
     return this.#healedNs;
   }
 
-  /** What became of every fault. Complete once the clients have stopped. */
+  /** Returns the record of every fault. The records are complete once the clients have stopped. */
   records(): readonly FaultRecord[] {
     const { cluster, windows } = this.#options;
     return this.#progress
@@ -108,7 +105,7 @@ export class NemesisRunner {
         if (one.outcome !== 'injected') return one;
         const asked = windows.asked(one.fault);
         const record = { ...one, victimOperations: windows.operations(one.fault), asked };
-        // Look at voters only: clients do not ask nodes without a vote.
+        // Only voters count, because clients send no requests to other nodes.
         const voters = one.voters ?? cluster.nodes;
         if (!hasOthers(voters.map(nodeId), one.victims)) return record;
         return { ...record, otherOperations: windows.otherOperations(one.fault) };
@@ -126,13 +123,12 @@ export class NemesisRunner {
    */
   async #inTurn(step: PlannedStep, earliestNs: number, signal: AbortSignal): Promise<void> {
     const { clock, observer, beganNs } = this.#options;
-    // An upgrade is finished however late the plan runs.
+    // An upgrade is always completed, however far the plan is behind schedule.
     const latestNs = isVersionStep(step.planned) ? Infinity : this.#options.latestNs;
     const atNs = Math.max(beganNs + step.planned.atNs, earliestNs);
     if (atNs <= latestNs) {
       await clock.sleep(Math.max(0, atNs - clock.now()), signal);
-      // Wait for nodes to come back from the last fault, or they would pass as evidence for this
-      // one.
+      // Wait for recovery from the last fault, whose effects could pass as evidence for this one.
       const leftNs = Math.min(SETTLE_NS_MAX, latestNs - clock.now());
       await observer.until(() => observer.isSettled(), leftNs, signal);
     }
@@ -154,7 +150,7 @@ export class NemesisRunner {
     const notBeforeNs = beganNs + atNs;
     await clock.sleep(Math.max(0, notBeforeNs - PREPARATION_NS - clock.now()), signal);
     if (signal.aborted) return this.#skip(step);
-    const known = defined(resolved, 'a schedule has resolved its faults');
+    const known = defined(resolved, 'a scheduled fault has resolved victims');
     await this.#execute(
       step,
       { resolved: known, termBefore: observer.termMax, notBeforeNs },
@@ -178,7 +174,7 @@ export class NemesisRunner {
       if (wasInjected) recordEvent(planned.kind, { phase: 'heal', fault });
       else this.#skip(step);
     } finally {
-      // Keep the record of a fault that did not heal: it helps to find out why.
+      // Record a fault that did not heal too, because its record helps to find the cause.
       const progress = injection.progress();
       if (progress !== undefined) this.#progress.push(progress);
     }
@@ -190,8 +186,8 @@ export class NemesisRunner {
   }
 
   /**
-   * Tries to choose victims until there are some. The seed gives the same choice at every attempt.
-   * Each attempt asks the nodes again, because a leader may be replaced within a second.
+   * Tries to choose victims until it succeeds or times out. Every attempt uses the same seed, and
+   * probes the nodes again, because a leader can be replaced within a second.
    */
   async #resolve({ planned, shape }: PlannedStep, signal: AbortSignal): Promise<Hit | undefined> {
     const { clock, observer } = this.#options;

@@ -9,9 +9,9 @@ import { errorMessage } from '../../lib/text.ts';
 
 type JsonRecord = Readonly<Record<string, Json>>;
 
-/** A fault as a file describes it. Only the form has been checked. */
+/** A fault from a schedule file. Only its structure has been validated. */
 export interface ScheduledFault {
-  /** Where the file describes this fault, for error messages: `my.json, faults[1]`. */
+  /** The location of the fault in the file, for error messages: `my.json, faults[1]`. */
   readonly place: string;
   readonly kind: string;
   readonly shape: string;
@@ -19,29 +19,28 @@ export interface ScheduledFault {
   readonly durationNs: number;
   readonly seed: string | undefined;
   readonly word: string | undefined;
-  /** The nodes to hit. Absent when the shape is to choose them. */
+  /** The nodes to hit. Undefined if the shape chooses them. */
   readonly victims: readonly string[] | undefined;
   readonly value: Json | undefined;
 }
 
 export interface ScheduleFile {
   readonly faults: readonly ScheduledFault[];
-  /** How long the clients of the recorded run were to work, if the file says so. */
+  /** The `--duration` of the recorded run, if known. */
   readonly recordedNs: number | undefined;
 }
 
 const FORMS =
-  'a run directory, its cluster.jsonl or manifest.json, what --dry-run --json printed, or a file ' +
-  'such as {"schema":1,"faults":[{"kind":"kill","shape":"one","at":"5s","duration":"2s"}]}';
+  'a run directory, its cluster.jsonl or manifest.json, the output of --dry-run --json, or a ' + 'file such as ' + '{"schema":1,"faults":[{"kind":"kill","shape":"one","at":"5s","duration":"2s"}]}';
 
 /**
- * Reads faults from a recorded run, a plan, or a file written by hand. From a run it takes the
- * injected faults or, if there were none, the planned ones. A file written by hand looks like this:
- * `{"schema":1,"faults":[{"kind","shape","at","duration","nodes"?,"value"?,"seed"?}]}`, with
- * durations as text (`"5s"`) or in nanoseconds.
+ * Reads faults from a recorded run, a plan, or a hand-written file. From a run it takes the
+ * injected faults or, if there were none, the planned ones. A hand-written file has the form
+ * `{"schema":1,"faults":[{"kind","shape","at","duration","nodes"?,"value"?,"seed"?}]}`, with durations as strings (`"5s"`)
+ * or in nanoseconds.
  *
- * @throws UserError (`usage`): GONG-E122 when the file is missing or holds no schedule, with the
- *   place of the error; GONG-E044 for a damaged line of a cluster log
+ * @throws UserError (`usage`): GONG-E122 if the file is missing or invalid, GONG-E044 for a damaged
+ *   line of a cluster log
  */
 export function readScheduleFile(path: string): ScheduleFile {
   let isDirectory = false;
@@ -66,7 +65,7 @@ export function readScheduleFile(path: string): ScheduleFile {
 function ofRunDirectory(path: string): ScheduleFile {
   const log = join(path, 'cluster.jsonl');
   const manifest = join(path, 'manifest.json');
-  if (!existsSync(manifest)) throw malformed(path, 'it holds no manifest.json: no run wrote it');
+  if (!existsSync(manifest)) throw malformed(path, 'the directory has no manifest.json, so it is not a run directory');
   const injected = existsSync(log) ? injectedIn(log) : [];
   if (injected.length === 0) return readScheduleFile(manifest);
   return { faults: injected, recordedNs: recordedIn(manifest) };
@@ -74,7 +73,7 @@ function ofRunDirectory(path: string): ScheduleFile {
 
 function ofClusterLog(path: string, text: string): ScheduleFile {
   const faults = injectedIn(path, text);
-  if (faults.length === 0) throw malformed(path, 'none of its faults was injected');
+  if (faults.length === 0) throw malformed(path, 'none of the recorded faults was injected');
   const manifest = join(dirname(path), 'manifest.json');
   return { faults, recordedNs: existsSync(manifest) ? recordedIn(manifest) : undefined };
 }
@@ -87,7 +86,7 @@ function injectedIn(path: string, text?: string): readonly ScheduledFault[] {
   );
 }
 
-/** The `--duration` of the recorded run, read from its manifest. */
+/** Reads the `--duration` of the recorded run from its manifest. */
 function recordedIn(manifest: string): number | undefined {
   try {
     const parsed: unknown = JSON.parse(readFileSync(manifest, 'utf8'));
@@ -95,31 +94,30 @@ function recordedIn(manifest: string): number | undefined {
     const duration = isRecord(config) ? config['duration'] : undefined;
     return typeof duration === 'string' ? parseDuration(duration) : undefined;
   } catch {
-    // Go on without the duration: the faults are known, only the check for a long enough run gets
-    // stricter.
+    // The duration is optional. Without it, the check for a long enough run is only stricter.
     return undefined;
   }
 }
 
 function ofJson(path: string, parsed: unknown): ScheduleFile {
-  if (!isRecord(parsed)) throw malformed(path, `it is no schedule; a schedule is ${FORMS}`);
+  if (!isRecord(parsed)) throw malformed(path, `expected ${FORMS}`);
   const { plan, faults, schema } = parsed;
   if (isSimulated(parsed)) return ofSimulation(path, parsed.faults);
   if (Array.isArray(plan)) return { faults: all(path, 'plan', plan), recordedNs: undefined };
   if (!Array.isArray(faults)) {
-    throw malformed(path, `it has neither "faults" nor "plan"; a schedule is ${FORMS}`);
+    throw malformed(path, `the file has neither "faults" nor "plan"; expected ${FORMS}`);
   }
-  // The output of `gong run --json` has records of faults, and a schema number of its own.
+  // The output of `gong run --json` contains fault records and has its own schema version.
   const records = faults.filter((one) => isRecord(one) && one['outcome'] !== undefined);
   if (records.length > 0) {
     const injected = faults.flatMap((one, i) =>
       isRecord(one) && one['outcome'] === 'injected' ? [fault(one, `${path}, faults[${i}]`)] : [],
     );
-    if (injected.length === 0) throw malformed(path, 'none of its faults was injected');
+    if (injected.length === 0) throw malformed(path, 'none of the recorded faults was injected');
     return { faults: injected, recordedNs: undefined };
   }
   if (schema !== 1) {
-    const why = `its "schema" is ${JSON.stringify(schema) ?? 'missing'}, this Gong reads 1`;
+    const why = `"schema" is ${JSON.stringify(schema) ?? 'missing'}, but this Gong reads version 1`;
     throw malformed(path, why);
   }
   const written = all(path, 'faults', faults);
@@ -127,7 +125,7 @@ function ofJson(path: string, parsed: unknown): ScheduleFile {
   return { faults: written, recordedNs: undefined };
 }
 
-/** What `gong sim` writes: a whole simulated run, of which only the faults are taken. */
+/** A schedule that `gong sim` wrote. Only its faults are used. */
 interface Simulated {
   readonly faults: readonly { readonly what: JsonRecord }[];
 }
@@ -138,7 +136,7 @@ export function isSimulated(value: object): value is Simulated {
 }
 
 function ofSimulation(path: string, faults: Simulated['faults']): ScheduleFile {
-  // Without them the others would show something else, and look as if they had shown the same.
+  // Dropping simulator-only faults would silently test a different scenario.
   const others = faults.flatMap(({ what: { type, fault } }, i) => {
     const kind = isRecord(fault) && typeof fault['type'] === 'string' ? ` (${fault['type']})` : '';
     return type === 'nemesis' ? [] : [`faults[${i}]${kind}`];
@@ -148,9 +146,9 @@ function ofSimulation(path: string, faults: Simulated['faults']): ScheduleFile {
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E129',
-      what: `${path} has faults that only the simulator can make: ${named}`,
-      why: 'gong run makes those that gong nemeses lists',
-      fix: 'repeat all of it with gong sim --schedule, or remove these from the file',
+      what: `${path} has faults that only the simulator supports: ${named}`,
+      why: 'gong run supports only the faults that gong nemeses lists',
+      fix: 'replay the file with gong sim --schedule, or remove these faults from it',
     });
   }
   const written = faults.map(({ what, ...one }) => {
@@ -161,7 +159,7 @@ function ofSimulation(path: string, faults: Simulated['faults']): ScheduleFile {
 }
 
 function all(path: string, name: string, list: readonly unknown[]): readonly ScheduledFault[] {
-  if (list.length === 0) throw malformed(path, `its "${name}" is empty: there is no fault in it`);
+  if (list.length === 0) throw malformed(path, `"${name}" is empty`);
   return list.map((one, i) => {
     const place = `${path}, ${name}[${i}]`;
     if (!isRecord(one)) throw malformed(place, 'it is no object');
@@ -253,12 +251,11 @@ function isRecord(value: unknown): value is JsonRecord {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** @param place - the file, and the place in it */
 export function malformed(place: string, why: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E122',
-    what: `${place} is no part of a schedule of faults`,
+    what: `invalid fault schedule: ${place}`,
     why,
     fix: `pass --schedule ${FORMS}`,
     cause,

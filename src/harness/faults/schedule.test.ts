@@ -39,7 +39,7 @@ function read(path: string, change: Partial<ScheduleRequest> = {}): readonly Pla
 const byHand = (...faults: readonly unknown[]): string => write('hand.json', { schema: 1, faults });
 const kill = { kind: 'kill', shape: 'one', at: '5s', duration: '2500ms' };
 
-describe('a schedule written by hand', () => {
+describe('a hand-written schedule', () => {
   test('may name the nodes of a fault or leave the choice to its shape', () => {
     const plan = read(
       byHand({ ...kill, at: 10_000_000_000 }, { ...kill, nodes: ['n2'], seed: 'mine' }),
@@ -63,7 +63,7 @@ describe('a schedule written by hand', () => {
     ]);
   });
 
-  test('gives the sides of a partition by naming nodes, or by an explicit value', () => {
+  test('defines the sides of a partition by a list of nodes or by an explicit value', () => {
     const cut = { ...kill, kind: 'partition', shape: 'halves', nodes: ['n4', 'n5'] };
     const groups = [
       ['n4', 'n5'],
@@ -74,7 +74,7 @@ describe('a schedule written by hand', () => {
     expect(read(byHand({ ...cut, value }))[0]?.resolved?.value).toEqual(value);
   });
 
-  test('needs a value only if the named nodes do not say what a fault does', () => {
+  test('needs a value only for faults that a list of nodes does not fully define', () => {
     const shapes = [...nemeses.values()].flatMap((nemesis) =>
       nemesis.shapes.map(({ shape }) => ({ nemesis, shape, name: `${nemesis.kind}:${shape}` })),
     );
@@ -96,7 +96,7 @@ describe('a schedule written by hand', () => {
     expect(asked).toEqual([...partial, ...changes.map((shape) => `membership:${shape}`)]);
   });
 
-  test('must say who the new members of a cluster are, and may name only spare nodes that exist', () => {
+  test('must list the new members of a membership fault, and may name only existing spare nodes', () => {
     const value = { changes: [['n1', 'n2', 'n3', 'n6']] };
     const add = { ...kill, kind: 'membership', shape: 'add', nodes: ['n6'], value };
     const refusal = (change: object, given: Partial<ScheduleRequest> = {}): string => {
@@ -110,9 +110,9 @@ describe('a schedule written by hand', () => {
     expect(refusal({}, more)).toBe('n6');
     expect(refusal({})).toContain('GONG-E125');
     expect(refusal({ nodes: ['n2'] })).toContain('GONG-E125');
-    expect(refusal({ value: { changes: [] } }, more)).toContain('"changes" has to be a list');
+    expect(refusal({ value: { changes: [] } }, more)).toContain('"changes"');
     expect(refusal({ value: undefined, nodes: undefined }, more)).toBe('undefined');
-    expect(refusal({ value: undefined, nodes: undefined })).toContain('GONG-E124 it needs 1');
+    expect(refusal({ value: undefined, nodes: undefined })).toContain('GONG-E124 this fault needs at least 1');
   });
 });
 
@@ -195,7 +195,7 @@ function refusal(path: string, change: Partial<ScheduleRequest> = {}): UserError
     if (error instanceof UserError) return error;
     throw error;
   }
-  throw new Error('it was not refused');
+  throw new Error('expected the schedule to be rejected');
 }
 
 test.each<[string, unknown, string, RegExp]>([
@@ -209,10 +209,10 @@ test.each<[string, unknown, string, RegExp]>([
   ['no shape', { ...kill, shape: undefined }, 'GONG-E122', /faults\[0\]\.shape/],
   ['no time', { ...kill, at: undefined }, 'GONG-E122', /faults\[0\]\.at/],
   ['a time without its unit', { ...kill, at: '5' }, 'GONG-E122', /faults\[0\]\.at/],
-  ['a time before clients begin', { ...kill, at: -1 }, 'GONG-E122', /faults\[0\]\.at/],
-  ['a length of zero', { ...kill, duration: '0s' }, 'GONG-E122', /faults\[0\]\.duration/],
+  ['a negative time', { ...kill, at: -1 }, 'GONG-E122', /faults\[0\]\.at/],
+  ['a duration of zero', { ...kill, duration: '0s' }, 'GONG-E122', /faults\[0\]\.duration/],
   [
-    'a length below one nanosecond',
+    'a duration below one nanosecond',
     { ...kill, duration: 0.2 },
     'GONG-E122',
     /faults\[0\]\.duration/,
@@ -224,7 +224,7 @@ test.each<[string, unknown, string, RegExp]>([
     /faults\[0\]\.nodes/,
   ],
   ['a mistyped field', { ...kill, node: ['n1'] }, 'GONG-E122', /faults\[0\]\.node/],
-  ['nodes that are no list', { ...kill, nodes: 'n1' }, 'GONG-E122', /faults\[0\]\.nodes/],
+  ['nodes that are not a list', { ...kill, nodes: 'n1' }, 'GONG-E122', /faults\[0\]\.nodes/],
   ['an empty list of nodes', { ...kill, nodes: [] }, 'GONG-E122', /faults\[0\]\.nodes/],
   ['a value and no nodes', { ...kill, value: {} }, 'GONG-E122', /faults\[0\]\.nodes/],
   ['an unknown node', { ...kill, nodes: ['n6'] }, 'GONG-E125', /faults\[0\]\.nodes.*n6/],
@@ -235,7 +235,7 @@ test.each<[string, unknown, string, RegExp]>([
     /faults\[0\]\.value.*n7/,
   ],
   [
-    'a cut that leaves its victim a way to other nodes',
+    'a partition that does not isolate its victim',
     {
       ...kill,
       kind: 'partition',
@@ -247,7 +247,7 @@ test.each<[string, unknown, string, RegExp]>([
     /faults\[0\]\.value/,
   ],
   [
-    'a value that does nothing to its victim',
+    'a value that does not affect its victim',
     {
       ...kill,
       kind: 'slow',
@@ -258,13 +258,13 @@ test.each<[string, unknown, string, RegExp]>([
     /faults\[0\]\.value/,
   ],
   [
-    'a value that its nemesis cannot read',
+    'a value that its nemesis rejects',
     { ...kill, kind: 'partition', nodes: ['n1'], value: { sides: 2 } },
     'GONG-E122',
     /faults\[0\]\.value/,
   ],
 ])(
-  'a scheduled fault with %s is refused, and the error names the place',
+  'a scheduled fault with %s is rejected, and the error names its location',
   (_, fault, code, what) => {
     expect(refusal(byHand(fault))).toMatchObject({
       kind: 'usage',
@@ -274,7 +274,7 @@ test.each<[string, unknown, string, RegExp]>([
   },
 );
 
-test('a scheduled script fault is refused unless its value has the seed as text', () => {
+test('a scheduled script fault is rejected unless its value has a string seed', () => {
   const fault = { ...kill, kind: 'exec', shape: './cut.sh', nodes: [] };
   const hooks = { capabilities: new Set(['hooks'] as const) };
   expect(read(byHand({ ...fault, value: { seed: '5' } }), hooks)).toHaveLength(1);
@@ -285,17 +285,17 @@ test('a scheduled script fault is refused unless its value has the seed as text'
   }
 });
 
-test('a cut recorded with fewer nodes is refused, because it leaves its victim a way to the others', () => {
+test('a partition recorded with fewer nodes is rejected because it no longer isolates its victim', () => {
   const value = { groups: [['n1'], ['n2', 'n3']] };
   const fault = { ...kill, kind: 'partition', shape: 'leader', nodes: ['n1'], value };
-  expect(refusal(byHand(fault)).why).toMatch(/n1 is to be cut off, and is left a way to n2/);
+  expect(refusal(byHand(fault)).why).toMatch(/^n1 .* reach n2/);
   expect(read(byHand(fault), { nodes: nodes.slice(0, 3) })).toHaveLength(1);
 });
 
 test.each<[string, () => string, RegExp]>([
   ['does not exist', () => join(place, 'none.json'), /ENOENT/],
   ['is not valid JSON', () => write('x.json', '{"schema":1,\n"faults":[}'), /JSON/],
-  ['is a list', () => write('x.json', []), /it is no schedule/],
+  ['is a list', () => write('x.json', []), /^expected a run directory/],
   [
     'has neither faults nor a plan',
     () => write('x.json', { schema: 1 }),
@@ -307,17 +307,17 @@ test.each<[string, () => string, RegExp]>([
     () => write('x.json', { schema: 2, faults: [kill] }),
     /"schema" is 2/,
   ],
-  ['has an empty list of faults', () => byHand(), /no fault in it/],
+  ['has an empty list of faults', () => byHand(), /"faults" is empty/],
   ['is a log without injected faults', () => write('c.jsonl', skipped + skipped), /was injected/],
-  ['is a directory, but not of a run', () => place, /no manifest/],
-])('a schedule file that %s is refused with the reason', (_, make, why) => {
+  ['is a directory without a run', () => place, /no manifest/],
+])('a schedule file that %s is rejected with the reason', (_, make, why) => {
   const path = make();
   const error = refusal(path);
   expect(error).toMatchObject({ code: 'GONG-E122', why: expect.stringMatching(why) });
   expect(error.message).toContain(path);
 });
 
-test('a damaged line of a cluster log is refused with its line number', () => {
+test('a damaged line of a cluster log is rejected with its line number', () => {
   const path = write('cluster.jsonl', `${event(record)}{"time":1\n`);
   expect(refusal(path)).toMatchObject({
     code: 'GONG-E044',
@@ -325,16 +325,16 @@ test('a damaged line of a cluster log is refused with its line number', () => {
   });
 });
 
-test('scheduled faults that overlap are refused, but one may begin when the other heals', () => {
+test('overlapping scheduled faults are rejected, but one may start exactly when the other heals', () => {
   const next = (at: string) => byHand({ ...kill, at }, kill);
   expect(refusal(next('7s'))).toMatchObject({
     code: 'GONG-E127',
-    message: expect.stringMatching(/faults\[0\] begins while .*faults\[1\] is in force/),
+    message: expect.stringMatching(/faults\[0\] starts while .*faults\[1\] is active/),
   });
   expect(read(next('7500ms'))).toHaveLength(2);
 });
 
-test('a run that is too short for its schedule is refused, and the suggested duration is enough', () => {
+test('a duration that is too short for the schedule is rejected, and the suggested duration suffices', () => {
   const path = byHand({ ...kill, at: '28s' });
   const error = refusal(path);
   expect(error).toMatchObject({ code: 'GONG-E126' });
@@ -342,7 +342,7 @@ test('a run that is too short for its schedule is refused, and the suggested dur
   expect(read(path, { durationNs: seconds * SECOND })).toHaveLength(1);
 });
 
-test('a scheduled fault is refused when the cluster cannot do it or has too few nodes', () => {
+test('a scheduled fault is rejected if the cluster does not support it or has too few nodes', () => {
   const capabilities = new Set(['links'] as const);
   expect(refusal(byHand(kill), { capabilities })).toMatchObject({ code: 'GONG-E124' });
   const cut = byHand({ ...kill, kind: 'partition' });

@@ -16,14 +16,12 @@ import { malformed, readScheduleFile, type ScheduledFault } from './schedule-fil
 import { shapeOf, whereDone } from './selection.ts';
 
 export interface ScheduleRequest {
-  /** The file to read: a run directory, one of its files, a plan, or a file written by hand. */
+  /** The path of a run directory, one of its files, a plan, or a hand-written schedule. */
   readonly path: string;
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly capabilities: ReadonlySet<Capability>;
   readonly nodes: readonly NodeId[];
-  /**
-   * How many of the nodes, counted from the end, are not members at the beginning; by default none.
-   */
+  /** The number of spare nodes at the end of `nodes`; by default 0. */
   readonly spares?: number | undefined;
   /** The seed of this run. It chooses the victims of faults that name only their shape. */
   readonly seed: string;
@@ -31,13 +29,12 @@ export interface ScheduleRequest {
 }
 
 /**
- * Turns the faults of a file into a plan. Faults that name their nodes hit exactly these, exactly
- * at their times, whoever leads. The others are planned as with `--nemesis`.
+ * Converts a schedule file into a plan, in time order. Faults that name their nodes hit exactly
+ * those nodes at exactly their times. The others are resolved as with `--nemesis`.
  *
- * @returns faults in the order of their times
- * @throws UserError (`usage`): GONG-E122 when the file holds no schedule, GONG-E123 for an unknown
- *   kind or shape, GONG-E124 for a fault that this cluster cannot do, GONG-E125 for a node that it
- *   does not have, GONG-E126 when the run is too short, GONG-E127 when two faults overlap
+ * @throws UserError (`usage`): GONG-E122 for an invalid file, GONG-E123 for an unknown kind or
+ *   shape, GONG-E124 for an unsupported fault, GONG-E125 for an unknown node, GONG-E126 if the run
+ *   is too short, GONG-E127 if two faults overlap
  */
 export function readSchedule(request: ScheduleRequest): readonly PlannedFault[] {
   const { faults, recordedNs } = readScheduleFile(request.path);
@@ -49,15 +46,14 @@ export function readSchedule(request: ScheduleRequest): readonly PlannedFault[] 
       throw overlap(before, next);
     }
   }
-  // A run lasts longer than its --duration when faults are held. To repeat it, the same --duration
-  // must be enough.
+  // Extended faults can outlast the recorded --duration, which must still suffice for a replay.
   const endNs = Math.max(...plan.map(({ atNs, durationNs }) => atNs + durationNs)) + RECOVERY_NS;
   const leastNs = Math.min(endNs, recordedNs ?? Infinity);
   if (request.durationNs < leastNs) throw tooShort(request, leastNs);
   return plan;
 }
 
-/** What a fault in a file refers to: its nemesis, its shape, and the seed for random choices. */
+/** The nemesis, shape and seed of a scheduled fault. */
 interface Known {
   readonly nemesis: Nemesis;
   readonly shape: NemesisShape;
@@ -75,15 +71,15 @@ function planned(fault: ScheduledFault, position: number, request: ScheduleReque
   const { nodesMin, sparesMin = 0 } = known;
   if (resolved === undefined && sparesMin > spares) {
     throw usage('GONG-E124', {
-      what: `${fault.place}: ${kind}:${shape} cannot be done with so few spare nodes: ${spares}`,
-      why: `it needs ${sparesMin} at least`,
+      what: `${fault.place}: too few spare nodes (${spares}) for ${kind}:${shape}`,
+      why: `this fault needs at least ${sparesMin}`,
       fix: `pass --spares ${sparesMin}`,
     });
   }
   if (resolved === undefined && nodesMin > length) {
     throw usage('GONG-E124', {
-      what: `${fault.place}: ${kind}:${shape} makes no sense with ${length} nodes`,
-      why: `it needs ${nodesMin} at least`,
+      what: `${fault.place}: too few nodes (${length}) for ${kind}:${shape}`,
+      why: `this fault needs at least ${nodesMin}`,
       fix: `pass --nodes ${nodesMin}`,
     });
   }
@@ -102,15 +98,15 @@ function knownNemesis({ kind, place }: ScheduledFault, request: ScheduleRequest)
   const nemesis = request.nemeses.get(kind);
   if (nemesis === undefined) {
     throw usage('GONG-E123', {
-      what: `${place}.kind: no nemesis is called ${JSON.stringify(kind)}`,
-      why: `known are ${[...request.nemeses.keys()].join(', ')}`,
-      fix: 'gong nemeses tells what each of them does',
+      what: `${place}.kind: unknown fault kind ${JSON.stringify(kind)}`,
+      why: `the fault kinds are ${[...request.nemeses.keys()].join(', ')}`,
+      fix: 'run gong nemeses for a description of each kind',
     });
   }
   if (!request.capabilities.has(nemesis.requires)) {
     throw usage('GONG-E124', {
-      what: `${place}: this cluster cannot do ${kind}`,
-      why: `it gives no control of ${nemesis.requires}`,
+      what: `${place}: this cluster does not support ${kind} faults`,
+      why: `the cluster lacks the capability ${nemesis.requires}`,
       fix: whereDone(nemesis, `the fault`),
     });
   }
@@ -122,13 +118,13 @@ function knownShape({ kind, shape, place }: ScheduledFault, nemesis: Nemesis): N
   if (known !== undefined) return known;
   throw usage('GONG-E123', {
     what: `${place}.shape: ${kind} has no shape ${JSON.stringify(shape)}`,
-    why: `its shapes are ${nemesis.shapes.map((one) => one.shape).join(', ')}`,
-    fix: 'gong nemeses tells what each of them does',
+    why: `the shapes of ${kind} are ${nemesis.shapes.map((one) => one.shape).join(', ')}`,
+    fix: `run gong nemeses ${kind} for a description of each shape`,
   });
 }
 
 /**
- * The victims that the file names, and what is done to them; undefined when the shape is to choose.
+ * Returns the victims and the value that the file names, or undefined if the shape chooses them.
  */
 function resolve(
   { place, kind, victims: named, value: given }: ScheduledFault,
@@ -137,22 +133,21 @@ function resolve(
 ): ResolvedFault | undefined {
   if (named === undefined) {
     if (given === undefined) return undefined;
-    const why = 'it has a "value", and so it must name the nodes that are hit';
+    const why = 'a fault with a "value" must list its "nodes"';
     throw malformed(`${place}.nodes`, why);
   }
   const victims = [...new Set(named)].map((name) => nodeId(name));
   refuseStrangers(victims, nodes, `${place}.nodes`);
   // A script may choose its own victims.
   if (victims.length === 0 && (given === undefined || nemesis.requires !== 'hooks')) {
-    const why = 'it is empty: leave it out together with "value", and the shape chooses';
+    const why = 'the list is empty; omit both "nodes" and "value" to let the shape choose the victims';
     throw malformed(`${place}.nodes`, why);
   }
   const value = given ?? shape.valueOn?.(victims, nodes, makeRandom(seed));
   if (value === undefined) {
     throw malformed(
       `${place}.value`,
-      `it is missing, and the nodes alone do not say what ${kind}:${shape.shape} does; take the ` +
-        'value of such a fault from the cluster.jsonl of a run',
+      `${kind}:${shape.shape} needs a "value" in addition to its nodes; copy one from the ` + 'cluster.jsonl of a run with this fault',
     );
   }
   const resolved = { victims, leader: undefined, value };
@@ -165,7 +160,7 @@ function resolve(
   if (untouched.length > 0) {
     throw malformed(
       `${place}.value`,
-      `it does nothing to ${untouched.join(', ')}, whom it is to hit`,
+      `the value does not affect the victims ${untouched.join(', ')}`,
     );
   }
   const isCutOff = shape.evidence.some((one) => one.isOfCut === true && one.service === 'gone');
@@ -173,7 +168,9 @@ function resolve(
   return resolved;
 }
 
-/** Refuses a cut that leaves its victims a way to the other nodes: it would prove nothing. */
+/**
+ * Rejects a partition that leaves a victim connected to the other nodes, because it tests nothing.
+ */
 function refuseWayOut(
   { victims }: ResolvedFault,
   { links, nodes, place }: { links: readonly Link[]; nodes: readonly NodeId[]; place: string },
@@ -184,15 +181,12 @@ function refuseWayOut(
     if (other === undefined) continue;
     throw malformed(
       `${place}.value`,
-      `${victim} is to be cut off, and is left a way to ${other}: name every node of this run in ` +
-        'its groups, or choose a shape that leaves ways, such as bridge',
+      `${victim} should be isolated but can still reach ${other}; list every node of this run ` + 'in the groups, or choose a partial partition such as bridge',
     );
   }
 }
 
-/**
- * The links that the fault acts on, if any. Throws when the nemesis cannot read the fault's value.
- */
+/** Returns the links that the fault affects. Throws if the nemesis rejects the fault's value. */
 function linksOf(
   nemesis: Nemesis,
   resolved: ResolvedFault,
@@ -214,19 +208,18 @@ function refuseStrangers(named: readonly NodeId[], nodes: readonly NodeId[], pla
   const strangers = [...new Set(named)].filter((node) => !nodes.includes(node));
   if (strangers.length === 0) return;
   throw usage('GONG-E125', {
-    what: `${place} names ${strangers.join(', ')}, and there is no such node`,
+    what: `${place} names unknown nodes: ${strangers.join(', ')}`,
     why: `the nodes of this run are ${nodes.join(', ')}`,
-    fix: 'pass --nodes with as many as the schedule names, or name others',
+    fix: 'increase --nodes, or change the nodes in the schedule',
   });
 }
 
 function overlap(before: ScheduledFault, next: ScheduledFault): UserError {
   return usage('GONG-E127', {
-    what: `${next.place} begins while ${before.place} is in force`,
+    what: `${next.place} starts while ${before.place} is active`,
     why:
-      `one is healed at ${formatInstant(before.atNs + before.durationNs)}, the other begins at ` +
-      `${formatInstant(next.atNs)}; of two at one time nobody could tell which of them was felt`,
-    fix: 'let the one begin when the other has healed, or later',
+      `the first fault heals at ${formatInstant(before.atNs + before.durationNs)} and the ` + `second starts at ${formatInstant(next.atNs)}; the effects of overlapping faults cannot ` + 'be told apart',
+    fix: 'start the second fault after the first has healed',
   });
 }
 
@@ -234,8 +227,8 @@ function tooShort({ durationNs, path }: ScheduleRequest, leastNs: number): UserE
   const least = Math.ceil(leastNs / (SECOND / 10)) / 10;
   return usage('GONG-E126', {
     what: `${formatDuration(durationNs)} is too short for the schedule ${path}`,
-    why: `its last fault and the recovery from it need ${least} s`,
-    fix: `pass --duration ${least}s at least`,
+    why: `the last fault and the recovery from it need ${least} s`,
+    fix: `pass at least --duration ${least}s`,
   });
 }
 

@@ -1,15 +1,13 @@
 import type { Capability } from '../../contracts/cluster.ts';
 import type { Nemesis, NemesisShape } from '../../contracts/nemesis.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { plural } from '../../lib/text.ts';
 
-/** One word of `--nemesis`: a kind of fault, and the shapes to draw from. */
+/** One comma-separated entry of `--nemesis`. */
 export interface Selection {
   readonly word: string;
   readonly nemesis: Nemesis;
-  /**
-   * The shapes to draw from: a single one if the word names it, otherwise all that make sense with
-   * this number of nodes.
-   */
+  /** The shape that the entry names, or else all shapes that the node count allows. */
   readonly shapes: readonly NemesisShape[];
 }
 
@@ -19,15 +17,15 @@ export interface SelectionRequest {
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly capabilities: ReadonlySet<Capability>;
   readonly nodes: number;
-  /** How many spare nodes run that are not members; by default none. */
+  /** The number of spare nodes; by default 0. */
   readonly spares?: number | undefined;
 }
 
 /**
- * Reads the words of `--nemesis`.
+ * Parses the entries of `--nemesis`.
  *
  * @throws UserError (`usage`): GONG-E021 for an unknown kind, GONG-E023 for an unknown shape,
- *   GONG-E024 for a fault that this cluster cannot do or is too small for
+ *   GONG-E024 for a fault that this cluster does not support or is too small for
  */
 export function selectNemeses(request: SelectionRequest): readonly Selection[] {
   const words = request.words.split(',').map((word) => word.trim());
@@ -37,21 +35,19 @@ export function selectNemeses(request: SelectionRequest): readonly Selection[] {
 
 const IN_CONTAINERS: readonly Capability[] = ['disks', 'loss', 'resources'];
 
-/** Advice for users whose cluster cannot do this kind of fault. */
+/** Returns the fix to suggest if the cluster does not support this kind of fault. */
 export function whereDone({ requires }: Nemesis, kind: string): string {
-  if (IN_CONTAINERS.includes(requires)) return `leave ${kind} out, or pass --cluster docker`;
+  if (IN_CONTAINERS.includes(requires)) return `remove ${kind}, or pass --cluster docker`;
   if (requires === 'clocks') {
     return (
-      `leave ${kind} out, or pass --cluster docker and a target whose nodes ask the C library for the ` +
-      'time: those of raft do, programs in Go such as etcd ask the kernel and can be told no other'
+      `remove ${kind}, or pass --cluster docker with a target that reads the time through ` + 'libc, such as raft; Go programs such as etcd bypass libc, so their clocks cannot be ' + 'changed'
     );
   }
   return requires === 'membership' || requires === 'leadership' || requires === 'damage'
-    ? `leave ${kind} out, or choose a target that Gong starts and that says how (its admin, its damage)`
-    : `leave ${kind} out, or pass --cluster local`;
+    ? `remove ${kind}, or choose a target that Gong starts and that defines admin or damage`
+    : `remove ${kind}, or pass --cluster local`;
 }
 
-/** Finds a shape of a nemesis by its name; undefined when there is none. */
 export function shapeOf(nemesis: Nemesis, shape: string): NemesisShape | undefined {
   return nemesis.shapes.find((one) => one.shape === shape) ?? nemesis.shapeNamed?.(shape);
 }
@@ -67,15 +63,15 @@ function select(
   const nemesis = nemeses.get(kind);
   if (nemesis === undefined) {
     throw usage('GONG-E021', {
-      what: `no nemesis is called ${JSON.stringify(kind)}`,
-      why: `known are ${[...nemeses.keys()].join(', ')}`,
-      fix: 'name one of them, as in --nemesis partition,kill:leader',
+      what: `unknown fault kind ${JSON.stringify(kind)}`,
+      why: `the fault kinds are ${[...nemeses.keys()].join(', ')}`,
+      fix: 'use one of these kinds, for example --nemesis partition,kill:leader',
     });
   }
   if (!capabilities.has(nemesis.requires)) {
     throw usage('GONG-E024', {
-      what: `this cluster cannot do ${kind}`,
-      why: `it gives no control of ${nemesis.requires}`,
+      what: `this cluster does not support ${kind} faults`,
+      why: `the cluster lacks the capability ${nemesis.requires}`,
       fix: whereDone(nemesis, kind),
     });
   }
@@ -88,18 +84,18 @@ function select(
   if (fitting.length === 0) {
     const nodesMin = Math.min(...shapes.map((one) => one.nodesMin));
     throw usage('GONG-E024', {
-      what: `${word} makes no sense with ${nodes} node${nodes === 1 ? '' : 's'}`,
-      why: `it needs ${nodesMin} at least`,
-      fix: `pass --nodes ${nodesMin}, or leave ${word} out`,
+      what: `${word} cannot be injected with ${plural(nodes, 'node')}`,
+      why: `this fault needs at least ${nodesMin} nodes`,
+      fix: `pass --nodes ${nodesMin}, or remove ${word}`,
     });
   }
   const possible = fitting.filter(({ sparesMin = 0 }) => sparesMin <= spares);
   if (possible.length > 0) return { word, nemesis, shapes: possible };
   const sparesMin = Math.min(...fitting.map((one) => one.sparesMin ?? 0));
   throw usage('GONG-E024', {
-    what: `${word} cannot be done with ${spares} spare node${spares === 1 ? '' : 's'}`,
-    why: `it adds nodes that are no members, and needs ${sparesMin} of them at least`,
-    fix: `pass --spares ${sparesMin}, or leave ${word} out`,
+    what: `${word} cannot be injected with ${plural(spares, 'spare node')}`,
+    why: `this fault adds spare nodes to the cluster and needs at least ${sparesMin}`,
+    fix: `pass --spares ${sparesMin}, or remove ${word}`,
   });
 }
 
@@ -111,16 +107,16 @@ function named(nemesis: Nemesis, shape: string): readonly NemesisShape[] {
 function noShape({ kind, shapes, ...nemesis }: Nemesis, shape: string | undefined): UserError {
   if (nemesis.shapeNamed !== undefined && shapes.length === 0) {
     return usage('GONG-E023', {
-      what: `${kind} does not say what to run`,
-      why: `the word after ${kind}: is yours to choose, and there is none`,
-      fix: `name it, as in --nemesis ${kind}:./cut.sh`,
+      what: `${kind} needs a script to run`,
+      why: `no script path follows ${kind}:`,
+      fix: `add the path, for example --nemesis ${kind}:./cut.sh`,
     });
   }
   const known = shapes.map((one) => one.shape);
   return usage('GONG-E023', {
     what: `${kind} has no shape ${JSON.stringify(shape ?? '')}`,
-    why: `its shapes are ${known.join(', ')}`,
-    fix: `name one of them, as in --nemesis ${kind}:${known[0]}`,
+    why: `the shapes of ${kind} are ${known.join(', ')}`,
+    fix: `use one of these shapes, for example --nemesis ${kind}:${known[0]}`,
   });
 }
 

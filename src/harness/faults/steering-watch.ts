@@ -4,23 +4,23 @@ import type { NodeId } from '../../contracts/names.ts';
 import type { JoinedNode, MembersEvidence } from '../../contracts/fault-record.ts';
 import type { ClusterObservations } from '../observer.ts';
 
-/** Evidence of a fault that makes the cluster change its members or its leader. */
+/** The evidence of a fault that changes the cluster's membership or leader. */
 export interface SteeringEvidence {
   readonly requests: readonly AdminRequest[];
   readonly members?: MembersEvidence;
 }
 
-/** The requests that a fault has sent to the cluster; undefined for a fault that sends none. */
+/** Returns the admin requests that a fault has sent, or undefined if it sends none. */
 export function requestsOf(injected: AsyncDisposable): readonly AdminRequest[] | undefined {
   return 'requests' in injected ? (injected as Steered).requests : undefined;
 }
 
-/** Watches whether the cluster makes the change that a fault has requested. */
+/** Watches whether the cluster makes the membership or leader change that a fault requested. */
 export class SteeringWatch {
   readonly #observer: ClusterObservations;
   readonly #requests: readonly AdminRequest[];
   readonly #before: readonly NodeId[];
-  /** Highest commit index known when the change was complete; null when no node reported one. */
+  /** The highest known commit index when the change completed; null if no node reported one. */
   #committed: number | null = null;
 
   /** @param requests - the requests of the injection; the heal may add more */
@@ -34,10 +34,7 @@ export class SteeringWatch {
     this.#before = before;
   }
 
-  /**
-   * Notes how far the cluster had committed. Call this when the last request of the injection was
-   * answered.
-   */
+  /** Records the commit index. Must be called when the injection's last request has completed. */
   async isInForce(): Promise<void> {
     await this.#observer.refresh();
     const { nodes } = this.#observer.view();
@@ -45,20 +42,20 @@ export class SteeringWatch {
     this.#committed = known.length === 0 ? null : Math.max(...known);
   }
 
-  /** The evidence seen so far. Call this before the heal. */
+  /** Returns the evidence so far. Must be called before the heal. */
   evidence(): SteeringEvidence {
     const requests = [...this.#requests];
-    const changes = requests.flatMap(({ asked }) => votersIn(asked) ?? []);
-    const asked = changes.at(-1);
-    if (asked === undefined) return { requests };
+    const changes = requests.flatMap((request) => votersIn(request.asked) ?? []);
+    const requested = changes.at(-1);
+    if (requested === undefined) return { requests };
     const { members } = this.#observer;
     const steps = [this.#before, ...changes];
-    const joined = asked.filter((node) => steps.some((step) => !step.includes(node)));
+    const joined = requested.filter((node) => steps.some((step) => !step.includes(node)));
     return {
       requests,
       members: {
         before: this.#before,
-        asked,
+ asked: requested,
         after: members === undefined || members.outgoing.length > 0 ? null : members.voters,
         joined: joined.map((node) => this.#joined(node)),
         committed: this.#committed,
@@ -73,7 +70,7 @@ export class SteeringWatch {
   }
 }
 
-/** The requested members, as a list in a list; undefined when the request is not about members. */
-function votersIn(asked: Json): readonly [readonly string[]] | undefined {
-  return Array.isArray(asked) ? [asked.map(String)] : undefined;
+/** Returns the requested voters in a one-element list, or undefined for any other request. */
+function votersIn(payload: Json): readonly [readonly string[]] | undefined {
+  return Array.isArray(payload) ? [payload.map(String)] : undefined;
 }

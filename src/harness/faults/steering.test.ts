@@ -30,7 +30,7 @@ function emptyRun(seed: string): Promise<RunPaths> {
   return createRunDir({ resultsDir: results, suite: 'run', seed, startedAt });
 }
 
-/** A plan with one fault every five seconds. */
+/** Builds a plan with one fault every five seconds. */
 function planOf(...names: readonly string[]): readonly PlannedFault[] {
   return names.map((name, i) => {
     const [kind = '', shape = ''] = name.split(':');
@@ -79,7 +79,7 @@ const everyShape = ['membership', 'transfer'].flatMap((kind) =>
   (nemeses.get(kind)?.shapes ?? []).map(({ shape }) => `${kind}:${shape}`),
 );
 
-test('every kind of membership and leader change works among other faults, and is undone at the end', async () => {
+test('every membership and leader change works between other faults and is undone at the end', async () => {
   const between = ['partition:majority', 'kill:leader', 'kill:minority', 'partition:ring'];
   const names = everyShape.flatMap((name, i) => [name, between[i % between.length] ?? '']);
   const result = await runOf(planOf(...names));
@@ -94,12 +94,12 @@ test('every kind of membership and leader change works among other faults, and i
   expect(Math.min(...members)).toBeLessThan(5);
 });
 
-test('each fault counts the current voters: when seven nodes vote, a majority has four', async () => {
+test('a fault uses the current membership: with seven voters, a majority partition isolates four', async () => {
   const grown = { changes: [['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7']] };
   const [add, cut] = planOf('membership:add', 'partition:majority');
   const victims = ['n6', 'n7'].map(nodeId);
   const resolved = { victims, leader: undefined, value: grown };
-  const plan = [{ ...defined(add, 'one'), resolved }, defined(cut, 'and another')];
+  const plan = [{ ...defined(add, 'one'), resolved }, defined(cut, 'the second fault')];
   const result = await runOf(plan);
   expect(result.faults[1]).toMatchObject({ voters: grown.changes[0] });
   const { victims: cutOff = [] } = result.faults[1] as { victims?: readonly string[] };
@@ -130,7 +130,7 @@ test('a leader that the last heal removed gets no final reads', async () => {
   ];
   const result = await runOf(plan, {
     break(store) {
-      // The change is over before anybody asks who the members are.
+      // The change completes before the next membership probe.
       store.changeNs = MILLISECOND;
       store.stepsDownWhenLeft = true;
     },
@@ -164,22 +164,22 @@ test.each<[string, (store: FakeStore) => void, RegExp]>([
   [
     'membership:add',
     (store) => (store.refusesAdmin = 'no'),
-    /expected of fault 1 \(membership:add\) on n[67] from .+ the members to become n1, .+, but after 15\.\d s and \d+ attempts that was not so \(no\)/,
+    /fault 1 \(membership:add\) on n[67] from .+n1, .+15\.\d s.+\(no\)/,
   ],
   [
     'membership:replace',
     (store) => (store.pretendsAdmin = true),
-    /that was not so \(it was answered as done, but no leader showed it\)/,
+    /fault 1 \(membership:replace\).+no leader/,
   ],
   [
     'membership:add',
     (store) => ['n6', 'n7'].map(nodeId).forEach((node) => store.starved.add(node)),
-    /those that were added to apply \d+, .+ but n[67] had applied 0/,
+    /fault 1 \(membership:add\).+n[67] had applied (only )?0/,
   ],
   [
     'transfer:to-follower',
     (store) => (store.refusesAdmin = 'no'),
-    /expected of fault 1 .+ n[2-5] to lead when it was asked to, but after 10\.\d s/,
+    /fault 1 \(transfer:to-follower\).+n[2-5] .+10\.\d s/,
   ],
 ])(
   '%s fails its gate with the reason when the change does not happen',
@@ -191,15 +191,15 @@ test.each<[string, (store: FakeStore) => void, RegExp]>([
   },
 );
 
-test('a fault that needs more voters than are left is not injected, and its gate says so', async () => {
+test('a fault that needs more voters than remain is not injected, and its gate explains why', async () => {
   const changes = [['n1', 'n2', 'n3']];
   const [shrink, ring] = planOf('membership:remove', 'partition:ring');
   const victims = ['n4', 'n5'].map(nodeId);
   const resolved = { victims, leader: undefined, value: { changes } };
-  const plan = [{ ...defined(shrink, 'one'), resolved }, defined(ring, 'and another')];
+  const plan = [{ ...defined(shrink, 'one'), resolved }, defined(ring, 'the second fault')];
   const result = await runOf(plan);
   expect(result.faults[1]).toMatchObject({ outcome: 'unresolved', voters: changes[0] });
-  expect(sentences(result)).toMatch(/but too few voted \(n1, n2, n3\) for 10\.0 s/);
+  expect(sentences(result)).toMatch(/too few voters \(n1, n2, n3\) for 10\.0 s/);
 });
 
 test('a run fails when the original members cannot be restored at the end', async () => {

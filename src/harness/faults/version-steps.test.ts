@@ -27,7 +27,7 @@ function planned(words: string, run: { seed: string; nodes: number; seconds: num
   return { drawn, plan, names, changes };
 }
 
-test('an upgrade takes every node once, the first one last, and leaves other faults alone', () => {
+test('a rolling upgrade changes every node once, n1 last, and leaves other faults unchanged', () => {
   fc.assert(
     fc.property(runs, (run) => {
       const { drawn, plan, names, changes } = planned('rolling:upgrade,partition', run);
@@ -38,7 +38,7 @@ test('an upgrade takes every node once, the first one last, and leaves other fau
   );
 });
 
-test('with both directions all nodes are upgraded before any is downgraded', () => {
+test('a plan with both an upgrade and a downgrade upgrades all nodes before it downgrades any', () => {
   fc.assert(
     fc.property(runs, (run) => {
       const { names, changes } = planned('rolling:downgrade,partition,rolling:upgrade', run);
@@ -50,7 +50,7 @@ test('with both directions all nodes are upgraded before any is downgraded', () 
   );
 });
 
-test('in a run of a minute a partition meets mixed versions', () => {
+test('a one-minute upgrade run has a partition while versions are mixed', () => {
   fc.assert(
     fc.property(runs, (run) => {
       const { plan } = planned('rolling:upgrade,partition', { ...run, seconds: 60 });
@@ -59,7 +59,7 @@ test('in a run of a minute a partition meets mixed versions', () => {
   );
 });
 
-test('no fault meets mixed versions when one step takes all nodes', () => {
+test('no fault occurs during mixed versions if one step upgrades all nodes', () => {
   const { plan } = planned('rolling:upgrade,partition', { seed: '1', nodes: 3, seconds: 12 });
   expect(meetsMixedVersions(plan)).toBe(false);
 });
@@ -70,7 +70,7 @@ test('a plan that is repeated from its manifest gives each step the same nodes',
   expect(assignNodes(read, names)).toEqual(plan);
 });
 
-test('the word rolling alone changes no version', () => {
+test('--nemesis rolling without a shape changes no version', () => {
   const { drawn } = planned('rolling', { seed: '1', nodes: 3, seconds: 100 });
   expect(new Set(drawn.map(({ shape }) => shape))).toEqual(new Set(['stop', 'kill']));
 });

@@ -1,19 +1,18 @@
 import type { NodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 
-/** Versions change within this share of a run. The rest tests the result. */
+/** Versions change within this share of a run. The rest of the run tests the new version. */
 const CHANGING_SHARE = 2 / 3;
-/** A short run goes past that share for so many steps: with a single one, versions are hardly ever mixed. */
+/** A short run exceeds that share to fit this many steps. One step would hardly mix versions. */
 const STEPS_MIN = 2;
 
-/** Whether a fault gives nodes another version. */
 export function isVersionStep({ kind, shape }: Pick<PlannedFault, 'kind' | 'shape'>): boolean {
   return kind === 'rolling' && (shape === 'upgrade' || shape === 'downgrade');
 }
 
 /**
- * Makes one upgrade, one downgrade, or one after the other, out of the steps that a plan has drawn. Each keeps
- * one step per node at most, evenly spread, so that the other faults meet a cluster of mixed versions.
+ * Turns the version steps of a generated plan into one upgrade, one downgrade, or both in turn.
+ * Each has at most one step per node, evenly spread, so that other faults hit mixed versions.
  */
 export function spreadVersionSteps(
   plan: readonly PlannedFault[],
@@ -34,11 +33,11 @@ export function spreadVersionSteps(
 }
 
 /**
- * Shares all nodes out among consecutive steps of one direction. A step for which no node is left is dropped.
- * Steps whose nodes a schedule names stay as they are.
+ * Distributes all nodes over consecutive steps in one direction, and drops steps without a node.
+ * Steps whose nodes a schedule names are unchanged.
  *
- * The first node is upgraded last and downgraded first: where a store has a fixed primary it is that one, and
- * a replica must not be older than its primary.
+ * The first node is upgraded last and downgraded first: it is the primary in stores with a fixed
+ * primary, and a replica must not be older than its primary.
  */
 export function assignNodes(
   plan: readonly PlannedFault[],
@@ -59,7 +58,7 @@ export function assignNodes(
   });
 }
 
-/** Whether another fault comes between two steps of one direction. */
+/** Returns whether another fault occurs between two version steps in the same direction. */
 export function meetsMixedVersions(plan: readonly PlannedFault[]): boolean {
   const steps = plan.filter(isVersionStep);
   return steps.some((step, i) => {
@@ -68,7 +67,7 @@ export function meetsMixedVersions(plan: readonly PlannedFault[]): boolean {
   });
 }
 
-/** Cuts a list into parts of nearly equal length, none of them empty. */
+/** Splits a list into at most `partsMax` non-empty chunks of nearly equal length. */
 function divide<T>(items: readonly T[], partsMax: number): readonly (readonly T[])[] {
   const parts = Math.min(partsMax, items.length);
   const startOf = (part: number): number => Math.floor((part * items.length) / parts);

@@ -8,7 +8,7 @@ import { VictimOperationCounter } from './victim-operations.ts';
 const ok = (servedBy: string): Completion => ({ type: 'ok', value: null, servedBy });
 const info: Completion = { type: 'info', error: 'timeout' };
 
-/** Counts one operation at n1 during a fault that hits n1 from 1,000 ms on. */
+/** Counts one operation on n1 during a fault that hits n1 from 1,000 ms on. */
 function counted(operation: {
   readonly healedMs?: number;
   readonly invokedMs: number;
@@ -33,7 +33,7 @@ function counted(operation: {
   return Object.fromEntries(counts);
 }
 
-test('an answer from the other side of a cut counts as leaked before the heal, and as delayed after it', () => {
+test('a response from across a partition counts as leaked before the heal and as delayed after it', () => {
   const sent = { invokedMs: 1_100, completedMs: 1_110 };
   expect(counted({ ...sent, completion: ok('n2') })).toEqual({
     ok: 1,
@@ -61,13 +61,13 @@ test('an operation sent before the fault counts as delayed when it had to wait f
   expect(counted({ ...early, healedMs: 1_040, completedMs: 1_050 })).toEqual({ delayed: 1 });
 });
 
-test('an operation sent before the fault and never answered counts once, as delayed', () => {
+test('an operation sent before the fault that gets no response counts once, as delayed', () => {
   expect(counted({ invokedMs: 995, completedMs: 1_900, completion: info })).toEqual({ delayed: 1 });
   expect(counted({ invokedMs: 995, completedMs: 1_005, completion: info })).toEqual({});
   expect(counted({ invokedMs: 1_000, completedMs: 1_900, completion: info })).toEqual({ info: 1 });
 });
 
-test('an answer from a node that can still be reached does not count as leaked', () => {
+test('a response from a node that is still reachable does not count as leaked', () => {
   const counts = (reaches: (from: string, to: string) => boolean) => {
     const windows = new VictimOperationCounter();
     windows.open(0, { victims: [nodeId('n1')], startedNs: 0, reaches });
@@ -103,7 +103,7 @@ test('an operation counts as slowed when it spent at least the added delay withi
   expect(windows.operations(0).slowed).toBe(2);
 });
 
-test('operations at other nodes are counted while the fault is in force', () => {
+test('operations on non-victim nodes are counted while the fault is active', () => {
   const windows = new VictimOperationCounter();
   windows.record(operation('n2', 10, 20));
   windows.open(0, { victims: [nodeId('n1')], startedNs: 100 });
@@ -129,15 +129,14 @@ test('a new fault does not stop the counting for an earlier one that is still he
   expect([windows.operations(0).ok, windows.operations(1).ok]).toEqual([2, 0]);
 });
 
-test('an operation under way counts as it would if the fault healed now', () => {
+test('the interim counts treat an operation in flight as if the fault healed now', () => {
   const windows = new VictimOperationCounter();
   const early = operation('n1', 90, 0);
   const [late, other] = [operation('n1', 150, 0), operation('n2', 170, 0)];
   for (const one of [early, late, other]) windows.started(one);
   windows.open(0, { victims: [nodeId('n1')], startedNs: 100, delayNs: 60 });
   const soFar = (nowNs: number) => windows.soFar(0, nowNs);
-  // An operation counts as delayed once it has waited for a quarter of the fault. At 160 the later
-  // one has not.
+  // An operation is delayed once it has waited for a quarter of the fault. At 160, `late` has not.
   expect(soFar(160)).toMatchObject({ victims: { ok: 1, delayed: 1, slowed: 1 }, others: 0 });
   expect(soFar(220)).toMatchObject({ victims: { ok: 1, delayed: 2, slowed: 2 }, others: 1 });
   expect(soFar(220).victims).toMatchObject({ answered: 0, leaked: 0 });

@@ -6,10 +6,7 @@ import type { Reaches } from './open-paths.ts';
 import type { StartedOperation } from '../interpreter/ports.ts';
 import type { FinishedOperation } from '../recorder.ts';
 
-/**
- * An operation counts as delayed when it waited this long during a fault, or for a quarter of a
- * shorter fault.
- */
+/** An operation is delayed if it waited this long in a fault, or a quarter of a shorter fault. */
 const DELAYED_NS = 250 * MILLISECOND;
 
 type Counts = Required<VictimOperations>;
@@ -27,20 +24,16 @@ const none: Counts = {
 
 const ANSWERED: Completion = { type: 'ok', value: null };
 
-/** A fault that has taken effect. */
 export interface OpenedFault {
   readonly victims: readonly NodeId[];
   readonly startedNs: number;
-  /**
-   * For a fault that cuts links: which nodes still reach each other. By default victims reach only
-   * victims.
-   */
+  /** The connectivity during a partition. By default, victims reach only other victims. */
   readonly reaches?: Reaches | undefined;
-  /** For a fault that slows links: the least delay that it adds. */
+  /** The minimum delay that a slow-link fault adds. */
   readonly delayNs?: number | undefined;
 }
 
-/** What clients have noticed so far of a fault that is in force. */
+/** The operation counts so far of a fault that is still active. */
 interface SoFar {
   readonly victims: Counts;
   readonly others: number;
@@ -54,25 +47,25 @@ interface CountedFault {
   readonly delayNs: number;
   readonly startedNs: number;
   healedNs: number;
-  /** When this fault and all that began before it had healed. */
+  /** The time by which this fault and all earlier ones had healed. */
   healedUpToNs: number;
   readonly counts: { -readonly [K in keyof Counts]: number };
   others: number;
-  /** Every node at which an operation was under way during the fault. */
+  /** The nodes that had an operation in flight during the fault. */
   readonly asked: Set<string>;
 }
 
 /**
- * Counts the operations that clients sent to the victims of a fault while it was in force.
+ * Counts the operations that clients sent to the victims of a fault while it was active.
  *
- * The time of sending decides: an operation that times out after the heal still shows the cut. An
- * operation that was sent before the fault counts only if the fault delayed it. Such delays are the
- * only evidence of a cut that is shorter than the clients' timeout.
+ * The time of sending decides: an operation that times out after the heal is still evidence. An
+ * operation sent before the fault counts only if the fault delayed it. Such delays are the only
+ * evidence of a partition that is shorter than the clients' timeout.
  */
 export class VictimOperationCounter {
-  /** Ordered by the start of the faults. One may begin while the one before it is still healing. */
+  /** Ordered by start time. A fault may start while the previous one is still healing. */
   readonly #faults: CountedFault[] = [];
-  /** Operations that have begun and not ended: at most one for each client. */
+  /** The operations in flight, at most one per client. */
   readonly #underWay = new Set<StartedOperation>();
 
   open(fault: number, { victims, startedNs, reaches, delayNs }: OpenedFault): void {
@@ -106,9 +99,8 @@ export class VictimOperationCounter {
   }
 
   /**
-   * Reports that an operation has ended. Call this after `record`.
-   *
-   * @param operation - the same object as for `started`
+   * Reports that an operation has ended. Call it after `record`, with the object given to
+   * `started`.
    */
   ended(operation: StartedOperation): void {
     this.#underWay.delete(operation);
@@ -123,24 +115,24 @@ export class VictimOperationCounter {
     }
   }
 
-  /** Counts of the operations that were sent to the victims of a fault. */
+  /** Returns the counts of the operations that were sent to the victims of a fault. */
   operations(fault: number): Counts {
     return { ...(this.#find(fault)?.counts ?? none) };
   }
 
-  /** How many operations were under way during the fault at nodes that it did not hit. */
+  /** Returns how many operations were in flight on other nodes during the fault. */
   otherOperations(fault: number): number {
     return this.#find(fault)?.others ?? 0;
   }
 
-  /** The nodes at which operations were under way during the fault, sorted. */
+  /** Returns the sorted nodes that had an operation in flight during the fault. */
   asked(fault: number): readonly string[] {
     return [...(this.#find(fault)?.asked ?? [])].toSorted();
   }
 
   /**
-   * The counts of a fault if it healed now and every waiting operation were answered right after.
-   * This works because the time that an operation has waited is known before it ends.
+   * Returns the counts that a fault would have if it healed now and every pending operation then
+   * succeeded. The time that an operation has waited is known before it ends.
    */
   soFar(fault: number, nowNs: number): SoFar {
     const counted = this.#find(fault);
@@ -158,7 +150,6 @@ export class VictimOperationCounter {
   }
 }
 
-/** The name under which `injection.ts` still imports the counter. */
 
 function count(counted: CountedFault, operation: FinishedOperation): void {
   const { invokedNs, completedNs, node } = operation;
@@ -194,7 +185,7 @@ function isDelayed(counted: CountedFault, operation: FinishedOperation): boolean
   return waitedNs(counted, operation) >= Math.min(DELAYED_NS, (healedNs - startedNs) / 4);
 }
 
-/** How long an operation was under way while the fault was in force. */
+/** Returns how long an operation was in flight while the fault was active. */
 function waitedNs({ startedNs, healedNs }: CountedFault, operation: FinishedOperation): number {
   return Math.min(operation.completedNs, healedNs) - Math.max(operation.invokedNs, startedNs);
 }

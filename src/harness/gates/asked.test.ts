@@ -57,7 +57,7 @@ const phases: GateInput['phases'] = {
   nodes: 3,
 };
 
-test('every gate that fails is listed among the checked gates', () => {
+test('every failed gate is among the gates that apply to the run', () => {
   for (const okCount of [0, 3, 100_000]) {
     const asking = { ...input(okCount, [injected, cut, unresolved]), phases };
     const names = gatesAsked(asking).flatMap((gate) => gate.names);
@@ -82,7 +82,7 @@ test('a gate that was checked and did not fail is reported as passed', () => {
   expect(gatesKept(asking, failures)).toEqual(['enough-read', 'enough-cas', 'fault-2-injected']);
 });
 
-test('the gate for an operation does not pass when a single phase had too few of it', () => {
+test('the gate of an operation type does not pass if a single phase had too few such operations', () => {
   const failures = [{ gate: 'enough-read-recovery', sentence: 'too few' }];
   const kept = gatesKept(input(100, []), failures);
   expect(kept).not.toContain('enough-read');

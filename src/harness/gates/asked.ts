@@ -5,8 +5,8 @@ import type { GateInput } from './gates.ts';
 const PHASES = ['steady', 'fault', 'recovery'] as const;
 
 /**
- * Names of the gates that were checked and passed: CI reports list them, too. The gate for an
- * operation `f` also fails when there was too little of `f` in a single phase of the run.
+ * Returns the names of the gates that passed, for CI reports. The gate of an operation type also
+ * fails if that operation was too rare in a single phase of the run.
  */
 export function gatesKept(input: GateInput, failures: readonly GateFailure[]): readonly string[] {
   const failed = new Set(failures.map(({ gate }) => gate));
@@ -15,15 +15,13 @@ export function gatesKept(input: GateInput, failures: readonly GateFailure[]): r
     .map(({ gate }) => gate);
 }
 
-/**
- * A gate, which is a check that the run proved something, and the names under which it can fail.
- */
+/** A sanity gate, and the names under which it can fail. */
 interface AskedGate {
   readonly gate: string;
   readonly names: readonly string[];
 }
 
-/** All gates that a run with this input can fail. */
+/** Returns all gates that apply to a run with this input. */
 export function gatesAsked(input: GateInput): readonly AskedGate[] {
   const { functions, refusedCount = () => 0, contention, finalAnswers = [], faults } = input;
   const asked: AskedGate[] = [];
@@ -36,7 +34,7 @@ export function gatesAsked(input: GateInput): readonly AskedGate[] {
       PHASES.map((phase) => `enough-${f}-${phase}`),
     );
   }
-  // Skip operations that were never refused: for them this gate would check nothing.
+  // This gate would check nothing for an operation type that was always applied.
   for (const f of functions) if (refusedCount(f) > 0) add(`applied-${f}`);
   if (contention !== undefined) add('overlap');
   if (contention?.readsOfOthers !== undefined) add('reads-of-others');

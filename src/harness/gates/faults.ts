@@ -5,17 +5,15 @@ import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
 import { isVersionStep } from '../faults/version-steps.ts';
 
-/** All evidence that the faults of a run may have to leave, by its name. */
+/** The kinds of evidence that the faults of a run may be required to show, by name. */
 export type EvidenceByName = ReadonlyMap<string, Evidence>;
 
-/** What a planned fault was expected to show. */
 export interface FaultPromise {
-  /** The word of `--nemesis` that asked for this fault. */
+  /** The entry of `--nemesis` that produced this fault. */
   readonly word: string;
   readonly hitsLeader: boolean;
   /**
-   * The fault hit the nodes that a schedule named, whoever led. So clients need not notice all its
-   * effects.
+   * True if a schedule named the victims. Clients then need not notice all effects of the fault.
    */
   readonly isScheduled?: boolean;
 }
@@ -23,17 +21,14 @@ export interface FaultPromise {
 export interface FaultGateInput {
   readonly faults: readonly FaultRecord[];
   readonly evidence: EvidenceByName;
-  /**
-   * What each planned fault was expected to show, in the order of the plan. Without this, no fault
-   * may be skipped.
-   */
+  /** The expectations for each fault, in plan order. If absent, no fault may be skipped. */
   readonly promises?: readonly FaultPromise[] | undefined;
   /**
-   * Longest time that a healthy cluster needs to notice a dead leader. Without it, cut links need
-   * not have held back data in both directions, however long the cut lasted.
+   * The longest time that a healthy cluster needs to detect a dead leader. If absent, a partition
+   * of any length need not have blocked data in both directions.
    */
   readonly electionTimeoutNsMax?: number | undefined;
-  /** Whether the run ended early because its disk budget was spent. */
+  /** Whether the run ended early because it reached its disk limit. */
   readonly isDiskSpent?: boolean;
 }
 
@@ -46,10 +41,9 @@ export function faultGates(input: FaultGateInput): readonly GateFailure[] {
 }
 
 /**
- * Finds skipped faults that do not count as failures. When faults are held for an election, the
- * later ones are delayed, and the last of them may not fit into the run. It is enough that each
- * word of `--nemesis` came once and, if the plan had any, a fault that hits the leader. For each of
- * these that is missing, one skipped fault is reported.
+ * Finds the skipped faults that do not fail a gate. Extended faults delay later ones, so the last
+ * may not fit into the run. It suffices that each `--nemesis` entry occurred once, as did a leader
+ * fault if any was planned. For each that is missing, one skipped fault is reported.
  */
 function excusedFaults({ faults, promises = [] }: FaultGateInput): ReadonlySet<FaultRecord> {
   const shown = new Set<string>();
@@ -64,7 +58,7 @@ function excusedFaults({ faults, promises = [] }: FaultGateInput): ReadonlySet<F
   const excused = new Set<FaultRecord>();
   for (const record of faults.filter(({ outcome }) => outcome === 'skipped')) {
     const promise = promises[record.fault];
-    // Without one of its steps an upgrade is not complete.
+    // An upgrade is incomplete if any of its steps was skipped.
     if (promise === undefined || isVersionStep(record)) continue;
     const isMissed =
       !shown.has(`word ${promise.word}`) || (promise.hitsLeader && !shown.has('leader'));
@@ -84,10 +78,8 @@ function gatesOf(record: FaultRecord, input: FaultGateInput): GateFailure[] {
           gate: gate('injected'),
           sentence:
             input.isDiskSpent === true
-              ? `expected ${name} to be injected, but the disk budget was spent before its turn: ` +
-                'allow more (--max-disk), or let the run write less (--rate, --concurrency)'
-              : `expected ${name} to be injected, but those before it were held so long that its ` +
-                'turn never came: leave more time between faults (--nemesis-interval)',
+              ? `expected ${name} to be injected, but the disk limit was reached first: raise ` + '--max-disk, or reduce --rate or --concurrency'
+              : `expected ${name} to be injected, but earlier faults were extended until no ` + 'time was left: increase --nemesis-interval',
         },
       ];
     case 'unresolved':
@@ -98,9 +90,9 @@ function gatesOf(record: FaultRecord, input: FaultGateInput): GateFailure[] {
             `expected ${name} to find its victims, but ` +
             (record.voters === undefined
               ? 'no leader was known'
-              : `too few voted (${record.voters.join(', ')})`) +
-            ` for ${formatDuration(record.waitedNs)}: see in cluster.jsonl what the nodes said, and leave ` +
-            `more time between faults (--nemesis-interval)`,
+              : `the cluster had too few voters (${record.voters.join(', ')})`) +
+            ` for ${formatDuration(record.waitedNs)}: check the node statuses in cluster.jsonl, and ` +
+            'increase --nemesis-interval',
         },
       ];
     case 'injected': {
@@ -112,7 +104,7 @@ function gatesOf(record: FaultRecord, input: FaultGateInput): GateFailure[] {
           : [
               {
                 gate: gate(one.name),
-                sentence: `expected of ${name} ${where(record)} ${missing}`,
+                sentence: `${name} ${where(record)}: expected ${missing}`,
               },
             ];
       });
@@ -122,12 +114,7 @@ function gatesOf(record: FaultRecord, input: FaultGateInput): GateFailure[] {
   }
 }
 
-/**
- * Whether a fault in force would pass its gates if it healed now, as far as that can be told before
- * the heal.
- *
- * @param record - with the evidence seen so far
- */
+/** Returns whether an active fault would pass its gates if it healed now, as far as is known. */
 export function hasShown(record: InjectedFault, owed: readonly Evidence[]): boolean {
   const context = { word: undefined, isScheduled: false, electionTimeoutNsMax: Infinity };
   return withImplied(owed).every((one) =>
@@ -140,10 +127,10 @@ function withImplied(owed: readonly Evidence[]): readonly Evidence[] {
   return [...new Set([...owed, ...owed.flatMap(({ implies = [] }) => implies)])];
 }
 
-/** The evidence that a fault must leave, and what that evidence implies. */
+/** Returns the evidence that a fault must show, including the evidence that it implies. */
 export function owedBy({ required }: InjectedFault, evidence: EvidenceByName): readonly Evidence[] {
   return withImplied(
-    required.map((name) => defined(evidence.get(name), () => `there is evidence ${name}`)),
+    required.map((name) => defined(evidence.get(name), () => `the evidence ${name}`)),
   );
 }
 

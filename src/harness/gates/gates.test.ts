@@ -40,7 +40,7 @@ test('a run with all evidence and enough operations passes every gate', () => {
   expect(failures(whole)).toEqual([]);
 });
 
-/** A cut that clients noticed. */
+/** A partition that clients noticed. */
 const cut: Injected = {
   ...whole,
   kind: 'partition',
@@ -56,7 +56,7 @@ const cut: Injected = {
 };
 const untouched = { ok: 12, fail: 0, info: 0, servedElsewhere: 0 };
 
-test('a failed, unanswered or delayed operation is evidence of a cut', () => {
+test('a failed, timed-out or delayed operation is evidence of a partition', () => {
   for (const change of [{ fail: 1 }, { info: 1 }, { ok: 1, servedElsewhere: 1, delayed: 1 }]) {
     const victimOperations = { ...untouched, ...change };
     expect(failures({ ...cut, victimOperations })).toEqual([]);
@@ -65,12 +65,12 @@ test('a failed, unanswered or delayed operation is evidence of a cut', () => {
 
 test.each<[string, Partial<Injected>, RegExp]>([
   [
-    'all operations were answered, if only by the leader',
+    'all operations succeeded, even if through the leader',
     { victimOperations: { ...untouched, servedElsewhere: 12 } },
     /all 12 were answered/,
   ],
   [
-    'the other side answered during the cut, whatever else failed',
+    'the other side responded during the partition',
     { victimOperations: { ...untouched, servedElsewhere: 3, leaked: 2, fail: 7 } },
     /the cut leaked: 2 that were sent there/,
   ],
@@ -82,24 +82,24 @@ test.each<[string, Partial<Injected>, RegExp]>([
     /the cut leaked: 40 bytes crossed n2->n1/,
   ],
   [
-    'it was long but held back nothing on the way to the victims',
+    'it was long but blocked no data on the way to the victims',
     { links: { ...cut.links, heldToVictimsBytes: 0 } as Injected['links'] & object },
     /held 100 bytes from the victims and 0 to them/,
   ],
-])('a cut fails its gate when %s', (_, change, sentence) => {
+])('a partition fails its gate if %s', (_, change, sentence) => {
   const failed = failures({ ...cut, ...change }, { electionTimeoutNsMax: 1.5e9 });
   expect(failed).toMatchObject([
     { gate: 'fault-2-cut-off-side', sentence: expect.stringMatching(sentence) },
   ]);
 });
 
-test('a cut shorter than two election timeouts need not hold back data in both directions', () => {
+test('a partition shorter than two election timeouts need not block data in both directions', () => {
   const links = { ...cut.links, heldFromVictimsBytes: 0 } as Injected['links'] & object;
   expect(failures({ ...cut, links }, { electionTimeoutNsMax: 1.6e9 })).toEqual([]);
 });
 
 test.each(['cut-off-side', 'links-cut'] as const)(
-  'a cut that held back no data fails the gate %s, however short it was',
+  'a partition that blocked no data fails the gate %s, however short it was',
   (evidence) => {
     const short = { healedNs: whole.startedNs + 5e8, required: [evidence] };
     const nothing = { heldFromVictimsBytes: 0, heldToVictimsBytes: 0, heldBytes: 0 };
@@ -115,7 +115,7 @@ test.each(['cut-off-side', 'links-cut'] as const)(
   },
 );
 
-test('delayed operations are no evidence of a kill, only unsuccessful ones are', () => {
+test('only unsuccessful operations, not delayed ones, are evidence of a kill', () => {
   const victimOperations = { ...untouched, servedElsewhere: 12, delayed: 3 };
   const kill: Injected = { ...whole, required: ['new-process'], victimOperations };
   expect(failures(kill)).toMatchObject([{ gate: 'fault-2-new-process' }]);
@@ -148,7 +148,7 @@ test.each<[string, Partial<Injected>, string[], RegExp]>([
     /none was sent to n1.*--concurrency/,
   ],
   [
-    'no operations on the other side of a cut',
+    'no operations on the other side of a partition',
     { otherOperations: 0 },
     ['fault-2-both-sides'],
     /none was sent to the other nodes.*--concurrency/,
@@ -160,7 +160,7 @@ test.each<[string, Partial<Injected>, string[], RegExp]>([
   expect(failed[0]?.sentence).toContain('fault 2 (kill:leader)');
 });
 
-/** Faults of the other kinds, each with the evidence that it must leave. */
+/** Faults of the other kinds, each with the evidence that it must show. */
 const links = {
   links: 8,
   forwardedBytes: 10,
@@ -218,7 +218,7 @@ test.each<[string, string, Partial<Injected>, RegExp]>([
   ],
   [
     'stopped',
-    'an operation was answered before the heal',
+    'an operation succeeded before the heal',
     { victimOperations: { ...untouched, info: 3, answered: 1 } },
     /but 1 were: .*pid in cluster.jsonl/,
   ],
@@ -226,7 +226,7 @@ test.each<[string, string, Partial<Injected>, RegExp]>([
   ['slowed', 'no byte was delayed', { links }, /bytes to be delayed .* but none were/],
   [
     'slowed',
-    'operations were as fast as ever',
+    'no operation was slowed',
     { victimOperations: untouched },
     /all 12 took less/,
   ],
@@ -290,7 +290,7 @@ test('a bridge partition needs operations at both ends, but none at the node in 
   ]);
 });
 
-test('a scheduled cut passes its gate even if no data was waiting to cross it', () => {
+test('a scheduled partition passes its gate even if no data tried to cross it', () => {
   const fault: Injected = {
     ...shown['links-cut'],
     links: { ...links, forwardedBytes: 0 },
@@ -336,7 +336,7 @@ describe('a skipped fault', () => {
       promises: plan.map(({ promise }) => promise),
     });
 
-  test('does not fail its gate when another fault for the same word of --nemesis was injected before', () => {
+  test('passes if another fault from the same --nemesis entry was injected earlier', () => {
     expect(
       gates(
         promised('kill', 'injected', true),
@@ -347,7 +347,7 @@ describe('a skipped fault', () => {
     ).toEqual([]);
   });
 
-  test('fails its gate, once for each word of --nemesis for which no fault was injected', () => {
+  test('fails one gate for each --nemesis entry that had no fault injected', () => {
     expect(
       gates(
         promised('kill', 'injected'),
@@ -368,23 +368,23 @@ describe('a skipped fault', () => {
 });
 
 test.each<[string, string[], Partial<GateInput>]>([
-  ['clients that met', [], { contention: { overlaps: 1, readsOfOthers: 1 } }],
-  ['clients that never met', ['overlap'], { contention: { overlaps: 0, readsOfOthers: 1 } }],
+  ['contending clients', [], { contention: { overlaps: 1, readsOfOthers: 1 } }],
+  ['clients that never overlapped', ['overlap'], { contention: { overlaps: 0, readsOfOthers: 1 } }],
   [
     'clients that saw only their own writes',
     ['reads-of-others'],
     { contention: { overlaps: 1, readsOfOthers: 0 } },
   ],
-  ['values that cannot be told apart', [], { contention: { overlaps: 1 } }],
+  ['non-unique values', [], { contention: { overlaps: 1 } }],
   ['a single client', [], { contention: undefined }],
-  ['a store that refused all but one CAS', [], { refusedCount: () => 99 }],
-  ['a store that refused every CAS', ['applied-cas'], { refusedCount: () => 100 }],
+  ['a store that applied only one CAS', [], { refusedCount: () => 99 }],
+  ['a store that applied no CAS', ['applied-cas'], { refusedCount: () => 100 }],
 ])('a run with %s fails exactly these gates: %j', (_, gates, change) => {
   const input = { functions: ['cas'], okCount: () => 100, faults: [], ...change };
   expect(checkGates({ evidence, ...input }).map(({ gate }) => gate)).toEqual(gates);
 });
 
-test('a node that answers none of its final reads fails a gate, one that misses some does not', () => {
+test('a node fails the final-reads gate only if it serves none of its final reads', () => {
   const answers = (ok: number, error?: string) => ({ node: nodeId('n3'), reads: 32, ok, error });
   const gates = (...finalAnswers: FinalAnswers[]) =>
     checkGates({ evidence, functions: [], okCount: () => 0, faults: [], finalAnswers });
@@ -393,7 +393,7 @@ test('a node that answers none of its final reads fails a gate, one that misses 
   expect(gates(answers(0, 'timeout'), answers(32))).toMatchObject([
     {
       gate: 'final-reads',
-      sentence: expect.stringMatching(/but n3 answered none \(n3: timeout\): see logs\/n3.log/),
+      sentence: expect.stringMatching(/n3 served none \(n3: timeout\).*logs\/n3.log/),
     },
   ]);
 });
@@ -423,11 +423,11 @@ test('a gate that fails for too few operations quotes the last error', () => {
     lastError: (f) => (f === 'read' ? 'status 302' : undefined),
   });
   const sentenceOf = (gate: string) => gates.find((one) => one.gate === gate)?.sentence;
-  expect(sentenceOf('enough-read')).toContain('(the last that did not succeed: status 302): let');
-  expect(sentenceOf('enough-write')).toContain('saw 0 of 0 in all: let');
+  expect(sentenceOf('enough-read')).toContain('(last error: status 302)');
+  expect(sentenceOf('enough-write')).toContain('saw 0 of 0 in total:');
 });
 
-test('a gate does not refer to the log of a node that has none', () => {
+test("the final-reads gate mentions a node's log only if Gong has one", () => {
   const sentence = (hasNodeLogs: boolean) =>
     checkGates({
       evidence,
@@ -437,6 +437,6 @@ test('a gate does not refer to the log of a node that has none', () => {
       finalAnswers: [{ node: nodeId('n1'), reads: 3, ok: 0, error: 'refused' }],
       hasNodeLogs,
     })[0]?.sentence;
-  expect(sentence(true)).toContain('see logs/n1.log, and in cluster.jsonl');
-  expect(sentence(false)).toContain('(n1: refused): see in cluster.jsonl');
+  expect(sentence(true)).toContain('logs/n1.log and cluster.jsonl');
+  expect(sentence(false)).toContain('(n1: refused): check cluster.jsonl');
 });

@@ -4,53 +4,46 @@ import { type FaultGateInput, faultGates } from './faults.ts';
 import { phaseGates, type PhaseCounts } from './phases.ts';
 import type { TransactionMeetings } from '../transaction-contention.ts';
 
-/**
- * Fewest ok operations required of each `f`: this number or this share of all operations, whichever
- * is more.
- */
+/** Each operation type needs this many ok operations or this share of all, whichever is more. */
 const OK_MIN = 5;
 const OK_SHARE_MIN = 1 / 200;
 
-/** How often clients met on a key. */
 export interface ContentionCounts {
-  /** How many operations of different processes overlapped on the same key. */
+  /** The number of operations that overlapped with another process's on the same key. */
   readonly overlaps: number;
-  /** How many reads returned what another process wrote; absent when that cannot be told. */
+  /** The number of reads that returned another process's write; absent if that is unknown. */
   readonly readsOfOthers?: number | undefined;
 }
 
 export interface GateInput extends FaultGateInput {
-  /** Every `f` that the workload uses. */
+  /** The operation types of the workload. */
   readonly functions: readonly string[];
-  /** How many operations of an `f` ended ok. */
   readonly okCount: (f: string) => number;
-  /** How many ok operations of an `f` changed nothing, such as a CAS that found another value. */
+  /** Returns the number of ok operations without effect, such as a CAS that did not match. */
   readonly refusedCount?: (f: string) => number;
-  /** The error of the last operation of an `f` that did not succeed. */
+  /** Returns the most recent error of an operation type. */
   readonly lastError?: (f: string) => string | undefined;
-  /** False when somebody else runs the nodes, so that Gong has no logs of them. True by default. */
+  /** False if Gong did not start the nodes and so has no logs of them. True by default. */
   readonly hasNodeLogs?: boolean;
-  /** How often clients met on a key. Absent in a run with one client, which cannot meet another. */
+  /** Absent in a run with one client, where no contention is possible. */
   readonly contention?: ContentionCounts | undefined;
-  /** Takes the place of `contention` in a run that an isolation level judges. */
+  /** Replaces `contention` in a run that is checked for an isolation level. */
   readonly transactions?: TransactionMeetings | undefined;
-  /** Fewest ok operations required of each `f`; by default the number grows with the run. */
+  /** The minimum of ok operations per operation type; by default it grows with the run. */
   readonly okMin?: number | undefined;
-  /** Ok operations in each phase of the run. Without this, phases are not checked. */
+  /** The ok operations in each phase of the run. If absent, phases are not checked. */
   readonly phases?: PhaseCounts | undefined;
-  /** How each node answered the final reads. */
+  /** The results of the final reads on each node. */
   readonly finalAnswers?: readonly FinalAnswers[];
 }
 
 /**
- * Checks whether the run proved anything: clients did enough, and every planned fault left evidence
- * that it worked. A run that fails a gate does not pass, whatever its verdict.
- *
- * @returns the gates that failed; empty when the run counts
+ * Checks that the run was a meaningful test: the clients did enough, and every planned fault left
+ * evidence that it worked. Returns the failed gates. Any failure keeps the run from passing.
  */
 export function checkGates(input: GateInput): readonly GateFailure[] {
   const tooFew = operationGates(input);
-  // Do not check the phases of an `f` that already had too few operations in the whole run.
+  // Skip the phase gates of an operation type that was already too rare in the whole run.
   const others = input.functions.filter((f) => !tooFew.some(({ gate }) => gate === `enough-${f}`));
   return [
     ...tooFew,
@@ -66,7 +59,7 @@ function operationGates(input: GateInput): GateFailure[] {
   const { functions, okCount, okMin, refusedCount = () => 0, lastError } = input;
   const said = (f: string): string => {
     const error = lastError?.(f);
-    return error === undefined ? '' : ` (the last that did not succeed: ${error})`;
+    return error === undefined ? '' : ` (last error: ${error})`;
   };
   const total = functions.reduce((sum, f) => sum + okCount(f), 0);
   const least = okMin ?? Math.max(OK_MIN, Math.floor(total * OK_SHARE_MIN));
@@ -75,18 +68,15 @@ function operationGates(input: GateInput): GateFailure[] {
     .map((f) => ({
       gate: `enough-${f}`,
       sentence:
-        `expected at least ${least} ok operations of ${f}, saw ${okCount(f)} of ${total} in ` +
-        `all${said(f)}: let the run last longer (--duration), or see in history.jsonl why ` +
-        'operations do not succeed',
+        `expected at least ${least} successful ${f} operations, saw ${okCount(f)} of ${total} ` + `in total${said(f)}: increase --duration, or check history.jsonl for why operations ` + 'fail',
     }));
-  // A store that refuses every CAS has not shown that it can keep one.
+  // A store that applies no CAS has not shown that its CAS works.
   const neverApplied = functions
     .filter((f) => okCount(f) > 0 && refusedCount(f) >= okCount(f))
     .map((f) => ({
       gate: `applied-${f}`,
       sentence:
-        `expected at least one ${f} to change something, but all ${okCount(f)} found another value ` +
-        `than they expected: let the run last longer (--duration), or use fewer clients (--concurrency)`,
+        `expected at least one ${f} to take effect, but all ${okCount(f)} found an unexpected ` + 'value: increase --duration, or reduce --concurrency',
     }));
   return [...tooFew, ...neverApplied];
 }
@@ -99,16 +89,14 @@ function contentionGates({ contention }: GateInput): GateFailure[] {
     failures.push({
       gate: 'overlap',
       sentence:
-        'expected operations of different clients on one key at one time, saw none: one after the ' +
-        'other they prove little; use more clients (--concurrency), a higher --rate or more --key-ops',
+        'expected concurrent operations of different clients on the same key, saw none: ' + 'sequential operations test little; increase --concurrency, --rate or --key-ops',
     });
   }
   if (readsOfOthers === 0) {
     failures.push({
       gate: 'reads-of-others',
       sentence:
-        'expected at least one read of a value that another client wrote, saw none: nothing passed ' +
-        'from one client to another; let the run last longer (--duration), or use more --key-ops',
+        'expected at least one read of a value that another client wrote, saw none: increase ' + '--duration or --key-ops',
     });
   }
   return failures;
@@ -120,16 +108,14 @@ function transactionGates({ transactions }: GateInput): GateFailure[] {
     failures.push({
       gate: 'transactions-overlap',
       sentence:
-        'expected two committed transactions on one key at one time, one of them writing it, saw ' +
-        'none: without them isolation is not tested; use more clients (--concurrency) or a higher --rate',
+        'expected two concurrent committed transactions on the same key, at least one writing ' + 'it, saw none: isolation was not tested; increase --concurrency or --rate',
     });
   }
   if (transactions?.hasReadOfOther === false) {
     failures.push({
       gate: 'transactions-see-others',
       sentence:
-        'expected a committed transaction that read what another client committed, saw none: use ' +
-        'more clients (--concurrency), or let the run last longer (--duration)',
+        "expected a committed transaction to read another client's write, saw none: increase " + '--concurrency or --duration',
     });
   }
   return failures;
@@ -143,14 +129,12 @@ function finalGates({ finalAnswers = [], hasNodeLogs = true }: GateInput): GateF
   const silent = finalAnswers.filter(({ reads, ok }) => reads > 0 && ok === 0);
   if (silent.length === 0) return [];
   const names = silent.map(({ node }) => node).join(', ');
-  const errors = silent.map(({ node, error }) => `${node}: ${error ?? 'it was not asked in time'}`);
+  const errors = silent.map(({ node, error }) => `${node}: ${error ?? 'no read was sent in time'}`);
   return [
     {
       gate: 'final-reads',
       sentence:
-        `expected every node to answer at least one read after the last heal, but ${names} answered ` +
-        `none (${errors.join('; ')}): ${hasNodeLogs ? `see logs/${silent[0]?.node}.log, and` : 'see'} ` +
-        'in cluster.jsonl whether it was alive',
+        `expected every node to serve at least one read after the last heal, but ${names} ` + `served none (${errors.join('; ')}): check ` + `${hasNodeLogs ? `logs/${silent[0]?.node}.log and ` : ''}cluster.jsonl`,
     },
   ];
 }

@@ -28,8 +28,8 @@ const killed: Injected = {
 };
 
 /**
- * The gates that fail in a run of 20 s with one fault. There are 1,000 reads per second, unless a
- * test gives lower numbers in `seen`.
+ * Returns the failed gates of a 20 s run with one fault and 1,000 reads per second. `seen`
+ * overrides the number of reads in a phase.
  */
 function failing(
   fault: Partial<Injected>,
@@ -55,7 +55,7 @@ function failing(
   return failures.map(({ gate }) => gate);
 }
 
-test('each phase needs a fiftieth of the operations that the average rate would give', () => {
+test('each phase needs a fiftieth of the operations that the average rate would yield', () => {
   expect(failing({}, {})).toEqual([]);
   // 16,000 operations in 20 s are 3,200 in 4 s, and a fiftieth of that is 64.
   expect(failing({}, { fault: 64 })).toEqual([]);
@@ -65,7 +65,7 @@ test('each phase needs a fiftieth of the operations that the average rate would 
   }
 });
 
-test('a failed phase gate names the phase, the required number and what to change', () => {
+test('a failed phase gate names the phase, the required count and the option to change', () => {
   const [failure] = phaseGates({
     evidence,
     functions: ['read'],
@@ -80,20 +80,20 @@ test('a failed phase gate names the phase, the required number and what to chang
     },
   });
   expect(failure?.sentence).toMatch(
-    /^expected at least 40 ok operations of read while a fault was in force .*saw 7 of 10000.*--concurrency/,
+    /^expected at least 40 successful read operations while a fault was active .*saw 7 of 10000.*--concurrency/,
   );
 });
 
-test('phases need no operations in a small run, where there may be none by chance', () => {
+test('a run with few operations passes the phase gates even if some phases are empty', () => {
   expect(failing({}, { steady: 40, fault: 0, recovery: 0 })).toEqual([]);
 });
 
 describe('operations during a fault', () => {
   test.each<[string, Partial<Injected>]>([
     ['the fault left no quorum', { victims: ['n2', 'n3', 'n4'] }],
-    ['the fault hit the leader and nobody took over', { leaderBefore: 'n2' }],
-    ['nobody knows who led', { leaderBefore: null }],
-    ['no client asked the other nodes', { otherOperations: 0 }],
+    ['the fault hit the leader and no new leader was elected', { leaderBefore: 'n2' }],
+    ['the leader was unknown', { leaderBefore: null }],
+    ['no client sent a request to the other nodes', { otherOperations: 0 }],
     ['the fault slowed links', { required: ['slowed'] }],
     ['the fault was a script, whose effect is unknown', { required: ['hook-output'] }],
   ])('are not required when %s', (_, fault) => {
@@ -111,7 +111,7 @@ describe('operations during a fault', () => {
     expect(electedAt(8.5)).toEqual([]);
   });
 
-  test('are not required when nobody knows how long elections of the store may take', () => {
+  test("are not required if the store's election timeout is unknown", () => {
     expect(failing({}, { fault: 0 }, { electionTimeoutNsMax: undefined })).toEqual([]);
   });
 });

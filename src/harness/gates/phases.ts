@@ -7,22 +7,18 @@ import { type Phase, PHASES } from '../../analysis/statistics/phase.ts';
 import { type EvidenceByName, owedBy } from './faults.ts';
 import { ELECTION_TIMEOUTS_MAX } from '../faults/injection.ts';
 
-/**
- * In each phase, every `f` needs at least this share of the operations that its average rate would
- * give.
- */
+/** In each phase, every operation type needs this share of what its average rate would yield. */
 const SHARE_MIN = 1 / 50;
 /** Phases in which the cluster could serve for less time than this are not checked. */
 const SERVING_NS_MIN = SECOND;
 
-/** What was done in each phase. The phases add up to the time in which clients worked. */
+/** The operation counts of each phase. The phases add up to the duration of the workload. */
 export interface PhaseCounts {
   readonly okCount: (f: string, phase: Phase) => number;
-  /** How long each phase lasted in all, in nanoseconds. */
+  /** Returns the total duration of a phase. */
   readonly lengthNs: (phase: Phase) => number;
-  /** How long the recovery after each heal lasts, in nanoseconds. */
+  /** The duration of the recovery phase after each heal. */
   readonly recoveryNs: number;
-  /** How many nodes the cluster has. */
   readonly nodes: number;
 }
 
@@ -36,16 +32,15 @@ export interface PhaseGateInput {
 }
 
 /**
- * Checks that clients got something done in each phase. A history without operations during faults
- * says nothing about faults, however long it is.
+ * Checks that clients completed operations in each phase. A history without operations during
+ * faults says nothing about faults, however long it is.
  *
- * How much is required grows with rate and duration: a fiftieth of the ok operations that the run's
- * average rate would give in the time in which the cluster could serve. In a run with few
- * operations that is none.
+ * The minimum is a fiftieth of the ok operations that the run's average rate would yield in the
+ * time in which the cluster could serve. In a run with few operations, that is zero.
  *
- * A cluster serves nobody without a quorum or without a leader. So a fault and the recovery from it
- * count only if the fault left a quorum, and only once a node of that quorum led. A fault that
- * stops most nodes therefore fails no gate. One that should stop a few, but stops all, does.
+ * A cluster cannot serve without a quorum and a leader. A fault and its recovery therefore count
+ * only if the fault left a quorum, and only once that quorum had a leader. So a fault that stops
+ * most nodes fails no gate, but one that should stop a few and stops all does.
  */
 export function phaseGates(input: PhaseGateInput): readonly GateFailure[] {
   const { phases, functions, okCount } = input;
@@ -62,9 +57,7 @@ export function phaseGates(input: PhaseGateInput): readonly GateFailure[] {
         {
           gate: `enough-${f}-${phase}`,
           sentence:
-            `expected at least ${least} ok operations of ${f} ${NAMED[phase]} (in ` +
-            `${formatDuration(servingNs)} of it the cluster could serve), saw ${seen} of ` +
-            `${okCount(f)} in all: ${CHANGE[phase]}`,
+            `expected at least ${least} successful ${f} operations ${NAMED[phase]} (the ` + `cluster could serve for ${formatDuration(servingNs)}), saw ${seen} of ` + `${okCount(f)} in total: ${CHANGE[phase]}`,
         },
       ];
     });
@@ -72,30 +65,28 @@ export function phaseGates(input: PhaseGateInput): readonly GateFailure[] {
 }
 
 const NAMED: Readonly<Record<Phase, string>> = {
-  steady: 'while no fault was in force',
-  fault: 'while a fault was in force',
-  recovery: 'right after faults had healed',
+  steady: 'while no fault was active',
+  fault: 'while a fault was active',
+  recovery: 'during recovery from faults',
 };
 
 const CHANGE: Readonly<Record<Phase, string>> = {
   steady:
-    'leave more time between faults (--nemesis-interval), or let the run last longer (--duration)',
+    'increase --nemesis-interval or --duration',
   fault:
-    'use more clients (--concurrency) than nodes, and see in the logs of the nodes that were not hit ' +
-    'why they did not serve',
+    'set --concurrency above the node count, and check the logs of the unaffected nodes for ' + 'why they did not serve',
   recovery:
-    'leave more time between faults (--nemesis-interval), and see in the logs of the nodes why they ' +
-    'did not serve again',
+    'increase --nemesis-interval, and check the node logs for why they did not recover',
 };
 
-/** How long the cluster should have been able to serve clients in this phase. */
+/** Returns how long the cluster should have been able to serve clients in this phase. */
 function servingTime(
   phase: Phase,
   { faults, evidence, electionTimeoutNsMax }: PhaseGateInput,
   { nodes, recoveryNs }: PhaseCounts,
 ): number {
   if (phase === 'steady') return Infinity;
-  // If nobody knows how long elections take, the cluster may have been electing all the time.
+  // If the election timeout is unknown, the cluster may have been electing the whole time.
   if (electionTimeoutNsMax === undefined) return 0;
   const patienceNs = ELECTION_TIMEOUTS_MAX * electionTimeoutNsMax;
   return faults
@@ -105,11 +96,10 @@ function servingTime(
       const services = owedBy(record, evidence).map(({ service }) => service);
       if (services.includes('slow')) return phase === 'recovery' ? recoveryNs : 0;
       if (services.includes('kept')) return phase === 'recovery' ? recoveryNs : steeredNs(record);
-      // Without a quorum nobody is served. What a script or a partial cut leaves is not known.
+      // No quorum means no service. The effect of a script or a partial partition is unknown.
       if (!services.includes('gone') || record.victims.length >= voters / 2) return 0;
       if (!leavesMajorities(record.victims, record.roles)) return 0;
-      // Leave out a fault during which no client asked the nodes that could serve. Another gate
-      // reports that.
+      // Skip a fault during which no request went to a healthy node. Another gate reports that.
       if (record.otherOperations === 0) return 0;
       const fromNs = servesFromNs(record, patienceNs);
       if (phase === 'fault') return Math.max(0, record.healedNs - fromNs);
@@ -119,8 +109,8 @@ function servingTime(
 }
 
 /**
- * How long the cluster could serve during a membership change: from its completion on or, if the
- * leader may have been removed, from the next election on.
+ * Returns how long the cluster could serve during a membership change: from its completion or, if
+ * the leader may have been removed, from the next election.
  */
 function steeredNs({ leaderBefore = null, victims, members, ...record }: InjectedFault): number {
   const { election, startedNs, healedNs } = record;
@@ -131,8 +121,8 @@ function steeredNs({ leaderBefore = null, victims, members, ...record }: Injecte
 }
 
 /**
- * When the cluster could serve: at once if the leader was not hit, otherwise after the election. If
- * none was seen, it may have taken a few timeouts.
+ * Returns when the cluster could serve again: immediately if the leader was not hit, otherwise
+ * after the election. If no election was seen, it may have taken several timeouts.
  */
 function servesFromNs(record: InjectedFault, patienceNs: number): number {
   const { startedNs, election, leaderBefore = null, victims } = record;

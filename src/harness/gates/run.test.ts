@@ -27,7 +27,7 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(results, { recursive: true, force: true }));
 
-/** Replaces the answer of a store; undefined leaves it as it is. */
+/** Overrides a response of the store. Returning undefined leaves the response unchanged. */
 type Twist = (
   invocation: Invocation,
   seen: { readonly node: string; readonly nowNs: number; readonly stage: string },
@@ -42,7 +42,7 @@ interface Planted {
 
 const load = { concurrency: 10, keyOps: 200, values: undefined, ratePerSecond: undefined };
 
-/** The gates that fail in a run of a correct store with one planted problem. */
+/** Returns the gates that fail in a run of a correct store with one planted problem. */
 async function failing({ faults = [], nemesis, twist, options }: Planted): Promise<string[]> {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
@@ -77,11 +77,11 @@ async function failing({ faults = [], nemesis, twist, options }: Planted): Promi
       ...options,
     }),
   );
-  for (const { sentence } of gateFailures) expect(sentence).toMatch(/^expected .+: .+/s);
+  for (const { sentence } of gateFailures) expect(sentence).toMatch(/expected .+/);
   return gateFailures.map(({ gate }) => gate);
 }
 
-const own = (kind: string): Nemesis => defined(nemeses.get(kind), `there is a nemesis ${kind}`);
+const own = (kind: string): Nemesis => defined(nemeses.get(kind), `the nemesis ${kind}`);
 
 function fault(name: string, change: Partial<PlannedFault> = {}): PlannedFault {
   const [kind = '', shape = ''] = name.split(':');
@@ -117,7 +117,7 @@ const byScript: Nemesis = {
     },
   ],
   async inject(cluster) {
-    const hooked = await defined(cluster.hooks, 'it has hooks').start('./cut.sh', '1');
+    const hooked = await defined(cluster.hooks, "the cluster's hooks").start('./cut.sh', '1');
     const dispose = async (): Promise<void> => hooked[Symbol.asyncDispose]();
     const failed = { words: ['heal'], code: 3, output: '', startedNs: 0, endedNs: 0 };
     const calls = hooked.calls.concat(failed);
@@ -138,10 +138,10 @@ function pretending(kind: string, request: Partial<AdminRequest>): Nemesis {
 }
 
 function evidenceOf(name: string): Evidence {
-  return defined(evidence.get(name), () => `there is evidence ${name}`);
+  return defined(evidence.get(name), () => `the evidence ${name}`);
 }
 
-/** For every kind of evidence: a fault that must show it, and a nemesis that does not. */
+/** For every kind of evidence: a fault that requires it, and a nemesis that fails to produce it. */
 const UNSHOWN: Readonly<Record<string, readonly [string, Nemesis]>> = {
   election: [
     'partition:leader',
@@ -176,8 +176,8 @@ const UNSHOWN: Readonly<Record<string, readonly [string, Nemesis]>> = {
   'version-changed': ['rolling:upgrade', inert('rolling')],
 };
 
-test('for every kind of evidence there is a test with a fault that does not show it', () => {
-  // Evidence that a cut implies is tested separately.
+test('every kind of fault evidence has a test case in which it is missing', () => {
+  // The evidence that a partition implies is tested separately.
   expect(new Set(Object.keys(UNSHOWN))).toEqual(new Set(evidence.keys()));
 });
 
@@ -196,7 +196,7 @@ describe('only the gate for the planted problem fails', () => {
     expect(await failing({ faults, nemesis })).toEqual(['fault-1-injected']);
   });
 
-  test.each(['n1', 'n2'])('when all clients talk to n1 during a cut around %s', async (victim) => {
+  test.each(['n1', 'n2'])('when all clients use n1 during a partition that isolates %s', async (victim) => {
     const nemesis = choosing('partition', (shape) => ({ nodes, voters }, random) => {
       const leader = nodeId(victim);
       const cut = shape.resolve({ nodes, voters, leader }, random);
@@ -219,7 +219,7 @@ describe('only the gate for the planted problem fails', () => {
     expect(await failing({ twist })).toEqual(['enough-cas']);
   });
 
-  test('when every CAS is refused', async () => {
+  test('when no CAS is applied', async () => {
     const twist: Twist = ({ f, value }) =>
       f === 'cas' ? { type: 'ok', value, applied: false } : undefined;
     expect(await failing({ twist })).toEqual(['applied-cas']);
@@ -230,13 +230,12 @@ describe('only the gate for the planted problem fails', () => {
     expect(await failing({ options })).toEqual(['overlap']);
   });
 
-  test('when no read returns what others wrote', async () => {
+  test("when no read returns another client's write", async () => {
     const twist: Twist = ({ f }) => (f === 'read' ? { type: 'ok', value: null } : undefined);
     expect(await failing({ twist })).toEqual(['reads-of-others']);
   });
 
-  // A follower is paused from second 2 to second 5 of the clients' work. The recovery lasts until
-  // second 7.
+  // A follower is paused from 2 s to 5 s of the workload. The recovery lasts until 7 s.
   test.each<[string, (seconds: number) => boolean]>([
     ['steady', (seconds) => seconds < 2 || seconds > 6.9],
     ['fault', (seconds) => seconds > 1.9 && seconds < 5.5],
@@ -253,7 +252,7 @@ describe('only the gate for the planted problem fails', () => {
     expect(gates).toEqual([`enough-write-${phase}`]);
   });
 
-  test('when a node answers no final read', async () => {
+  test('when a node serves no final read', async () => {
     const twist: Twist = (_, { node, stage }) =>
       stage === 'final-reads' && node === 'n3' ? { type: 'info', error: 'timeout' } : undefined;
     expect(await failing({ twist })).toEqual(['final-reads']);

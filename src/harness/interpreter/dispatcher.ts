@@ -3,15 +3,12 @@ import type { Completion, Invocation } from '../../contracts/client.ts';
 import type { Draw, Generator } from '../../contracts/workload.ts';
 import { assert, assertNever, InvariantError } from '../../lib/assert.ts';
 
-/**
- * How many times in a row all clients may wait for each other before the workload counts as stuck.
- */
+/** The workload is deadlocked after this many rounds in which all clients wait for each other. */
 const FRUITLESS_ROUNDS_MAX = 100;
 
-/** An operation that was given to a client. */
 export interface DispatchedOperation {
   readonly invocation: Invocation;
-  /** Set when the generator held the operation back: it was not meant to start before this time. */
+  /** The time until which the generator delayed the operation, if it did. */
   readonly heldUntilNs: number | undefined;
 }
 
@@ -21,20 +18,19 @@ interface Waiter {
 }
 
 /**
- * Gives each client its next operation, and lets clients wait when the generator says so. All stop
- * waiting at once when the generator is exhausted, and on `close`.
+ * Hands each client its next operation, or makes it wait if the generator requires that. All waits
+ * end when the generator is exhausted or `close` is called.
  */
 export class Dispatcher {
   readonly #generator: Generator;
   readonly #clock: Clock;
   readonly #clients: number;
   readonly #waiters = new Set<Waiter>();
-  /** How many waiting clients can go on only when an operation completes. */
+  /** The number of clients that can continue only when an operation completes. */
   #waitingForCompletion = 0;
   #fruitlessRounds = 0;
   #isClosed = false;
 
-  /** @param parts - `clients`: how many clients ask for operations */
   constructor(parts: {
     readonly generator: Generator;
     readonly clock: Clock;
@@ -46,11 +42,10 @@ export class Dispatcher {
   }
 
   /**
-   * Waits for the next operation of this client.
+   * Waits for this client's next operation.
    *
-   * @returns undefined when there will be none: the generator is exhausted, or the dispatcher was
-   *   closed
-   * @throws InvariantError when all clients wait for completions and no operation is under way
+   * @returns undefined if the generator is exhausted or the dispatcher was closed
+   * @throws InvariantError if all clients wait for completions and no operation is in flight
    */
   async next(client: number, process: number): Promise<DispatchedOperation | undefined> {
     let heldUntilNs: number | undefined;
@@ -66,8 +61,7 @@ export class Dispatcher {
           break;
         case 'wait':
           await this.#wait(draw, nowNs);
-          // Timers fire late. Do not count that delay as time for which the generator held the
-          // operation back.
+          // Timers fire late. That lateness must not count as a delay that the generator requested.
           heldUntilNs = Math.min(this.#clock.now(), draw.untilNs);
           break;
         default:
@@ -82,7 +76,7 @@ export class Dispatcher {
     this.#wake(({ orCompletion }) => orCompletion);
   }
 
-  /** Gives out no more operations, and ends all waits. */
+  /** Stops dispatching operations and ends all waits. */
   close(): void {
     this.#isClosed = true;
     this.#wake(() => true);
@@ -92,8 +86,8 @@ export class Dispatcher {
     { untilNs, orCompletion }: Extract<Draw, { type: 'wait' }>,
     nowNs: number,
   ): Promise<void> {
-    assert(untilNs > nowNs, 'the workload waits for a time that is over');
-    assert(orCompletion || untilNs < Infinity, 'the workload waits for nothing');
+    assert(untilNs > nowNs, 'the workload must not wait for a time in the past');
+    assert(orCompletion || untilNs < Infinity, 'the workload must wait for a time or a completion');
     const waiter: Waiter = { woken: new AbortController(), orCompletion };
     const { signal } = waiter.woken;
     this.#waiters.add(waiter);
@@ -119,13 +113,12 @@ export class Dispatcher {
   }
 
   /**
-   * Lets every client ask the generator again. Called when all of them wait for a completion and
-   * none can come. What the generator told one client may have changed what it tells another, for
-   * example because a phase ended by its time.
+   * Makes every client poll the generator again when all wait for a completion that cannot come. A
+   * poll by one client may have changed the result for another, for example by ending a phase.
    */
   #askAgain(): void {
     if (++this.#fruitlessRounds > FRUITLESS_ROUNDS_MAX) {
-      throw new InvariantError('every client waits for a completion, and nothing is under way');
+      throw new InvariantError('deadlock: every client waits for a completion, but no operation is in flight');
     }
     this.#wake(() => true);
   }

@@ -6,18 +6,17 @@ import { LogicalClient } from './logical-client.ts';
 import type { ClientPorts } from './ports.ts';
 
 /**
- * How many final reads in a row a node may leave unanswered, or refuse, before it is asked no more.
- * A refusal comes at once, so the pause after each one doubles: a node has some seconds to find its
- * leader.
+ * A node gets no more final reads after this many consecutive timeouts or failures. Failures are
+ * immediate, so the pause after each doubles, which gives a node seconds to find its leader.
  */
 const UNANSWERED_MAX = 3;
 const REFUSED_MAX = 10;
 const PAUSE_NS_MAX = SECOND;
 
-/** How one node answered its final reads. */
+/** The results of the final reads on one node. */
 export interface FinalAnswers {
   readonly node: NodeId;
-  /** How many reads were planned for this node. Fewer were sent if it stayed silent. */
+  /** The number of planned reads. Fewer were sent if the node kept failing. */
   readonly reads: number;
   readonly ok: number;
   /** The error of the last read that did not succeed. */
@@ -27,9 +26,7 @@ export interface FinalAnswers {
 export interface FinalReadsOptions extends ClientPorts {
   readonly nodes: readonly NodeId[];
   readonly invocations: readonly Invocation[];
-  /** The first process id that is still unused. */
   readonly firstProcess: number;
-  /** Ends the final reads early. */
   readonly signal: AbortSignal;
 }
 

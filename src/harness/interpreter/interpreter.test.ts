@@ -13,7 +13,7 @@ import { askEveryNode } from './final-reads.ts';
 import { interpret, type InterpreterOptions } from './interpreter.ts';
 import { closedLoop, openLoop } from './pace.ts';
 
-/** Answers operations in the way that a test needs. */
+/** Produces the response to an operation in a test. */
 type Answer = (invocation: Invocation, node: NodeId, count: number) => Promise<Completion>;
 
 function bench(answer: Answer, change: Partial<InterpreterOptions> = {}) {
@@ -64,7 +64,7 @@ function bench(answer: Answer, change: Partial<InterpreterOptions> = {}) {
 
 const ok: Completion = { type: 'ok', value: null };
 
-test('clients are bound to the nodes in turn, and each performs one operation at a time', async () => {
+test('clients are assigned to nodes round-robin, and each performs one operation at a time', async () => {
   const { clock, events, runFor, open } = bench(async () => {
     await clock.sleep(10 * MILLISECOND);
     return ok;
@@ -131,7 +131,7 @@ test('a process id is never used again after an info completion, and never share
   expect(Math.max(...events.map(({ process }) => Number(process)))).toBeLessThan(firstUnused);
 });
 
-test('a client pauses after each refused operation', async () => {
+test('a client pauses after each failed operation', async () => {
   const { events, runFor } = bench(async () => ({ type: 'fail', error: 'ECONNREFUSED' }), {
     concurrency: 1,
   });
@@ -139,7 +139,7 @@ test('a client pauses after each refused operation', async () => {
   expect(events.filter(({ type }) => type === 'fail')).toHaveLength(50);
 });
 
-test('operations under way at the end are waited for and recorded', async () => {
+test('operations in flight at the end of the run are awaited and recorded', async () => {
   const { clock, events, runFor } = bench(async () => {
     await clock.sleep(800 * MILLISECOND);
     return ok;
@@ -162,7 +162,7 @@ test('an error thrown by a client ends the run, and its operation stays open', a
   expect(open.size).toBe(0);
 });
 
-test('a client that ignores its deadline fails the run instead of blocking it for ever', async () => {
+test('a client that ignores its deadline fails the run instead of blocking it forever', async () => {
   const { clock, runFor } = bench(() => new Promise(() => undefined));
   await expect(runFor(SECOND)).rejects.toThrow('deadline');
   expect(clock.now()).toBe(4 * SECOND);
@@ -182,7 +182,7 @@ test('a client does not fail for missing its deadline while the whole process wa
   expect(clock.now()).toBe(4.2 * SECOND);
 });
 
-test('an open loop keeps its rate, and its latencies count from the intended start', async () => {
+test('an open loop maintains its rate and measures latency from the intended start', async () => {
   const { clock, finished, options, stop } = bench(async (_, __, count) => {
     // The third operation blocks the only client for half a second.
     await clock.sleep(count === 2 ? 500 * MILLISECOND : MILLISECOND);
@@ -198,7 +198,7 @@ test('an open loop keeps its rate, and its latencies count from the intended sta
   expect(waited.length).toBeGreaterThan(40);
 });
 
-test('every final read is sent to every node, with a process id of its own for each node', async () => {
+test('every final read is sent to every node, with a separate process id per node', async () => {
   const { clock, events, options } = bench(async () => ok);
   const invocations = ['a', 'b'].map((key) => ({ f: 'read', key, value: null }));
   const answers = await clock.drive(askEveryNode({ ...options, invocations, firstProcess: 40 }));
@@ -216,7 +216,7 @@ test('every final read is sent to every node, with a process id of its own for e
   ]);
 });
 
-test('final reads give up on a node that does not answer', async () => {
+test('final reads give up on a node that does not respond', async () => {
   const { clock, events, options, open } = bench(async (_, node) =>
     node === 'n2' ? { type: 'info', error: 'timeout' } : ok,
   );
@@ -233,7 +233,7 @@ test('final reads give up on a node that does not answer', async () => {
   expect(open.size).toBe(0);
 });
 
-test('final reads give a node that refuses some seconds to find its leader', async () => {
+test('final reads give a failing node several seconds to find its leader', async () => {
   const { clock, options } = bench(async (_, node) =>
     node === 'n2' && clock.now() < 3 * SECOND ? { type: 'fail', error: '503 no leader' } : ok,
   );
@@ -256,7 +256,7 @@ test('the same seed in the same simulation gives the same history', async () => 
   expect(await once()).toEqual(await once());
 });
 
-test('in the fake store, operations end as fail at a dead node and as info at one that is cut off', async () => {
+test('the fake store completes operations as fail on a dead node and as info on a partitioned node', async () => {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 3);
   await store.processes.kill(nodeId('n2'));

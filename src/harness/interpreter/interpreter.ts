@@ -9,11 +9,10 @@ import type { Pace } from './pace.ts';
 import { boundTo, type Placement } from './placement.ts';
 import type { ClientPorts } from './ports.ts';
 
-/** How long after its deadline a client may answer before it counts as stuck. */
+/** A client counts as stuck if it has not completed this long after its deadline. */
 const GRACE_NS = 2 * SECOND;
 /**
- * The time for late answers is split into so many waits. If the whole process is suspended, a
- * client loses at most one of them.
+ * The grace period is split into this many waits, so that a process suspension uses up only one.
  */
 const GRACE_PARTS = 10;
 
@@ -21,26 +20,25 @@ export interface InterpreterOptions extends ClientPorts {
   readonly generator: Generator;
   readonly pace: Pace;
   readonly nodes: readonly NodeId[];
-  /** How many logical clients work at the same time. */
+  /** The number of logical clients. */
   readonly concurrency: number;
-  /** Chooses the node for each operation; by default clients are bound to the nodes in turn. */
+  /** Chooses the node for each operation; by default clients are assigned to nodes round-robin. */
   readonly place?: Placement | undefined;
-  /** When aborted, no more operations start. Those under way are waited for. */
+  /** After an abort no new operation starts, but operations in flight are awaited. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Lets logical clients perform what the generator draws, until it is exhausted or `signal` aborts.
- * It uses no clock or timer but those passed in, so it is deterministic and also runs in a
- * simulation.
+ * Runs the generator's operations on logical clients until it is exhausted or `signal` aborts. It
+ * uses only the clock that is passed in, so it is deterministic and also runs in a simulation.
  *
- * @returns the first process id that no client has used
- * @throws whatever a client or the recorder throws, after all other clients have stopped;
- *   InvariantError when a client does not keep its deadline
+ * @returns the first unused process id
+ * @throws any error of a client or the recorder, after all other clients have stopped;
+ *   InvariantError if a client misses its deadline
  */
 export async function interpret(options: InterpreterOptions): Promise<number> {
   const { clock, nodes, concurrency, deadlineNs } = options;
-  assert(concurrency > 0 && nodes.length > 0, 'at least one client and one node');
+  assert(concurrency > 0 && nodes.length > 0, 'a run needs at least one client and one node');
   const failed = new AbortController();
   const stop = AbortSignal.any([options.signal, failed.signal]);
   const done = new AbortController();
@@ -87,7 +85,7 @@ async function work({
   for (;;) {
     const turnNs = await pace.turn(stop);
     const { process } = client;
-    // After `stop` has fired, the dispatcher gives out nothing.
+    // The dispatcher returns no operation after `stop` has aborted.
     const dispatched = await dispatcher.next(slot, process);
     if (dispatched === undefined) return;
     const { invocation, heldUntilNs } = dispatched;
@@ -108,7 +106,7 @@ async function work({
   }
 }
 
-/** Rejects when `stop` has fired and `done` does not follow within the limit. */
+/** Rejects if `done` does not abort within the limit after `stop` has aborted. */
 async function unfinishedAfter(
   limitNs: number,
   { clock, stop, done }: { clock: Clock; stop: AbortSignal; done: AbortSignal },
@@ -116,7 +114,7 @@ async function unfinishedAfter(
   await aborted(AbortSignal.any([stop, done]));
   for (let i = 0; i < GRACE_PARTS; i++) await clock.sleep(limitNs / GRACE_PARTS, done);
   if (!done.aborted)
-    throw new InvariantError('a client did not keep the deadline of its operation');
+    throw new InvariantError('a client missed the deadline of its operation');
 }
 
 async function aborted(signal: AbortSignal): Promise<void> {

@@ -3,22 +3,18 @@ import type { NodeId } from '../../contracts/names.ts';
 import type { ClientPorts } from './ports.ts';
 
 /**
- * A client that performs one operation at a time and has a connection to each node it has asked.
+ * A client that performs one operation at a time, with a connection to each node that it uses.
  * After an operation of unknown outcome it closes its connections and continues under a new process
- * id: the old process may still have that operation under way.
+ * id, because the old process may still have that operation in flight.
  */
 export class LogicalClient implements AsyncDisposable {
   readonly #ports: ClientPorts;
   readonly #place: (invocation: Invocation) => NodeId;
-  /**
-   * Distance between two process ids of this client. It is the number of clients, so that no two
-   * share an id.
-   */
+  /** The step between this client's process ids. It equals the client count, so ids are unique. */
   readonly #stride: number;
   #process: number;
   #clients = new Map<NodeId, Client>();
 
-  /** @param place - chooses the node for an operation */
   constructor(
     ports: ClientPorts,
     place: (invocation: Invocation) => NodeId,
@@ -57,8 +53,7 @@ export class LogicalClient implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     const clients = this.#clients;
     this.#clients = new Map();
-    // Close one after the other, without any extra `await`: simulations count the turns of the
-    // promise queue.
+    // Close sequentially without any extra `await`: simulations depend on the microtask order.
     const errors: unknown[] = [];
     for (const client of clients.values()) {
       try {
@@ -80,7 +75,7 @@ export class LogicalClient implements AsyncDisposable {
 
   async #retire(): Promise<void> {
     this.#process += this.#stride;
-    // Close the connections: a late answer must not be taken for that of the next operation.
+    // Close the connections, so that a late response is not taken for that of the next operation.
     await this[Symbol.asyncDispose]();
   }
 }

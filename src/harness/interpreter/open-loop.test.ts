@@ -12,13 +12,13 @@ import { closedLoop, openLoop, type Pace } from './pace.ts';
 
 /** The server performs one operation at a time, so a closed loop reaches 1,000 per second. */
 const SERVICE_NS = MILLISECOND;
-/** In every ten seconds the server stalls for two. */
+/** The server stalls for two seconds out of every ten. */
 const PERIOD_NS = 10 * SECOND;
 const WORKING_NS = 8 * SECOND;
 const DURATION_NS = 30 * SECOND;
 const HALF_RATE = 500;
 
-/** When the server finishes an operation that it takes up at `ns`, its stalls included. */
+/** Returns when the server finishes an operation that it starts at `ns`, including stalls. */
 function workedOff(ns: number): number {
   const phaseNs = ns % PERIOD_NS;
   const startNs = phaseNs < WORKING_NS ? ns : ns - phaseNs + PERIOD_NS;
@@ -26,9 +26,7 @@ function workedOff(ns: number): number {
   return leftNs >= SERVICE_NS ? startNs + SERVICE_NS : startNs + SERVICE_NS + 2 * SECOND;
 }
 
-/**
- * The latencies that follow from the schedule alone: every operation waits for those due before it.
- */
+/** Returns the latencies that the schedule implies: each operation waits for all earlier ones. */
 function impliedLatencies(): number[] {
   const latencies: number[] = [];
   let freeNs = 0;
@@ -111,7 +109,7 @@ test('an open loop measures exactly the latencies that stalls of the server caus
   expect(load.lateNs.max).toBe(0);
 });
 
-test('an open loop with too few clients starts operations late, but measures the same latencies', async () => {
+test('an open loop with too few clients starts operations late but measures the same latencies', async () => {
   const implied = impliedLatencies();
   const { latencies, load, lines, finished } = await measure(10, open);
   // The run ends during a stall. Operations that were due by then never start, and are counted.
@@ -119,7 +117,7 @@ test('an open loop with too few clients starts operations late, but measures the
   expect(load.neverStarted).toBeGreaterThan(900);
   expect(latencies).toEqual(implied.slice(0, latencies.length));
   expect(load.lateNs.max / SECOND).toBeGreaterThan(1.9);
-  // The history says when a late operation was meant to start.
+  // The history records the intended start of each late operation.
   const invokes = lines
     .map((line): { type: string; time: number; intended?: number } => JSON.parse(line))
     .filter(({ type }) => type === 'invoke');
@@ -137,7 +135,7 @@ test('the 99th percentile of a closed loop does not show the stalls of the serve
   expect(Math.max(...latencies)).toBeGreaterThan(2 * SECOND);
 });
 
-test('a paired open loop keeps its rate, and returns to even intervals', async () => {
+test('an open loop that starts operations in pairs maintains its rate and then returns to even intervals', async () => {
   const clock = { now: () => 0, sleep: async () => {} };
   const dueMs: number[] = [];
   const pace = openLoop(clock, 100, () => dueMs.length < 4);

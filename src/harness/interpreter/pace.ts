@@ -6,26 +6,16 @@ export interface Pace {
   /**
    * Waits until a free client may start its next operation, or until `signal` aborts.
    *
-   * @returns when the operation was meant to start: latency counts from there. Undefined when it
-   *   starts as soon as it can
+   * @returns the intended start, from which latency counts; undefined in a closed loop
    */
   turn(signal: AbortSignal): Promise<number | undefined>;
-  /**
-   * Reports that the generator let no operation start before this time. Later operations are then
-   * due later, too.
-   */
+  /** Reports that the generator delayed operations until this time, which shifts later ones too. */
   heldUntil(ns: number): void;
-  /**
-   * How many operations should have started before this time; undefined when they have no set
-   * times.
-   */
+  /** Returns how many operations were due before this time; undefined in a closed loop. */
   dueBy(ns: number): number | undefined;
 }
 
-/**
- * A closed loop: each client starts its next operation when its last one is done. The rate follows
- * the store.
- */
+/** Returns a closed loop: each client starts an operation as soon as its previous one completes. */
 export function closedLoop(): Pace {
   return {
     turn: async () => undefined,
@@ -35,17 +25,17 @@ export function closedLoop(): Pace {
 }
 
 /**
- * An open loop: operations are due at a constant rate, whatever the store does.
+ * Returns an open loop: operations are due at a constant rate, however fast the store is.
  *
- * When every client is busy, operations start late and the wait counts as latency. Otherwise a slow
- * store would hide its own queue (coordinated omission). No operation is left out: each starts as
- * soon as a client is free, in the order in which they were due, and keeps its intended time.
+ * If every client is busy, operations start late and the wait counts as latency. Otherwise a slow
+ * store would hide its own queue (coordinated omission). No operation is skipped: each starts as
+ * soon as a client is free, in order, and keeps its intended time.
  *
  * Starts are as precise as the clock's timers. Operations that fall due between two ticks start
- * together, so even a high rate is kept. The lateness is part of the latency, and runs report it.
+ * together, so even a high rate is met. The lateness is part of the latency, and runs report it.
  *
- * @param ratePerSecond - of all clients together, above 0
- * @param isPaired - while this is true, every second operation is due together with the one before it
+ * @param ratePerSecond - the positive total rate of all clients
+ * @param isPaired - while this is true, every second operation is due with the one before it
  */
 export function openLoop(
   clock: Clock,

@@ -24,7 +24,7 @@ function placed(readFrom: ReadFrom = 'any') {
   return { state, all };
 }
 
-test('clients are bound to the nodes in turn, for reads and writes alike', () => {
+test('clients are assigned to nodes round-robin for both reads and writes', () => {
   const { all } = placed();
   expect(all(read)).toBe('n1 n2 n3 n4 n5 n1 n2');
   expect(all(write)).toBe(all(read));
@@ -38,7 +38,7 @@ test('clients of a node that was never a member use a member instead, and no oth
   expect(all(write)).toBe('n1 n2 n3 n5 n5 n1 n2');
 });
 
-test('clients stay with a removed node for a while, because its answers must be right, too', () => {
+test('clients keep using a removed node for the linger time and then move to a member', () => {
   const { state, all } = placed();
   all(write);
   state.members = names('n1', 'n3', 'n4', 'n5');
@@ -48,13 +48,13 @@ test('clients stay with a removed node for a while, because its answers must be 
   expect(all(write)).toBe('n1 n3 n3 n4 n5 n1 n4');
 });
 
-test('clients stay with their nodes while nobody knows the members', () => {
+test('clients keep their assigned nodes while the membership is unknown', () => {
   const { state, all } = placed();
   state.members = [];
   expect(all(write)).toBe('n1 n2 n3 n4 n5 n1 n2');
 });
 
-test('leader reads follow the leader, and stay with the last one while none is known', () => {
+test('leader reads follow the leader, and go to the last known leader while there is none', () => {
   const { state, all } = placed('leader');
   expect(all(write)).toBe('n1 n2 n3 n4 n5 n1 n2');
   expect(all(read)).toBe('n2 n2 n2 n2 n2 n2 n2');
@@ -64,7 +64,7 @@ test('leader reads follow the leader, and stay with the last one while none is k
   expect(all(read)).toBe('n5 n5 n5 n5 n5 n5 n5');
 });
 
-test('follower reads never go to the leader, whose own clients use the other nodes in turn', () => {
+test("follower reads from the leader's clients are spread over the other nodes", () => {
   const { state, all } = placed('follower');
   expect(all(read)).toBe('n1 n3 n3 n4 n5 n1 n4');
   state.leader = nodeId('n1');

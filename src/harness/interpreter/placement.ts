@@ -3,43 +3,36 @@ import type { NodeId } from '../../contracts/names.ts';
 import { assertNever, defined } from '../../lib/assert.ts';
 
 /**
- * Which node a client reads from: `any` is the node that it is bound to, `leader` the one last seen
- * to lead, `follower` one that does not lead. All other operations go to the node that the client
- * is bound to.
+ * The node that a client reads from: its assigned node (`any`), the last known leader, or a
+ * follower. All other operations go to the assigned node.
  */
 export const READ_FROM = ['any', 'leader', 'follower'] as const;
 export type ReadFrom = (typeof READ_FROM)[number];
 
-/**
- * Chooses the node for an operation of a logical client. The choice stays the same while the
- * cluster does.
- */
+/** Chooses the node for a client's operation. The choice is stable while the cluster is. */
 export type Placement = (client: number, invocation: Invocation) => NodeId;
 
 export interface PlacementParts {
   readonly nodes: readonly NodeId[];
-  /** The nodes that are members now. */
+  /** Returns the current members. */
   readonly members: () => readonly NodeId[];
-  /** The node that leads now, if known. */
+  /** Returns the current leader, if known. */
   readonly leader: () => NodeId | undefined;
   readonly readFrom: ReadFrom;
   readonly isRead: (f: string) => boolean;
   readonly nowNs: () => number;
-  /**
-   * How long clients stay with a node that was removed from the cluster: its answers must be right,
-   * too.
-   */
+  /** How long clients keep using a removed node, whose responses must be correct too. */
   readonly lingerNs: number;
 }
 
-/** Binds clients to the nodes in turn, whether these are members or not. */
+/** Assigns clients to the nodes round-robin, whether or not the nodes are members. */
 export function boundTo(nodes: readonly NodeId[]): (client: number) => NodeId {
-  return (client) => defined(nodes[client % nodes.length], 'a remainder is in range');
+  return (client) => defined(nodes[client % nodes.length], 'a node for every client');
 }
 
 /**
- * Binds clients to all nodes in turn, and those of a node that is not a member to the members in
- * turn. So every member has clients, and no other client moves when members come and go.
+ * Assigns clients to all nodes round-robin, and reassigns those of non-members to members. Every
+ * member thus has clients, and no other client moves when the membership changes.
  */
 export function placement(parts: PlacementParts): Placement {
   const { nodes, members, leader, readFrom, isRead, nowNs, lingerNs } = parts;

@@ -110,7 +110,7 @@ test('a phase with a time limit ends on time, even while other clients wait for 
   expect(of('c')[0]?.invokedNs).toBe(SECOND);
 });
 
-test('the generator learns how operations end, so that untilOk can repeat one until it succeeds', async () => {
+test('the generator receives completions, so untilOk can repeat an operation until it succeeds', async () => {
   let tried = 0;
   const { run, of } = bench(phases(untilOk(endless('try')), some('after', 1)), {
     concurrency: 1,
@@ -124,20 +124,19 @@ test('the generator learns how operations end, so that untilOk can repeat one un
   expect(of('after')).toHaveLength(1);
 });
 
-test('clients that all wait for each other fail the run instead of blocking it silently', async () => {
+test('a deadlock among waiting clients fails the run instead of blocking it', async () => {
   const never: Source = { next: () => ({ type: 'wait', untilNs: Infinity, orCompletion: true }) };
-  await expect(bench(never).run(SECOND)).rejects.toThrow('nothing is under way');
+  await expect(bench(never).run(SECOND)).rejects.toThrow('deadlock');
   const past: Source = { next: () => ({ type: 'wait', untilNs: 0, orCompletion: false }) };
-  await expect(bench(past).run(SECOND)).rejects.toThrow('is over');
+  await expect(bench(past).run(SECOND)).rejects.toThrow('in the past');
 });
 
-test('an open loop does not count operations as late while the generator holds them back', async () => {
+test('an open loop does not count operations as late while the generator delays them', async () => {
   const source = phases(some('a', 1), stagger(50 * MILLISECOND, some('b', 20), makeRandom('x')));
   const { clock, run, finished } = bench(source);
   await run(10 * SECOND, openLoop(clock, 1_000));
   expect(finished).toHaveLength(21);
-  // One may be late: the client that ended the first phase took its next turn before the others
-  // could go on.
+  // One operation may be late: the client that ended the first phase took its next turn first.
   const late = finished.filter(({ intendedNs, invokedNs }) => intendedNs < invokedNs);
   expect(late.length).toBeLessThanOrEqual(1);
 });

@@ -10,11 +10,10 @@ import type {
 import type { NodeId } from '../../contracts/names.ts';
 
 /**
- * Fake clocks and resources. Faults do nothing to the nodes, but the reports say what they should
- * have done.
+ * Fake clock and resource faults. They do not affect the nodes, but report the expected effects.
  */
 export class FakeMachine {
-  /** How many faults are in force. */
+  /** The number of active faults. */
   inForce = 0;
   readonly #aheadNs = new Map<NodeId, number>();
 
@@ -62,7 +61,7 @@ export class FakeMachine {
   }
 }
 
-/** Reports a shortage of CPU or memory at a node; before the fault, reports none. */
+/** Reports a CPU or memory shortage on a node, except in the observation before the fault. */
 function shortage(inForce: Partial<ShortageLook>) {
   return (node: NodeId, moment: Moment): ShortageLook => ({
     type: 'shortage',

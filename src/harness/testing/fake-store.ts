@@ -24,27 +24,21 @@ import { FakeMachine } from './fake-machine.ts';
 const LATENCY_NS = 8 * MILLISECOND;
 /** How long a membership change takes: it needs two log entries. */
 const CHANGE_NS = 30 * MILLISECOND;
-/** How often an operation at a paused node checks whether the node runs again. */
+/** How often an operation on a paused node checks whether the node has resumed. */
 const RESUME_STEP_NS = 10 * MILLISECOND;
 export const FAKE_ELECTION_NS: number = 300 * MILLISECOND;
 
-/** Links that a fault acted on, and when. */
+/** The links that a fault affected, and its time interval. */
 interface LinkFault {
   readonly links: readonly Link[];
   readonly delayNs: number;
-  /**
-   * The traffic counter that a fault increases when it loses or throttles data instead of delaying
-   * it.
-   */
+  /** The traffic counter that the fault increases if it drops or throttles data. */
   readonly counts?: 'lostPackets' | 'throttledBytes' | undefined;
   readonly fromNs: number;
   toNs: number;
 }
 
-/**
- * A store in memory for tests. It elects leaders, stops without a quorum and keeps its promises
- * until a test breaks it.
- */
+/** An in-memory store for tests. It elects leaders, needs a quorum, and is linearizable. */
 export class FakeStore {
   readonly nodes: readonly NodeId[];
   readonly #clock: Clock;
@@ -52,14 +46,14 @@ export class FakeStore {
   readonly #data = new Map<string, Json>();
   readonly #pids = new Map<NodeId, number>();
   readonly #paused = new Set<NodeId>();
-  /** All faults on links, healed ones included. A cut has an infinite delay. */
+  /** All link faults, including healed ones. A cut has an infinite delay. */
   readonly #linkFaults: LinkFault[] = [];
   readonly #resets: Link[] = [];
   readonly #claims = new Map<NodeId, { role: 'leader' | 'follower'; term: number }>();
   readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
   #nextPid = 100;
   #voters: readonly NodeId[];
-  /** The voters of the old configuration, while a membership change is under way. */
+  /** The voters of the old configuration during a membership change. */
   #outgoing: readonly NodeId[] = [];
   /** The latest log index. Members apply every entry at once. */
   #index = 0;
@@ -70,24 +64,20 @@ export class FakeStore {
   #hooked = 0;
   /** When true, no leader is elected any more. */
   electsNobody = false;
-  /** Nodes that do not answer probes. */
+  /** The nodes that do not respond to probes. */
   readonly mute: Set<NodeId> = new Set();
-  /** When set, requests to change the members or the leader are refused with this error. */
+  /** If set, membership and leader change requests fail with this error. */
   refusesAdmin: string | undefined;
-  /**
-   * When true, a leader that was removed reports the new members once more, and then leads no
-   * longer.
-   */
+  /** If true, a removed leader reports the new membership once and then steps down. */
   stepsDownWhenLeft = false;
-  /** How long a membership change takes. */
   changeNs: number = CHANGE_NS;
-  /** When true, requests to change the members or the leader report success, but do nothing. */
+  /** If true, membership and leader change requests report success but do nothing. */
   pretendsAdmin = false;
-  /** Members that the leader sends no log entries. */
+  /** The members to which the leader sends no log entries. */
   readonly starved: Set<NodeId> = new Set();
   isDisposed = false;
   openClients = 0;
-  /** An error for clients to throw, as a bug in Gong would make them. */
+  /** An error that clients throw, to simulate a bug in Gong. */
   bug: Error | undefined;
 
   constructor(clock: Clock, count: number, spares: number = 0) {
@@ -112,8 +102,7 @@ export class FakeStore {
   }
 
   /**
-   * How many faults except cuts are in force: paused nodes, slow links, scripts, and faults of the
-   * machine.
+   * The number of active faults other than cuts: pauses, slow links, scripts and machine faults.
    */
   get impaired(): number {
     const links = this.#inForce().length - this.cuts;
@@ -124,18 +113,18 @@ export class FakeStore {
     return this.nodes.filter((node) => !this.#pids.has(node));
   }
 
-  /** Lets the process of a node exit on its own. */
+  /** Makes a node's process exit unexpectedly. */
   crash(node: NodeId, how: Partial<UnexpectedExit> = {}): void {
     this.#pids.delete(node);
     for (const listener of this.#listeners) listener({ node, code: 1, signal: null, ...how });
   }
 
-  /** Lets a node that nobody hears campaign: it reports this term. */
+  /** Makes a node report this term, as an isolated candidate would. */
   claim(node: NodeId, term: number): void {
     this.#claims.set(node, { role: 'follower', term });
   }
 
-  /** Elects another leader, for no visible reason. */
+  /** Elects another leader without any fault. */
   depose(): void {
     const heir = this.#voters[(this.#voters.indexOf(this.#leader) + 1) % this.#voters.length];
     this.#leader = heir ?? this.#leader;
@@ -254,7 +243,7 @@ export class FakeStore {
     return { words, code: 0, output: 'done\n', startedNs: nowNs, endedNs: nowNs };
   }
 
-  /** Requests that operators send. Only the leader accepts them. */
+  /** The admin API. Only the leader accepts its requests. */
   readonly admin: Required<TargetAdmin> = {
     members: async (url) => {
       if (this.status(nodeOf(url)) === undefined) return undefined;
@@ -282,7 +271,7 @@ export class FakeStore {
     this.#elect();
     const error = this.refusesAdmin ?? (node === this.#leader ? undefined : 'not the leader');
     if (error !== undefined || this.#outgoing.length > 0) {
-      return { type: 'refused', error: error ?? 'a change is under way' };
+      return { type: 'refused', error: error ?? 'a change is in progress' };
     }
     if (!this.pretendsAdmin) await act();
     return { type: 'done' };
@@ -390,7 +379,7 @@ export class FakeStore {
     );
   }
 
-  /** The delay that slow links add to a round trip between a node and the leader. */
+  /** Returns the delay that slow links add to a round trip between a node and the leader. */
   #delayOf(node: NodeId): number {
     const link = { from: node, to: this.#leader };
     const slow = this.#inForce().filter(({ links }) => has(links, link));
@@ -439,7 +428,7 @@ export class FakeStore {
 
 type Unnamed<T> = T extends unknown ? Omit<T, 'node'> : never;
 
-/** A disk fault that reports on each node twice: while it is in force, and when it heals. */
+/** Builds a disk fault that reports on each node twice: while it is active and when it heals. */
 function diskFault(
   nodes: readonly NodeId[],
   inForce: Unnamed<DiskLook> | undefined,

@@ -1,14 +1,9 @@
 import { setImmediate as immediate, setTimeout as timeout } from 'node:timers/promises';
 import type { Clock } from '../../contracts/clock.ts';
 
-/**
- * After so many turns of the event loop with nobody asleep, the work must be waiting for a file.
- */
+/** After this many event loop turns without a sleeper, the work must be waiting for file I/O. */
 const IDLE_TURNS_MAX = 20_000;
-/**
- * How many milliseconds to wait for files before the work counts as stuck. A busy disk syncs
- * slowly.
- */
+/** The milliseconds to wait for file I/O before the work counts as stuck. A busy disk is slow. */
 const FILE_WAITS_MAX = 60_000;
 
 interface Sleeper {
@@ -16,13 +11,10 @@ interface Sleeper {
   readonly wake: () => void;
 }
 
-/**
- * A clock for tests. It stands still until everybody waits, then jumps to the time at which the
- * next one wakes.
- */
+/** A clock for tests. It stands still until all tasks wait, then jumps to the next wake-up time. */
 export class SimulatedClock implements Clock {
   #nowNs = 0;
-  /** Ordered by the time of waking. Of equal times, the first to sleep comes first. */
+  /** Ordered by wake-up time, and by arrival for equal times. */
   readonly #sleepers: Sleeper[] = [];
 
   now(): number {
@@ -47,7 +39,7 @@ export class SimulatedClock implements Clock {
     });
   }
 
-  /** Lets time pass until the work is done. */
+  /** Advances the clock until `work` settles. */
   async drive<T>(work: Promise<T>): Promise<T> {
     const state = { isDone: false };
     const end = (): void => {
@@ -63,6 +55,6 @@ export class SimulatedClock implements Clock {
       this.#nowNs = next.untilNs;
       next.wake();
     }
-    throw new Error('the work waits for something that will not come');
+    throw new Error('deadlock: the work is pending, but nothing is sleeping on the simulated clock');
   }
 }
