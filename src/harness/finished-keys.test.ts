@@ -37,7 +37,8 @@ test('a key is reported as finished once, after the generator retires it and its
     const before = told.length;
     end(keys, defined(ended, 'an open operation'));
     for (const finished of told.slice(before)) {
-      if (open.some((each) => each.key === finished)) wrong.push(`${finished} still has an operation in flight`);
+      if (open.some((each) => each.key === finished))
+        wrong.push(`${finished} still has an operation in flight`);
     }
   }
   expect(wrong).toEqual([]);

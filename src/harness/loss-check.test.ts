@@ -68,36 +68,45 @@ const MODEL_OF = [
 test.each([
   [400 * MILLISECOND, 'lost-write'],
   [6 * SECOND, 'other'],
-])('slow final reads (%d ns) do not make a lost write look like a stale read', async (finalReadNs, kind) => {
-  const flaws = { drops: { fromNs: 0, untilNs: Infinity }, finalReadNs };
-  const run = await simulateRun({
-    seed: '3',
-    workload: 'rw-register',
-    durationNs: 3 * SECOND,
-    flaws,
-  });
-  expect(await weakKinds('register', run)).toContain(kind);
-});
+])(
+  'slow final reads (%d ns) do not make a lost write look like a stale read',
+  async (finalReadNs, kind) => {
+    const flaws = { drops: { fromNs: 0, untilNs: Infinity }, finalReadNs };
+    const run = await simulateRun({
+      seed: '3',
+      workload: 'rw-register',
+      durationNs: 3 * SECOND,
+      flaws,
+    });
+    expect(await weakKinds('register', run)).toContain(kind);
+  },
+);
 
-test.each(MODEL_OF)('the %s workload detects an early lost write in a run without faults', async (workload, model) => {
-  const flaws = { drops: { fromNs: 0, untilNs: SECOND }, dropsWithoutFault: true };
-  const run = await simulateRun({ ...RUN, workload, durationNs: 6 * SECOND, flaws });
-  expect(await weakKinds(model, run)).toContain('lost-write');
-});
+test.each(MODEL_OF)(
+  'the %s workload detects an early lost write in a run without faults',
+  async (workload, model) => {
+    const flaws = { drops: { fromNs: 0, untilNs: SECOND }, dropsWithoutFault: true };
+    const run = await simulateRun({ ...RUN, workload, durationNs: 6 * SECOND, flaws });
+    expect(await weakKinds(model, run)).toContain('lost-write');
+  },
+);
 
-test.each(MODEL_OF)('the %s workload rereads no retired key of a correct store', async (workload) => {
-  const run = await simulateRun({
-    ...RUN,
-    workload,
-    durationNs: 6 * SECOND,
-    flaws: { timeoutRate: 0.03 },
-  });
-  expect(run.released.length).toBeGreaterThan(16);
-  const reads = run.events.filter(
-    ({ type, time }, i) => type === 'invoke' && time - i >= run.finalReadsNs,
-  );
-  expect(reads).toHaveLength(run.plannedReads);
-});
+test.each(MODEL_OF)(
+  'the %s workload rereads no retired key of a correct store',
+  async (workload) => {
+    const run = await simulateRun({
+      ...RUN,
+      workload,
+      durationNs: 6 * SECOND,
+      flaws: { timeoutRate: 0.03 },
+    });
+    expect(run.released.length).toBeGreaterThan(16);
+    const reads = run.events.filter(
+      ({ type, time }, i) => type === 'invoke' && time - i >= run.finalReadsNs,
+    );
+    expect(reads).toHaveLength(run.plannedReads);
+  },
+);
 
 test('writes that become visible after a fixed lag are classified as stale, not lost', async () => {
   const flaws = { lagNs: 3_500 * MILLISECOND };

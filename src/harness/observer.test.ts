@@ -90,24 +90,29 @@ test.each([
   ['two followers name it in one term', true, [2, 2]],
   ['one follower names it', false, [2]],
   ['its followers are in different terms', false, [2, 3]],
-])("a five-node cluster's unresponsive leader counts as elected if %s: %s", async (_, isElected, terms) => {
-  const nodes = [n1, n2, n3, nodeId('n4'), nodeId('n5')];
-  let statuses: (NodeStatus | undefined)[] = nodes.map((node) => ({ id: `server-${node}` }));
-  const observer = new Observer({
-    clock: new SimulatedClock(),
-    nodes,
-    probe: async (node) => statuses[nodes.indexOf(node)],
-    record: () => {},
-  });
-  await observer.refresh();
-  const followers = terms.map((term) => ({ role: 'follower', term, leader: 'server-n2' }) as const);
-  statuses = [undefined, undefined, ...followers];
-  await observer.refresh();
-  await observer.refresh();
-  const query = { sinceNs: 0, termBefore: 1, victims: [n1] };
-  expect(observer.election(query)?.node).toBe(isElected ? n2 : undefined);
-  expect(observer.transitions.filter(({ node }) => node === n2)).toHaveLength(isElected ? 1 : 0);
-});
+])(
+  "a five-node cluster's unresponsive leader counts as elected if %s: %s",
+  async (_, isElected, terms) => {
+    const nodes = [n1, n2, n3, nodeId('n4'), nodeId('n5')];
+    let statuses: (NodeStatus | undefined)[] = nodes.map((node) => ({ id: `server-${node}` }));
+    const observer = new Observer({
+      clock: new SimulatedClock(),
+      nodes,
+      probe: async (node) => statuses[nodes.indexOf(node)],
+      record: () => {},
+    });
+    await observer.refresh();
+    const followers = terms.map(
+      (term) => ({ role: 'follower', term, leader: 'server-n2' }) as const,
+    );
+    statuses = [undefined, undefined, ...followers];
+    await observer.refresh();
+    await observer.refresh();
+    const query = { sinceNs: 0, termBefore: 1, victims: [n1] };
+    expect(observer.election(query)?.node).toBe(isElected ? n2 : undefined);
+    expect(observer.transitions.filter(({ node }) => node === n2)).toHaveLength(isElected ? 1 : 0);
+  },
+);
 
 test('Observer.until resolves when the condition holds, the time is up, or the signal aborts', async () => {
   const { clock, observer } = observed();

@@ -32,12 +32,14 @@ export function notSettled(parts: {
     const failure = observer.failure(node);
     return failure === undefined ? [] : [`${node}: ${failure}`];
   });
-  const said = answers.length === 0 ? 'no node responded' : `responding nodes: ${answers.join(', ')}`;
+  const said =
+    answers.length === 0 ? 'no node responded' : `responding nodes: ${answers.join(', ')}`;
   const why = [said, ...failures, ...notes].join('; ');
   const [firstExit] = exits;
   if (firstExit !== undefined) {
     const ends = exits.map(
-      ({ node, code, signal }) => `${node} (${signal === null ? `exit ${code}` : `signal ${signal}`})`,
+      ({ node, code, signal }) =>
+        `${node} (${signal === null ? `exit ${code}` : `signal ${signal}`})`,
     );
     return new UserError({
       kind: 'infrastructure',

@@ -61,7 +61,9 @@ function measureStaleness(
     return { p50: all.versionsP50, p99: all.versionsP99, max: all.versionsMax }[statistic];
   }
   const late = { p50: all.p50Ns, p99: all.p99Ns, max: all.maxNs }[statistic];
-  return late ?? { why: `the history has no timestamps; set a limit on versions(${statistic}) instead` };
+  return (
+    late ?? { why: `the history has no timestamps; set a limit on versions(${statistic}) instead` }
+  );
 }
 
 function resultOf(threshold: Threshold, name: string, measured: Measured): ThresholdResult {

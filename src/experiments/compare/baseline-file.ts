@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { z } from 'zod';
 import type { MeasuredRun } from './comparison-report.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { readAsUtf8 } from '../../results/text-file.ts';
@@ -20,6 +21,12 @@ export interface BaselineFile {
   readonly machines: Readonly<Record<string, KeptRuns>>;
 }
 
+const RUNS = z.object({ manifest: z.object({ startedAt: z.string() }), runs: z.array(z.any()) });
+const BASELINE = z.object({
+  schema: z.literal(1),
+  machines: z.record(z.string(), RUNS).or(z.array(RUNS)),
+});
+
 /**
  * Reads a baseline file. Returns undefined if the file does not exist.
  *
@@ -30,7 +37,7 @@ export function readBaseline(file: string): BaselineFile | undefined {
   let why = 'expected an object with "schema": 1 and "machines"';
   try {
     const found: unknown = JSON.parse(readAsUtf8(file).toString());
-    if (isBaseline(found)) return found;
+    if (BASELINE.safeParse(found).success) return found as BaselineFile;
   } catch (error) {
     why = errorMessage(error);
   }
@@ -40,12 +47,4 @@ export function readBaseline(file: string): BaselineFile | undefined {
     why,
     fix: 'pass a file that --baseline wrote, or the path of a new file',
   });
-}
-
-function isBaseline(found: unknown): found is BaselineFile {
-  const { schema, machines } = (found ?? {}) as Partial<BaselineFile>;
-  if (schema !== 1 || typeof machines !== 'object') return false;
-  return Object.values(machines).every(
-    ({ manifest, runs }) => typeof manifest.startedAt === 'string' && Array.isArray(runs),
-  );
 }

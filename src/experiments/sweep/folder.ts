@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, readFile, rename } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { z } from 'zod';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import type { Dimension, Shard } from './matrix.ts';
 import { machineKind } from '../../results/machine.ts';
@@ -14,6 +15,14 @@ import type { SweepPlan } from './plan.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 const SWEEP_SCHEMA = 1;
+const DEFINITION = z.object({ schema: z.literal(SWEEP_SCHEMA) });
+const STORED_RUN = z.object({
+  variant: z.int(),
+  pair: z.int(),
+  exit: z.int(),
+  directory: z.string().nullable(),
+  values: z.instanceof(Object),
+});
 
 /** The format of `sweep.json`. Shards of one sweep differ only in `shard` and `machine`. */
 export interface SweepDefinition {
@@ -113,12 +122,8 @@ export class SweepCells {
 
 function parseCell(text: string): MeasuredRun | undefined {
   try {
-    const run = JSON.parse(text) as MeasuredRun;
-    const hasNumbers = [run.variant, run.pair, run.exit].every(Number.isInteger);
-    const hasDirectory = run.directory === null || typeof run.directory === 'string';
-    return hasNumbers && hasDirectory && (run.values as unknown) instanceof Object
-      ? run
-      : undefined;
+    const run: unknown = JSON.parse(text);
+    return STORED_RUN.safeParse(run).success ? (run as MeasuredRun) : undefined;
   } catch {
     return undefined;
   }
@@ -127,17 +132,12 @@ function parseCell(text: string): MeasuredRun | undefined {
 /** @throws UserError (`usage`, GONG-E363) if the directory was not written by a sweep */
 export async function readDefinition(root: string): Promise<SweepDefinition> {
   const path = join(root, 'sweep.json');
-  let why = 'the directory has no sweep.json';
-  if (existsSync(path)) {
-    try {
-      const found: unknown = JSON.parse(await readFile(path, 'utf8'));
-      if (typeof found === 'object' && found !== null && 'schema' in found) {
-        if (found.schema === SWEEP_SCHEMA) return found as SweepDefinition;
-        why = `its schema version is ${JSON.stringify(found.schema)}, but this Gong reads version ${SWEEP_SCHEMA}`;
-      } else why = 'its sweep.json has no schema version';
-    } catch (error) {
-      why = errorMessage(error);
-    }
+  let why = `its sweep.json does not have schema version ${SWEEP_SCHEMA}, which this Gong reads`;
+  try {
+    const found: unknown = JSON.parse(await readFile(path, 'utf8'));
+    if (DEFINITION.safeParse(found).success) return found as SweepDefinition;
+  } catch (error) {
+    why = existsSync(path) ? errorMessage(error) : 'the directory has no sweep.json';
   }
   throw usageError({
     code: 'GONG-E363',

@@ -195,13 +195,16 @@ test.each([
     'GONG-E024',
     'processes',
   ],
-])('a fault plan with %s is rejected, and the error lists the valid choices', (_, change, code, why) => {
-  expect(refusal(change)).toMatchObject({
-    kind: 'usage',
-    code,
-    why: expect.stringContaining(why),
-  });
-});
+])(
+  'a fault plan with %s is rejected, and the error lists the valid choices',
+  (_, change, code, why) => {
+    expect(refusal(change)).toMatchObject({
+      kind: 'usage',
+      code,
+      why: expect.stringContaining(why),
+    });
+  },
+);
 
 test('a fault kind without a shape uses only the shapes that the node count allows', () => {
   const plan = planFaults({ ...request, words: 'kill', nodes: 1, durationNs: 60 * SECOND });

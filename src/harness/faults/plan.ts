@@ -140,7 +140,8 @@ function tooShort(request: PlanRequest, leastNs: number, faults: number): UserEr
     code: 'GONG-E022',
     what: `${formatDuration(request.durationNs)} is too short for --nemesis ${request.words}`,
     why:
-      `${plural(faults, 'fault')} must fit, ${formatDuration(request.intervalNs)} apart and ` + 'followed by time to recover',
+      `${plural(faults, 'fault')} must fit, ${formatDuration(request.intervalNs)} apart and ` +
+      'followed by time to recover',
     fix: `pass at least --duration ${least}, or a shorter --nemesis-interval`,
   });
 }

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { z } from 'zod';
 import type { Json } from '../../../checker/index.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -30,8 +31,34 @@ export interface ScheduleFile {
   readonly recordedNs: number | undefined;
 }
 
+/** A duration such as `"5s"`, or a number of nanoseconds. */
+function durationSchema(minNs: number): z.ZodType<number> {
+  const error = `expected a duration of at least ${minNs} ns, such as "1500ms" or 1500000000`;
+  return z
+    .union([z.string().transform(parseDuration), z.number()], { error })
+    .transform((ns) => Math.round(ns ?? NaN))
+    .pipe(z.int({ error }).min(minNs));
+}
+
+const NAME = z.string({ error: 'expected a non-empty string' }).min(1);
+const NODES_ERROR = { error: 'expected a list of nodes, such as ["n1","n2"]' };
+const FAULT = z.object({
+  kind: NAME,
+  shape: NAME,
+  at: durationSchema(0),
+  duration: durationSchema(1),
+  seed: z.string({ error: 'expected a string or a number' }).optional(),
+  word: z.string().optional().catch(undefined),
+  nodes: z.array(z.string(NODES_ERROR), NODES_ERROR).optional(),
+});
+const FIELDS = [...FAULT.keyof().options, 'atNs', 'durationNs', 'victims', 'value'];
+const MANIFEST = z.object({ config: z.object({ duration: z.string() }) });
+const CLUSTER_EVENT = z.object({ time: z.number(), type: z.string() });
+
 const FORMS =
-  'a run directory, its cluster.jsonl or manifest.json, the output of --dry-run --json, or a ' + 'file such as ' + '{"schema":1,"faults":[{"kind":"kill","shape":"one","at":"5s","duration":"2s"}]}';
+  'a run directory, its cluster.jsonl or manifest.json, the output of --dry-run --json, or a ' +
+  'file such as ' +
+  '{"schema":1,"faults":[{"kind":"kill","shape":"one","at":"5s","duration":"2s"}]}';
 
 /**
  * Reads faults from a recorded run, a plan, or a hand-written file. From a run it takes the
@@ -59,13 +86,14 @@ export function readScheduleFile(path: string): ScheduleFile {
     if (isClusterLog(text)) return ofClusterLog(path, text);
     throw malformed(path, errorMessage(cause), cause);
   }
-  return isEvent(parsed) ? ofClusterLog(path, text) : ofJson(path, parsed);
+  return CLUSTER_EVENT.safeParse(parsed).success ? ofClusterLog(path, text) : ofJson(path, parsed);
 }
 
 function ofRunDirectory(path: string): ScheduleFile {
   const log = join(path, 'cluster.jsonl');
   const manifest = join(path, 'manifest.json');
-  if (!existsSync(manifest)) throw malformed(path, 'the directory has no manifest.json, so it is not a run directory');
+  if (!existsSync(manifest))
+    throw malformed(path, 'the directory has no manifest.json, so it is not a run directory');
   const injected = existsSync(log) ? injectedIn(log) : [];
   if (injected.length === 0) return readScheduleFile(manifest);
   return { faults: injected, recordedNs: recordedIn(manifest) };
@@ -81,7 +109,7 @@ function ofClusterLog(path: string, text: string): ScheduleFile {
 function injectedIn(path: string, text?: string): readonly ScheduledFault[] {
   return parseClusterLog(path, text).flatMap((event) =>
     event.type === 'fault' && event.outcome === 'injected'
-      ? [fault(event as unknown as JsonRecord, `${path}, fault ${event.fault + 1}`)]
+      ? [parseFault(event, `${path}, fault ${event.fault + 1}`)]
       : [],
   );
 }
@@ -89,10 +117,8 @@ function injectedIn(path: string, text?: string): readonly ScheduledFault[] {
 /** Reads the `--duration` of the recorded run from its manifest. */
 function recordedIn(manifest: string): number | undefined {
   try {
-    const parsed: unknown = JSON.parse(readFileSync(manifest, 'utf8'));
-    const config = isRecord(parsed) ? parsed['config'] : undefined;
-    const duration = isRecord(config) ? config['duration'] : undefined;
-    return typeof duration === 'string' ? parseDuration(duration) : undefined;
+    const { config } = MANIFEST.parse(JSON.parse(readFileSync(manifest, 'utf8')));
+    return parseDuration(config.duration);
   } catch {
     // The duration is optional. Without it, the check for a long enough run is only stricter.
     return undefined;
@@ -103,7 +129,8 @@ function ofJson(path: string, parsed: unknown): ScheduleFile {
   if (!isRecord(parsed)) throw malformed(path, `expected ${FORMS}`);
   const { plan, faults, schema } = parsed;
   if (isSimulated(parsed)) return ofSimulation(path, parsed.faults);
-  if (Array.isArray(plan)) return { faults: all(path, 'plan', plan), recordedNs: undefined };
+  if (Array.isArray(plan))
+    return { faults: parseFaults(path, 'plan', plan), recordedNs: undefined };
   if (!Array.isArray(faults)) {
     throw malformed(path, `the file has neither "faults" nor "plan"; expected ${FORMS}`);
   }
@@ -111,7 +138,9 @@ function ofJson(path: string, parsed: unknown): ScheduleFile {
   const records = faults.filter((one) => isRecord(one) && one['outcome'] !== undefined);
   if (records.length > 0) {
     const injected = faults.flatMap((one, i) =>
-      isRecord(one) && one['outcome'] === 'injected' ? [fault(one, `${path}, faults[${i}]`)] : [],
+      isRecord(one) && one['outcome'] === 'injected'
+        ? [parseFault(one, `${path}, faults[${i}]`)]
+        : [],
     );
     if (injected.length === 0) throw malformed(path, 'none of the recorded faults was injected');
     return { faults: injected, recordedNs: undefined };
@@ -120,8 +149,15 @@ function ofJson(path: string, parsed: unknown): ScheduleFile {
     const why = `"schema" is ${JSON.stringify(schema) ?? 'missing'}, but this Gong reads version 1`;
     throw malformed(path, why);
   }
-  const written = all(path, 'faults', faults);
-  for (const [i, one] of faults.entries()) refuseUnknown(one, `${path}, faults[${i}]`);
+  const written = parseFaults(path, 'faults', faults);
+  // A mistyped field in a hand-written file would otherwise be silently ignored.
+  const known = new Set([...FIELDS, 'leader', 'resolved']);
+  for (const [i, one] of faults.entries()) {
+    const unknown = Object.keys(isRecord(one) ? one : {}).find((key) => !known.has(key));
+    if (unknown === undefined) continue;
+    const why = `unknown field; the fields of a fault are ${FIELDS.join(', ')}`;
+    throw malformed(`${path}, faults[${i}].${unknown}`, why);
+  }
   return { faults: written, recordedNs: undefined };
 }
 
@@ -155,96 +191,42 @@ function ofSimulation(path: string, faults: Simulated['faults']): ScheduleFile {
     const { pinned } = what;
     return { ...what, ...one, ...(isRecord(pinned) ? { resolved: pinned } : {}) };
   });
-  return { faults: all(path, 'faults', written), recordedNs: undefined };
+  return { faults: parseFaults(path, 'faults', written), recordedNs: undefined };
 }
 
-function all(path: string, name: string, list: readonly unknown[]): readonly ScheduledFault[] {
+function parseFaults(path: string, name: string, list: readonly unknown[]): ScheduledFault[] {
   if (list.length === 0) throw malformed(path, `"${name}" is empty`);
-  return list.map((one, i) => {
-    const place = `${path}, ${name}[${i}]`;
-    if (!isRecord(one)) throw malformed(place, 'it is no object');
-    return fault(one, place);
+  return list.map((one, i) => parseFault(one, `${path}, ${name}[${i}]`));
+}
+
+/** Parses one fault, whether it is hand-written, planned or recorded. */
+function parseFault(input: unknown, place: string): ScheduledFault {
+  if (!isRecord(input)) throw malformed(place, 'expected an object');
+  const { at, atNs, duration, durationNs, resolved, seed } = input;
+  const target = isRecord(resolved) ? resolved : input;
+  const { data, error } = FAULT.safeParse({
+    ...input,
+    at: at ?? atNs,
+    duration: duration ?? durationNs,
+    seed: typeof seed === 'number' ? String(seed) : seed,
+    nodes: target['victims'] ?? target['nodes'],
   });
-}
-
-const WRITTEN = ['kind', 'shape', 'at', 'atNs', 'duration', 'durationNs', 'nodes', 'victims'];
-const WRITTEN_TOO = ['value', 'seed', 'leader', 'word', 'resolved'];
-
-/**
- * Refuses unknown fields: a mistyped name in a file written by hand would otherwise have no effect.
- */
-function refuseUnknown(one: unknown, place: string): void {
-  const known = [...WRITTEN, ...WRITTEN_TOO];
-  const unknown = isRecord(one) ? Object.keys(one).filter((key) => !known.includes(key)) : [];
-  if (unknown.length === 0) return;
-  throw malformed(
-    `${place}.${unknown[0]}`,
-    `no fault has that; it has ${WRITTEN.join(', ')}, value`,
-  );
-}
-
-/** Reads one fault, whether it was written by hand, planned or recorded. */
-function fault(one: JsonRecord, place: string): ScheduledFault {
-  const { resolved } = one;
-  const aim = isRecord(resolved) ? resolved : one;
-  const victims = aim['victims'] ?? aim['nodes'];
-  return {
-    place,
-    kind: text(one, 'kind', place),
-    shape: text(one, 'shape', place),
-    atNs: time(one, 'at', place),
-    durationNs: time(one, 'duration', place),
-    seed: seedOf(one, place),
-    word: typeof one['word'] === 'string' ? one['word'] : undefined,
-    victims: victims === undefined ? undefined : names(victims, `${place}.nodes`),
-    value: aim['value'],
-  };
-}
-
-function text(one: JsonRecord, key: string, place: string): string {
-  const value = one[key];
-  if (typeof value === 'string' && value !== '') return value;
-  throw malformed(`${place}.${key}`, value === undefined ? 'it is missing' : 'it is no text');
-}
-
-function seedOf({ seed }: JsonRecord, place: string): string | undefined {
-  if (seed === undefined) return undefined;
-  if (typeof seed === 'string' || typeof seed === 'number') return String(seed);
-  throw malformed(`${place}.seed`, 'it is neither a text nor a number');
-}
-
-/** Reads a time in any of its forms: `"at":"5s"`, `"atNs":5000000000` or `"at":5000000000`. */
-function time(one: JsonRecord, key: string, place: string): number {
-  const value = one[key] ?? one[`${key}Ns`];
-  const ns = typeof value === 'string' ? parseDuration(value) : value;
-  const whole = typeof ns === 'number' ? Math.round(ns) : NaN;
-  const isPossible = Number.isSafeInteger(whole) && whole >= 0;
-  if (isPossible && (whole > 0 || key === 'at')) return whole;
-  throw malformed(
-    `${place}.${key}`,
-    value === undefined
-      ? 'it is missing'
-      : `${JSON.stringify(value)} is no duration, such as "1500ms" or a number of nanoseconds`,
-  );
-}
-
-function names(value: Json, place: string): readonly string[] {
-  const isNames = Array.isArray(value) && value.every((name) => typeof name === 'string');
-  if (isNames) return value.map(String);
-  throw malformed(place, 'it is no list of nodes, such as ["n1","n2"]');
+  if (data === undefined) {
+    const [issue] = error.issues;
+    throw malformed(`${place}.${String(issue?.path[0])}`, issue?.message ?? '');
+  }
+  const { kind, shape, word, nodes: victims } = data;
+  const times = { atNs: data.at, durationNs: data.duration };
+  return { place, kind, shape, ...times, seed: data.seed, word, victims, value: target['value'] };
 }
 
 function isClusterLog(content: string): boolean {
   const end = content.indexOf('\n');
   try {
-    return isEvent(JSON.parse(end < 0 ? content : content.slice(0, end)));
+    return CLUSTER_EVENT.safeParse(JSON.parse(end < 0 ? content : content.slice(0, end))).success;
   } catch {
     return false;
   }
-}
-
-function isEvent(value: unknown): boolean {
-  return isRecord(value) && typeof value['time'] === 'number' && typeof value['type'] === 'string';
 }
 
 function isRecord(value: unknown): value is JsonRecord {

@@ -112,7 +112,9 @@ describe('a hand-written schedule', () => {
     expect(refusal({ nodes: ['n2'] })).toContain('GONG-E125');
     expect(refusal({ value: { changes: [] } }, more)).toContain('"changes"');
     expect(refusal({ value: undefined, nodes: undefined }, more)).toBe('undefined');
-    expect(refusal({ value: undefined, nodes: undefined })).toContain('GONG-E124 this fault needs at least 1');
+    expect(refusal({ value: undefined, nodes: undefined })).toContain(
+      'GONG-E124 this fault needs at least 1',
+    );
   });
 });
 

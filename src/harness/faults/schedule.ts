@@ -140,14 +140,16 @@ function resolve(
   refuseStrangers(victims, nodes, `${place}.nodes`);
   // A script may choose its own victims.
   if (victims.length === 0 && (given === undefined || nemesis.requires !== 'hooks')) {
-    const why = 'the list is empty; omit both "nodes" and "value" to let the shape choose the victims';
+    const why =
+      'the list is empty; omit both "nodes" and "value" to let the shape choose the victims';
     throw malformed(`${place}.nodes`, why);
   }
   const value = given ?? shape.valueOn?.(victims, nodes, makeRandom(seed));
   if (value === undefined) {
     throw malformed(
       `${place}.value`,
-      `${kind}:${shape.shape} needs a "value" in addition to its nodes; copy one from the ` + 'cluster.jsonl of a run with this fault',
+      `${kind}:${shape.shape} needs a "value" in addition to its nodes; copy one from the ` +
+        'cluster.jsonl of a run with this fault',
     );
   }
   const resolved = { victims, leader: undefined, value };
@@ -181,7 +183,8 @@ function refuseWayOut(
     if (other === undefined) continue;
     throw malformed(
       `${place}.value`,
-      `${victim} should be isolated but can still reach ${other}; list every node of this run ` + 'in the groups, or choose a partial partition such as bridge',
+      `${victim} should be isolated but can still reach ${other}; list every node of this run ` +
+        'in the groups, or choose a partial partition such as bridge',
     );
   }
 }
@@ -218,7 +221,9 @@ function overlap(before: ScheduledFault, next: ScheduledFault): UserError {
   return usage('GONG-E127', {
     what: `${next.place} starts while ${before.place} is active`,
     why:
-      `the first fault heals at ${formatInstant(before.atNs + before.durationNs)} and the ` + `second starts at ${formatInstant(next.atNs)}; the effects of overlapping faults cannot ` + 'be told apart',
+      `the first fault heals at ${formatInstant(before.atNs + before.durationNs)} and the ` +
+      `second starts at ${formatInstant(next.atNs)}; the effects of overlapping faults cannot ` +
+      'be told apart',
     fix: 'start the second fault after the first has healed',
   });
 }

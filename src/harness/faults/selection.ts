@@ -40,7 +40,9 @@ export function whereDone({ requires }: Nemesis, kind: string): string {
   if (IN_CONTAINERS.includes(requires)) return `remove ${kind}, or pass --cluster docker`;
   if (requires === 'clocks') {
     return (
-      `remove ${kind}, or pass --cluster docker with a target that reads the time through ` + 'libc, such as raft; Go programs such as etcd bypass libc, so their clocks cannot be ' + 'changed'
+      `remove ${kind}, or pass --cluster docker with a target that reads the time through ` +
+      'libc, such as raft; Go programs such as etcd bypass libc, so their clocks cannot be ' +
+      'changed'
     );
   }
   return requires === 'membership' || requires === 'leadership' || requires === 'damage'

@@ -55,7 +55,7 @@ export class SteeringWatch {
       requests,
       members: {
         before: this.#before,
- asked: requested,
+        asked: requested,
         after: members === undefined || members.outgoing.length > 0 ? null : members.voters,
         joined: joined.map((node) => this.#joined(node)),
         committed: this.#committed,

@@ -150,7 +150,6 @@ export class VictimOperationCounter {
   }
 }
 
-
 function count(counted: CountedFault, operation: FinishedOperation): void {
   const { invokedNs, completedNs, node } = operation;
   if (invokedNs >= counted.healedNs || completedNs < counted.startedNs) return;

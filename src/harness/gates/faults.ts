@@ -78,8 +78,10 @@ function gatesOf(record: FaultRecord, input: FaultGateInput): GateFailure[] {
           gate: gate('injected'),
           sentence:
             input.isDiskSpent === true
-              ? `expected ${name} to be injected, but the disk limit was reached first: raise ` + '--max-disk, or reduce --rate or --concurrency'
-              : `expected ${name} to be injected, but earlier faults were extended until no ` + 'time was left: increase --nemesis-interval',
+              ? `expected ${name} to be injected, but the disk limit was reached first: raise ` +
+                '--max-disk, or reduce --rate or --concurrency'
+              : `expected ${name} to be injected, but earlier faults were extended until no ` +
+                'time was left: increase --nemesis-interval',
         },
       ];
     case 'unresolved':

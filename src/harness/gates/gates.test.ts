@@ -224,12 +224,7 @@ test.each<[string, string, Partial<Injected>, RegExp]>([
   ],
   ['stopped', 'no operation had to wait', { victimOperations: untouched }, /all 12 were answered/],
   ['slowed', 'no byte was delayed', { links }, /bytes to be delayed .* but none were/],
-  [
-    'slowed',
-    'no operation was slowed',
-    { victimOperations: untouched },
-    /all 12 took less/,
-  ],
+  ['slowed', 'no operation was slowed', { victimOperations: untouched }, /all 12 took less/],
   [
     'slowed',
     'no operation was sent',

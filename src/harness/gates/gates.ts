@@ -68,7 +68,9 @@ function operationGates(input: GateInput): GateFailure[] {
     .map((f) => ({
       gate: `enough-${f}`,
       sentence:
-        `expected at least ${least} successful ${f} operations, saw ${okCount(f)} of ${total} ` + `in total${said(f)}: increase --duration, or check history.jsonl for why operations ` + 'fail',
+        `expected at least ${least} successful ${f} operations, saw ${okCount(f)} of ${total} ` +
+        `in total${said(f)}: increase --duration, or check history.jsonl for why operations ` +
+        'fail',
     }));
   // A store that applies no CAS has not shown that its CAS works.
   const neverApplied = functions
@@ -76,7 +78,8 @@ function operationGates(input: GateInput): GateFailure[] {
     .map((f) => ({
       gate: `applied-${f}`,
       sentence:
-        `expected at least one ${f} to take effect, but all ${okCount(f)} found an unexpected ` + 'value: increase --duration, or reduce --concurrency',
+        `expected at least one ${f} to take effect, but all ${okCount(f)} found an unexpected ` +
+        'value: increase --duration, or reduce --concurrency',
     }));
   return [...tooFew, ...neverApplied];
 }
@@ -89,14 +92,16 @@ function contentionGates({ contention }: GateInput): GateFailure[] {
     failures.push({
       gate: 'overlap',
       sentence:
-        'expected concurrent operations of different clients on the same key, saw none: ' + 'sequential operations test little; increase --concurrency, --rate or --key-ops',
+        'expected concurrent operations of different clients on the same key, saw none: ' +
+        'sequential operations test little; increase --concurrency, --rate or --key-ops',
     });
   }
   if (readsOfOthers === 0) {
     failures.push({
       gate: 'reads-of-others',
       sentence:
-        'expected at least one read of a value that another client wrote, saw none: increase ' + '--duration or --key-ops',
+        'expected at least one read of a value that another client wrote, saw none: increase ' +
+        '--duration or --key-ops',
     });
   }
   return failures;
@@ -108,14 +113,16 @@ function transactionGates({ transactions }: GateInput): GateFailure[] {
     failures.push({
       gate: 'transactions-overlap',
       sentence:
-        'expected two concurrent committed transactions on the same key, at least one writing ' + 'it, saw none: isolation was not tested; increase --concurrency or --rate',
+        'expected two concurrent committed transactions on the same key, at least one writing ' +
+        'it, saw none: isolation was not tested; increase --concurrency or --rate',
     });
   }
   if (transactions?.hasReadOfOther === false) {
     failures.push({
       gate: 'transactions-see-others',
       sentence:
-        "expected a committed transaction to read another client's write, saw none: increase " + '--concurrency or --duration',
+        "expected a committed transaction to read another client's write, saw none: increase " +
+        '--concurrency or --duration',
     });
   }
   return failures;
@@ -134,7 +141,9 @@ function finalGates({ finalAnswers = [], hasNodeLogs = true }: GateInput): GateF
     {
       gate: 'final-reads',
       sentence:
-        `expected every node to serve at least one read after the last heal, but ${names} ` + `served none (${errors.join('; ')}): check ` + `${hasNodeLogs ? `logs/${silent[0]?.node}.log and ` : ''}cluster.jsonl`,
+        `expected every node to serve at least one read after the last heal, but ${names} ` +
+        `served none (${errors.join('; ')}): check ` +
+        `${hasNodeLogs ? `logs/${silent[0]?.node}.log and ` : ''}cluster.jsonl`,
     },
   ];
 }

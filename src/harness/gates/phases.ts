@@ -57,7 +57,9 @@ export function phaseGates(input: PhaseGateInput): readonly GateFailure[] {
         {
           gate: `enough-${f}-${phase}`,
           sentence:
-            `expected at least ${least} successful ${f} operations ${NAMED[phase]} (the ` + `cluster could serve for ${formatDuration(servingNs)}), saw ${seen} of ` + `${okCount(f)} in total: ${CHANGE[phase]}`,
+            `expected at least ${least} successful ${f} operations ${NAMED[phase]} (the ` +
+            `cluster could serve for ${formatDuration(servingNs)}), saw ${seen} of ` +
+            `${okCount(f)} in total: ${CHANGE[phase]}`,
         },
       ];
     });
@@ -71,12 +73,11 @@ const NAMED: Readonly<Record<Phase, string>> = {
 };
 
 const CHANGE: Readonly<Record<Phase, string>> = {
-  steady:
-    'increase --nemesis-interval or --duration',
+  steady: 'increase --nemesis-interval or --duration',
   fault:
-    'set --concurrency above the node count, and check the logs of the unaffected nodes for ' + 'why they did not serve',
-  recovery:
-    'increase --nemesis-interval, and check the node logs for why they did not recover',
+    'set --concurrency above the node count, and check the logs of the unaffected nodes for ' +
+    'why they did not serve',
+  recovery: 'increase --nemesis-interval, and check the node logs for why they did not recover',
 };
 
 /** Returns how long the cluster should have been able to serve clients in this phase. */

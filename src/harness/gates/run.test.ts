@@ -196,23 +196,26 @@ describe('only the gate for the planted problem fails', () => {
     expect(await failing({ faults, nemesis })).toEqual(['fault-1-injected']);
   });
 
-  test.each(['n1', 'n2'])('when all clients use n1 during a partition that isolates %s', async (victim) => {
-    const nemesis = choosing('partition', (shape) => ({ nodes, voters }, random) => {
-      const leader = nodeId(victim);
-      const cut = shape.resolve({ nodes, voters, leader }, random);
-      return cut && { ...cut, leader: undefined };
-    });
-    const shapes = nemesis.shapes.map((one) => ({
-      ...one,
-      evidence: [evidenceOf('cut-off-side')],
-    }));
-    const gates = await failing({
-      faults: [fault('partition:leader')],
-      nemesis: { ...nemesis, shapes },
-      options: { load: { ...load, concurrency: 1 } },
-    });
-    expect(gates).toEqual(['fault-1-both-sides']);
-  });
+  test.each(['n1', 'n2'])(
+    'when all clients use n1 during a partition that isolates %s',
+    async (victim) => {
+      const nemesis = choosing('partition', (shape) => ({ nodes, voters }, random) => {
+        const leader = nodeId(victim);
+        const cut = shape.resolve({ nodes, voters, leader }, random);
+        return cut && { ...cut, leader: undefined };
+      });
+      const shapes = nemesis.shapes.map((one) => ({
+        ...one,
+        evidence: [evidenceOf('cut-off-side')],
+      }));
+      const gates = await failing({
+        faults: [fault('partition:leader')],
+        nemesis: { ...nemesis, shapes },
+        options: { load: { ...load, concurrency: 1 } },
+      });
+      expect(gates).toEqual(['fault-1-both-sides']);
+    },
+  );
 
   test('when one operation type never succeeds', async () => {
     const twist: Twist = ({ f }) => (f === 'cas' ? { type: 'fail', error: 'no' } : undefined);

@@ -118,7 +118,9 @@ export class Dispatcher {
    */
   #askAgain(): void {
     if (++this.#fruitlessRounds > FRUITLESS_ROUNDS_MAX) {
-      throw new InvariantError('deadlock: every client waits for a completion, but no operation is in flight');
+      throw new InvariantError(
+        'deadlock: every client waits for a completion, but no operation is in flight',
+      );
     }
     this.#wake(() => true);
   }

@@ -113,8 +113,7 @@ async function unfinishedAfter(
 ): Promise<void> {
   await aborted(AbortSignal.any([stop, done]));
   for (let i = 0; i < GRACE_PARTS; i++) await clock.sleep(limitNs / GRACE_PARTS, done);
-  if (!done.aborted)
-    throw new InvariantError('a client missed the deadline of its operation');
+  if (!done.aborted) throw new InvariantError('a client missed the deadline of its operation');
 }
 
 async function aborted(signal: AbortSignal): Promise<void> {

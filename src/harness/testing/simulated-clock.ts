@@ -55,6 +55,8 @@ export class SimulatedClock implements Clock {
       this.#nowNs = next.untilNs;
       next.wake();
     }
-    throw new Error('deadlock: the work is pending, but nothing is sleeping on the simulated clock');
+    throw new Error(
+      'deadlock: the work is pending, but nothing is sleeping on the simulated clock',
+    );
   }
 }
