@@ -60,7 +60,7 @@ export class Contention {
     seen.completedNs = completedNs;
     this.#keys.delete(key);
     this.#keys.set(key, seen);
-    this.#forgetOldest();
+    if (this.#keys.size > KEYS_MAX) this.#keys.delete(this.#keys.keys().next().value ?? '');
     if (completion.type !== 'ok') return;
     if (completion.applied === false) this.#refused.set(f, this.refused(f) + 1);
     const effects = this.#effects?.(invocation, completion) ?? [];
@@ -72,14 +72,6 @@ export class Contention {
       if (type === 'wrote' && seen.written.push({ value, process }) > WRITTEN_MAX) {
         seen.written.shift();
       }
-    }
-  }
-
-  #forgetOldest(): void {
-    if (this.#keys.size <= KEYS_MAX) return;
-    for (const oldest of this.#keys.keys()) {
-      this.#keys.delete(oldest);
-      return;
     }
   }
 }

@@ -2,6 +2,7 @@ import type { Clock } from '../contracts/clock.ts';
 import { type DiskBudget, untilSpent } from './disk-budget.ts';
 import type { EarlyEnd } from '../results/cluster-log.ts';
 import type { RunningJudge } from './run-options.ts';
+import { aborted } from './interpreter/interpreter.ts';
 
 interface EarlyEndParts {
   readonly clock: Clock;
@@ -35,7 +36,10 @@ export class EarlyEndWatch {
   async run(signal: AbortSignal): Promise<void> {
     const { judge, disk, clock } = this.#parts;
     const stop = AbortSignal.any([signal, this.signal]);
-    const onViolation = (): void => this.#noteViolation();
+    const onViolation = (): void => {
+      const violation = judge?.violation;
+      if (violation !== undefined) this.#note({ type: 'violation', atNs: clock.now(), violation });
+    };
     judge?.violated.addEventListener('abort', onViolation, { once: true });
     if (judge?.violated.aborted === true) onViolation();
     try {
@@ -48,24 +52,10 @@ export class EarlyEndWatch {
     }
   }
 
-  #noteViolation(): void {
-    const { judge, clock } = this.#parts;
-    const violation = judge?.violation;
-    if (violation === undefined) return;
-    this.#note({ type: 'violation', atNs: clock.now(), violation });
-  }
-
   #note(end: EarlyEnd): void {
     if (this.#end !== undefined) return;
     this.#end = end;
     this.#parts.onEnd(end);
     this.#ended.abort();
   }
-}
-
-async function aborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return;
-  await new Promise<void>((resolve) => {
-    signal.addEventListener('abort', () => resolve(), { once: true });
-  });
 }

@@ -31,9 +31,7 @@ export interface ExposedKeysOptions {
 export class ExposedKeys {
   readonly #options: ExposedKeysOptions;
   readonly #active = new Map<string, KeyUse>();
-  /**
-   * Finished keys, oldest first, whose last write is recent enough for a new fault to affect it.
-   */
+  /** Finished keys, oldest first, whose last write a new fault could still affect. */
   readonly #recent = new Set<KeyUse>();
   readonly #exposed = new Set<KeyUse>();
   #operations = 0;

@@ -7,7 +7,7 @@ import {
 import { nodeId } from '../contracts/names.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { ExposedKeys } from './exposed-keys.ts';
-import { SuspectKeys } from './suspect-keys.ts';
+import { SuspectKeys } from './loss-check.ts';
 
 /** The workload uses more than 32 new keys after this fault. */
 const DROPS = { fromNs: 3 * SECOND, untilNs: 4 * SECOND };

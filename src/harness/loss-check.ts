@@ -9,8 +9,11 @@ import { ExposedKeys, type ExposedKeysOptions } from './exposed-keys.ts';
 import { askEveryNode } from './interpreter/final-reads.ts';
 import type { ClientPorts } from './interpreter/ports.ts';
 import type { FinishedOperation } from './recorder.ts';
-import { SuspectKeys } from './suspect-keys.ts';
 import { WriteLog } from './write-log.ts';
+
+/** The checker holds the operations of retained keys in memory until the end of the run. */
+const KEYS_MAX = 256;
+const WRITES_MAX = 20_000;
 
 /** The time limit for reading the retained keys, and for repeated reads that make no progress. */
 const STEP_NS_MAX = 10 * SECOND;
@@ -230,4 +233,34 @@ async function until(
   };
   const signal = AbortSignal.any([ended.signal, options.signal]);
   await Promise.all([work({ ...options, signal }).finally(() => ended.abort()), watch()]);
+}
+
+/**
+ * Retains finished keys whose last read missed a write, so that the final reads cover them. Beyond the
+ * limits it keeps an even sample of the whole run.
+ */
+export class SuspectKeys {
+  readonly #release: (key: string) => void;
+  #kept: { readonly key: string; readonly writes: number }[] = [];
+  #offered = 0;
+  #stride = 1;
+
+  /** @param release - called once for each key that gets no final read */
+  constructor(release: (key: string) => void) {
+    this.#release = release;
+  }
+
+  get keys(): readonly string[] {
+    return this.#kept.map(({ key }) => key);
+  }
+
+  offer(key: string, writes: number): void {
+    if (this.#offered++ % this.#stride !== 0) return this.#release(key);
+    this.#kept.push({ key, writes });
+    const total = this.#kept.reduce((sum, each) => sum + each.writes, 0);
+    if (this.#kept.length <= (total > WRITES_MAX ? 1 : KEYS_MAX)) return;
+    this.#stride *= 2;
+    for (const [i, each] of this.#kept.entries()) if (i % 2 === 1) this.#release(each.key);
+    this.#kept = this.#kept.filter((_, i) => i % 2 === 0);
+  }
 }

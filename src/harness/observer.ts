@@ -41,10 +41,7 @@ export interface ClusterObservations {
   /** Probes every node now. Resolves when all have responded or timed out. */
   refresh(): Promise<void>;
   election(query: ElectionQuery): ElectionEvidence | undefined;
-  /**
-   * Waits for a condition: true as soon as it holds, false after `withinNs` or when `signal`
-   * aborts.
-   */
+  /** Resolves to true as soon as the condition holds, or to false on a timeout or an abort. */
   until(holds: () => boolean, withinNs: number, signal: AbortSignal): Promise<boolean>;
 }
 

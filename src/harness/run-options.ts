@@ -37,9 +37,7 @@ export interface RunLimits {
   readonly operationNs: number;
   /** How long a new cluster may take until every node responds and a leader is elected. */
   readonly settleNs: number;
-  /**
-   * How long the cluster may take to settle after the last heal. A timeout alone is not a failure.
-   */
+  /** The time allowed to settle after the last heal. A timeout alone is not a failure. */
   readonly settleAgainNs: number;
   /** How long a client pauses after a `fail`. */
   readonly pauseAfterFailNs: number;
@@ -63,10 +61,7 @@ export const DEFAULT_LIMITS: RunLimits = {
 
 /** A checker that processes the history while it is being written. */
 export interface RunningJudge {
-  /**
-   * Reports that no operation on the key begins at this line of the history (counted from 0) or
-   * later.
-   */
+  /** Reports that no operation on the key starts at or after this zero-based history line. */
   keyFinished?(key: string, line: number): void;
   /** The checker's progress. Absent if the history can be checked only as a whole. */
   readonly counts?: LiveCounts;
@@ -130,9 +125,7 @@ export interface RunOptions {
   readonly okMin?: number;
   /** The `--threshold` conditions. They are evaluated only if the run completes. */
   readonly thresholds?: readonly Threshold[];
-  /**
-   * The background checker. It is notified of finished keys, and may end the run at a violation.
-   */
+  /** The background checker. It is notified of finished keys and may end the run early. */
   readonly judge?: RunningJudge;
   /** Whether the first violation ends the run. */
   readonly stopOnViolation?: boolean;

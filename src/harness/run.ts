@@ -35,6 +35,7 @@ import {
 } from './run-options.ts';
 import { notSettled } from './settle.ts';
 import { evaluateThreshold } from './threshold-result.ts';
+import { usageError } from '../lib/failure-message.ts';
 
 /**
  * Executes one run: starts the cluster, runs clients and faults, heals everything, performs the
@@ -63,13 +64,9 @@ class RunSession {
   readonly #limits: RunLimits;
   readonly #files: RunFiles;
   readonly #recorder: HistoryRecorder;
-  /**
-   * Disposed in reverse order at the end of the run, so that faults heal before the cluster stops.
-   */
+  /** Resources are disposed in reverse order, so that faults heal before the cluster stops. */
   readonly #owned = new AsyncDisposableStack();
-  /**
-   * Aborted with the error when a background task fails, so that the current stage stops waiting.
-   */
+  /** Aborted with the error of a background task, so that the current stage stops waiting. */
   readonly #failed = new AbortController();
   /** Ends every wait after an error or Ctrl-C. */
   readonly #stop: AbortSignal;
@@ -460,8 +457,7 @@ class RunSession {
 }
 
 function cannotDo(kind: string, requires: string | undefined): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E024',
     what: `this cluster does not support ${kind} faults`,
     why: `the cluster lacks the capability ${requires ?? 'that they require'}`,

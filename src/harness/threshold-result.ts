@@ -104,18 +104,8 @@ function closeTo(value: number, limit: number, digits: number): string {
 }
 
 function holds(value: number, comparator: Comparator, limit: number): boolean {
-  switch (comparator) {
-    case '<':
-      return value < limit;
-    case '<=':
-      return value <= limit;
-    case '>':
-      return value > limit;
-    case '>=':
-      return value >= limit;
-    default:
-      return assertNever(comparator);
-  }
+  if (value === limit) return comparator.endsWith('=');
+  return comparator.startsWith('<') ? value < limit : value > limit;
 }
 
 /** A metric that the clients measure during the run, without analyzing the history. */

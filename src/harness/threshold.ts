@@ -24,9 +24,7 @@ export type Metric =
       readonly f: string;
       readonly phase?: Phase;
     }
-  /**
-   * The longest time in which operations were pending and none succeeded. `f` may be `mutations`.
-   */
+  /** The longest time with pending operations but no success. `f` may also be `mutations`. */
   | { readonly type: 'unavailable'; readonly f: string }
   /** The share of ok operations among all completed ones. */
   | { readonly type: 'ok'; readonly f: string; readonly phase?: Phase }
@@ -206,9 +204,7 @@ function limitOf(text: string, unit: keyof typeof FORMS): number | undefined {
   return Number(unit === 'ratio' ? `${number}e-2` : number);
 }
 
-/**
- * Describes the valid range if every run or no run would meet this limit. Else returns undefined.
- */
+/** Describes the valid range if every run or no run would meet this limit. */
 function boundOf(
   limit: number,
   comparator: Comparator,

@@ -5,9 +5,7 @@ import type { FinishedOperation } from './recorder.ts';
 /** Workloads use few keys at a time, so the state of older keys can be dropped. */
 const KEYS_MAX = 10_000;
 
-/**
- * Whether committed transactions conflicted. Without conflicts, all isolation levels look alike.
- */
+/** Conflicts between committed transactions. Without any, all isolation levels look alike. */
 export interface TransactionMeetings {
   /** True if two transactions used a key concurrently and at least one of them wrote it. */
   readonly hasOverlap: boolean;

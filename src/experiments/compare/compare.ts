@@ -11,7 +11,7 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { durationFlag } from '../run/flag-values.ts';
 import { interruption, type Reason, type SetOutcome } from '../outcome/outcome.ts';
-import { publish } from '../outcome/publish.ts';
+import { publish, outcomeJunit } from '../outcome/publish.ts';
 import type { RunFlags } from '../run/options.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { locateProgram } from '../run/tested-program.ts';
@@ -24,7 +24,6 @@ import { planComparison } from './plan.ts';
 import { RunSeries, type SeriesRequest } from './series.ts';
 import { comparisonPage } from './page.ts';
 import { runsCsv } from './runs-csv.ts';
-import { outcomeJunit } from '../outcome/junit.ts';
 import { planWithBaseline, recordBaseline } from './baseline.ts';
 import { compareDirectories } from './directories.ts';
 import { errorMessage } from '../../lib/text.ts';
@@ -141,9 +140,7 @@ async function printComparison(
   }
 }
 
-/**
- * Creates the directory of an output file, so that a bad path fails (GONG-E601) before the runs.
- */
+/** Creates the directory of an output file, so that a bad path fails before the runs. */
 async function prepareOutput(flag: string, file: string): Promise<void> {
   try {
     await makeDirectories(dirname(file));

@@ -103,10 +103,7 @@ function compareMetric(
   precision: number,
 ): MetricComparison {
   const valuesOf = (variant: number): readonly number[] =>
-    runs.flatMap((run) => {
-      const value = run.variant === variant ? run.values[metric.name] : null;
-      return value === null || value === undefined ? [] : [value];
-    });
+    runsOfVariant(runs, variant).flatMap((run) => run.values[metric.name] ?? []);
   const options = { precision, alpha: ALPHA, floor: floorOf(metric) };
   return {
     metric,

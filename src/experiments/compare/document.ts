@@ -20,9 +20,7 @@ interface MetricDocument {
   readonly answer: Answer;
   readonly medians: readonly [number | null, number | null];
   readonly pairs: number;
-  /**
-   * The ratio of the second variant to the first. `low` and `high` bound its confidence interval.
-   */
+  /** The second variant divided by the first. `low` and `high` are its confidence bounds. */
   readonly ratio: number | null;
   readonly low: number | null;
   readonly high: number | null;

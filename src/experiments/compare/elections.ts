@@ -5,9 +5,7 @@ import { RECOVERY_NS } from '../../analysis/statistics/phase.ts';
 export interface LeadershipFigures {
   /** Elections and split votes that no fault explains; null if the target reports no terms. */
   readonly needlessElections: number | null;
-  /**
-   * The mean time from a fault on the leader until a new leader was seen; null without such faults.
-   */
+  /** The mean time from a leader fault until a new leader was seen; null without such faults. */
   readonly leaderlessNs: number | null;
 }
 
@@ -42,9 +40,7 @@ function needlessElections(
   return termMax === null ? null : count;
 }
 
-/**
- * The recovery period counts as part of a fault, because a rejoining node may start an election.
- */
+/** Recovery counts as part of a fault, because a rejoining node may start an election. */
 function explains(fault: FaultRecord, time: number): boolean {
   if (fault.outcome !== 'injected' || LEADER_STAYS.has(fault.kind)) return false;
   const beganNs = fault.startedNs - (fault.injectionNs ?? 0);

@@ -31,9 +31,7 @@ export class ComparisonView {
     else this.#block.say(text);
   }
 
-  /**
-   * Returns the view of one run. `table` holds the results so far, drawn above the progress line.
-   */
+  /** Returns the view of one run. `table` is drawn above its progress line. */
   ofRun(title: string, table: readonly string[] = []): RunView {
     const block = this.#block;
     const shown = table.slice(0, TABLE_LINES_MAX);

@@ -1,3 +1,5 @@
+import { splitArgs, splitSetting } from '../run/flag-values.ts';
+
 /** A named configuration in a comparison or sweep. */
 export interface Variant {
   readonly name: string;
@@ -14,9 +16,7 @@ export interface SettingsOfRuns {
 /** Separates `name=value` settings that have one value from those that have several. */
 export function partSettings(pairs: readonly string[]): SettingsOfRuns {
   const values = new Map<string, string[]>();
-  for (const pair of pairs) {
-    const at = pair.indexOf('=');
-    const [name, value] = [pair.slice(0, at), pair.slice(at + 1)];
+  for (const [name, value] of pairs.map(splitSetting)) {
     values.set(name, [...(values.get(name) ?? []), value]);
   }
   const all = [...values];
@@ -38,7 +38,7 @@ export function parseVariant(text: string): Variant | undefined {
   const match = /^\s*([^:]*[^:\s])\s*:\s+(\S.*)$/s.exec(text);
   const [, name = '', rest = ''] = match ?? [];
   if (match === null) return undefined;
-  const words = wordsIn(rest);
+  const words = splitArgs(rest);
   const bug = plantedIn(words);
   return { name: bug === undefined ? name : `${name} (planted bug ${bug})`, words };
 }
@@ -47,10 +47,4 @@ export function parseVariant(text: string): Variant | undefined {
 function plantedIn(words: readonly string[]): string | undefined {
   const at = words.findIndex((word) => /^--defect(=|$)/.test(word));
   return at < 0 ? undefined : (words[at]?.split('=')[1] ?? words[at + 1]);
-}
-
-/** Splits at spaces outside quotes, and removes the quotes. */
-function wordsIn(text: string): readonly string[] {
-  const words = text.match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? [];
-  return words.map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, '$1$2'));
 }

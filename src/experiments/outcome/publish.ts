@@ -2,6 +2,10 @@ import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
 import { printFailure } from '../../report/text/print-failure.ts';
 import type { SetOutcome } from './outcome.ts';
+import { meaningOfExit } from '../../report/index.ts';
+import { suiteElement } from '../../report/junit-elements.ts';
+import { writeXml } from '../../report/xml.ts';
+import { outcomeSuite } from './render.ts';
 
 /**
  * Saves and prints the reports of a set of runs. A step that fails, for example on a full disk, is
@@ -23,4 +27,17 @@ export async function publish(
     }
   }
   return worstExit(exits);
+}
+
+/** Returns a JUnit file that contains only the outcome of a set of runs. */
+export function outcomeJunit(
+  outcome: SetOutcome,
+  { command, startedAt }: { readonly command: string; readonly startedAt: string | undefined },
+): string {
+  const properties = { exit: `${outcome.exit} ${meaningOfExit(outcome.exit)}` };
+  const facts = { packageName: `gong.${command}`, startedAt, properties };
+  return writeXml({
+    name: 'testsuites',
+    children: [suiteElement(outcomeSuite(outcome), 0, facts)],
+  });
 }

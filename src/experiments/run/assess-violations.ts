@@ -13,10 +13,7 @@ export interface Assessment {
   readonly expectations?: AppliedExpectations;
 }
 
-/**
- * Classifies the violations of a run, and applies `--expect` and the target's documented
- * weaknesses.
- */
+/** Classifies a run's violations, and applies `--expect` and the documented weaknesses. */
 export async function assessViolations(
   verdict: JudgeVerdict | undefined,
   options: {

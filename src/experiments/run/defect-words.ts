@@ -1,4 +1,4 @@
-import { oneOf } from './flag-values.ts';
+import { oneOf, splitArgs } from './flag-values.ts';
 
 /** With this environment variable set to 1, `--defect` adds no flags. `gong nightly` sets it. */
 export const DEFECT_ALONE = 'GONG_DEFECT_ALONE';
@@ -21,7 +21,7 @@ export async function withDefectWords(argv: readonly string[]): Promise<readonly
   oneOf('--defect', name === '' ? '(no name)' : name, known);
   const store = PLANTED_STORES.get(name);
   const flags = store === undefined ? DEFECTS.get(name)?.seenWith : `--workload ${store.workload}`;
-  const seenWith = [...wordsOf(flags ?? ''), '--stop-on-violation'];
+  const seenWith = [...splitArgs(flags ?? ''), '--stop-on-violation'];
   // The command that reproduces such a run already contains these flags.
   if (seenWith.every((word, i) => word === words[i])) return argv;
   // --schedule cannot be combined with --nemesis.
@@ -37,10 +37,4 @@ function defectIn(words: readonly string[]): string | undefined {
   if (at === -1 || given !== undefined) return given;
   const next = words[at + 1] ?? '';
   return next.startsWith('-') ? '' : next;
-}
-
-/** Splits at spaces outside single quotes, as a shell does. */
-function wordsOf(text: string): readonly string[] {
-  const words = text.match(/(?:'[^']*'|[^\s'])+/g) ?? [];
-  return words.map((word) => word.replaceAll("'", ''));
 }

@@ -83,3 +83,15 @@ export function oneOf(flag: string, word: string, known: Iterable<string>): void
     fix: `pass ${flag} ${words[0] ?? ''}`,
   });
 }
+
+/** Splits the `name=value` of `--set` at its first equals sign. */
+export function splitSetting(pair: string): [name: string, value: string] {
+  const at = pair.indexOf('=');
+  return [pair.slice(0, at), pair.slice(at + 1)];
+}
+
+/** Splits a command line at spaces outside quotes, and removes the quotes. */
+export function splitArgs(text: string): readonly string[] {
+  const args = text.match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? [];
+  return args.map((arg) => arg.replaceAll(/"([^"]*)"|'([^']*)'/g, '$1$2'));
+}

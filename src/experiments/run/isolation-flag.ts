@@ -82,9 +82,7 @@ function canonical(name: string): string {
   return levelCalled(name) ?? plainName(name);
 }
 
-/**
- * Marks the promise as weaker if the workload needs strict serializability and the target lacks it.
- */
+/** Weakens the promise if the workload needs strict serializability and the target lacks it. */
 export function promiseFor(promise: ConsistencyPromise, workload: Workload): ConsistencyPromise {
   const { isolation = STRICT, consistency } = promise;
   const needsStrict = workload.functions.includes('txn') && workload.isolationBy === undefined;

@@ -3,7 +3,7 @@ import type { Load } from '../../harness/run-options.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { resolveWorkloadSettings } from '../../../workloads/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { durationFlag, integerFlag, rateFlag } from './flag-values.ts';
+import { durationFlag, integerFlag, rateFlag, splitSetting } from './flag-values.ts';
 
 const CONCURRENCY_MAX = 10_000;
 /** Node.js timers overflow after about 24 days. */
@@ -43,9 +43,7 @@ export function loadFlags(flags: LoadFlags, workload: Workload): Load {
   };
 }
 
-/**
- * Returns nanoseconds. Throws GONG-E062 for an invalid duration and GONG-E164 for a too long one.
- */
+/** Parses `--operation-timeout` into nanoseconds. */
 export function operationTimeoutFlag(text: string): number {
   const ns = durationFlag('--operation-timeout', text);
   if (ns <= OPERATION_TIMEOUT_NS_MAX) return ns;
@@ -59,12 +57,8 @@ export function operationTimeoutFlag(text: string): number {
 
 /** Returns the `--set workload.NAME=VALUE` settings without their prefix. */
 function ofWorkload(pairs: readonly string[]): Readonly<Record<string, string>> {
-  return Object.fromEntries(
-    pairs.filter(isOfWorkload).map((pair): [string, string] => {
-      const at = pair.indexOf('=');
-      return [pair.slice(WORKLOAD_PREFIX.length, at), pair.slice(at + 1)];
-    }),
-  );
+  const own = pairs.filter(isOfWorkload).map((pair) => pair.slice(WORKLOAD_PREFIX.length));
+  return Object.fromEntries(own.map(splitSetting));
 }
 
 export function isOfWorkload(pair: string): boolean {

@@ -18,9 +18,7 @@ export interface RunIdentity {
   readonly settings?: Manifest['config'];
 }
 
-/**
- * This variable names the source of a generated command line. `gong nightly` sets it for its runs.
- */
+/** `gong nightly` sets this variable to the source of the command lines that it generates. */
 export const ARGV_FROM = 'GONG_ARGV_FROM';
 
 /** Builds the manifest before a run starts. Throws a UserError if the program is not installed. */

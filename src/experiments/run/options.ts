@@ -25,12 +25,14 @@ import {
   oneOf,
   sizeFlag,
 } from './flag-values.ts';
-import { requireFittingDefect } from './defect-fit.ts';
 import { isOfWorkload, loadFlags, operationTimeoutFlag } from './load-flags.ts';
 import { scriptsOf } from './scripts.ts';
 import { fittingNemeses, modelOf, readSystem, type System, type SystemFlags } from './system.ts';
 import { thresholdFlags } from './threshold-flags.ts';
 import { type VersionFlags, versionFlags } from './version-flags.ts';
+import { INVENTS_VALUES } from '../../targets/client-bugs.ts';
+import { notForPlantedStore } from '../../targets/planted/index.ts';
+import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 
 /** The options of `gong run`, as parsed from the command line but not yet validated. */
 export interface RunFlags extends SystemFlags, VersionFlags {
@@ -114,7 +116,7 @@ export async function readRunConfig(
   const seed = flags.seed ?? String(randomInt(1_000_000_000));
   const spares = sparesOf(flags, system);
   const plan = readPlan(flags, { ...system, spares, seed, durationNs });
-  requireFittingDefect(system, plan.length > 0);
+  requireCompatibleDefect(system, plan.length > 0);
   const scripts = scriptsOf(plan, nemeses);
   return {
     ...system,
@@ -182,9 +184,7 @@ function whyNotMeasured(model: string, values: string | undefined): string | und
   return values === undefined ? undefined : 'values are written more than once (--values)';
 }
 
-/**
- * Returns the startup timeouts. Nodes start together, which is slow on a busy host or in Docker.
- */
+/** Returns the startup timeouts. Nodes start slowly on a busy host, and more so in Docker. */
 function settling({ isInContainers, endpoints, target }: System): Partial<RunLimits> {
   const ownNs = endpoints === undefined ? target.startNsMax : undefined;
   if (ownNs !== undefined) return { settleNs: ownNs, settleAgainNs: ownNs };
@@ -278,5 +278,29 @@ function readFromFlag(text: string, { hasLeader, name }: Target): ReadFrom {
     what: `--read-from ${text} needs a leader, but ${name} does not declare one`,
     why: 'the target does not set hasLeader: true, so Gong cannot identify the leader',
     fix: "remove --read-from, or set hasLeader and return role and term from the target's probe",
+  });
+}
+
+/**
+ * Rejects a run that would pass despite its planted bug, or fail for an unrelated reason.
+ *
+ * @throws UserError (`usage`): GONG-E504 for a planted store, GONG-E505 for a client bug
+ */
+function requireCompatibleDefect({ defect, nodes, workload }: System, hasFaults: boolean): void {
+  if (defect === undefined) return;
+  if (PLANTED_STORES.has(defect.name)) {
+    if (nodes > 1) throw notForPlantedStore(defect.name, `--nodes ${nodes}`);
+    if (hasFaults) throw notForPlantedStore(defect.name, 'faults');
+  }
+  const isOfTransactions = defect === INVENTS_VALUES;
+  const isIneffective = isOfTransactions
+    ? !workload.functions.includes('txn')
+    : 'lie' in defect && workload.isolationBy === 'dependencies';
+  if (!isIneffective) return;
+  throw usageError({
+    code: 'GONG-E505',
+    what: `--defect ${defect.name} has no effect on the workload ${workload.name}`,
+    why: `this defect affects only ${isOfTransactions ? 'transactions' : 'single reads and writes'}`,
+    fix: isOfTransactions ? 'pass --workload list-append' : `pass --defect ${INVENTS_VALUES.name}`,
   });
 }

@@ -178,9 +178,7 @@ export interface Outcome {
   readonly program: TestedProgram | null;
   /** The nodes that exited unexpectedly. They are recorded even if the run has no result. */
   readonly exits: readonly NodeExit[];
-  /**
-   * The errors thrown during the run, in order. The verdict on the recorded history still counts.
-   */
+  /** The errors of the run, in order. The verdict on the recorded history still counts. */
   readonly errors: readonly unknown[];
   /** Additional lines for `run.log`. */
   readonly notes: readonly string[];

@@ -18,7 +18,7 @@ import { TARGETS } from '../../targets/index.ts';
 import { BY_TARGET, type ClusterKind, ENDPOINTS, LOCAL, STARTED } from './clusters.ts';
 import { NODES_MAX, readEndpoints } from './endpoints-flag.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { durationFlag, integerFlag, oneOf } from './flag-values.ts';
+import { durationFlag, integerFlag, oneOf, splitSetting } from './flag-values.ts';
 import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
 import { judgingLevel, promiseFor, withIsolation } from './isolation-flag.ts';
 import { type FittingWorkload, fittingWorkload } from '../../targets/workload-fit.ts';
@@ -91,7 +91,8 @@ export async function readSystem(
   if (endpoints === undefined) requireLaunch(flags, target, isFile);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   oneOf('--read-mode', readMode, target.readModes);
-  const explicitSettings = withIsolation(target, settingsOf(flags.set), flags.isolation);
+  const given = Object.fromEntries(flags.set.map(splitSetting));
+  const explicitSettings = withIsolation(target, given, flags.isolation);
   const resolved = Object.entries(target.resolveSettings(explicitSettings));
   const settings = Object.fromEntries(
     resolved.map(([name, value]) => [name, fromServers[name] ?? value]),
@@ -237,15 +238,6 @@ function requireLaunch(flags: SystemFlags, target: Target, isFile: boolean): voi
     why: 'with a default node count, unreplicated nodes would be tested as one store and show false violations',
     fix: 'pass --nodes 1 for a single-process store, or the number of replicas',
   });
-}
-
-function settingsOf(pairs: readonly string[]): Readonly<Record<string, string>> {
-  return Object.fromEntries(
-    pairs.map((pair): [string, string] => {
-      const at = pair.indexOf('=');
-      return [pair.slice(0, at), pair.slice(at + 1)];
-    }),
-  );
 }
 
 /**

@@ -29,9 +29,7 @@ export function locateProgram(config: RunConfig): TestedProgram {
   return { name, version: null, path: requireProgram(name).file };
 }
 
-/**
- * The error codes for a missing launch command, or a program that cannot be fetched, run or built.
- */
+/** The codes for a missing launch command, or a program that cannot be fetched, run or built. */
 const MISSING_PROGRAM = new Set(['GONG-E035', 'GONG-E400', 'GONG-E468', 'GONG-E522']);
 
 /**

@@ -1,12 +1,16 @@
 import type { RunProgress } from '../../harness/progress.ts';
-import { formatDuration } from '../../lib/duration.ts';
+import { formatDuration, formatInstant } from '../../lib/duration.ts';
 import { commandOf, onVictims, withoutDefect } from '../../report/index.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
-import { describeFaults } from './plan-text.ts';
 import type { RunConfig } from './options.ts';
 import { remarksOfRun } from './warnings.ts';
 import { describePromise } from './system.ts';
 import { plural } from '../../lib/text.ts';
+import type { PlannedFault } from '../../contracts/nemesis.ts';
+import { formatTable } from '../../report/text/table.ts';
+
+/** A longer fault list is summarized, so that the plan fits on one screen. */
+const LISTED_MAX = 20;
 
 /** The background checker normally lags by up to this much, because of buffering and polling. */
 const BACKLOG_NS = 3_000_000_000;
@@ -98,4 +102,35 @@ export function describeBacklog({ elapsedNs, judgedNs = elapsedNs }: RunProgress
 
 function seconds(ns: number): string {
   return `${Math.round(ns / 1e9)} s`;
+}
+
+/** Lists the planned faults, or summarizes them by kind if there are many. */
+export function describeFaults(plan: readonly PlannedFault[]): readonly string[] {
+  if (plan.length === 0) return ['  faults    none'];
+  if (plan.length > LISTED_MAX) return summed(plan);
+  return [
+    '  faults    times are relative to the start of the workload',
+    ...plan.map(describePlanned),
+  ];
+}
+
+function describePlanned(fault: PlannedFault, position: number): string {
+  const at = formatInstant(fault.atNs);
+  const on = onVictims(fault.resolved?.victims ?? fault.assigned ?? []);
+  const name = `${fault.kind}:${fault.shape}${on}`;
+  return `    ${position + 1}. ${name} at ${at} for ${formatDuration(fault.durationNs)}`;
+}
+
+function summed(plan: readonly PlannedFault[]): readonly string[] {
+  const times = plan.map(({ atNs }) => atNs);
+  const first = times.reduce((a, b) => Math.min(a, b));
+  const last = times.reduce((a, b) => Math.max(a, b));
+  const apart = formatDuration((last - first) / (plan.length - 1));
+  const kinds = Map.groupBy(plan, ({ kind }) => kind);
+  const rows = [...kinds].map(([kind, { length }]) => [String(length), kind]);
+  return [
+    `  faults    ${plan.length}, about every ${apart} from ${formatInstant(first)} to ${formatInstant(last)}`,
+    ...formatTable(rows).map((row) => `    ${row}`),
+    '    (--dry-run --json lists them all)',
+  ];
 }

@@ -1,5 +1,4 @@
 import { parseThreshold, type Threshold, type ThresholdProblem } from '../../harness/threshold.ts';
-import { assertNever } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 /**
@@ -48,29 +47,14 @@ function notUnderstood(text: string, problem: ThresholdProblem, workload: string
   const { type, position, found, expected } = problem;
   const at =
     found === '' ? `ends at position ${position}` : `has '${found}' at position ${position}`;
-  return usageError({
-    code: CODES[type],
-    what: `--threshold '${text}' ${at}`,
-    why: `expected ${expected}`,
-    fix: fixOf(type, workload),
-  });
-}
-
-const CODES: Readonly<Record<ThresholdProblem['type'], string>> = {
-  grammar: 'GONG-E171',
-  function: 'GONG-E172',
-  value: 'GONG-E173',
-};
-
-function fixOf(type: ThresholdProblem['type'], workload: string): string {
-  switch (type) {
-    case 'grammar':
-      return `for example --threshold 'p99(read) < 50ms', 'unavailable < 3s', 'ok > 99%' or 'staleness(max) < 200ms'`;
-    case 'function':
-      return `use one of these operations, or a workload other than ${workload}`;
-    case 'value':
-      return `for example --threshold 'p99(*) < 50ms', 'ok(*) >= 99.9%', 'rate(*) > 500/s' or 'versions(max) < 2'`;
-    default:
-      return assertNever(type);
-  }
+  const codes = { grammar: 'GONG-E171', function: 'GONG-E172', value: 'GONG-E173' };
+  const fixes = {
+    grammar:
+      "for example --threshold 'p99(read) < 50ms', 'unavailable < 3s', 'ok > 99%' or 'staleness(max) < 200ms'",
+    function: `use one of these operations, or a workload other than ${workload}`,
+    value:
+      "for example --threshold 'p99(*) < 50ms', 'ok(*) >= 99.9%', 'rate(*) > 500/s' or 'versions(max) < 2'",
+  };
+  const what = `--threshold '${text}' ${at}`;
+  return usageError({ code: codes[type], what, why: `expected ${expected}`, fix: fixes[type] });
 }

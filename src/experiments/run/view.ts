@@ -31,9 +31,7 @@ export interface RunView {
   readonly progressIntervalNs?: number;
 }
 
-/**
- * Returns a view that redraws in place on a terminal, or prints lines if piped or with `--json`.
- */
+/** Returns a view that redraws in place on a terminal, or prints lines otherwise. */
 export function makeRunView(
   stream: Screen & Pick<WriteStream, 'isTTY'>,
   flags: { readonly json?: boolean } = {},

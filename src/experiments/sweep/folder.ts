@@ -49,9 +49,7 @@ export function definitionOf(plan: SweepPlan): SweepDefinition {
   return { schema: SWEEP_SCHEMA, id, ...its, hasFaults, shard: shard ?? null, machine, inputs };
 }
 
-/**
- * Returns `results/sweep/<id>` plus the shard, so the same command line finds the same directory.
- */
+/** Returns `results/sweep/<id>` plus the shard. The same command line gets the same path. */
 export function sweepFolder(
   resultsDir: string,
   { id, shard }: Pick<SweepDefinition, 'id' | 'shard'>,

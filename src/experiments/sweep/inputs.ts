@@ -32,10 +32,7 @@ const SHELL_SCRIPT = /\.(?:ba)?sh$/i;
 /** This stored input name means that a change of the program may go unnoticed. */
 const UNSEEN = 'a program that Gong cannot locate';
 
-/**
- * Returns whether the inputs cover the store's program. They do not for `--endpoints` or
- * `npm start`.
- */
+/** Returns whether the inputs cover the store's program, unlike with `npm start`. */
 export function coversProgram(inputs: Inputs): boolean {
   return !(UNSEEN in inputs);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { frontOf } from './pareto.ts';
+import { frontOf } from './sweep-report.ts';
 
 test('the Pareto front excludes dominated items', () => {
   const items = { quick: [1, 9], calm: [9, 1], middle: [5, 5], bad: [9, 9], worse: [5, 6] };

@@ -15,7 +15,7 @@ import { partSettings } from '../compare/variants.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
 import { readVariant } from '../compare/plan.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { integerFlag } from '../run/flag-values.ts';
+import { integerFlag, splitSetting } from '../run/flag-values.ts';
 import { digestInputs, type Inputs } from './inputs.ts';
 import type { SweepFlags } from './sweep.ts';
 import {
@@ -86,12 +86,10 @@ function dimensionsOf({ set, variant }: SweepFlags): {
 } {
   const { common, varied } = partSettings(set);
   const isVaried = (pair: string): boolean => pair.includes(',');
+  const lists = common.filter(isVaried).map(splitSetting);
   const settings = [
     ...[...varied].map(([name, values]) => dimensionOfSetting(name, values)),
-    ...common.filter(isVaried).map((pair) => {
-      const at = pair.indexOf('=');
-      return dimensionOfSetting(pair.slice(0, at), [pair.slice(at + 1)]);
-    }),
+    ...lists.map(([name, values]) => dimensionOfSetting(name, [values])),
   ];
   const named = variant.map(readVariant);
   const dimensions = [

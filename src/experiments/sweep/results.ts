@@ -1,20 +1,21 @@
 import { join } from 'node:path';
 import { type MeasuredRun, programsOf } from '../compare/comparison-report.ts';
-import { combinationsOf, countCells } from './matrix.ts';
-import { usualMetrics } from '../compare/metrics.ts';
+import { combinationsOf, countCells, type Dimension } from './matrix.ts';
+import { usualMetrics, type ComparedMetric } from '../compare/metrics.ts';
 import { combinationOf, reportSweep } from './sweep-report.ts';
 import { quoted } from '../../report/index.ts';
 import { writeJson, writeWhole } from '../../results/whole-file.ts';
 import { coloured } from '../../report/text/coloured.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
-import { outcomeJunit } from '../outcome/junit.ts';
+import { outcomeJunit, publish } from '../outcome/publish.ts';
 import { decideOutcome, type Reason } from '../outcome/outcome.ts';
-import { publish } from '../outcome/publish.ts';
 import { appendToJobSummary } from '../run/save.ts';
-import { cellsCsv } from './cells-csv.ts';
 import type { SweepDefinition } from './folder.ts';
 import { sweepPage } from './page.ts';
 import { sweepMarkdown, type SweepResult, sweepText } from './text.ts';
+import { stringify } from 'csv-stringify/sync';
+import { textCell } from '../../report/csv-cells.ts';
+import { runCells, runColumns } from '../compare/runs-csv.ts';
 
 type Cells = ReadonlyMap<number, MeasuredRun>;
 
@@ -124,4 +125,26 @@ function describeAge(reused: readonly MeasuredRun[]): string | undefined {
       ? '1 run is a stored result,'
       : `${reused.length} runs are stored results, the oldest`;
   return `${runs} from ${oldest.slice(0, 16).replace('T', ' ')} UTC (${Math.round(amount)} ${unit} ago)`;
+}
+
+/** Formats the `runs.csv` of a sweep: a row per run, and a column per dimension and metric. */
+function cellsCsv(
+  dimensions: readonly Dimension[],
+  metrics: readonly ComparedMetric[],
+  cells: ReadonlyMap<number, MeasuredRun>,
+): string {
+  const combinations = combinationsOf(dimensions);
+  const names = dimensions.map(({ name }) => textCell(name));
+  const header = ['cell', ...names, 'repetition', ...runColumns(metrics)];
+  const rows = [...cells].map(([number, run]) => [
+    number,
+    ...dimensions.map(({ name: dimension }, i) => {
+      const name = combinations[run.variant]?.[i]?.name ?? '';
+      // The column header already names the setting, so only its value is written.
+      return textCell(name.startsWith(`${dimension}=`) ? name.slice(dimension.length + 1) : name);
+    }),
+    run.pair,
+    ...runCells(run, metrics),
+  ]);
+  return stringify([header, ...rows]);
 }

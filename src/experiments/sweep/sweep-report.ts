@@ -8,7 +8,6 @@ import {
 import { type Correctness, correctnessOf } from '../compare/correctness.ts';
 import { findDisqualification } from '../compare/disqualify.ts';
 import { sumOperations } from '../compare/error-rate.ts';
-import { frontOf } from './pareto.ts';
 import type { ComparedMetric } from '../compare/metrics.ts';
 import type { Variant } from '../compare/variants.ts';
 
@@ -118,4 +117,27 @@ function spreadOf(runs: readonly MeasuredRun[], { name, unit }: ComparedMetric):
   const sum = values.reduce((all, value) => all + value, 0);
   const middle = unit === 'count' && values.length > 0 ? sum / values.length : median(values);
   return middle === null ? null : { middle, min: Math.min(...values), max: Math.max(...values) };
+}
+
+/**
+ * Returns the Pareto front: the items that no other item dominates.
+ *
+ * @param getCosts - lower is better in each cost. An item with a null cost is excluded
+ */
+export function frontOf<T>(
+  items: readonly T[],
+  figuresOf: (item: T) => readonly (number | null)[],
+): readonly T[] {
+  const known = items.flatMap((item) => {
+    const figures = figuresOf(item).filter((figure) => figure !== null);
+    return figures.length === figuresOf(item).length ? [{ item, figures }] : [];
+  });
+  return known
+    .filter(({ figures }) => !known.some((other) => beats(other.figures, figures)))
+    .map(({ item }) => item);
+}
+
+function beats(a: readonly number[], b: readonly number[]): boolean {
+  const isNowhereWorse = a.every((figure, i) => figure <= (b[i] ?? Infinity));
+  return isNowhereWorse && a.some((figure, i) => figure < (b[i] ?? -Infinity));
 }

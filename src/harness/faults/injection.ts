@@ -246,9 +246,7 @@ export class FaultInjection {
     };
   }
 
-  /**
-   * Returns the effects to check operations against: the remaining connectivity and added delay.
-   */
+  /** Returns the expected effects on operations: the remaining connectivity and added delay. */
   #lookedFor() {
     const { nemesis, shape } = this.#step;
     const { resolved } = this.#hit;

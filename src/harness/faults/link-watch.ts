@@ -33,9 +33,7 @@ export class LinkWatch {
     this.#inForce = await read(this.#control, this.#links);
   }
 
-  /**
-   * Returns the traffic since the first two readings. Must be called before the fault is healed.
-   */
+  /** Returns the traffic since the earlier readings. Must be called before the heal. */
   async evidence(victims: readonly NodeId[]): Promise<LinkEvidence> {
     const after = await read(this.#control, this.#links);
     const since = (earlier: readonly LinkTraffic[], figure: Figure) => (i: number) =>

@@ -5,14 +5,12 @@ import { makeRandom, type Random } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { type Selection, type SelectionRequest, selectNemeses } from './selection.ts';
 import { plural } from '../../lib/text.ts';
+import { usageError } from '../../lib/failure-message.ts';
 
-/**
- * The workload runs this long before the first fault, to show that the cluster works without it.
- */
+/** The warm-up before the first fault, which shows that the cluster works without faults. */
 export const FIRST_FAULT_NS: number = 1_500 * MILLISECOND;
 /** The workload continues this long after the last heal, so that recovery is tested too. */
 export const RECOVERY_NS: number = 2 * SECOND;
-export const DEFAULT_INTERVAL_NS: number = 5 * SECOND;
 
 /** The random delay and the duration of a fault, as shares of the interval between faults. */
 const JITTER_MAX = 0.1;
@@ -20,9 +18,7 @@ const DURATION_MIN = 0.15;
 const DURATION_MAX = 0.6;
 /** A leader fault lasts at least this share of the interval, so that the new leader gets load. */
 const LEADER_DURATION_MIN = 0.5;
-/**
- * Faults last at least this long, or two fifths of a short interval, to affect enough operations.
- */
+/** To affect enough operations, a fault lasts this long or two fifths of a short interval. */
 const SHORTEST_NS = 500 * MILLISECOND;
 const SHORTEST_SHARE = 0.4;
 
@@ -108,10 +104,7 @@ function drawShapes(selections: readonly Selection[], slots: number, random: Ran
   return drawn.slice(0, slots);
 }
 
-/**
- * Deals every shape once before it repeats one, so that even a short plan has many different
- * shapes.
- */
+/** Deals every shape once before repeating any, so that even a short plan has many shapes. */
 class Deck {
   readonly #shapes: readonly NemesisShape[];
   readonly #random: Random;
@@ -135,8 +128,7 @@ class Deck {
 
 function tooShort(request: PlanRequest, leastNs: number, faults: number): UserError {
   const least = `${Math.ceil(leastNs / (SECOND / 10)) / 10}s`;
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E022',
     what: `${formatDuration(request.durationNs)} is too short for --nemesis ${request.words}`,
     why:

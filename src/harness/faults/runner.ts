@@ -118,9 +118,7 @@ export class NemesisRunner {
     return { fault, planned, nemesis, shape };
   }
 
-  /**
-   * Runs a planned fault once its time has come, the cluster has settled and its victims are known.
-   */
+  /** Runs a generated fault once it is due, the cluster has settled and victims are chosen. */
   async #inTurn(step: PlannedStep, earliestNs: number, signal: AbortSignal): Promise<void> {
     const { clock, observer, beganNs } = this.#options;
     // An upgrade is always completed, however far the plan is behind schedule.

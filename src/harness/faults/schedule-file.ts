@@ -7,6 +7,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
 import { readTextFile } from '../../results/text-file.ts';
 import { errorMessage } from '../../lib/text.ts';
+import { usageError } from '../../lib/failure-message.ts';
 
 type JsonRecord = Readonly<Record<string, Json>>;
 
@@ -179,8 +180,7 @@ function ofSimulation(path: string, faults: Simulated['faults']): ScheduleFile {
   });
   if (others.length > 0) {
     const named = `${others.slice(0, 3).join(', ')}${others.length > 3 ? ', …' : ''}`;
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E129',
       what: `${path} has faults that only the simulator supports: ${named}`,
       why: 'gong run supports only the faults that gong nemeses lists',

@@ -13,7 +13,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { openPaths } from './open-paths.ts';
 import { RECOVERY_NS } from './plan.ts';
 import { malformed, readScheduleFile, type ScheduledFault } from './schedule-file.ts';
-import { shapeOf, whereDone } from './selection.ts';
+import { shapeOf, whereDone, faultUsageError } from './selection.ts';
 
 export interface ScheduleRequest {
   /** The path of a run directory, one of its files, a plan, or a hand-written schedule. */
@@ -70,14 +70,14 @@ function planned(fault: ScheduledFault, position: number, request: ScheduleReque
   const length = nodes.length - spares;
   const { nodesMin, sparesMin = 0 } = known;
   if (resolved === undefined && sparesMin > spares) {
-    throw usage('GONG-E124', {
+    throw faultUsageError('GONG-E124', {
       what: `${fault.place}: too few spare nodes (${spares}) for ${kind}:${shape}`,
       why: `this fault needs at least ${sparesMin}`,
       fix: `pass --spares ${sparesMin}`,
     });
   }
   if (resolved === undefined && nodesMin > length) {
-    throw usage('GONG-E124', {
+    throw faultUsageError('GONG-E124', {
       what: `${fault.place}: too few nodes (${length}) for ${kind}:${shape}`,
       why: `this fault needs at least ${nodesMin}`,
       fix: `pass --nodes ${nodesMin}`,
@@ -97,14 +97,14 @@ function planned(fault: ScheduledFault, position: number, request: ScheduleReque
 function knownNemesis({ kind, place }: ScheduledFault, request: ScheduleRequest): Nemesis {
   const nemesis = request.nemeses.get(kind);
   if (nemesis === undefined) {
-    throw usage('GONG-E123', {
+    throw faultUsageError('GONG-E123', {
       what: `${place}.kind: unknown fault kind ${JSON.stringify(kind)}`,
       why: `the fault kinds are ${[...request.nemeses.keys()].join(', ')}`,
       fix: 'run gong nemeses for a description of each kind',
     });
   }
   if (!request.capabilities.has(nemesis.requires)) {
-    throw usage('GONG-E124', {
+    throw faultUsageError('GONG-E124', {
       what: `${place}: this cluster does not support ${kind} faults`,
       why: `the cluster lacks the capability ${nemesis.requires}`,
       fix: whereDone(nemesis, `the fault`),
@@ -116,16 +116,14 @@ function knownNemesis({ kind, place }: ScheduledFault, request: ScheduleRequest)
 function knownShape({ kind, shape, place }: ScheduledFault, nemesis: Nemesis): NemesisShape {
   const known = shapeOf(nemesis, shape);
   if (known !== undefined) return known;
-  throw usage('GONG-E123', {
+  throw faultUsageError('GONG-E123', {
     what: `${place}.shape: ${kind} has no shape ${JSON.stringify(shape)}`,
     why: `the shapes of ${kind} are ${nemesis.shapes.map((one) => one.shape).join(', ')}`,
     fix: `run gong nemeses ${kind} for a description of each shape`,
   });
 }
 
-/**
- * Returns the victims and the value that the file names, or undefined if the shape chooses them.
- */
+/** Returns the victims and value from the file, or undefined if the shape chooses them. */
 function resolve(
   { place, kind, victims: named, value: given }: ScheduledFault,
   { nemesis, shape, seed }: Known,
@@ -170,9 +168,7 @@ function resolve(
   return resolved;
 }
 
-/**
- * Rejects a partition that leaves a victim connected to the other nodes, because it tests nothing.
- */
+/** Rejects a partition that tests nothing because a victim can still reach other nodes. */
 function refuseWayOut(
   { victims }: ResolvedFault,
   { links, nodes, place }: { links: readonly Link[]; nodes: readonly NodeId[]; place: string },
@@ -210,7 +206,7 @@ function linksOf(
 function refuseStrangers(named: readonly NodeId[], nodes: readonly NodeId[], place: string): void {
   const strangers = [...new Set(named)].filter((node) => !nodes.includes(node));
   if (strangers.length === 0) return;
-  throw usage('GONG-E125', {
+  throw faultUsageError('GONG-E125', {
     what: `${place} names unknown nodes: ${strangers.join(', ')}`,
     why: `the nodes of this run are ${nodes.join(', ')}`,
     fix: 'increase --nodes, or change the nodes in the schedule',
@@ -218,7 +214,7 @@ function refuseStrangers(named: readonly NodeId[], nodes: readonly NodeId[], pla
 }
 
 function overlap(before: ScheduledFault, next: ScheduledFault): UserError {
-  return usage('GONG-E127', {
+  return faultUsageError('GONG-E127', {
     what: `${next.place} starts while ${before.place} is active`,
     why:
       `the first fault heals at ${formatInstant(before.atNs + before.durationNs)} and the ` +
@@ -230,13 +226,9 @@ function overlap(before: ScheduledFault, next: ScheduledFault): UserError {
 
 function tooShort({ durationNs, path }: ScheduleRequest, leastNs: number): UserError {
   const least = Math.ceil(leastNs / (SECOND / 10)) / 10;
-  return usage('GONG-E126', {
+  return faultUsageError('GONG-E126', {
     what: `${formatDuration(durationNs)} is too short for the schedule ${path}`,
     why: `the last fault and the recovery from it need ${least} s`,
     fix: `pass at least --duration ${least}s`,
   });
-}
-
-function usage(code: string, parts: { what: string; why: string; fix: string }): UserError {
-  return new UserError({ kind: 'usage', code, ...parts });
 }

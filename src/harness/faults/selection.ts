@@ -64,14 +64,14 @@ function select(
   const shape = colon < 0 ? undefined : word.slice(colon + 1);
   const nemesis = nemeses.get(kind);
   if (nemesis === undefined) {
-    throw usage('GONG-E021', {
+    throw faultUsageError('GONG-E021', {
       what: `unknown fault kind ${JSON.stringify(kind)}`,
       why: `the fault kinds are ${[...nemeses.keys()].join(', ')}`,
       fix: 'use one of these kinds, for example --nemesis partition,kill:leader',
     });
   }
   if (!capabilities.has(nemesis.requires)) {
-    throw usage('GONG-E024', {
+    throw faultUsageError('GONG-E024', {
       what: `this cluster does not support ${kind} faults`,
       why: `the cluster lacks the capability ${nemesis.requires}`,
       fix: whereDone(nemesis, kind),
@@ -85,7 +85,7 @@ function select(
   const fitting = shapes.filter((one) => one.nodesMin <= nodes);
   if (fitting.length === 0) {
     const nodesMin = Math.min(...shapes.map((one) => one.nodesMin));
-    throw usage('GONG-E024', {
+    throw faultUsageError('GONG-E024', {
       what: `${word} cannot be injected with ${plural(nodes, 'node')}`,
       why: `this fault needs at least ${nodesMin} nodes`,
       fix: `pass --nodes ${nodesMin}, or remove ${word}`,
@@ -94,7 +94,7 @@ function select(
   const possible = fitting.filter(({ sparesMin = 0 }) => sparesMin <= spares);
   if (possible.length > 0) return { word, nemesis, shapes: possible };
   const sparesMin = Math.min(...fitting.map((one) => one.sparesMin ?? 0));
-  throw usage('GONG-E024', {
+  throw faultUsageError('GONG-E024', {
     what: `${word} cannot be injected with ${plural(spares, 'spare node')}`,
     why: `this fault adds spare nodes to the cluster and needs at least ${sparesMin}`,
     fix: `pass --spares ${sparesMin}, or remove ${word}`,
@@ -108,20 +108,23 @@ function named(nemesis: Nemesis, shape: string): readonly NemesisShape[] {
 
 function noShape({ kind, shapes, ...nemesis }: Nemesis, shape: string | undefined): UserError {
   if (nemesis.shapeNamed !== undefined && shapes.length === 0) {
-    return usage('GONG-E023', {
+    return faultUsageError('GONG-E023', {
       what: `${kind} needs a script to run`,
       why: `no script path follows ${kind}:`,
       fix: `add the path, for example --nemesis ${kind}:./cut.sh`,
     });
   }
   const known = shapes.map((one) => one.shape);
-  return usage('GONG-E023', {
+  return faultUsageError('GONG-E023', {
     what: `${kind} has no shape ${JSON.stringify(shape ?? '')}`,
     why: `the shapes of ${kind} are ${known.join(', ')}`,
     fix: `use one of these shapes, for example --nemesis ${kind}:${known[0]}`,
   });
 }
 
-function usage(code: string, parts: { what: string; why: string; fix: string }): UserError {
+export function faultUsageError(
+  code: string,
+  parts: { what: string; why: string; fix: string },
+): UserError {
   return new UserError({ kind: 'usage', code, ...parts });
 }

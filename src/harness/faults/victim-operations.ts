@@ -98,10 +98,7 @@ export class VictimOperationCounter {
     this.#underWay.add(operation);
   }
 
-  /**
-   * Reports that an operation has ended. Call it after `record`, with the object given to
-   * `started`.
-   */
+  /** Reports the end of an operation passed to `started`. Must be called after `record`. */
   ended(operation: StartedOperation): void {
     this.#underWay.delete(operation);
   }

@@ -12,9 +12,7 @@ export interface FaultPromise {
   /** The entry of `--nemesis` that produced this fault. */
   readonly word: string;
   readonly hitsLeader: boolean;
-  /**
-   * True if a schedule named the victims. Clients then need not notice all effects of the fault.
-   */
+  /** True if a schedule named the victims. Clients then need not notice all the effects. */
   readonly isScheduled?: boolean;
 }
 

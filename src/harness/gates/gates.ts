@@ -128,10 +128,7 @@ function transactionGates({ transactions }: GateInput): GateFailure[] {
   return failures;
 }
 
-/**
- * Checks that every node serves again after the last heal. Some of its final reads may fail, but
- * not all.
- */
+/** Checks that every node served at least one final read after the last heal. */
 function finalGates({ finalAnswers = [], hasNodeLogs = true }: GateInput): GateFailure[] {
   const silent = finalAnswers.filter(({ reads, ok }) => reads > 0 && ok === 0);
   if (silent.length === 0) return [];

@@ -11,9 +11,7 @@ import type { ClientPorts } from './ports.ts';
 
 /** A client counts as stuck if it has not completed this long after its deadline. */
 const GRACE_NS = 2 * SECOND;
-/**
- * The grace period is split into this many waits, so that a process suspension uses up only one.
- */
+/** The grace period is split into steps, so that a process suspension uses up only one. */
 const GRACE_PARTS = 10;
 
 export interface InterpreterOptions extends ClientPorts {
@@ -116,7 +114,7 @@ async function unfinishedAfter(
   if (!done.aborted) throw new InvariantError('a client missed the deadline of its operation');
 }
 
-async function aborted(signal: AbortSignal): Promise<void> {
+export async function aborted(signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
   await new Promise<void>((resolve) => {
     signal.addEventListener('abort', () => resolve(), { once: true });

@@ -36,8 +36,6 @@ export interface ClientPorts {
   readonly connect: (node: NodeId) => Client;
   /** How long one operation may take, in nanoseconds. */
   readonly deadlineNs: number;
-  /**
-   * How long a client pauses after a `fail`, so that a closed loop does not flood a failing node.
-   */
+  /** A client's pause after a `fail`, which keeps a closed loop from flooding a failing node. */
   readonly pauseAfterFailNs: number;
 }

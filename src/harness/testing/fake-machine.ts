@@ -9,9 +9,7 @@ import type {
 } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
 
-/**
- * Fake clock and resource faults. They do not affect the nodes, but report the expected effects.
- */
+/** Fake clock and resource faults. They only report their expected effects. */
 export class FakeMachine {
   /** The number of active faults. */
   inForce = 0;

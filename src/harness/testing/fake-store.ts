@@ -101,9 +101,7 @@ export class FakeStore {
     return this.#inForce().filter(({ delayNs }) => delayNs === Infinity).length;
   }
 
-  /**
-   * The number of active faults other than cuts: pauses, slow links, scripts and machine faults.
-   */
+  /** The number of active pauses, slow links, scripts and machine faults. */
   get impaired(): number {
     const links = this.#inForce().length - this.cuts;
     return this.#paused.size + links + this.#hooked + this.machine.inForce;
@@ -200,9 +198,7 @@ export class FakeStore {
     healAll: async () => {},
   };
 
-  /**
-   * Fake disks. They report what a disk fault should do to writes; the store itself has no disk.
-   */
+  /** Fake disks, which only report the expected effect of a disk fault on writes. */
   readonly disks: DiskControl = {
     trouble: async (nodes, trouble) => {
       const isSlow = trouble.type === 'slow';
@@ -223,10 +219,7 @@ export class FakeStore {
     healAll: async () => {},
   };
 
-  /**
-   * Fake damage to the data of nodes. A damaged node is down until the heal, because it refuses to
-   * start.
-   */
+  /** Fake data corruption. A damaged node refuses to start until the heal. */
   readonly damage: DamageControl = {
     damage: async (nodes, wanted) => {
       for (const node of nodes) await this.processes.kill(node);

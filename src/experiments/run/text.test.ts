@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { describeFaults } from './plan-text.ts';
+import { describeFaults } from './text.ts';
 
 const plan = (count: number): readonly PlannedFault[] =>
   Array.from({ length: count }, (_, i) => ({
