@@ -22,22 +22,43 @@ test('gong --help exits with 0, and gong without a command is a usage error', ()
   expect(gong().status).toBe(64);
 });
 
+test('gong --help lists every command under a group heading', () => {
+  const headings = gong('--help').stdout.match(/^\S.*:$/gm);
+  expect(headings).toContain('Run tests:');
+  expect(headings).not.toContain('Commands:');
+});
+
+/** Runs Gong in a new process and returns the URLs of the modules that it loaded. */
+function listLoadedModules(...args: readonly string[]): string {
+  const script =
+    `import { registerHooks } from 'node:module'; process.argv.splice(1, 9, 'gong', ...${JSON.stringify(args)}); ` +
+    `registerHooks({ load(url, context, next) { console.error(url); return next(url, context); } }); ` +
+    `await import(${JSON.stringify(path.join(import.meta.dirname, 'main.ts'))})`;
+  const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
+    encoding: 'utf8',
+  });
+  expect(stderr).toContain('/src/cli/program.ts');
+  return stderr;
+}
+
 test.each(['--version', '-V'])(
-  'gong %s prints the version without loading the checker, the harness or zod',
+  'gong %s prints the version without loading the checker or the harness',
   (flag) => {
     expect(gong(flag)).toEqual({ status: 0, stdout: `${packageJson.version}\n`, stderr: '' });
-    // The script prints the URL of every module that is loaded.
-    const script =
-      `import { registerHooks } from 'node:module'; process.argv.splice(1, 9, 'gong', '${flag}'); ` +
-      `registerHooks({ load(url, context, next) { console.error(url); return next(url, context); } }); ` +
-      `await import(${JSON.stringify(path.join(import.meta.dirname, 'main.ts'))})`;
-    const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
-      encoding: 'utf8',
-    });
-    expect(stderr).toContain('/src/cli/program.ts');
-    expect(stderr).not.toMatch(/\/checker\/|\/src\/(harness|judge|raft|clusters)\/|\/workloads\//);
+    expect(listLoadedModules(flag)).not.toMatch(
+      /\/checker\/|\/src\/(harness|analysis|raft|clusters)\/|\/workloads\//,
+    );
   },
 );
+
+test('gong --help and gong check do not load zod', () => {
+  const history = path.join(import.meta.dirname, '../../checker/testdata/queue-valid.jsonl');
+  const known = path.join(import.meta.dirname, 'testdata/known.json');
+  expect(listLoadedModules('--help')).not.toContain('/zod/');
+  const loaded = listLoadedModules('check', history, '--expect', known);
+  expect(loaded).toContain('/expectations.ts');
+  expect(loaded).not.toContain('/zod/');
+});
 
 test('gong check --help lists every model and every engine', () => {
   const { stdout } = gong('check', '--help');

@@ -73,11 +73,13 @@ interface ProgramHooks extends RunHooks {
   readonly perform?: PerformRun;
 }
 
+type SetExit = (code: ExitCode) => void;
+
 interface ProgramParts {
   readonly argv: readonly string[];
   readonly hooks: ProgramHooks;
   readonly names: HistoryNames | undefined;
-  readonly setExit: (code: ExitCode) => void;
+  readonly setExit: SetExit;
 }
 
 function makeProgram({ argv, hooks, names, setExit }: ProgramParts): Command {
@@ -89,28 +91,26 @@ function makeProgram({ argv, hooks, names, setExit }: ProgramParts): Command {
     .exitOverride()
     .configureOutput({ outputError: () => {} })
     .showSuggestionAfterError(true);
+  program.commandsGroup('Run tests:');
   const run = addRun(program).action(async (flags: RunFlags) => {
     const { performRun } = await import('../experiments/run/run.ts');
     setExit((await performRun({ flags, argv, hooks })).exit);
   });
   const context = { program, run, argv, perform: hooks.perform, setExit };
+  addNightly(program, setExit);
+  addSim(program, setExit);
+  program.commandsGroup('Check recorded histories:');
   addHistoryCommands(program, names, setExit);
   addStale(context, names);
-  addNightly(program, setExit);
-  addInit(program, setExit);
+  program.commandsGroup('Measure performance:');
+  addBench(program, argv, setExit);
   addCompare(context);
   addSweep(context);
-  addBench(program, argv, setExit);
-  addSim(program, setExit);
-  addList(program, setExit);
-  addReport(program, setExit);
-  addServe(program, setExit);
-  addNemeses(program, setExit);
-  addWorkloads(program, setExit);
-  addDoctor(program, setExit);
-  addImage(program, setExit);
-  addTarget(program, setExit);
-  addCompletion(program, setExit);
+  addResultCommands(program.commandsGroup('View results:'), setExit);
+  addCatalogCommands(program.commandsGroup('List faults, workloads and targets:'), setExit);
+  addInit(program.commandsGroup('Set up:'), setExit);
+  addSetupCommands(program, setExit);
+  program.helpCommand('help [command]', 'show the help of a command');
   return program;
 }
 
@@ -134,7 +134,7 @@ function addRun(program: Command): Command {
     )
     .option(
       '--nodes <n>',
-      'number of nodes (default: 5 unless the target has its own default; required to start a target file)',
+      'number of nodes (default: 5 unless the target has its own default; required to start the nodes of a target file)',
     )
     .option(
       '--workload <name>',
@@ -215,19 +215,13 @@ function addRun(program: Command): Command {
         'change a target setting, or a workload setting as workload.NAME=VALUE; repeatable',
       ).argParser(collectSetting),
     )
-    .option('--base-port <port>', 'use consecutive ports from this one instead of any free ports')
-    .option(
-      '--seed <seed>',
-      'seed for the fault plan and the generated operations (default: random)',
-    )
+    .option('--base-port <port>', 'assign node ports from this one up, instead of free ports')
+    .option('--seed <seed>', 'seed for the fault plan and the generated operations')
     .option('--budget <time,size>', 'time and memory limits of the checker', USUAL_FLAGS.budget)
     .option('--expect <file>', 'JSON file of known violations that do not fail the run')
     .option('--stop-on-violation', 'stop the run at the first violation (default with --defect)')
     .option('--no-stop-on-violation', 'continue after a violation, even with --defect')
-    .option(
-      '--max-disk <size>',
-      'stop the run before it writes more than this to disk, such as 2GiB',
-    )
+    .option('--max-disk <size>', 'stop the run before it writes more than this, such as 2GiB')
     .option('--no-html', 'do not write report.html')
     .option('--dry-run', 'print the plan and exit without starting anything')
     .option('--results-dir <dir>', 'directory to write results to', USUAL_FLAGS.resultsDir)
@@ -240,7 +234,7 @@ function addRun(program: Command): Command {
     .option('--verbose', VERBOSE_HELP);
 }
 
-function addSim(program: Command, setExit: (code: ExitCode) => void): void {
+function addSim(program: Command, setExit: SetExit): void {
   program
     .command('sim')
     .description('search for bugs in the reference Raft node by deterministic simulation')
@@ -260,16 +254,8 @@ function addSim(program: Command, setExit: (code: ExitCode) => void): void {
     .option('--duration <time>', 'start no new seed after this much real time')
     .option('--threads <n>', 'number of worker threads (default: one per core)')
     .option('--trace <file>', 'write a trace of a single run to this file, with one lane per node')
-    .option(
-      '--trace-level <level>',
-      'trace detail: story (main events) or full (every step)',
-      'story',
-    )
-    .option(
-      '--shrink',
-      'shrink a failure to the smallest schedule that fails in the same way',
-      true,
-    )
+    .option('--trace-level <level>', 'trace the main events (story) or every step (full)', 'story')
+    .option('--shrink', 'shrink a failing schedule to a minimal one with the same failure', true)
     .option('--no-shrink', 'do not shrink a failing schedule')
     .option(
       '--no-corpus',
@@ -284,7 +270,7 @@ function addSim(program: Command, setExit: (code: ExitCode) => void): void {
     });
 }
 
-function addList(program: Command, setExit: (code: ExitCode) => void): void {
+function addResultCommands(program: Command, setExit: SetExit): void {
   program
     .command('ls')
     .description('list stored runs, newest first')
@@ -296,9 +282,17 @@ function addList(program: Command, setExit: (code: ExitCode) => void): void {
       const { listVerb } = await import('./ls.ts');
       setExit(await listVerb(flags));
     });
-}
-
-function addServe(program: Command, setExit: (code: ExitCode) => void): void {
+  program
+    .command('report')
+    .description('regenerate the reports of a run directory, including ops.csv')
+    .argument('<dir>', 'run directory, such as results/latest')
+    .option('--no-html', 'do not write report.html')
+    .option('--json', JSON_HELP)
+    .option('--verbose', VERBOSE_HELP)
+    .action(async (directory: string, flags: ReportFlags) => {
+      const { reportVerb } = await import('./report.ts');
+      setExit(await reportVerb(directory, flags));
+    });
   program
     .command('serve')
     .description('serve stored runs and their reports to a local browser')
@@ -311,21 +305,7 @@ function addServe(program: Command, setExit: (code: ExitCode) => void): void {
     });
 }
 
-function addReport(program: Command, setExit: (code: ExitCode) => void): void {
-  program
-    .command('report')
-    .description('regenerate the reports of a run directory, including ops.csv')
-    .argument('<dir>', 'run directory, such as results/latest')
-    .option('--no-html', 'do not write report.html')
-    .option('--json', JSON_HELP)
-    .option('--verbose', VERBOSE_HELP)
-    .action(async (directory: string, flags: ReportFlags) => {
-      const { reportVerb } = await import('./report.ts');
-      setExit(await reportVerb(directory, flags));
-    });
-}
-
-function addNemeses(program: Command, setExit: (code: ExitCode) => void): void {
+function addCatalogCommands(program: Command, setExit: SetExit): void {
   program
     .command('nemeses')
     .description('list the fault kinds, or show the shapes and required evidence of one kind')
@@ -335,9 +315,6 @@ function addNemeses(program: Command, setExit: (code: ExitCode) => void): void {
       const { nemesesVerb } = await import('./nemeses.ts');
       setExit(nemesesVerb(kind, flags));
     });
-}
-
-function addWorkloads(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('workloads')
     .description('list the workloads, or show the purpose and settings of one workload')
@@ -347,9 +324,32 @@ function addWorkloads(program: Command, setExit: (code: ExitCode) => void): void
       const { workloadsVerb } = await import('./workloads.ts');
       setExit(workloadsVerb(name, flags));
     });
+  const target = program
+    .command('target')
+    .description('list the built-in targets or download their programs');
+  target
+    .command('ls', { isDefault: true })
+    .description('list the built-in targets and the paths of their programs')
+    .option('--json', JSON_HELP)
+    .action(async (flags: { readonly json?: boolean }) => {
+      const { targetListVerb } = await import('./target.ts');
+      setExit(targetListVerb(flags));
+    });
+  target
+    .command('fetch')
+    .description(
+      'download the Debian packages of a target and unpack them into your cache; needs no root ' +
+        'and installs nothing',
+    )
+    .argument('<names...>', 'targets to fetch, such as consul, or etcd@3.4 for a specific version')
+    .option('--dry-run', 'print what would be downloaded and exit')
+    .action(async (names: string[], flags: { readonly dryRun?: boolean }) => {
+      const { targetFetchVerb } = await import('./target.ts');
+      setExit(await targetFetchVerb(names, flags));
+    });
 }
 
-function addDoctor(program: Command, setExit: (code: ExitCode) => void): void {
+function addSetupCommands(program: Command, setExit: SetExit): void {
   program
     .command('doctor')
     .description('check this machine for missing tools')
@@ -359,9 +359,6 @@ function addDoctor(program: Command, setExit: (code: ExitCode) => void): void {
       const { doctorVerb } = await import('./doctor/doctor.ts');
       setExit(await doctorVerb(flags));
     });
-}
-
-function addImage(program: Command, setExit: (code: ExitCode) => void): void {
   const image = program
     .command('image')
     .description('build or list the container images for --cluster docker');
@@ -395,35 +392,6 @@ function addImage(program: Command, setExit: (code: ExitCode) => void): void {
       const { imageListVerb } = await import('./image.ts');
       setExit(await imageListVerb(flags));
     });
-}
-
-function addTarget(program: Command, setExit: (code: ExitCode) => void): void {
-  const target = program
-    .command('target')
-    .description('list the built-in targets or download their programs');
-  target
-    .command('ls', { isDefault: true })
-    .description('list the built-in targets and the paths of their programs')
-    .option('--json', JSON_HELP)
-    .action(async (flags: { readonly json?: boolean }) => {
-      const { targetListVerb } = await import('./target.ts');
-      setExit(targetListVerb(flags));
-    });
-  target
-    .command('fetch')
-    .description(
-      'download the Debian packages of a target and unpack them into your cache; needs no root ' +
-        'and installs nothing',
-    )
-    .argument('<names...>', 'targets to fetch, such as consul, or etcd@3.4 for a specific version')
-    .option('--dry-run', 'print what would be downloaded and exit')
-    .action(async (names: string[], flags: { readonly dryRun?: boolean }) => {
-      const { targetFetchVerb } = await import('./target.ts');
-      setExit(await targetFetchVerb(names, flags));
-    });
-}
-
-function addCompletion(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('completion')
     .description('print a shell completion script; its header explains how to install it')
