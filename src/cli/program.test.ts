@@ -3,6 +3,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import packageJson from '../../package.json' with { type: 'json' };
 import { ENGINES, MODELS } from '../../checker/index.ts';
+import { runCaptured } from '../dev/testing/captured.ts';
 
 const DOOR = path.join(import.meta.dirname, 'gong.mjs');
 
@@ -87,8 +88,12 @@ test.each([
   [['check', '--model', 'psychic', DOOR], 'GONG-E105'],
   [['check', import.meta.dirname], 'GONG-E273'],
   [['check', '--engine', 'psychic', DOOR], 'GONG-E116'],
-])('gong %j fails with %s, a reason, a fix and exit code 64', (args, code) => {
-  const { status, stdout, stderr } = gong(...args);
+])('gong %j fails with %s, a reason, a fix and exit code 64', async (args, code) => {
+  const {
+    exit: status,
+    stdout,
+    stderr,
+  } = await runCaptured(args, () => Promise.reject(new Error('no run may start')));
   expect(stderr).toContain(code);
   expect(stderr).toMatch(/\n {2}why {3}.+\n {2}fix {3}.+/);
   expect({ status, stdout }).toEqual({ status: 64, stdout: '' });

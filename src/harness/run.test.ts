@@ -40,6 +40,7 @@ afterEach(() => rmSync(results, { recursive: true, force: true }));
 function scene(change: Partial<RunOptions> = {}, words = 'partition,kill', seconds = 5) {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
+  store.latencyNs = SECOND / 40;
   const abort = new AbortController();
   const plan = planFaults({
     words,

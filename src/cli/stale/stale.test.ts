@@ -5,6 +5,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { sampleRun } from '../../report/testing/sample-run.ts';
 import type { ReadModeResult } from '../../experiments/stale/read-modes.ts';
+import { runCaptured } from '../../dev/testing/captured.ts';
 
 const DOOR = path.join(import.meta.dirname, '../gong.mjs');
 
@@ -90,8 +91,12 @@ test.each([
   [['stale', 'history.jsonl', '--threshold', 'p99(read) < 5ms'], 'GONG-E171'],
   [['run', '--workload', 'queue', '--threshold', 'staleness(max) < 1s'], 'GONG-E175'],
   [['run', '--workload', 'queue', '--threshold', 'versions(max) < 2'], 'GONG-E175'],
-])('gong %j fails with %s before any node starts', (args, code) => {
-  const { status, stdout, stderr } = gong(...args);
+])('gong %j fails with %s before any node starts', async (args, code) => {
+  const {
+    exit: status,
+    stdout,
+    stderr,
+  } = await runCaptured(args, () => Promise.reject(new Error('no run may start')));
   expect(stderr).toContain(code);
   expect({ status, stdout }).toEqual({ status: 64, stdout: '' });
 });

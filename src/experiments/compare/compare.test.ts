@@ -1,15 +1,12 @@
-import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { sampleRun } from '../../report/testing/sample-run.ts';
 import { FLAWED_RUN, ScratchProject } from '../../dev/testing/scratch-project.ts';
-
-const DOOR = path.join(import.meta.dirname, '../../cli/gong.mjs');
+import { runCaptured } from '../../dev/testing/captured.ts';
 
 function gong(...args: readonly string[]) {
-  const words = [DOOR, 'compare', ...args];
-  return spawnSync(process.execPath, words, { encoding: 'utf8' });
+  return runCaptured(['compare', ...args], () => Promise.reject(new Error('no run may start')));
 }
 
 const FSYNC = ['--set', 'raft.fsync=always', '--set', 'raft.fsync=interval'];
@@ -32,18 +29,18 @@ test.each([
   ],
   ['only one directory', ['results/monday'], 'GONG-E347'],
   ['directories without runs', ['src', 'docs'], 'GONG-E349'],
-])('gong compare with %s fails with a usage error', (_, args, said) => {
-  const { status, stderr } = gong(...args);
+])('gong compare with %s fails with a usage error', async (_, args, said) => {
+  const { exit, stderr } = await gong(...args);
   expect(stderr).toContain(said);
-  expect(status).toBe(64);
+  expect(exit).toBe(64);
 });
 
-test('gong compare --dry-run prints the variants and the deciding metric', () => {
+test('gong compare --dry-run prints the variants and the deciding metric', async () => {
   const variants = ['--variant', 'calm: --nodes 3', '--variant', 'stale: --read-mode stale'];
-  const { status, stderr } = gong(...variants, '--nemesis', 'kill:leader', '--dry-run');
+  const { exit, stderr } = await gong(...variants, '--nemesis', 'kill:leader', '--dry-run');
   expect(stderr).toContain('stale against calm');
   expect(stderr).toContain('longest outage');
-  expect(status).toBe(0);
+  expect(exit).toBe(0);
 });
 
 test('gong compare reads stored runs, and one run per variant is inconclusive', async () => {
@@ -55,17 +52,17 @@ test('gong compare reads stored runs, and one run per variant is inconclusive', 
   cpSync(run.paths.root, `${monday}/1`, { recursive: true });
   cpSync(run.paths.root, `${tuesday}/1`, { recursive: true });
   const file = path.join(results, 'new-folder/answer.md');
-  const same = gong(monday ?? '', tuesday ?? '', '--markdown', file);
+  const same = await gong(monday ?? '', tuesday ?? '', '--markdown', file);
   expect(same.stdout).toMatch(
     /^tuesday against monday: cannot tell from median latency: too few pairs$/m,
   );
   expect(same.stdout).toContain('tuesday: 0 of 1 run violated (at most 95 %');
-  expect(same.status).toBe(2);
+  expect(same.exit).toBe(2);
   expect(readFileSync(file, 'utf8')).toContain('| median latency');
   // This run uses stale reads, so its stale read is not a violation.
   cpSync(broken.paths.root, `${tuesday}/2`, { recursive: true });
-  const { status, stdout } = gong(monday ?? '', tuesday ?? '', '--json');
-  expect(status).toBe(2);
+  const { exit, stdout } = await gong(monday ?? '', tuesday ?? '', '--json');
+  expect(exit).toBe(2);
   expect(JSON.parse(stdout)).toMatchObject({
     schema: 1,
     variants: [{ name: 'monday' }, { name: 'tuesday', runs: 2, violated: 0 }],

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -6,8 +5,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { dimensionOfSetting } from './matrix.ts';
 import { SweepCells, type SweepDefinition } from './folder.ts';
+import { runCaptured } from '../../dev/testing/captured.ts';
 
-const DOOR = path.join(import.meta.dirname, '../../cli/gong.mjs');
 const MATRIX = ['--set', 'raft.fsync=always,interval', '--set', 'raft.batchDelay=0ms,2ms'];
 
 let place = '';
@@ -15,7 +14,9 @@ beforeAll(() => void (place = mkdtempSync(path.join(tmpdir(), 'gong-sweep-'))));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
 function gong(...args: readonly string[]) {
-  return spawnSync(process.execPath, [DOOR, ...args, '--results-dir', place], { encoding: 'utf8' });
+  return runCaptured([...args, '--results-dir', place], () =>
+    Promise.reject(new Error('no run may start')),
+  );
 }
 
 const HUNDRED = Array.from({ length: 100 }, (_, i) => i + 1).join();
@@ -37,16 +38,16 @@ test.each([
     ],
     '10000 runs and would take 1.3 days',
   ],
-])('gong sweep with %s fails with a usage error', (_, args, said) => {
-  const { status, stderr } = gong('sweep', ...args);
+])('gong sweep with %s fails with a usage error', async (_, args, said) => {
+  const { exit, stderr } = await gong('sweep', ...args);
   expect(stderr).toContain(said);
-  expect(status).toBe(64);
+  expect(exit).toBe(64);
 });
 
-test('gong sweep --dry-run prints the number of runs and the estimated time', () => {
-  const { status, stderr } = gong('sweep', ...MATRIX, '--shard', '1/2', '--dry-run');
+test('gong sweep --dry-run prints the number of runs and the estimated time', async () => {
+  const { exit, stderr } = await gong('sweep', ...MATRIX, '--shard', '1/2', '--dry-run');
   expect(stderr).toMatch(/^gong sweep {2}6 runs: about 66.0 s\n {2}.*-1-of-2$/m);
-  expect(status).toBe(0);
+  expect(exit).toBe(0);
 });
 
 const DEFINITION: SweepDefinition = {
@@ -74,9 +75,9 @@ async function shard(name: string, cell: number, its: Partial<SweepDefinition> =
 
 test('gong merge combines shards into one sweep and escapes spreadsheet formulas in runs.csv', async () => {
   const shards = [await shard('first', 1), await shard('second', 2)];
-  const { status, stdout } = gong('merge', ...shards);
+  const { exit, stdout } = await gong('merge', ...shards);
   expect(stdout).toMatch(/a==1 +1 +- +1.00 ms/);
-  expect(status).toBe(0);
+  expect(exit).toBe(0);
   const csv = readFileSync(path.join(place, 'sweep/abc/runs.csv'), 'utf8').split('\n');
   expect(csv[1]).toMatch(/^1,'=1,1,1-1,/);
   expect(csv[2]).toMatch(/^2,2,1,1-1,/);
@@ -84,10 +85,10 @@ test('gong merge combines shards into one sweep and escapes spreadsheet formulas
 
 test('gong merge rejects shards of different sweeps or machine types', async () => {
   const first = await shard('one', 1);
-  const other = gong('merge', first, await shard('other', 2, { id: 'def' }));
-  expect([other.status, other.stderr]).toEqual([64, expect.stringContaining('GONG-E365')]);
-  const foreign = gong('merge', first, await shard('foreign', 2, { machine: 'two' }));
-  expect([foreign.status, foreign.stderr]).toEqual([64, expect.stringContaining('GONG-E366')]);
-  const none = gong('merge', import.meta.dirname);
-  expect([none.status, none.stderr]).toEqual([64, expect.stringContaining('GONG-E363')]);
+  const other = await gong('merge', first, await shard('other', 2, { id: 'def' }));
+  expect([other.exit, other.stderr]).toEqual([64, expect.stringContaining('GONG-E365')]);
+  const foreign = await gong('merge', first, await shard('foreign', 2, { machine: 'two' }));
+  expect([foreign.exit, foreign.stderr]).toEqual([64, expect.stringContaining('GONG-E366')]);
+  const none = await gong('merge', import.meta.dirname);
+  expect([none.exit, none.stderr]).toEqual([64, expect.stringContaining('GONG-E363')]);
 });

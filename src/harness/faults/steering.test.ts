@@ -50,6 +50,7 @@ async function runOf(
 ): Promise<Ran> {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5, 2);
+  store.latencyNs = SECOND / 40;
   change.break?.(store);
   const result = await clock.drive(
     run({

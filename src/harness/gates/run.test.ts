@@ -46,6 +46,7 @@ const load = { concurrency: 10, keyOps: 200, values: undefined, ratePerSecond: u
 async function failing({ faults = [], nemesis, twist, options }: Planted): Promise<string[]> {
   const clock = new SimulatedClock();
   const store = new FakeStore(clock, 5);
+  store.latencyNs = SECOND / 40;
   const target = store.target();
   let stage = 'up';
   const twisted = (client: Client, node: string): Client => ({

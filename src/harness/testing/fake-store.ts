@@ -21,7 +21,6 @@ import type { NodeStatus, Target, TargetAdmin } from '../../contracts/target.ts'
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { FakeMachine } from './fake-machine.ts';
 
-const LATENCY_NS = 8 * MILLISECOND;
 /** How long a membership change takes: it needs two log entries. */
 const CHANGE_NS = 30 * MILLISECOND;
 /** How often an operation on a paused node checks whether the node has resumed. */
@@ -71,6 +70,8 @@ export class FakeStore {
   /** If true, a removed leader reports the new membership once and then steps down. */
   stepsDownWhenLeft = false;
   changeNs: number = CHANGE_NS;
+  /** The latency of a request. A higher value gives a run fewer operations to simulate. */
+  latencyNs: number = 8 * MILLISECOND;
   /** If true, membership and leader change requests report success but do nothing. */
   pretendsAdmin = false;
   /** The members to which the leader sends no log entries. */
@@ -260,7 +261,7 @@ export class FakeStore {
   };
 
   async #administer(node: NodeId, act: () => Promise<void>): Promise<AdminOutcome> {
-    await this.#clock.sleep(LATENCY_NS);
+    await this.#clock.sleep(this.latencyNs);
     this.#elect();
     const error = this.refusesAdmin ?? (node === this.#leader ? undefined : 'not the leader');
     if (error !== undefined || this.#outgoing.length > 0) {
@@ -334,7 +335,7 @@ export class FakeStore {
 
   async #serve(node: NodeId, invocation: Invocation, deadlineNs: number): Promise<Completion> {
     const beganNs = this.#clock.now();
-    await this.#clock.sleep(LATENCY_NS + this.#delayOf(node));
+    await this.#clock.sleep(this.latencyNs + this.#delayOf(node));
     if (this.bug !== undefined) throw this.bug;
     if (!this.#pids.has(node)) return { type: 'fail', error: 'ECONNREFUSED' };
     if (!this.#voters.includes(node)) return { type: 'fail', error: 'not a member' };
