@@ -229,9 +229,9 @@ test.each<[string, string, Partial<Injected>, RegExp]>([
   ['connections-reset', 'there was no connection to reset', { links }, /to be reset/],
   [
     'connections-reset',
-    '/after 3 /',
+    'no connection was opened again',
     { links: { ...links, resets: 3 } },
-    /after 3 had been reset, but none was made/,
+    /after 3 had been reset/,
   ],
   ['hook-output', 'the script was never called', { hook: [] }, /with 0 for start and for heal/],
   [

@@ -17,10 +17,10 @@ export class FakeMachine {
 
   readonly clocks: ClockControl = {
     jump: async (nodes, aheadNs) => {
-      const look = (node: NodeId, moment: Moment): ClockLook => {
+      const observe = (node: NodeId, moment: Moment): ClockLook => {
         return { type: 'clock', node, moment, aheadNs: this.#aheadNs.get(node) ?? 0 };
       };
-      return this.#begin(nodes, look, (sign) => {
+      return this.#begin(nodes, observe, (sign) => {
         for (const node of nodes) {
           this.#aheadNs.set(node, (this.#aheadNs.get(node) ?? 0) + sign * aheadNs);
         }
@@ -37,12 +37,12 @@ export class FakeMachine {
 
   #begin(
     nodes: readonly NodeId[],
-    look: (node: NodeId, moment: Moment) => NodeLook,
+    observe: (node: NodeId, moment: Moment) => NodeLook,
     change: (sign: 1 | -1) => void = () => {},
   ): SeenFault {
     const seen: NodeLook[] = [];
     const lookAll = (moment: Moment): void => {
-      for (const node of nodes) seen.push(look(node, moment));
+      for (const node of nodes) seen.push(observe(node, moment));
     };
     lookAll('before');
     change(1);
