@@ -3,6 +3,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import packageJson from '../../package.json' with { type: 'json' };
 import { ENGINES, MODELS } from '../../checker/index.ts';
+import { runCaptured } from '../dev/testing/captured.ts';
 
 const DOOR = path.join(import.meta.dirname, 'gong.mjs');
 
@@ -14,7 +15,7 @@ function gong(...args: readonly string[]) {
   return { status, stdout, stderr };
 }
 
-test('help is data and passes; no verb at all is usage', () => {
+test('gong --help exits with 0, and gong without a command is a usage error', () => {
   const help = gong('--help');
   expect(help).toMatchObject({ status: 0, stderr: '' });
   expect(help.stdout).toContain('run [options]');
@@ -22,24 +23,45 @@ test('help is data and passes; no verb at all is usage', () => {
   expect(gong().status).toBe(64);
 });
 
+test('gong --help lists every command under a group heading', () => {
+  const headings = gong('--help').stdout.match(/^\S.*:$/gm);
+  expect(headings).toContain('Run tests:');
+  expect(headings).not.toContain('Commands:');
+});
+
+/** Runs Gong in a new process and returns the URLs of the modules that it loaded. */
+function listLoadedModules(...args: readonly string[]): string {
+  const script =
+    `import { registerHooks } from 'node:module'; process.argv.splice(1, 9, 'gong', ...${JSON.stringify(args)}); ` +
+    `registerHooks({ load(url, context, next) { console.error(url); return next(url, context); } }); ` +
+    `await import(${JSON.stringify(path.join(import.meta.dirname, 'main.ts'))})`;
+  const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
+    encoding: 'utf8',
+  });
+  expect(stderr).toContain('/src/cli/program.ts');
+  return stderr;
+}
+
 test.each(['--version', '-V'])(
-  '%s prints the version, and loads next to nothing for it',
+  'gong %s prints the version without loading the checker or the harness',
   (flag) => {
     expect(gong(flag)).toEqual({ status: 0, stdout: `${packageJson.version}\n`, stderr: '' });
-    // What takes long to load: the checker, the harness, the targets.
-    const script =
-      `import { registerHooks } from 'node:module'; process.argv.splice(1, 9, 'gong', '${flag}'); ` +
-      `registerHooks({ load(url, context, next) { console.error(url); return next(url, context); } }); ` +
-      `await import(${JSON.stringify(path.join(import.meta.dirname, 'main.ts'))})`;
-    const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
-      encoding: 'utf8',
-    });
-    expect(stderr).toContain('/src/cli/program.ts');
-    expect(stderr).not.toMatch(/\/checker\/|\/src\/(harness|judge|raft|clusters)\/|\/workloads\//);
+    expect(listLoadedModules(flag)).not.toMatch(
+      /\/checker\/|\/src\/(harness|analysis|raft|clusters)\/|\/workloads\//,
+    );
   },
 );
 
-test('help of check names every model and every engine', () => {
+test('gong --help and gong check do not load zod', () => {
+  const history = path.join(import.meta.dirname, '../../checker/testdata/queue-valid.jsonl');
+  const known = path.join(import.meta.dirname, 'testdata/known.json');
+  expect(listLoadedModules('--help')).not.toContain('/zod/');
+  const loaded = listLoadedModules('check', history, '--expect', known);
+  expect(loaded).toContain('/expectations.ts');
+  expect(loaded).not.toContain('/zod/');
+});
+
+test('gong check --help lists every model and every engine', () => {
   const { stdout } = gong('check', '--help');
   const words = stdout.split(/[\s,:]+/);
   for (const name of [...MODELS.keys(), ...ENGINES.keys(), 'auto']) expect(words).toContain(name);
@@ -66,14 +88,18 @@ test.each([
   [['check', '--model', 'psychic', DOOR], 'GONG-E105'],
   [['check', import.meta.dirname], 'GONG-E273'],
   [['check', '--engine', 'psychic', DOOR], 'GONG-E116'],
-])('gong %j is refused with %s, why and fix, exit 64', (args, code) => {
-  const { status, stdout, stderr } = gong(...args);
+])('gong %j fails with %s, a reason, a fix and exit code 64', async (args, code) => {
+  const {
+    exit: status,
+    stdout,
+    stderr,
+  } = await runCaptured(args, () => Promise.reject(new Error('no run may start')));
   expect(stderr).toContain(code);
   expect(stderr).toMatch(/\n {2}why {3}.+\n {2}fix {3}.+/);
   expect({ status, stdout }).toEqual({ status: 64, stdout: '' });
 });
 
-test('a dry run prints the plan, the same for the same seed, and starts nothing', () => {
+test('gong run --dry-run prints the same fault plan for the same seed', () => {
   const args = ['run', '--dry-run', '--json', '--nemesis', 'partition,kill', '--seed'];
   const first = gong(...args, '7');
   expect(first.status).toBe(0);
@@ -82,8 +108,8 @@ test('a dry run prints the plan, the same for the same seed, and starts nothing'
   expect(gong(...args, '8').stdout).not.toBe(first.stdout);
 });
 
-test('what nobody caught ends with 70, never with 1', () => {
-  // As soon as the first module listens, something breaks that nobody awaits.
+test('an uncaught error exits with 70, never with the violation code 1', () => {
+  // The script throws as soon as main.ts has installed its handler for uncaught errors.
   const main = path.join(import.meta.dirname, 'main.ts');
   for (const breakage of ['throw new Error("planted")', 'Promise.reject(new Error("planted"))']) {
     const code =

@@ -2,16 +2,17 @@ import type { Clock } from '../contracts/clock.ts';
 import { type DiskBudget, untilSpent } from './disk-budget.ts';
 import type { EarlyEnd } from '../results/cluster-log.ts';
 import type { RunningJudge } from './run-options.ts';
+import { aborted } from './interpreter/interpreter.ts';
 
 interface EarlyEndParts {
   readonly clock: Clock;
   readonly judge: RunningJudge | undefined;
   readonly disk: DiskBudget | undefined;
-  /** Called once, when there is a reason to end the run early. */
+  /** Called once, when the run must end early. */
   readonly onEnd: (end: EarlyEnd) => void;
 }
 
-/** Watches for what ends a run early while clients work: a violation or a spent disk budget. */
+/** Detects the conditions that end the workload early: a violation, or the disk limit. */
 export class EarlyEndWatch {
   readonly #parts: EarlyEndParts;
   readonly #ended = new AbortController();
@@ -21,25 +22,24 @@ export class EarlyEndWatch {
     this.#parts = parts;
   }
 
-  /** The first reason to end the run early; undefined when there is none. */
+  /** The first reason to end the run early, if any. */
   get end(): EarlyEnd | undefined {
     return this.#end;
   }
 
-  /** Aborted as soon as there is a reason to end the run early. */
+  /** Aborted as soon as the run must end early. */
   get signal(): AbortSignal {
     return this.#ended.signal;
   }
 
-  /**
-   * Watches until `signal` aborts or there is a reason to end the run early.
-   *
-   * @throws what `usedBytes` of the disk budget throws
-   */
+  /** Watches until `signal` aborts or the run must end. Rejects if disk usage cannot be read. */
   async run(signal: AbortSignal): Promise<void> {
     const { judge, disk, clock } = this.#parts;
     const stop = AbortSignal.any([signal, this.signal]);
-    const onViolation = (): void => this.#noteViolation();
+    const onViolation = (): void => {
+      const violation = judge?.violation;
+      if (violation !== undefined) this.#note({ type: 'violation', atNs: clock.now(), violation });
+    };
     judge?.violated.addEventListener('abort', onViolation, { once: true });
     if (judge?.violated.aborted === true) onViolation();
     try {
@@ -52,24 +52,10 @@ export class EarlyEndWatch {
     }
   }
 
-  #noteViolation(): void {
-    const { judge, clock } = this.#parts;
-    const violation = judge?.violation;
-    if (violation === undefined) return;
-    this.#note({ type: 'violation', atNs: clock.now(), violation });
-  }
-
   #note(end: EarlyEnd): void {
     if (this.#end !== undefined) return;
     this.#end = end;
     this.#parts.onEnd(end);
     this.#ended.abort();
   }
-}
-
-async function aborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return;
-  await new Promise<void>((resolve) => {
-    signal.addEventListener('abort', () => resolve(), { once: true });
-  });
 }

@@ -1,49 +1,50 @@
 import { existsSync } from 'node:fs';
+import { z } from 'zod';
 import type { MeasuredRun } from './comparison-report.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { readAsUtf8 } from '../../results/text-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import { errorMessage } from '../../lib/text.ts';
 
-/** Runs of one kind of machine, to be compared with later ones. */
+/** The baseline runs of one machine type. */
 export interface KeptRuns {
-  /** The load and the versions of the runs. */
+  /** Records the load and the versions that the runs used. */
   readonly manifest: Manifest;
-  /** Later runs get the same operations and faults. */
+  /** Later runs reuse this seed to get the same operations and faults. */
   readonly seed: string;
   readonly runs: readonly MeasuredRun[];
 }
 
 export interface BaselineFile {
   readonly schema: 1;
-  /** By the kind of machine. */
+  /** The key is the machine type. */
   readonly machines: Readonly<Record<string, KeptRuns>>;
 }
 
+const RUNS = z.object({ manifest: z.object({ startedAt: z.string() }), runs: z.array(z.any()) });
+const BASELINE = z.object({
+  schema: z.literal(1),
+  machines: z.record(z.string(), RUNS).or(z.array(RUNS)),
+});
+
 /**
- * @returns undefined if the file does not exist
- * @throws UserError (`usage`, GONG-E352) for a file that is no baseline
+ * Reads a baseline file. Returns undefined if the file does not exist.
+ *
+ * @throws UserError (`usage`, GONG-E352) if the file is not a baseline
  */
 export function readBaseline(file: string): BaselineFile | undefined {
   if (!existsSync(file)) return undefined;
-  let why = 'it has no "machines" of schema 1';
+  let why = 'expected an object with "schema": 1 and "machines"';
   try {
     const found: unknown = JSON.parse(readAsUtf8(file).toString());
-    if (isBaseline(found)) return found;
+    if (BASELINE.safeParse(found).success) return found as BaselineFile;
   } catch (error) {
-    why = error instanceof Error ? error.message : String(error);
+    why = errorMessage(error);
   }
   throw usageError({
     code: 'GONG-E352',
-    what: `${file} is no baseline`,
+    what: `${file} is not a baseline file`,
     why,
-    fix: 'name a file that --baseline has written, or one that is not there yet',
+    fix: 'pass a file that --baseline wrote, or the path of a new file',
   });
-}
-
-function isBaseline(found: unknown): found is BaselineFile {
-  const { schema, machines } = (found ?? {}) as Partial<BaselineFile>;
-  if (schema !== 1 || typeof machines !== 'object') return false;
-  return Object.values(machines).every(
-    ({ manifest, runs }) => typeof manifest.startedAt === 'string' && Array.isArray(runs),
-  );
 }

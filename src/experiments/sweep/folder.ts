@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, readFile, rename } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { z } from 'zod';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import type { Dimension, Shard } from './matrix.ts';
 import { machineKind } from '../../results/machine.ts';
@@ -11,13 +12,22 @@ import { cannotWrite } from '../../results/write-error.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { Inputs } from './inputs.ts';
 import type { SweepPlan } from './plan.ts';
+import { errorMessage } from '../../lib/text.ts';
 
 const SWEEP_SCHEMA = 1;
+const DEFINITION = z.object({ schema: z.literal(SWEEP_SCHEMA) });
+const STORED_RUN = z.object({
+  variant: z.int(),
+  pair: z.int(),
+  exit: z.int(),
+  directory: z.string().nullable(),
+  values: z.instanceof(Object),
+});
 
-/** `sweep.json`: what was asked for. Shards of one sweep have the same, but for `shard` and `machine`. */
+/** The format of `sweep.json`. Shards of one sweep differ only in `shard` and `machine`. */
 export interface SweepDefinition {
   readonly schema: typeof SWEEP_SCHEMA;
-  /** Of everything that decides what its cells are. */
+  /** A hash of the arguments, dimensions, repetitions and seed. */
   readonly id: string;
   readonly words: readonly string[];
   readonly dimensions: readonly Dimension[];
@@ -26,20 +36,20 @@ export interface SweepDefinition {
   readonly hasFaults: boolean;
   readonly shard: Shard | null;
   readonly machine: string;
-  /** Absent if any stored run is from a version of Gong that did not record them. */
+  /** Absent if any stored run comes from a version of Gong that did not record its inputs. */
   readonly inputs?: Inputs | undefined;
 }
 
 export function definitionOf(plan: SweepPlan): SweepDefinition {
-  const { words, dimensions, repeat, seed, shard, metrics, inputs } = plan;
-  const its = { words, dimensions, repeat, seed };
+  const { sharedArgs, dimensions, repeat, seed, shard, metrics, inputs } = plan;
+  const its = { words: sharedArgs, dimensions, repeat, seed };
   const id = createHash('sha256').update(JSON.stringify(its)).digest('hex').slice(0, 10);
   const hasFaults = metrics.some(({ name }) => name === 'leaderless');
   const machine = machineKind();
   return { schema: SWEEP_SCHEMA, id, ...its, hasFaults, shard: shard ?? null, machine, inputs };
 }
 
-/** `results/sweep/<id>`, with the shard behind it: the same command line finds it again. */
+/** Returns `results/sweep/<id>` plus the shard. The same command line gets the same path. */
 export function sweepFolder(
   resultsDir: string,
   { id, shard }: Pick<SweepDefinition, 'id' | 'shard'>,
@@ -48,8 +58,8 @@ export function sweepFolder(
 }
 
 /**
- * The cells of a sweep on disk: `cells/<number>.json` is written when the run of a cell is over, so a cell without it was
- * never begun, or not finished.
+ * Stores the results of a sweep. `cells/<number>.json` is written when a run ends, so a run without
+ * that file never started or did not finish.
  */
 export class SweepCells {
   readonly root: string;
@@ -58,23 +68,17 @@ export class SweepCells {
     this.root = root;
   }
 
-  /** @throws UserError (`infrastructure`, GONG-E041) */
   async begin(definition: SweepDefinition): Promise<void> {
     await makeDirectories(join(this.root, 'cells'));
     await writeJson(join(this.root, 'sweep.json'), definition);
   }
 
-  /** The results directory of a cell. Each attempt has its own run directory in it. */
+  /** Returns the results directory of a sweep run. Each attempt creates a run directory in it. */
   runFolder(number: number): string {
     return join(this.root, 'runs', String(number));
   }
 
-  /**
-   * Renames the folder, so that new results do not overwrite the evidence in it.
-   *
-   * @returns the new path
-   * @throws UserError (`infrastructure`, GONG-E041)
-   */
+  /** Moves the directory away, so that new results do not overwrite it. Returns the new path. */
   async setAside(): Promise<string> {
     // A sibling would match `results/sweep/*`, and be merged by mistake.
     const parent = join(dirname(this.root), '..', 'sweep-earlier');
@@ -90,12 +94,12 @@ export class SweepCells {
   }
 
   async save(number: number, run: MeasuredRun): Promise<void> {
-    // The folder may be moved, with its runs in it.
+    // The path is relative, so that the sweep directory can be moved.
     const directory = run.directory === null ? null : relative(this.root, run.directory);
     await writeJson(this.#path(number), { ...run, directory });
   }
 
-  /** Cells that are over, by their numbers. A damaged file counts as missing. */
+  /** Returns the finished runs by number. A damaged file counts as missing. */
   async read(): Promise<ReadonlyMap<number, MeasuredRun>> {
     const names = await readdir(join(this.root, 'cells')).catch(() => []);
     const numbers = names.flatMap((name) => /^(\d+)\.json$/.exec(name)?.[1] ?? []).map(Number);
@@ -116,36 +120,27 @@ export class SweepCells {
 
 function parseCell(text: string): MeasuredRun | undefined {
   try {
-    const run = JSON.parse(text) as MeasuredRun;
-    const hasNumbers = [run.variant, run.pair, run.exit].every(Number.isInteger);
-    const hasDirectory = run.directory === null || typeof run.directory === 'string';
-    return hasNumbers && hasDirectory && (run.values as unknown) instanceof Object
-      ? run
-      : undefined;
+    const run: unknown = JSON.parse(text);
+    return STORED_RUN.safeParse(run).success ? (run as MeasuredRun) : undefined;
   } catch {
     return undefined;
   }
 }
 
-/** @throws UserError (`usage`, GONG-E363) for a directory that no sweep wrote */
+/** @throws UserError (`usage`, GONG-E363) if the directory was not written by a sweep */
 export async function readDefinition(root: string): Promise<SweepDefinition> {
   const path = join(root, 'sweep.json');
-  let why = 'it has no sweep.json';
-  if (existsSync(path)) {
-    try {
-      const found: unknown = JSON.parse(await readFile(path, 'utf8'));
-      if (typeof found === 'object' && found !== null && 'schema' in found) {
-        if (found.schema === SWEEP_SCHEMA) return found as SweepDefinition;
-        why = `its schema is ${JSON.stringify(found.schema)}, this Gong reads ${SWEEP_SCHEMA}`;
-      } else why = 'its sweep.json says no schema';
-    } catch (error) {
-      why = error instanceof Error ? error.message : String(error);
-    }
+  let why = `its sweep.json does not have schema version ${SWEEP_SCHEMA}, which this Gong reads`;
+  try {
+    const found: unknown = JSON.parse(await readFile(path, 'utf8'));
+    if (DEFINITION.safeParse(found).success) return found as SweepDefinition;
+  } catch (error) {
+    why = existsSync(path) ? errorMessage(error) : 'the directory has no sweep.json';
   }
   throw usageError({
     code: 'GONG-E363',
-    what: `${root} is no sweep`,
+    what: `${root} is not a sweep directory`,
     why,
-    fix: `name directories that gong sweep or gong nightly has written, such as those in ${resolve('results/sweep')}`,
+    fix: `pass directories written by gong sweep or gong nightly, such as those in ${resolve('results/sweep')}`,
   });
 }

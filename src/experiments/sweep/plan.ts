@@ -8,60 +8,64 @@ import {
   type Dimension,
   dimensionOfSetting,
   type Matrix,
+  parseShard,
   type Shard,
 } from './matrix.ts';
-import { partSettings, type Variant } from '../compare/variants.ts';
+import { partSettings } from '../compare/variants.ts';
 import { formatDuration, SECOND } from '../../lib/duration.ts';
-import { readVariant, wordsOfRuns } from '../compare/plan.ts';
-import type { ReadRunWords } from '../compare/run-words.ts';
+import { readVariant } from '../compare/plan.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { integerFlag } from '../run/flag-values.ts';
-import { readRunConfig } from '../run/options.ts';
-import { digestInputs, type Inputs, type PlannedRun } from './inputs.ts';
+import { integerFlag, splitSetting } from '../run/flag-values.ts';
+import { digestInputs, type Inputs } from './inputs.ts';
 import type { SweepFlags } from './sweep.ts';
+import {
+  buildSharedArgs,
+  createRunTemplate,
+  type RunTemplate,
+  type SeriesRequest,
+} from '../compare/series.ts';
 
-/** More cells than that are a mistake, or a plan for more than one machine. */
+/** A sweep with more runs is probably a mistake, or should be sharded. */
 const CELLS_MAX = 1000;
-/** What a run takes beside the time of its clients: nodes start, and the history is judged. */
+/** The estimated time per run for starting the nodes and checking the history. */
 const AROUND_RUN_NS = 6 * SECOND;
 
-/** What a sweep is: the same command line gives the same one. */
+/** The plan of a sweep. The same command line always yields the same plan. */
 export interface SweepPlan extends Matrix {
-  /** The command line of every run, but for what differs. */
-  readonly words: readonly string[];
+  /** The arguments of `gong run` that all runs share. */
+  readonly sharedArgs: readonly string[];
+  /** The run options of each combination, by its index. */
+  readonly templates: readonly RunTemplate[];
   readonly seed: string;
   readonly shard: Shard | undefined;
-  /** Those of the shard, in their order. */
+  /** The runs of this shard, in execution order. */
   readonly cells: readonly Cell[];
   readonly metrics: readonly ComparedMetric[];
-  /** How long one run takes, as far as anybody knows before the first one. */
+  /** The estimated duration of one run. */
   readonly runNs: number;
   readonly inputs: Inputs;
 }
 
-/** @throws UserError (`usage`) before anything starts, for whatever `gong run` refuses in any combination, too */
-export async function planSweep(
-  flags: SweepFlags,
-  words: readonly string[],
-  readRunWords: ReadRunWords,
-): Promise<SweepPlan> {
+/** @throws UserError (`usage`) if the sweep or the run options of any combination are invalid */
+export async function planSweep(request: SeriesRequest<SweepFlags>): Promise<SweepPlan> {
+  const { flags } = request;
   const repeat = integerFlag('--repeat', flags.repeat, { min: 1, max: 1000 });
-  const shard = flags.shard === undefined ? undefined : shardFlag(flags.shard);
+  const shard = flags.shard === undefined ? undefined : parseShardFlag(flags.shard);
   const { common, dimensions } = dimensionsOf(flags);
   const matrix = { dimensions, repeat };
   const count = Math.ceil(countCells(matrix) / (shard?.count ?? 1));
-  const shared = [...wordsOfRuns(flags, words), ...common.flatMap((pair) => ['--set', pair])];
+  const sharedArgs = buildSharedArgs(request, common);
   if (count > CELLS_MAX && flags.force !== true) {
-    const { durationNs } = await readRunConfig({ ...readRunWords(shared), seed: '0' });
-    throw tooMany(count, count * (durationNs + AROUND_RUN_NS));
+    const { config } = await createRunTemplate(request, sharedArgs);
+    throw tooMany(count, count * (config.durationNs + AROUND_RUN_NS));
   }
-  const planned: PlannedRun[] = [];
+  const templates: RunTemplate[] = [];
   for (const choices of combinationsOf(dimensions)) {
-    const allWords = [...shared, ...wordsOf(choices)];
-    const config = await readRunConfig({ ...readRunWords(allWords), seed: '0' });
-    planned.push({ config, words: allWords });
+    const args = [...sharedArgs, ...choices.flatMap((choice) => choice.words)];
+    templates.push(await createRunTemplate(request, args));
   }
-  const configs = planned.map(({ config }) => config);
+  const configs = templates.map(({ config }) => config);
+  const planned = templates.map(({ config, args }) => ({ config, words: args }));
   const runNs =
     configs.reduce((max, { durationNs }) => Math.max(max, durationNs), 0) + AROUND_RUN_NS;
   // A dry run needs no installed program.
@@ -73,12 +77,7 @@ export async function planSweep(
   const all = cellsOf(matrix, seed);
   const cells = shard === undefined ? all : cellsInShard(all, shard);
   const metrics = usualMetrics(configs.some(({ plan }) => plan.length > 0));
-  return { ...matrix, words: shared, seed, shard, cells, metrics, runNs, inputs };
-}
-
-/** What a combination adds to the command line. */
-export function wordsOf(choices: readonly Variant[]): readonly string[] {
-  return choices.flatMap(({ words }) => words);
+  return { ...matrix, sharedArgs, templates, seed, shard, cells, metrics, runNs, inputs };
 }
 
 function dimensionsOf({ set, variant }: SweepFlags): {
@@ -87,12 +86,10 @@ function dimensionsOf({ set, variant }: SweepFlags): {
 } {
   const { common, varied } = partSettings(set);
   const isVaried = (pair: string): boolean => pair.includes(',');
+  const lists = common.filter(isVaried).map(splitSetting);
   const settings = [
     ...[...varied].map(([name, values]) => dimensionOfSetting(name, values)),
-    ...common.filter(isVaried).map((pair) => {
-      const at = pair.indexOf('=');
-      return dimensionOfSetting(pair.slice(0, at), [pair.slice(at + 1)]);
-    }),
+    ...lists.map(([name, values]) => dimensionOfSetting(name, [values])),
   ];
   const named = variant.map(readVariant);
   const dimensions = [
@@ -108,23 +105,20 @@ function dimensionsOf({ set, variant }: SweepFlags): {
   throw usageError({
     code: 'GONG-E360',
     what:
-      single === undefined ? 'gong sweep has nothing to vary' : `${single.name} has one value only`,
-    why: 'a sweep runs every combination of several values',
+      single === undefined ? 'gong sweep has nothing to vary' : `${single.name} has only one value`,
+    why: 'a sweep needs at least two values in each dimension',
     fix: 'for example gong sweep --set raft.fsync=always,interval --set raft.batchDelay=0ms,2ms',
   });
 }
 
-/** `2/4`. */
-function shardFlag(text: string): Shard {
-  const [, index, count] = (/^(\d+)\/(\d+)$/.exec(text) ?? []).map(Number);
-  if (index !== undefined && count !== undefined && index >= 1 && index <= count) {
-    return { index, count };
-  }
+function parseShardFlag(text: string): Shard {
+  const shard = parseShard(text);
+  if (shard !== undefined) return shard;
   throw usageError({
     code: 'GONG-E361',
-    what: `--shard ${text} is no part of a sweep`,
-    why: 'it takes the number of the part and how many parts there are',
-    fix: 'for example --shard 1/4 on the first of four machines; gong merge puts them together',
+    what: `invalid --shard ${text}`,
+    why: '--shard takes i/n, where n is the number of shards and i is from 1 to n',
+    fix: 'for example --shard 1/4 on the first of four machines; gong merge combines the shards',
   });
 }
 
@@ -133,8 +127,8 @@ function tooMany(count: number, ns: number): Error {
   const time = days >= 1 ? `${days.toFixed(1)} days` : formatDuration(ns);
   return usageError({
     code: 'GONG-E362',
-    what: `this sweep has ${count} runs, which take ${time}`,
-    why: `more than ${CELLS_MAX} are usually a mistake: every combination is run`,
-    fix: 'name fewer values, part it with --shard 1/N, or pass --force',
+    what: `this sweep has ${count} runs and would take ${time}`,
+    why: `a sweep runs every combination, and more than ${CELLS_MAX} runs are usually a mistake`,
+    fix: 'use fewer values, split the sweep with --shard 1/N, or pass --force',
   });
 }

@@ -1,16 +1,19 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { z } from 'zod';
 import type { Json } from '../../../checker/index.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
 import { readTextFile } from '../../results/text-file.ts';
+import { errorMessage } from '../../lib/text.ts';
+import { usageError } from '../../lib/failure-message.ts';
 
 type JsonRecord = Readonly<Record<string, Json>>;
 
-/** A fault as a file describes it. Only the form has been checked. */
+/** A fault from a schedule file. Only its structure has been validated. */
 export interface ScheduledFault {
-  /** Where the file describes this fault, for error messages: `my.json, faults[1]`. */
+  /** The location of the fault in the file, for error messages: `my.json, faults[1]`. */
   readonly place: string;
   readonly kind: string;
   readonly shape: string;
@@ -18,29 +21,54 @@ export interface ScheduledFault {
   readonly durationNs: number;
   readonly seed: string | undefined;
   readonly word: string | undefined;
-  /** The nodes to hit. Absent when the shape is to choose them. */
+  /** The nodes to hit. Undefined if the shape chooses them. */
   readonly victims: readonly string[] | undefined;
   readonly value: Json | undefined;
 }
 
 export interface ScheduleFile {
   readonly faults: readonly ScheduledFault[];
-  /** How long the clients of the recorded run were to work, if the file says so. */
+  /** The `--duration` of the recorded run, if known. */
   readonly recordedNs: number | undefined;
 }
 
+/** A duration such as `"5s"`, or a number of nanoseconds. */
+function durationSchema(minNs: number): z.ZodType<number> {
+  const error = `expected a duration of at least ${minNs} ns, such as "1500ms" or 1500000000`;
+  return z
+    .union([z.string().transform(parseDuration), z.number()], { error })
+    .transform((ns) => Math.round(ns ?? NaN))
+    .pipe(z.int({ error }).min(minNs));
+}
+
+const NAME = z.string({ error: 'expected a non-empty string' }).min(1);
+const NODES_ERROR = { error: 'expected a list of nodes, such as ["n1","n2"]' };
+const FAULT = z.object({
+  kind: NAME,
+  shape: NAME,
+  at: durationSchema(0),
+  duration: durationSchema(1),
+  seed: z.string({ error: 'expected a string or a number' }).optional(),
+  word: z.string().optional().catch(undefined),
+  nodes: z.array(z.string(NODES_ERROR), NODES_ERROR).optional(),
+});
+const FIELDS = [...FAULT.keyof().options, 'atNs', 'durationNs', 'victims', 'value'];
+const MANIFEST = z.object({ config: z.object({ duration: z.string() }) });
+const CLUSTER_EVENT = z.object({ time: z.number(), type: z.string() });
+
 const FORMS =
-  'a run directory, its cluster.jsonl or manifest.json, what --dry-run --json printed, or a file ' +
-  'such as {"schema":1,"faults":[{"kind":"kill","shape":"one","at":"5s","duration":"2s"}]}';
+  'a run directory, its cluster.jsonl or manifest.json, the output of --dry-run --json, or a ' +
+  'file such as ' +
+  '{"schema":1,"faults":[{"kind":"kill","shape":"one","at":"5s","duration":"2s"}]}';
 
 /**
- * Reads faults from a recorded run, a plan, or a file written by hand. From a run it takes the
- * injected faults or, if there were none, the planned ones. A file written by hand looks like this:
- * `{"schema":1,"faults":[{"kind","shape","at","duration","nodes"?,"value"?,"seed"?}]}`, with
- * durations as text (`"5s"`) or in nanoseconds.
+ * Reads faults from a recorded run, a plan, or a hand-written file. From a run it takes the
+ * injected faults or, if there were none, the planned ones. A hand-written file has the form
+ * `{"schema":1,"faults":[{"kind","shape","at","duration","nodes"?,"value"?,"seed"?}]}`, with durations as strings (`"5s"`)
+ * or in nanoseconds.
  *
- * @throws UserError (`usage`): GONG-E122 when the file is missing or holds no schedule, with the
- *   place of the error; GONG-E044 for a damaged line of a cluster log
+ * @throws UserError (`usage`): GONG-E122 if the file is missing or invalid, GONG-E044 for a damaged
+ *   line of a cluster log
  */
 export function readScheduleFile(path: string): ScheduleFile {
   let isDirectory = false;
@@ -49,7 +77,7 @@ export function readScheduleFile(path: string): ScheduleFile {
     isDirectory = statSync(path).isDirectory();
     if (!isDirectory) text = readTextFile(path);
   } catch (cause) {
-    throw malformed(path, cause instanceof Error ? cause.message : String(cause), cause);
+    throw malformed(path, errorMessage(cause), cause);
   }
   if (isDirectory) return ofRunDirectory(path);
   let parsed: unknown;
@@ -57,15 +85,16 @@ export function readScheduleFile(path: string): ScheduleFile {
     parsed = JSON.parse(text);
   } catch (cause) {
     if (isClusterLog(text)) return ofClusterLog(path, text);
-    throw malformed(path, cause instanceof Error ? cause.message : String(cause), cause);
+    throw malformed(path, errorMessage(cause), cause);
   }
-  return isEvent(parsed) ? ofClusterLog(path, text) : ofJson(path, parsed);
+  return CLUSTER_EVENT.safeParse(parsed).success ? ofClusterLog(path, text) : ofJson(path, parsed);
 }
 
 function ofRunDirectory(path: string): ScheduleFile {
   const log = join(path, 'cluster.jsonl');
   const manifest = join(path, 'manifest.json');
-  if (!existsSync(manifest)) throw malformed(path, 'it holds no manifest.json: no run wrote it');
+  if (!existsSync(manifest))
+    throw malformed(path, 'the directory has no manifest.json, so it is not a run directory');
   const injected = existsSync(log) ? injectedIn(log) : [];
   if (injected.length === 0) return readScheduleFile(manifest);
   return { faults: injected, recordedNs: recordedIn(manifest) };
@@ -73,7 +102,7 @@ function ofRunDirectory(path: string): ScheduleFile {
 
 function ofClusterLog(path: string, text: string): ScheduleFile {
   const faults = injectedIn(path, text);
-  if (faults.length === 0) throw malformed(path, 'none of its faults was injected');
+  if (faults.length === 0) throw malformed(path, 'none of the recorded faults was injected');
   const manifest = join(dirname(path), 'manifest.json');
   return { faults, recordedNs: existsSync(manifest) ? recordedIn(manifest) : undefined };
 }
@@ -81,52 +110,59 @@ function ofClusterLog(path: string, text: string): ScheduleFile {
 function injectedIn(path: string, text?: string): readonly ScheduledFault[] {
   return parseClusterLog(path, text).flatMap((event) =>
     event.type === 'fault' && event.outcome === 'injected'
-      ? [fault(event as unknown as JsonRecord, `${path}, fault ${event.fault + 1}`)]
+      ? [parseFault(event, `${path}, fault ${event.fault + 1}`)]
       : [],
   );
 }
 
-/** The `--duration` of the recorded run, read from its manifest. */
+/** Reads the `--duration` of the recorded run from its manifest. */
 function recordedIn(manifest: string): number | undefined {
   try {
-    const parsed: unknown = JSON.parse(readFileSync(manifest, 'utf8'));
-    const config = isRecord(parsed) ? parsed['config'] : undefined;
-    const duration = isRecord(config) ? config['duration'] : undefined;
-    return typeof duration === 'string' ? parseDuration(duration) : undefined;
+    const { config } = MANIFEST.parse(JSON.parse(readFileSync(manifest, 'utf8')));
+    return parseDuration(config.duration);
   } catch {
-    // Go on without the duration: the faults are known, only the check for a long enough run gets
-    // stricter.
+    // The duration is optional. Without it, the check for a long enough run is only stricter.
     return undefined;
   }
 }
 
 function ofJson(path: string, parsed: unknown): ScheduleFile {
-  if (!isRecord(parsed)) throw malformed(path, `it is no schedule; a schedule is ${FORMS}`);
+  if (!isRecord(parsed)) throw malformed(path, `expected ${FORMS}`);
   const { plan, faults, schema } = parsed;
   if (isSimulated(parsed)) return ofSimulation(path, parsed.faults);
-  if (Array.isArray(plan)) return { faults: all(path, 'plan', plan), recordedNs: undefined };
+  if (Array.isArray(plan))
+    return { faults: parseFaults(path, 'plan', plan), recordedNs: undefined };
   if (!Array.isArray(faults)) {
-    throw malformed(path, `it has neither "faults" nor "plan"; a schedule is ${FORMS}`);
+    throw malformed(path, `the file has neither "faults" nor "plan"; expected ${FORMS}`);
   }
-  // The output of `gong run --json` has records of faults, and a schema number of its own.
+  // The output of `gong run --json` contains fault records and has its own schema version.
   const records = faults.filter((one) => isRecord(one) && one['outcome'] !== undefined);
   if (records.length > 0) {
     const injected = faults.flatMap((one, i) =>
-      isRecord(one) && one['outcome'] === 'injected' ? [fault(one, `${path}, faults[${i}]`)] : [],
+      isRecord(one) && one['outcome'] === 'injected'
+        ? [parseFault(one, `${path}, faults[${i}]`)]
+        : [],
     );
-    if (injected.length === 0) throw malformed(path, 'none of its faults was injected');
+    if (injected.length === 0) throw malformed(path, 'none of the recorded faults was injected');
     return { faults: injected, recordedNs: undefined };
   }
   if (schema !== 1) {
-    const why = `its "schema" is ${JSON.stringify(schema) ?? 'missing'}, this Gong reads 1`;
+    const why = `"schema" is ${JSON.stringify(schema) ?? 'missing'}, but this Gong reads version 1`;
     throw malformed(path, why);
   }
-  const written = all(path, 'faults', faults);
-  for (const [i, one] of faults.entries()) refuseUnknown(one, `${path}, faults[${i}]`);
+  const written = parseFaults(path, 'faults', faults);
+  // A mistyped field in a hand-written file would otherwise be silently ignored.
+  const known = new Set([...FIELDS, 'leader', 'resolved']);
+  for (const [i, one] of faults.entries()) {
+    const unknown = Object.keys(isRecord(one) ? one : {}).find((key) => !known.has(key));
+    if (unknown === undefined) continue;
+    const why = `unknown field; the fields of a fault are ${FIELDS.join(', ')}`;
+    throw malformed(`${path}, faults[${i}].${unknown}`, why);
+  }
   return { faults: written, recordedNs: undefined };
 }
 
-/** What `gong sim` writes: a whole simulated run, of which only the faults are taken. */
+/** A schedule that `gong sim` wrote. Only its faults are used. */
 interface Simulated {
   readonly faults: readonly { readonly what: JsonRecord }[];
 }
@@ -137,127 +173,71 @@ export function isSimulated(value: object): value is Simulated {
 }
 
 function ofSimulation(path: string, faults: Simulated['faults']): ScheduleFile {
-  // Without them the others would show something else, and look as if they had shown the same.
+  // Dropping simulator-only faults would silently test a different scenario.
   const others = faults.flatMap(({ what: { type, fault } }, i) => {
     const kind = isRecord(fault) && typeof fault['type'] === 'string' ? ` (${fault['type']})` : '';
     return type === 'nemesis' ? [] : [`faults[${i}]${kind}`];
   });
   if (others.length > 0) {
     const named = `${others.slice(0, 3).join(', ')}${others.length > 3 ? ', …' : ''}`;
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E129',
-      what: `${path} has faults that only the simulator can make: ${named}`,
-      why: 'gong run makes those that gong nemeses lists',
-      fix: 'repeat all of it with gong sim --schedule, or remove these from the file',
+      what: `${path} has faults that only the simulator supports: ${named}`,
+      why: 'gong run supports only the faults that gong nemeses lists',
+      fix: 'replay the file with gong sim --schedule, or remove these faults from it',
     });
   }
   const written = faults.map(({ what, ...one }) => {
     const { pinned } = what;
     return { ...what, ...one, ...(isRecord(pinned) ? { resolved: pinned } : {}) };
   });
-  return { faults: all(path, 'faults', written), recordedNs: undefined };
+  return { faults: parseFaults(path, 'faults', written), recordedNs: undefined };
 }
 
-function all(path: string, name: string, list: readonly unknown[]): readonly ScheduledFault[] {
-  if (list.length === 0) throw malformed(path, `its "${name}" is empty: there is no fault in it`);
-  return list.map((one, i) => {
-    const place = `${path}, ${name}[${i}]`;
-    if (!isRecord(one)) throw malformed(place, 'it is no object');
-    return fault(one, place);
+function parseFaults(path: string, name: string, list: readonly unknown[]): ScheduledFault[] {
+  if (list.length === 0) throw malformed(path, `"${name}" is empty`);
+  return list.map((one, i) => parseFault(one, `${path}, ${name}[${i}]`));
+}
+
+/** Parses one fault, whether it is hand-written, planned or recorded. */
+function parseFault(input: unknown, place: string): ScheduledFault {
+  if (!isRecord(input)) throw malformed(place, 'expected an object');
+  const { at, atNs, duration, durationNs, resolved, seed } = input;
+  const target = isRecord(resolved) ? resolved : input;
+  const { data, error } = FAULT.safeParse({
+    ...input,
+    at: at ?? atNs,
+    duration: duration ?? durationNs,
+    seed: typeof seed === 'number' ? String(seed) : seed,
+    nodes: target['victims'] ?? target['nodes'],
   });
-}
-
-const WRITTEN = ['kind', 'shape', 'at', 'atNs', 'duration', 'durationNs', 'nodes', 'victims'];
-const WRITTEN_TOO = ['value', 'seed', 'leader', 'word', 'resolved'];
-
-/**
- * Refuses unknown fields: a mistyped name in a file written by hand would otherwise have no effect.
- */
-function refuseUnknown(one: unknown, place: string): void {
-  const known = [...WRITTEN, ...WRITTEN_TOO];
-  const unknown = isRecord(one) ? Object.keys(one).filter((key) => !known.includes(key)) : [];
-  if (unknown.length === 0) return;
-  throw malformed(
-    `${place}.${unknown[0]}`,
-    `no fault has that; it has ${WRITTEN.join(', ')}, value`,
-  );
-}
-
-/** Reads one fault, whether it was written by hand, planned or recorded. */
-function fault(one: JsonRecord, place: string): ScheduledFault {
-  const { resolved } = one;
-  const aim = isRecord(resolved) ? resolved : one;
-  const victims = aim['victims'] ?? aim['nodes'];
-  return {
-    place,
-    kind: text(one, 'kind', place),
-    shape: text(one, 'shape', place),
-    atNs: time(one, 'at', place),
-    durationNs: time(one, 'duration', place),
-    seed: seedOf(one, place),
-    word: typeof one['word'] === 'string' ? one['word'] : undefined,
-    victims: victims === undefined ? undefined : names(victims, `${place}.nodes`),
-    value: aim['value'],
-  };
-}
-
-function text(one: JsonRecord, key: string, place: string): string {
-  const value = one[key];
-  if (typeof value === 'string' && value !== '') return value;
-  throw malformed(`${place}.${key}`, value === undefined ? 'it is missing' : 'it is no text');
-}
-
-function seedOf({ seed }: JsonRecord, place: string): string | undefined {
-  if (seed === undefined) return undefined;
-  if (typeof seed === 'string' || typeof seed === 'number') return String(seed);
-  throw malformed(`${place}.seed`, 'it is neither a text nor a number');
-}
-
-/** Reads a time in any of its forms: `"at":"5s"`, `"atNs":5000000000` or `"at":5000000000`. */
-function time(one: JsonRecord, key: string, place: string): number {
-  const value = one[key] ?? one[`${key}Ns`];
-  const ns = typeof value === 'string' ? parseDuration(value) : value;
-  const whole = typeof ns === 'number' ? Math.round(ns) : NaN;
-  const isPossible = Number.isSafeInteger(whole) && whole >= 0;
-  if (isPossible && (whole > 0 || key === 'at')) return whole;
-  throw malformed(
-    `${place}.${key}`,
-    value === undefined
-      ? 'it is missing'
-      : `${JSON.stringify(value)} is no duration, such as "1500ms" or a number of nanoseconds`,
-  );
-}
-
-function names(value: Json, place: string): readonly string[] {
-  const isNames = Array.isArray(value) && value.every((name) => typeof name === 'string');
-  if (isNames) return value.map(String);
-  throw malformed(place, 'it is no list of nodes, such as ["n1","n2"]');
+  if (data === undefined) {
+    const [issue] = error.issues;
+    throw malformed(`${place}.${String(issue?.path[0])}`, issue?.message ?? '');
+  }
+  const { kind, shape, word, nodes: victims } = data;
+  const times = { atNs: data.at, durationNs: data.duration };
+  return { place, kind, shape, ...times, seed: data.seed, word, victims, value: target['value'] };
 }
 
 function isClusterLog(content: string): boolean {
   const end = content.indexOf('\n');
   try {
-    return isEvent(JSON.parse(end < 0 ? content : content.slice(0, end)));
+    return CLUSTER_EVENT.safeParse(JSON.parse(end < 0 ? content : content.slice(0, end))).success;
   } catch {
     return false;
   }
-}
-
-function isEvent(value: unknown): boolean {
-  return isRecord(value) && typeof value['time'] === 'number' && typeof value['type'] === 'string';
 }
 
 function isRecord(value: unknown): value is JsonRecord {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** @param place - the file, and the place in it */
 export function malformed(place: string, why: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E122',
-    what: `${place} is no part of a schedule of faults`,
+    what: `invalid fault schedule: ${place}`,
     why,
     fix: `pass --schedule ${FORMS}`,
     cause,

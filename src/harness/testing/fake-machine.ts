@@ -9,21 +9,18 @@ import type {
 } from '../../contracts/machine.ts';
 import type { NodeId } from '../../contracts/names.ts';
 
-/**
- * Fake clocks and resources. Faults do nothing to the nodes, but the reports say what they should
- * have done.
- */
+/** Fake clock and resource faults. They only report their expected effects. */
 export class FakeMachine {
-  /** How many faults are in force. */
+  /** The number of active faults. */
   inForce = 0;
   readonly #aheadNs = new Map<NodeId, number>();
 
   readonly clocks: ClockControl = {
     jump: async (nodes, aheadNs) => {
-      const look = (node: NodeId, moment: Moment): ClockLook => {
+      const observe = (node: NodeId, moment: Moment): ClockLook => {
         return { type: 'clock', node, moment, aheadNs: this.#aheadNs.get(node) ?? 0 };
       };
-      return this.#begin(nodes, look, (sign) => {
+      return this.#begin(nodes, observe, (sign) => {
         for (const node of nodes) {
           this.#aheadNs.set(node, (this.#aheadNs.get(node) ?? 0) + sign * aheadNs);
         }
@@ -40,12 +37,12 @@ export class FakeMachine {
 
   #begin(
     nodes: readonly NodeId[],
-    look: (node: NodeId, moment: Moment) => NodeLook,
+    observe: (node: NodeId, moment: Moment) => NodeLook,
     change: (sign: 1 | -1) => void = () => {},
   ): SeenFault {
     const seen: NodeLook[] = [];
     const lookAll = (moment: Moment): void => {
-      for (const node of nodes) seen.push(look(node, moment));
+      for (const node of nodes) seen.push(observe(node, moment));
     };
     lookAll('before');
     change(1);
@@ -62,7 +59,7 @@ export class FakeMachine {
   }
 }
 
-/** Reports a shortage of CPU or memory at a node; before the fault, reports none. */
+/** Reports a CPU or memory shortage on a node, except in the observation before the fault. */
 function shortage(inForce: Partial<ShortageLook>) {
   return (node: NodeId, moment: Moment): ShortageLook => ({
     type: 'shortage',
